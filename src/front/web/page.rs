@@ -13,10 +13,13 @@ use watchword_auth::APP_PAGE;
 
 const SCRIPT: &str = "text/javascript; charset=utf-8";
 /// The name, the content type and the content of each file.
-const FILES: [(&str, &str, &[u8]); 10] = [
+const FILES: [(&str, &str, &[u8]); 13] = [
     ("", "text/html; charset=utf-8", include_bytes!("page/index.html")),
     ("app.css", "text/css; charset=utf-8", include_bytes!("page/app.css")),
     ("words.js", SCRIPT, include_bytes!("page/words.js")),
+    ("words/de.js", SCRIPT, include_bytes!("page/words/de.js")),
+    ("words/es.js", SCRIPT, include_bytes!("page/words/es.js")),
+    ("words/fr.js", SCRIPT, include_bytes!("page/words/fr.js")),
     ("app.js", SCRIPT, include_bytes!("page/app.js")),
     ("login.js", SCRIPT, include_bytes!("page/login.js")),
     ("phone.js", SCRIPT, include_bytes!("page/phone.js")),
@@ -57,6 +60,8 @@ pub(super) fn router() -> Router {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use watchword_core::Refusal;
 
     use super::*;
@@ -67,17 +72,45 @@ mod tests {
         std::str::from_utf8(found.2).expect("text")
     }
 
-    /// The text for `key` in the table of words called `table`.
-    fn word(table: &str, key: &str) -> Option<&'static str> {
-        let table = file("words.js").split_once(&format!("const {table} = {{\n"))?.1;
+    /// The text for `key` in the table of words in the file `name`.
+    fn word(name: &str, key: &str) -> Option<&'static str> {
+        let table = file(name).split_once(" = {\n")?.1;
         let (table, _) = table.split_once("\n};")?;
         let behind = |quote| table.split_once(&format!("  {quote}{key}{quote}:"));
         let value = ["'", "\"", ""].into_iter().find_map(behind)?.1.trim_start();
         value.strip_prefix('\'')?.split_once('\'').map(|(value, _)| value)
     }
 
+    /// The names of the files with translations.
+    fn languages() -> Vec<&'static str> {
+        FILES.iter().map(|(name, ..)| *name).filter(|name| name.starts_with("words/")).collect()
+    }
+
+    fn placeholders(text: &str) -> BTreeSet<&str> {
+        text.split(['{', '}']).skip(1).step_by(2).collect()
+    }
+
+    fn assert_translated(text: &str) {
+        for name in languages() {
+            let said = word(name, text).unwrap_or_default();
+            assert!(!said.is_empty(), "{name} lacks: {text}");
+            assert_eq!(placeholders(said), placeholders(text), "{name}: {text}");
+        }
+    }
+
     #[test]
-    fn whatever_the_app_says_it_can_say_in_german() {
+    fn the_page_and_the_worker_load_every_language() {
+        assert!(!languages().is_empty());
+        for name in languages() {
+            let code = name.trim_start_matches("words/").trim_end_matches(".js");
+            assert!(file(name).contains(&format!("LANGUAGES.{code} = ")), "{name}");
+            assert!(file("").contains(&format!("<script src=\"{name}\">")), "{name}");
+            assert!(file("worker.js").contains(&format!("'{name}'")), "{name}");
+        }
+    }
+
+    #[test]
+    fn whatever_the_app_says_it_can_say_in_every_language() {
         let html = file("").split_once("<body>").expect("a body").1;
         let written = html.split(['<', '>']).step_by(2).map(str::trim);
         let written = written.filter(|text| !["", "Watchword"].contains(text));
@@ -87,7 +120,7 @@ mod tests {
         let texts: Vec<_> = written.chain(said).collect();
         assert!(texts.len() > 30, "{texts:?}");
         for text in texts {
-            assert!(word("GERMAN", text).is_some(), "{text}");
+            assert_translated(text);
         }
     }
 
@@ -103,9 +136,12 @@ mod tests {
             AppError::Refused(Refusal::ActivationUnknown),
             AppError::Refused(Refusal::ChallengeUnknown),
         ] {
-            let english = word("FOR_PEOPLE", &error.to_string());
-            let german = english.and_then(|text| word("GERMAN", text));
-            assert!(german.is_some(), "{error}: {english:?}");
+            assert!(word("words.js", &error.to_string()).is_some(), "{error}");
+        }
+        let table = file("words.js").split_once("const FOR_PEOPLE").expect("a table").1;
+        let table = table.split_once("\n};").expect("its end").0;
+        for line in table.lines().filter_map(|line| line.strip_suffix("',")) {
+            assert_translated(line.rsplit_once('\'').expect("a text").1);
         }
     }
 }

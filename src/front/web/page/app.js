@@ -205,10 +205,8 @@ function dropCode() {
   history.replaceState(null, '', location.pathname);
 }
 
-if (isGerman) {
-  document.documentElement.lang = 'de';
-  [document.body, element('login').content].forEach(translate);
-}
+document.documentElement.lang = language();
+[document.body, element('login').content].forEach(translate);
 element('activation').addEventListener('submit', (event) => {
   event.preventDefault();
   if (!phone.codeIn(element('code').value)) {

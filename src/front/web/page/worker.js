@@ -1,10 +1,11 @@
 // Says that a login waits, also while the app is closed: what login it is stands in the app alone. And keeps the app, which
 // shows passcodes without a connection.
 
-importScripts('words.js');
+const WORDS = ['words.js', 'words/de.js', 'words/es.js', 'words/fr.js'];
+importScripts(...WORDS);
 
 const KEPT = 'app';
-const FILES = ['./', 'app.css', 'app.js', 'login.js', 'phone.js', 'words.js', 'icon.svg', 'icon.png', 'app.webmanifest'];
+const FILES = ['./', 'app.css', 'app.js', 'login.js', 'phone.js', ...WORDS, 'icon.svg', 'icon.png', 'app.webmanifest'];
 /** How long a node may take to send a file, in milliseconds. */
 const PATIENCE = 3000;
 
