@@ -157,7 +157,7 @@ fn logins_survive_the_death_of_leaders_and_none_is_doubled() {
         while workers.iter().any(|worker| !worker.is_finished()) && !failed.load(Ordering::Relaxed)
         {
             if done.load(Ordering::Relaxed) < next {
-                std::thread::yield_now();
+                std::thread::park_timeout(Duration::from_millis(5));
                 continue;
             }
             next += KILL_EVERY;

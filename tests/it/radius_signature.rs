@@ -7,7 +7,7 @@ use serde_json::Value;
 use watchword_radius::attribute::AttributeType;
 use watchword_radius::packet::Code;
 
-use crate::harness::{Certificates, DEADLINE, Nas, Node, Question};
+use crate::harness::{Certificates, Nas, Node, Question, may_look_again};
 use crate::phone::{self, Phone};
 use crate::radius_login::KEY;
 
@@ -40,7 +40,7 @@ fn client(node: &Node) -> Value {
 fn wait_until_seen(node: &Node, habit: &str) {
     let begun = Instant::now();
     while client(node)[habit] != true {
-        assert!(begun.elapsed() < DEADLINE, "{habit} is never seen");
+        assert!(may_look_again(begun), "{habit} is never seen");
     }
 }
 

@@ -15,7 +15,8 @@ use watchword_radius::reply::Reply;
 use watchword_radius::secret::Secret;
 
 use crate::harness::{
-    Certificates, DEADLINE, FreeRadius, Nas, Node, Question, SECRET, eapol_test, radclient, run,
+    Certificates, FreeRadius, Nas, Node, Question, SECRET, eapol_test, may_look_again, radclient,
+    run,
 };
 use crate::radius_login::KEY;
 
@@ -310,7 +311,7 @@ fn a_server_that_has_signed_once_must_sign_at_every_node() {
         while node.cli(&["directory", "list", "--format", "json"]).json()[0]["radius"]["signs"]
             != serde_json::json!([true])
         {
-            assert!(begun.elapsed() < DEADLINE, "it is never recorded");
+            assert!(may_look_again(begun), "it is never recorded");
         }
         let mut nas = Nas::new(node);
         let sent = nas.sealed(&Question::login("alice", &typed(2)));

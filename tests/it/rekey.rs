@@ -7,6 +7,7 @@ use std::os::unix::net::UnixStream;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
+use std::time::Instant;
 
 use serde_json::Value;
 use watchword::config::Config;
@@ -19,7 +20,7 @@ use watchword_radius::packet::Code;
 
 use crate::cluster::with_alice;
 use crate::faults::{by_role, login};
-use crate::harness::{DEADLINE, Directory, Nas, Node, Question, SECRET, code_of};
+use crate::harness::{DEADLINE, Directory, Nas, Node, Question, SECRET, code_of, may_look_again};
 use crate::radius_login::KEY;
 
 const PASSPHRASE: &str = "correct horse battery";
@@ -127,9 +128,9 @@ fn log_in_until(
 
 /// Waits for some more logins.
 fn wait_for_logins(done: &AtomicU64) {
-    let before = done.load(Ordering::Relaxed);
+    let (begun, before) = (Instant::now(), done.load(Ordering::Relaxed));
     while done.load(Ordering::Relaxed) < before + 20 {
-        thread::yield_now();
+        assert!(may_look_again(begun), "nobody logs in any more");
     }
 }
 

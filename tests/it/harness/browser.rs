@@ -7,7 +7,7 @@ use std::time::Instant;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use super::{Certificates, DEADLINE, Process, free_port, run};
+use super::{Certificates, Process, free_port, may_look_again, run};
 
 /// A user's Firefox, and a push service for it.
 pub(crate) struct Browser {
@@ -109,7 +109,7 @@ impl PushService {
             if told.len() >= count {
                 return told.clone();
             }
-            assert!(begun.elapsed() < DEADLINE, "{count} pushes: {told:?}");
+            assert!(may_look_again(begun), "{count} pushes: {told:?}");
         }
     }
 }

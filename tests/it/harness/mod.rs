@@ -36,7 +36,7 @@ pub(crate) use node::{Directory, Node, write_secret};
 pub(crate) use ntlm_auth::NtlmAuth;
 pub(crate) use peer::{HotpKey, eapol_test, oathtool, pamtester, radclient};
 pub(crate) use port::free_port;
-pub(crate) use process::{DEADLINE, Process};
+pub(crate) use process::{DEADLINE, Process, may_look_again};
 pub(crate) use push_clouds::PushClouds;
 pub(crate) use question::{Answer, Question, SECRET, Sent};
 pub(crate) use radius::{Nas, code_of};

@@ -14,7 +14,7 @@ use tempfile::TempDir;
 
 use super::free_port;
 use super::{
-    Certificates, DEADLINE, Outcome, Process, SECRET, WATCHWORD, get, release, run, watchword,
+    Certificates, Outcome, Process, SECRET, WATCHWORD, get, may_look_again, release, run, watchword,
 };
 
 /// A node's directory: its file, its data and its key. Removed when dropped.
@@ -154,7 +154,7 @@ impl Directory {
             if holds(&shown) {
                 return;
             }
-            assert!(begun.elapsed() < DEADLINE, "{what}: {shown}");
+            assert!(may_look_again(begun), "{what}: {shown}");
         }
     }
 
@@ -246,7 +246,7 @@ impl Node {
     pub(crate) fn ready(self) -> Self {
         let begun = Instant::now();
         while get(self.metrics, "/health/ready") != (200, "ready\n".to_owned()) {
-            assert!(begun.elapsed() < DEADLINE, "it never gets ready\n{}", self.process);
+            assert!(may_look_again(begun), "it never gets ready\n{}", self.process);
         }
         self
     }
@@ -410,7 +410,7 @@ impl Node {
     pub(crate) fn wait_for_sample(&self, name: &str, least: u64) {
         let begun = Instant::now();
         while self.sample(name) < least {
-            assert!(begun.elapsed() < DEADLINE, "{name} never gets to {least}\n{}", self.process);
+            assert!(may_look_again(begun), "{name} never gets to {least}\n{}", self.process);
         }
     }
 }

@@ -10,6 +10,14 @@ use std::time::{Duration, Instant};
 /// The longest time that a test waits for anything. No test needs nearly as long.
 pub(crate) const DEADLINE: Duration = Duration::from_secs(60);
 
+/// Pauses between two looks at something that sends no event. Without the pause, a test that waits takes
+/// a core from the nodes that it waits for. Returns `false` once the [`DEADLINE`] has passed.
+pub(crate) fn may_look_again(begun: Instant) -> bool {
+    let waited = begun.elapsed();
+    thread::park_timeout((waited / 4).clamp(Duration::from_millis(2), Duration::from_millis(100)));
+    waited < DEADLINE
+}
+
 /// A running child. It is killed when this is dropped.
 pub(crate) struct Process {
     name: String,
@@ -90,8 +98,7 @@ impl Process {
     pub(crate) fn wait_for_listener(&self, address: SocketAddr) {
         let begun = Instant::now();
         while TcpStream::connect(address).is_err() {
-            assert!(begun.elapsed() < DEADLINE, "nobody listens at {address}\n{self}");
-            thread::yield_now();
+            assert!(may_look_again(begun), "nobody listens at {address}\n{self}");
         }
     }
 
@@ -100,8 +107,7 @@ impl Process {
         let begun = Instant::now();
         let port = format!(":{:04X} ", address.port());
         while !std::fs::read_to_string("/proc/net/udp").expect("Linux").contains(&port) {
-            assert!(begun.elapsed() < DEADLINE, "nobody receives at {address}\n{self}");
-            thread::yield_now();
+            assert!(may_look_again(begun), "nobody receives at {address}\n{self}");
         }
     }
 

@@ -14,7 +14,7 @@ use std::time::Instant;
 
 use tempfile::TempDir;
 
-use super::{Certificates, DEADLINE, Process, run, sh};
+use super::{Certificates, Process, may_look_again, run, sh};
 
 /// The account that may do everything in the domain.
 const ADMINISTRATOR: &str = "Administrator";
@@ -162,7 +162,7 @@ impl Samba {
         let winbindd = Process::spawn("winbindd", &mut winbindd);
         let begun = Instant::now();
         while !Command::new("wbinfo").arg("-t").output().expect("wbinfo runs").status.success() {
-            assert!(begun.elapsed() < DEADLINE, "winbind has no way to the domain\n{winbindd}");
+            assert!(may_look_again(begun), "winbind has no way to the domain\n{winbindd}");
         }
         Member { _winbindd: winbindd, ntlm_auth: helper(&member, &conf) }
     }
