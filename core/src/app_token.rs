@@ -7,7 +7,7 @@
 
 use std::sync::Arc;
 
-use crate::attempt::Asker;
+use crate::attempt::{Acceptance, Asker};
 use crate::command::{Moment, Refusal};
 use crate::device::{Device, Kind};
 use crate::factor::{Algorithm, DIGITS_MIN};
@@ -47,6 +47,16 @@ impl State {
             true => self.app_tokens.get_mut(&id).map(Arc::make_mut),
             false => self.device_mut(id),
         }
+    }
+
+    /// The device by which a login was accepted. An app's passcode is its token's, and no approval.
+    pub(crate) fn shown_by(&self, accepted: Acceptance) -> Option<&Arc<Device>> {
+        self.app_token_of(accepted).or_else(|| self.device(accepted.device()?))
+    }
+
+    /// The token inside an app, if a login was accepted by its passcode.
+    pub(crate) fn app_token_of(&self, accepted: Acceptance) -> Option<&Arc<Device>> {
+        if let Acceptance::Passcode(id) = accepted { self.app_token(id) } else { None }
     }
 
     /// All devices, and the tokens inside apps.

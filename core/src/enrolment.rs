@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::activation::CodeDigest;
 use crate::attempt::Asker;
-use crate::device::Device;
+use crate::device::{Device, Kind};
 use crate::id::{AccessId, DeviceId, EnrolmentId, UserId};
 use crate::limits::{ENROLMENTS_MAX, USER_ENROLMENTS_MAX};
 use crate::map::OrdMap;
@@ -114,6 +114,13 @@ impl Enrolments {
         Some(enrolment)
     }
 
+    /// Ends the enrolment of a token that was changed. Its copy would bring used passcodes back.
+    pub(crate) fn end_of_device(&mut self, device: DeviceId) {
+        if let Some((id, _)) = self.of_device(device) {
+            self.take(id);
+        }
+    }
+
     /// Ends all enrolments of `user`.
     pub(crate) fn end_all_of(&mut self, user: UserId) {
         let all: Vec<_> = self.of_user(user).map(|(id, _)| id).collect();
@@ -189,6 +196,9 @@ impl State {
         let enrolment = self.enrolments.get(id).filter(|one| one.until > self.time)?;
         self.accesses.get(enrolment.session).filter(|session| session.is_open(self.time))?;
         let (device, tried) = enrolment.method.as_ref()?;
+        // The user may have added other methods since.
+        let is_app = matches!(tried.kind, Kind::App { .. });
+        self.check_room(self.user(enrolment.user)?, is_app, &enrolment.replaces).ok()?;
         // A token may have been given to somebody else since.
         let is_free = self.device(*device).is_none_or(|token| token.user.is_none());
         is_free.then_some((*device, tried))

@@ -46,6 +46,7 @@ pub enum Mutant {
     ReopenSession,
     TrustRights,
     TrustSession,
+    KeepSessions,
     CountUntried,
     SkipPin,
     AdmitAtNode,

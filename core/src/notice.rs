@@ -122,6 +122,18 @@ impl Notices {
     }
 }
 
+impl Device {
+    /// What a notice calls it. Administrators often give a device no label.
+    pub(crate) fn shown_name(&self) -> Arc<str> {
+        match self.phone() {
+            _ if !self.serial.is_empty() => self.serial.clone(),
+            _ if !self.label.is_empty() => self.label.clone(),
+            Some(phone) => phone.hint().into(),
+            None => self.factor().name().into(),
+        }
+    }
+}
+
 impl State {
     /// What people are told about changes of their accounts.
     pub fn notices(&self) -> &Notices {

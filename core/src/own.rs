@@ -7,13 +7,16 @@
 use crate::access::Access;
 use crate::attempt::{Acceptance, Exemption};
 use crate::client::{CONSOLE, PORTAL};
-use crate::command::{Command, NewEnrolment, NewMethod, Refusal, UserChange};
+use crate::command::{
+    Command, Countable, NewEnrolment, NewMethod, Refusal, UserChange, check_count,
+};
 use crate::device::{Contact, Device, Kind};
-use crate::id::{AccessId, UserId};
-use crate::limits::{ENROLMENT_MS, SECOND_FACTOR_MS};
+use crate::id::{AccessId, DeviceId, UserId};
+use crate::limits::{ENROLMENT_MS, SECOND_FACTOR_MS, USER_DEVICES_MAX};
 use crate::mutant::Mutant;
 use crate::policy;
 use crate::state::State;
+use crate::user::User;
 
 macro_rules! offers {
     ($($variant:ident = $name:literal: $doc:literal,)*) => {
@@ -58,19 +61,28 @@ offers! {
 struct Own {
     /// What must be offered for it.
     offer: Option<Offer>,
-    /// Whether it needs a second factor that was shown lately.
-    needs_second: bool,
+    needs: Needs,
+}
+
+/// What somebody must have shown for a change.
+#[derive(PartialEq)]
+enum Needs {
+    Session,
+    /// A second factor, lately.
+    Second,
+    /// The same, unless the change adds the first method.
+    SecondIfEnrolled,
 }
 
 impl Own {
     /// A change that could help somebody else to get in.
     fn of(offer: Offer) -> Self {
-        Self { offer: Some(offer), needs_second: true }
+        Self { offer: Some(offer), needs: Needs::Second }
     }
 
     /// One that could not.
     fn harmless(offer: Option<Offer>) -> Self {
-        Self { offer, needs_second: false }
+        Self { offer, needs: Needs::Session }
     }
 }
 
@@ -90,14 +102,14 @@ impl State {
         command: &Command,
     ) -> Option<Result<(), Refusal>> {
         let own = self.own(user, session, command)?;
-        Some(self.check_offered(user, session, own).and_then(|()| self.check_last(user, command)))
+        Some(self.check_offered(user, session, own).and_then(|()| self.check_limits(user, command)))
     }
 
     fn own(&self, user: UserId, session: AccessId, command: &Command) -> Option<Own> {
-        let is_own = |id: &_| self.device(*id).is_some_and(|device| device.user == Some(user));
+        let is_own = |id| self.device(id).is_some_and(|device| device.user == Some(user));
         Some(match command.unguarded() {
             Command::BeginEnrolment(new) if (new.user, new.session) == (user, session) => {
-                Own::of(offer_of(new)?)
+                Own { offer: Some(offer_of(new)?), needs: Needs::SecondIfEnrolled }
             }
             Command::CancelEnrolment { enrolment } => {
                 let enrolment = self.enrolments.get(*enrolment)?;
@@ -107,8 +119,8 @@ impl State {
                 Kind::Codes(_) => Own::of(Offer::Codes),
                 _ => Own::of(Offer::Questions),
             },
-            Command::RevokeDevice { device } | Command::LoseDevice { device } if is_own(device) => {
-                Own { offer: None, needs_second: true }
+            _ if command.removed_device().is_some_and(is_own) => {
+                Own { offer: None, needs: Needs::Second }
             }
             Command::ChangeUser { user: whose, change } if *whose == user => own_change(change)?,
             Command::GrantBypass { user: whose, for_ms: 0, .. } if *whose == user => {
@@ -119,6 +131,11 @@ impl State {
                 let is_theirs = self.accesses.get(*access)?.person() == Some(user);
                 is_theirs.then_some(Own::harmless(None))?
             }
+            Command::DisownLogin { user: whose, session: there, .. }
+                if (*whose, *there) == (user, session) =>
+            {
+                Own::harmless(None)
+            }
             Command::EndSessions { user: whose } if *whose == user => Own::harmless(None),
             _ => return None,
         })
@@ -127,32 +144,67 @@ impl State {
     fn check_offered(&self, user: UserId, session: AccessId, own: Own) -> Result<(), Refusal> {
         let access = self.own_access(user, session).ok_or(Refusal::AccessUnknown)?;
         let record = self.user(user).ok_or(Refusal::AccessUnknown)?;
+        if own.needs != Needs::Session && !self.settings.is_portal_open(record) {
+            return Err(Refusal::PortalClosed);
+        }
         if own.offer.is_some_and(|offer| !self.settings.offers(record).contains(&offer)) {
             return Err(Refusal::NotOffered);
         }
-        match own.needs_second && !self.has_shown(user, access) && !Mutant::TrustSession.lives() {
-            true => Err(Refusal::SecondFactorNeeded),
-            false => Ok(()),
+        let is_enough = match own.needs {
+            Needs::Session => true,
+            Needs::Second => self.has_shown(access),
+            Needs::SecondIfEnrolled => self.may_change_methods(user, session),
+        };
+        if is_enough || Mutant::TrustSession.lives() {
+            Ok(())
+        } else {
+            Err(Refusal::SecondFactorNeeded)
         }
     }
 
-    /// Refuses to remove the last method. If it is lost, its user says so.
-    fn check_last(&self, user: UserId, command: &Command) -> Result<(), Refusal> {
-        let (Command::RevokeDevice { device }, Some(user)) = (command.unguarded(), self.user(user))
-        else {
-            return Ok(());
-        };
-        let mut everyday = self.devices_of(user).filter(|(_, device)| device.is_everyday());
-        let is_last = everyday.all(|(id, _)| id == *device);
-        let counts = self.device(*device).is_some_and(|device| device.is_everyday());
-        if is_last && counts { Err(Refusal::LastMethod) } else { Ok(()) }
+    /// Refuses to go further than people may go by themselves.
+    fn check_limits(&self, user: UserId, command: &Command) -> Result<(), Refusal> {
+        let user = self.user(user).ok_or(Refusal::AccessUnknown)?;
+        match command.unguarded() {
+            // If the last method is lost, its user says so by another command.
+            Command::RevokeDevice { device } | Command::AssignDevice { device, .. }
+                if self.is_last(user, *device) =>
+            {
+                Err(Refusal::LastMethod)
+            }
+            Command::GrantBypass { for_ms, .. }
+                if *for_ms > self.settings.own_bypass_seconds_max(user) * 1000 =>
+            {
+                Err(Refusal::NotOffered)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn is_last(&self, user: &User, device: DeviceId) -> bool {
+        let everyday = self.devices_of(user).filter(|(_, device)| device.is_everyday());
+        everyday.map(|(id, _)| id).eq([device])
+    }
+
+    /// Refuses a further method, unless `user` has room for it without the `replaced` ones.
+    pub(crate) fn check_room(
+        &self,
+        user: &User,
+        is_app: bool,
+        replaced: &[DeviceId],
+    ) -> Result<(), Refusal> {
+        let kept = || self.devices_of(user).filter(|(id, _)| !replaced.contains(id));
+        let apps = kept().filter(|(_, device)| matches!(device.kind, Kind::App { .. }));
+        if is_app && apps.count() >= self.settings.own_apps_max(user) {
+            return Err(Refusal::TooManyApps);
+        }
+        check_count(kept().count() + 1, USER_DEVICES_MAX, Countable::Devices)
     }
 
     /// The session of `user`, if it is open and the user may log in.
     fn own_access(&self, user: UserId, session: AccessId) -> Option<&Access> {
         let access = self.accesses.get(session).filter(|access| access.is_open(self.time))?;
-        let is_admitted =
-            |user: &crate::user::User| user.enabled && user.block_at(self.time).is_none();
+        let is_admitted = |user: &User| user.enabled && user.block_at(self.time).is_none();
         let is_theirs = access.person() == Some(user);
         (is_theirs && self.user(user).is_some_and(|user| is_admitted(user))).then_some(access)
     }
@@ -160,21 +212,22 @@ impl State {
     /// Whether `user` has lately shown a second factor in this session, or has none yet and may enrol
     /// the first.
     pub fn may_change_methods(&self, user: UserId, session: AccessId) -> bool {
-        self.own_access(user, session).is_some_and(|access| self.has_shown(user, access))
+        let access = self.own_access(user, session);
+        access.is_some_and(|access| self.has_shown(access) || self.may_add_first(user, access))
     }
 
-    fn has_shown(&self, user: UserId, access: &Access) -> bool {
-        let is_fresh = access.shown.is_some_and(|at| self.time.ms_since(at) < SECOND_FACTOR_MS);
-        // Whoever knows the password of an administrator without a method must not get one.
-        let is_first = || {
-            let exemptions = self.client(PORTAL).map(|portal| portal.policy.exemptions);
-            self.grants(user).is_empty()
-                && self.time.ms_since(access.since) < ENROLMENT_MS
-                && exemptions.zip(self.user(user)).is_some_and(|(exemptions, user)| {
-                    policy::exempts(Some(&exemptions), user, self.time, Exemption::Unenrolled)
-                })
-        };
-        is_fresh || is_first()
+    fn has_shown(&self, access: &Access) -> bool {
+        access.shown.is_some_and(|at| self.time.ms_since(at) < SECOND_FACTOR_MS)
+    }
+
+    /// The password is never enough for an administrator's first method.
+    fn may_add_first(&self, user: UserId, access: &Access) -> bool {
+        let exemptions = self.client(PORTAL).map(|portal| portal.policy.exemptions);
+        self.grants(user).is_empty()
+            && self.time.ms_since(access.since) < ENROLMENT_MS
+            && exemptions.zip(self.user(user)).is_some_and(|(exemptions, user)| {
+                policy::exempts(Some(&exemptions), user, self.time, Exemption::Unenrolled)
+            })
     }
 
     /// Whether this login has shown a second factor that may change methods. Those of an administrator
@@ -183,12 +236,10 @@ impl State {
         match accepted {
             Acceptance::Invited => true,
             Acceptance::NewPin => self.grants(user).is_empty(),
-            _ => accepted.device().is_some_and(|device| {
-                let console = self.client(CONSOLE).zip(self.user(user)).zip(self.device(device));
+            _ => self.shown_by(accepted).is_some_and(|device| {
+                let console = self.client(CONSOLE).zip(self.user(user));
                 self.grants(user).is_empty()
-                    || console.is_some_and(|((console, user), device)| {
-                        console.policy.allows(user, device)
-                    })
+                    || console.is_some_and(|(console, user)| console.policy.allows(user, device))
             }),
         }
     }

@@ -3,8 +3,8 @@
 //! Two places apply these rules: the node that handles a request, to refuse early, and `apply`, the
 //! only one that may accept.
 
-use crate::attempt::{Exemption, Reason};
-use crate::client::{ClientPolicy, Exemptions, FirstFactor, Source};
+use crate::attempt::{Asker, Exemption, Reason};
+use crate::client::{ClientPolicy, Exemptions, FirstFactor, PORTAL, Source};
 use crate::command::FirstProof;
 use crate::device::Device;
 use crate::id::{ClientId, UserId};
@@ -65,6 +65,12 @@ pub fn exempts(
         // See `is_out_of_reach`.
         Exemption::Undelivered => false,
     }
+}
+
+/// Whether `user` can show the code of an invitation to `asker`. Then the password is not enough for a
+/// first method: otherwise the code would stay good, and somebody without it could be quicker.
+pub fn is_invited(state: &State, asker: Asker, user: UserId, now: Timestamp) -> bool {
+    asker == Asker::Client(PORTAL) && state.activations().invites(user, now)
 }
 
 /// Returns the user's address, if the client has signed the request that contains it.

@@ -33,7 +33,7 @@ const KEY_MARK: &str = "wwk";
 const SESSION_MARK: &str = "wws";
 /// Octets of a secret.
 const SECRET_BYTES: usize = 24;
-/// How long a session lasts, in milliseconds: a working day.
+/// How long an administrator's session lasts, in milliseconds: a working day.
 const SESSION_MS: u64 = 12 * 60 * 60 * 1000;
 /// How often the use of a key is recorded, in milliseconds.
 const USE_MS: u64 = 24 * 60 * 60 * 1000;
@@ -290,9 +290,13 @@ impl Admin {
     ) -> Result<(String, Timestamp), AdminError> {
         let (id, secret) = self.new_secret(SESSION_MARK)?;
         let (digest, from) = (digest(&secret), self.by.from.as_str().into());
-        let session = NewSession { id, digest, user, attempt, from, for_ms: SESSION_MS, client };
+        let for_ms = self.cluster.look(|state| match state.user(user) {
+            Some(user) if client == PORTAL => state.settings().portal_session_ms(user),
+            _ => SESSION_MS,
+        });
+        let session = NewSession { id, digest, user, attempt, from, for_ms, client };
         self.propose(Command::OpenSession(session)).await?;
-        Ok((secret, clock::now().plus_ms(SESSION_MS)))
+        Ok((secret, clock::now().plus_ms(for_ms)))
     }
 
     /// Who asks, and what that one may do.

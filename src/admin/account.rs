@@ -12,7 +12,7 @@ use watchword_core::access::Holder;
 use watchword_core::actor::Actor;
 use watchword_core::attempt::{Asker, Verdict};
 use watchword_core::command::{NewDevice, UserChange};
-use watchword_core::device::{Device, Kind};
+use watchword_core::device::{Contact, Device, Kind};
 use watchword_core::event::BY_USER;
 use watchword_core::factor::digits;
 use watchword_core::id::{AccessId, ClientId, DeviceId, RequestId, UserId};
@@ -49,8 +49,16 @@ pub struct AccountView {
     pub method: Option<String>,
     /// The methods, in the order in which they were added.
     pub methods: Vec<MethodView>,
-    /// What an administrator lets the person do here.
+    /// What an administrator lets the person do here, as far as the nodes are set up for it.
     pub offers: Vec<String>,
+    /// Which of the offers everybody should take, the most important first.
+    pub suggests: Vec<String>,
+    /// Security questions to propose.
+    pub questions: Vec<String>,
+    /// How long a one-time bypass lasts, in seconds.
+    pub bypass_seconds: u64,
+    /// How long it may last if the person asks for more.
+    pub bypass_seconds_max: u64,
     /// Whether there is a PIN.
     pub has_pin: bool,
     /// Whether methods can be changed now. If not, show the second factor again first.
@@ -131,6 +139,8 @@ pub struct PortalView {
     pub help: String,
     /// The language of people who have chosen none, by two letters.
     pub language: String,
+    /// The time of the nodes, by which logins expire.
+    pub time: String,
 }
 
 /// The person who calls, with the session.
@@ -158,21 +168,24 @@ impl Admin {
         Ok(Caller { user, session, client })
     }
 
-    /// How the portal looks.
-    pub fn portal(&self) -> PortalView {
-        self.cluster.look(|state| {
-            let settings = state.settings();
-            PortalView {
-                name: settings.portal_name().to_string(),
-                colour: settings.portal_colour().to_string(),
-                logo: settings.portal_logo().to_string(),
-                help: settings.portal_help().to_string(),
-                language: settings.user_language().to_string(),
-            }
+    /// How the portal looks. An answer also shows that this node reaches the others.
+    ///
+    /// # Errors
+    /// When no fresh state can be read.
+    pub async fn portal(&self) -> Result<PortalView, AdminError> {
+        let state = self.state().await?;
+        let settings = state.settings();
+        Ok(PortalView {
+            name: settings.portal_name().to_string(),
+            colour: settings.portal_colour().to_string(),
+            logo: settings.portal_logo().to_string(),
+            help: settings.portal_help().to_string(),
+            language: settings.user_language().to_string(),
+            time: rfc3339(clock::now()),
         })
     }
 
-    /// The account of whoever calls.
+    /// The account of the caller.
     ///
     /// # Errors
     /// When nobody has signed in, or no fresh state can be read.
@@ -185,7 +198,11 @@ impl Admin {
             let used = used.get(&id).map(|at| rfc3339(*at));
             MethodView { used, ..method_view(id, device) }
         };
-        let offers = state.settings().offers(record);
+        let settings = state.settings();
+        let mut offers = settings.offers(record);
+        offers.retain(|offer| is_set_up(&state, *offer));
+        let suggests = settings.suggestions(record).into_iter().filter(|one| offers.contains(one));
+        let questions = settings.portal_questions(settings.language_of(record));
         let now = clock::now().max(state.time());
         Ok(AccountView {
             username: state.own_name(user).to_string(),
@@ -193,7 +210,11 @@ impl Admin {
             language: record.profile.language.map(|language| language.to_string()),
             method: record.method.map(|method| method.name().to_owned()),
             methods: state.devices_of(record).map(method).collect(),
-            offers: offers.into_iter().map(|offer| offer.name().to_owned()).collect(),
+            suggests: suggests.map(|offer| offer.name().to_owned()).collect(),
+            questions: questions.split(';').map(|one| one.trim().to_owned()).collect(),
+            bypass_seconds: settings.bypass_seconds(),
+            bypass_seconds_max: settings.own_bypass_seconds_max(record),
+            offers: offers.iter().map(|offer| offer.name().to_owned()).collect(),
             has_pin: record.pin.is_some(),
             may_change: state.may_change_methods(user, session),
             bypass_until: record.bypass_at(now).map(|bypass| rfc3339(bypass.until)),
@@ -201,7 +222,7 @@ impl Admin {
         })
     }
 
-    /// Changes the account of whoever calls.
+    /// Changes the account of the caller.
     ///
     /// # Errors
     /// When a value is refused, or the second factor must be shown again first.
@@ -238,7 +259,7 @@ impl Admin {
         self.account().await
     }
 
-    /// Refuses what is not offered to whoever calls, or needs the second factor first.
+    /// Refuses what is not offered to the caller, or needs the second factor first.
     pub(super) fn check_offer(&self, state: &State, offer: Offer) -> Result<Caller, AdminError> {
         let caller = self.signed_in()?;
         let record = state.user(caller.user).ok_or(Refusal::AccessUnknown)?;
@@ -251,7 +272,7 @@ impl Admin {
         }
     }
 
-    /// Shows the second factor of whoever calls again, so that methods can be changed.
+    /// Shows the second factor of the caller again, so that methods can be changed.
     ///
     /// # Errors
     /// When nothing could be decided.
@@ -276,24 +297,25 @@ impl Admin {
         Ok(view(&standing, false))
     }
 
-    /// Removes a method of whoever calls. The last one is removed only if it `is_lost`.
+    /// Removes a method of the caller. The last one is removed only if it `is_lost`.
     ///
     /// # Errors
     /// When there is no such method, or the second factor must be shown again first.
     pub async fn remove_own(&self, id: &str, is_lost: bool) -> Result<(), AdminError> {
         let (Caller { user, .. }, state) = (self.signed_in()?, self.state().await?);
         let device = parse_id(id)?;
-        if state.device(device).is_none_or(|device| device.user != Some(user)) {
-            return Err(AdminError::NotFound { what: "method", name: id.to_owned() });
-        }
+        let own = state.device(device).filter(|device| device.user == Some(user));
+        let own =
+            own.ok_or_else(|| AdminError::NotFound { what: "method", name: id.to_owned() })?;
         self.propose(match is_lost {
             true => Command::LoseDevice { device },
-            false => Command::RevokeDevice { device },
+            false if own.serial.is_empty() => Command::RevokeDevice { device },
+            false => Command::AssignDevice { device, user: None },
         })
         .await
     }
 
-    /// Makes recovery codes for whoever calls. Earlier ones end.
+    /// Makes recovery codes for the caller. Earlier ones end.
     ///
     /// # Errors
     /// When this is not offered, or the second factor must be shown again first.
@@ -304,7 +326,7 @@ impl Admin {
         self.codes_for(user, CodesSpec { count: CODES }, renewal).await
     }
 
-    /// Sets the questions of whoever calls. Earlier ones end.
+    /// Sets the questions of the caller. Earlier ones end.
     ///
     /// # Errors
     /// When this is not offered, an answer is too short, or the second factor must be shown again first.
@@ -315,7 +337,7 @@ impl Admin {
         self.questions_for(user, spec, renewal).await.map(drop)
     }
 
-    /// Lets whoever calls in once without second factor.
+    /// Lets the caller in once without second factor.
     ///
     /// # Errors
     /// When this is not offered, or the second factor must be shown again first.
@@ -342,7 +364,7 @@ impl Admin {
         self.account().await
     }
 
-    /// The latest logins of whoever calls, the latest first.
+    /// The latest logins of the caller, the latest first.
     ///
     /// # Errors
     /// When no fresh state can be read.
@@ -359,7 +381,7 @@ impl Admin {
         Ok(logins)
     }
 
-    /// Whoever calls was not the one who logged in: ends all other sessions, and tells administrators.
+    /// The caller was not the one who logged in: ends all other sessions, and tells administrators.
     ///
     /// # Errors
     /// When there is no such login.
@@ -371,20 +393,13 @@ impl Admin {
             .iter()
             .find(|login| login.number == number)
             .ok_or_else(|| AdminError::NotFound { what: "login", name: number.to_string() })?;
-        let state = self.state().await?;
-        let others: Vec<_> =
-            state.accesses().sessions_of(user).filter(|id| *id != session).collect();
-        for access in others {
-            match self.propose(Command::EndAccess { access }).await {
-                Ok(()) | Err(AdminError::Refused(Refusal::AccessUnknown)) => {}
-                Err(error) => return Err(error),
-            }
-        }
+        let reason = format!("login {number} to {} at {}", login.client, login.time).into();
+        self.propose(Command::DisownLogin { user, session, reason }).await?;
         self.logins.tell_of_fraud(&login.username, &login.application, &login.remote);
         Ok(())
     }
 
-    /// The sessions of whoever calls.
+    /// The sessions of the caller.
     ///
     /// # Errors
     /// When no fresh state can be read.
@@ -393,7 +408,7 @@ impl Admin {
         Ok(self.sessions_of(&state, user))
     }
 
-    /// Ends another session of whoever calls.
+    /// Ends another session of the caller.
     ///
     /// # Errors
     /// When there is none with this id.
@@ -416,6 +431,23 @@ impl Admin {
             Readers::Permitted => self.sees(state, Permission::SeeLogins, user),
             Readers::Themselves(own) => user == Some(*own),
         }
+    }
+}
+
+/// Whether the nodes have what it takes: an address for phones and passkeys, or a provider.
+fn is_set_up(state: &State, offer: Offer) -> bool {
+    match offer {
+        Offer::App | Offer::Passkey => !state.settings().app_url().is_empty(),
+        Offer::Text => !state.carriers(Contact::Text.into()).is_empty(),
+        Offer::Call => !state.carriers(Contact::Call.into()).is_empty(),
+        Offer::Authenticator
+        | Offer::Token
+        | Offer::Codes
+        | Offer::Questions
+        | Offer::Pin
+        | Offer::Method
+        | Offer::Language
+        | Offer::Bypass => true,
     }
 }
 
@@ -442,9 +474,9 @@ pub(super) fn method_view(id: DeviceId, device: &Device) -> MethodView {
         Kind::Passkey(_) => ("passkey", None),
         Kind::Phone(phone) => {
             let kind = match phone.contact {
-                watchword_core::device::Contact::Text => "text",
-                watchword_core::device::Contact::Call => "call",
-                watchword_core::device::Contact::Reply => "reply",
+                Contact::Text => "text",
+                Contact::Call => "call",
+                Contact::Reply => "reply",
             };
             (kind, Some(phone.hint()))
         }

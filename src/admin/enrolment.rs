@@ -38,7 +38,7 @@ pub struct EnrolmentSpec {
     pub number: String,
     /// The digits to dial when somebody has answered a call.
     pub extension: String,
-    /// The country of a number that does not name its own, by two letters.
+    /// The country of a number that does not name its own, by two letters. Absent: `portal.country`.
     pub country: String,
     /// A name for people.
     #[schemars(transform = crate::schema::line)]
@@ -87,6 +87,8 @@ pub struct EnrolmentView {
     /// The same as an `otpauth://` URI, for a QR code. Shown once.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub uri: Option<String>,
+    /// The ids of the methods that it will replace.
+    pub replaces: Vec<String>,
     /// When it is forgotten.
     pub expires: String,
 }
@@ -128,7 +130,7 @@ struct Secrets {
 }
 
 impl Admin {
-    /// What a browser needs to make a passkey for whoever calls.
+    /// What a browser needs to make a passkey for the caller.
     ///
     /// # Errors
     /// When passkeys are not offered, or the nodes have no public address.
@@ -151,7 +153,7 @@ impl Admin {
         Ok(BASE64URL_NOPAD.encode(&self.keys.digest("new passkey", &[&caller.session.0])?))
     }
 
-    /// Begins to add a method for whoever calls.
+    /// Begins to add a method for the caller.
     ///
     /// # Errors
     /// When it is not offered, a value is refused, or the second factor must be shown again first.
@@ -196,7 +198,8 @@ impl Admin {
                 let contact = if spec.kind == "call" { Contact::Call } else { Contact::Text };
                 let (number, extension) = (spec.number.clone(), spec.extension.clone());
                 let phone = PhoneSpec { number, extension, contact, label: String::new() };
-                let country = spec.country.parse::<Country>().ok();
+                let usual = || state.settings().country_of(state.user(caller.user)?).parse().ok();
+                let country = spec.country.parse::<Country>().ok().or_else(usual);
                 let phone = parse_phone(&phone, country);
                 device(Kind::Phone(phone.map_err(|error| wrong("number", error.to_string()))?))
             }
@@ -213,6 +216,7 @@ impl Admin {
                 Ok((NewMethod::Device(device), Secrets { key, uri, ..Secrets::default() }))
             }
             "token" => {
+                self.count_trial(caller.user)?;
                 let serial = spec.number.trim();
                 let token =
                     state.device_by_serial(serial).filter(|(_, token)| token.user.is_none());
@@ -234,7 +238,7 @@ impl Admin {
         }
     }
 
-    /// How an enrolment of whoever calls stands. Waits for a change for some seconds.
+    /// How an enrolment of the caller stands. Waits for a change for some seconds.
     ///
     /// # Errors
     /// When there is none with this id, or it has ended.
@@ -354,6 +358,9 @@ impl Admin {
         let standing = match self.awaited(trial.asker, &name, left).await? {
             Some(standing) => standing,
             None if again || enrolment.failures == 0 => {
+                if device.phone().is_some() {
+                    self.count_trial(user)?;
+                }
                 self.logins.begin(&trial, Typed::default()).await?
             }
             None => return self.failed(id, user, &enrolment),
@@ -369,6 +376,12 @@ impl Admin {
                 Ok(EnrolmentView { failed: true, ..self.failed(id, user, &enrolment)? })
             }
         }
+    }
+
+    fn count_trial(&self, user: UserId) -> Result<(), AdminError> {
+        let refused =
+            || AdminError::Conflict("too many numbers were tried; wait an hour".to_owned());
+        self.logins.admits_trial(user).then_some(()).ok_or_else(refused)
     }
 
     /// An enrolment whose last trial has failed. Whoever could not be asked learns why.
@@ -395,6 +408,7 @@ fn seen(id: EnrolmentId, enrolment: &Enrolment, next: &str) -> EnrolmentView {
         id: id.to_string(),
         next: next.to_owned(),
         failed: enrolment.failures > 0 && next != "done",
+        replaces: enrolment.replaces.iter().map(ToString::to_string).collect(),
         expires: rfc3339(enrolment.until),
         ..EnrolmentView::default()
     }

@@ -1,10 +1,15 @@
 //! Tells people of changes of their own accounts, and takes their objections; see
 //! [`watchword_core::notice`].
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use aws_lc_rs::constant_time::verify_slices_are_equal;
 use data_encoding::HEXLOWER;
+use futures::StreamExt;
+use futures::future::join_all;
+use futures::stream::FuturesUnordered;
 use tokio_util::sync::CancellationToken;
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
@@ -24,6 +29,10 @@ pub const PORTAL_PAGE: &str = "/MultiFactorAuth/";
 const LOOK: Duration = Duration::from_secs(1);
 /// How long the leader tries to send one of them.
 const OF_USE: Duration = Duration::from_secs(60);
+/// Pauses before the leader tries again if no provider has taken a notice, in minutes.
+const PAUSES: [u64; 4] = [1, 5, 30, 240];
+/// Notices that the leader begins to send at each look, so that logins still get their texts.
+const BEGUN_MAX: usize = 8;
 /// Telephones that are told of one change.
 const PHONES_MAX: usize = 2;
 
@@ -32,48 +41,63 @@ impl Admin {
     #[compiled_here]
     pub async fn tell_people(self, stop: CancellationToken) {
         let mut look = tokio::time::interval(LOOK);
+        // A provider that is slow with one notice holds up no other.
+        let (mut telling, mut begun) = (FuturesUnordered::new(), BTreeSet::new());
         loop {
             tokio::select! {
                 () = stop.cancelled() => return,
+                Some(number) = telling.next() => {
+                    begun.remove(&number);
+                    continue;
+                }
                 _ = look.tick() => {}
             }
             let status = self.cluster.status();
             if status.leader != Some(status.node_id) {
+                telling.clear();
+                begun.clear();
                 continue;
             }
-            let next = self.cluster.look(|state| {
-                state.notices().untold().next().map(|(number, notice)| (number, notice.clone()))
-            });
-            if let Some((number, notice)) = next {
-                self.tell(number, &notice).await;
-                // Who has no address cannot be told. If nobody takes the mail, the node's log says so.
-                if let Err(error) = self.propose_alone(Command::NoteTold { notice: number }).await {
-                    tracing::debug!(error = chain(&error), "somebody may be told once more");
-                }
-            }
+            let notices = self.cluster.look(|state| state.notices().clone());
+            let new = notices.untold().filter(|(number, _)| begun.insert(*number));
+            telling.extend(new.take(BEGUN_MAX).map(|(number, _)| self.tell(number)));
         }
     }
 
-    async fn tell(&self, number: u64, notice: &Notice) {
-        let link = match self.objection(number) {
-            Ok(proof) => format!("not-me/{number}-{proof}"),
-            Err(error) => {
-                return tracing::error!(error = chain(&error), "nobody is told of a change");
-            }
-        };
-        let (messages, mails, texts) = self.cluster.look(|state| {
-            let messages = messages(state, notice, &link);
-            (messages, state.carriers(Medium::Mail), state.carriers(Medium::Text))
-        });
-        for message in messages {
-            let carriers = if matches!(message, Message::Mail { .. }) { &mails } else { &texts };
-            if carriers.is_empty() {
-                continue;
-            }
-            if let Err(error) = self.reach.deliveries.send(carriers, &message, OF_USE).await {
-                tracing::warn!(error = chain(&error), "somebody was not told of a change");
-            }
+    /// Sends a notice until a provider takes it, and records that. Returns its number.
+    async fn tell(&self, number: u64) -> u64 {
+        let mut pauses = PAUSES.into_iter();
+        while let Err(error) = self.send_notice(number).await {
+            let Some(minutes) = pauses.next() else {
+                tracing::error!(error, "somebody was not told of a change");
+                break;
+            };
+            tracing::warn!(error, minutes, "somebody is told of a change later");
+            tokio::time::sleep(Duration::from_secs(minutes * 60)).await;
         }
+        if let Err(error) = self.propose_alone(Command::NoteTold { notice: number }).await {
+            tracing::debug!(error = chain(&error), "somebody may be told once more");
+        }
+        number
+    }
+
+    /// Sends a notice to all its addresses. One is enough: a desk telephone takes no text.
+    async fn send_notice(&self, number: u64) -> Result<(), String> {
+        let proof = self.objection(number).map_err(|error| chain(&error))?;
+        let link = format!("not-me/{number}-{proof}");
+        let errands: Vec<_> = self.cluster.look(|state| {
+            let notice = state.notices().get(number);
+            let messages = notice.into_iter().flat_map(|notice| messages(state, notice, &link));
+            let carried = messages.map(|message| match message {
+                Message::Mail { .. } => (state.carriers(Medium::Mail), message),
+                _ => (state.carriers(Medium::Text), message),
+            });
+            carried.filter(|(carriers, _)| !carriers.is_empty()).collect()
+        });
+        let deliveries = &self.reach.deliveries;
+        let sending = errands.iter().map(|(by, message)| deliveries.send(by, message, OF_USE));
+        let sent = join_all(sending).await.into_iter().reduce(Result::or);
+        sent.transpose().map(drop).map_err(|error| chain(&error))
     }
 
     /// Shows that somebody got the notice with this number.
@@ -92,7 +116,7 @@ impl Admin {
         let parts =
             link.split_once('-').and_then(|(number, proof)| Some((number.parse().ok()?, proof)));
         let (notice, proof): (u64, &str) = parts.ok_or(Refusal::NoticeUnknown)?;
-        if self.objection(notice)? != proof {
+        if verify_slices_are_equal(self.objection(notice)?.as_bytes(), proof.as_bytes()).is_err() {
             return Err(Refusal::NoticeUnknown.into());
         }
         self.propose_alone(Command::Object { notice }).await

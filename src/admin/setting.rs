@@ -68,7 +68,11 @@ pub struct SettingsChangeView {
 /// Checks texts that must have a certain form.
 fn check_text(key: &str, text: &str) -> Result<(), AdminError> {
     let all = |fits: &dyn Fn(&str) -> bool| text.split(',').all(|one| fits(one.trim()));
-    let (fits, expected) = match key {
+    let (fits, expected) = match key.split_once(':').map_or(key, |(of_all, _)| of_all) {
+        "portal.country" => (
+            text.is_empty() || text.parse::<super::phone::Country>().is_ok(),
+            "a country's code in ISO 3166, such as GB",
+        ),
         "app.url" => (text.is_empty() || is_server(text), "https://HOST[:PORT]"),
         "notify.mail" => (text.is_empty() || all(&is_mail_address), "mail addresses"),
         "portal.colour" => (text.is_empty() || is_colour(text), "#RRGGBB"),
@@ -94,7 +98,26 @@ fn is_server(text: &str) -> bool {
         Some("http") => url.host() == Some("localhost"),
         _ => false,
     };
-    is_safe && url.authority().is_some_and(is_whole)
+    // People copy the address of a page from their browser.
+    let is_page = url.path().starts_with(super::PORTAL_PAGE.trim_end_matches('/'));
+    is_safe && !is_page && url.authority().is_some_and(is_whole)
+}
+
+/// The values that a setting takes.
+fn range(setting: &Setting) -> String {
+    let values = match &setting.kind {
+        Kind::Integer { min, max, .. } => format!("{min} to {max}"),
+        Kind::Text { .. } => "text".to_owned(),
+        Kind::Message(_) => format!("text; {}.de for German, and so on", setting.key),
+        Kind::Order { among } => format!("some of {}", among.join(", ")),
+        Kind::Words { among, .. } => format!("some of {}, or none", among.join(", ")),
+        Kind::Language => "two letters".to_owned(),
+        Kind::Picture => "a PNG or SVG file".to_owned(),
+    };
+    match setting.is_by_group() {
+        true => format!("{values}; {}:staff for a group", setting.key),
+        false => values,
+    }
 }
 
 /// A change, as people read it.
@@ -127,21 +150,7 @@ impl Admin {
             key: setting.key.to_owned(),
             value: settings.value(setting).to_string(),
             is_default: settings.explicit(setting.key).is_none(),
-            range: match &setting.kind {
-                Kind::Integer { min, max, .. } => format!("{min} to {max}"),
-                Kind::Text { .. } => "text".to_owned(),
-                Kind::Message(_) => format!("text; {}.de for German, and so on", setting.key),
-                Kind::Order { among } => format!("some of {}", among.join(", ")),
-                Kind::Words { among, .. } => {
-                    format!(
-                        "some of {}, or none; {}:staff for a group",
-                        among.join(", "),
-                        setting.key
-                    )
-                }
-                Kind::Language => "two letters".to_owned(),
-                Kind::Picture => "a PNG or SVG file".to_owned(),
-            },
+            range: range(setting),
             doc: setting.doc.to_owned(),
         };
         let in_one_language = settings.in_particular().filter_map(|(key, value)| {
@@ -181,6 +190,11 @@ impl Admin {
         let is_expected = edit.if_revision.is_none_or(|revision| revision == settings.revision());
         if is_expected && changes.iter().all(is_so) {
             return self.settings().await;
+        }
+        let rows = changes.iter().filter_map(|(key, _)| Setting::find(key).ok());
+        let level = rows.map(Setting::feature_level).max().unwrap_or_default();
+        if level > state.feature_level() {
+            return Err(watchword_core::Refusal::FeatureDisabled(level).into());
         }
         self.change_settings(changes, edit.if_revision).await
     }

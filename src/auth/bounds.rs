@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use tokio::sync::MutexGuard;
 use watchword_core::command::{Entry, Report, Unreached};
-use watchword_core::id::{ClientId, DeviceId};
+use watchword_core::id::{ClientId, DeviceId, UserId};
 use watchword_core::open_challenge::OpenChallenge;
 use watchword_core::state::State;
 use watchword_core::{Applied, Command, Refusal};
@@ -32,6 +32,8 @@ pub(super) struct Bounds {
     codes: Rates<String>,
     /// How often programs may ask.
     programs: Rates<ClientId>,
+    /// How often people may try a new telephone or token.
+    trials: Rates<UserId>,
     /// Answers to one challenge are handled one after the other, so that each sees what the one
     /// before has changed.
     answers: Turns,
@@ -44,6 +46,7 @@ impl Default for Bounds {
             pins: Rates::new(30, Duration::from_secs(2)),
             codes: Rates::new(16, Duration::from_millis(60)),
             programs: Rates::new(1, Duration::from_secs(1)),
+            trials: Rates::new(10, Duration::from_secs(3_600)),
             answers: Turns::default(),
         }
     }
@@ -84,6 +87,12 @@ impl Bounds {
 }
 
 impl Logins {
+    /// Counts the trial of a telephone or a token whose number `user` has typed, and returns whether this
+    /// node allows it. A trial that fails locks nobody, but texts cost money and passcodes can be guessed.
+    pub fn admits_trial(&self, user: UserId) -> bool {
+        self.bounds.trials.admits(user, clock::monotonic())
+    }
+
     /// Proposes an outsider's command, unless `apply` would refuse it. A refused command costs no
     /// entry.
     pub(super) async fn propose_if_apt(&self, command: Command) -> Result<Applied, AppError> {

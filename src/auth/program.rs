@@ -14,7 +14,6 @@ use smol_str::SmolStr;
 use watchword_base::clock;
 use watchword_core::attempt::{Acceptance, Asker, Reason, Verdict};
 use watchword_core::challenge::ChallengeRef;
-use watchword_core::client::PORTAL;
 use watchword_core::command::{Decision, Finding, Opened, Report};
 use watchword_core::device::Device;
 use watchword_core::factor::Factor;
@@ -22,7 +21,7 @@ use watchword_core::id::{RequestId, UserId};
 use watchword_core::open_challenge::{Asked, OpenChallenge};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
-use watchword_core::{Applied, Command};
+use watchword_core::{Applied, Command, policy};
 use zeroize::Zeroizing;
 
 use super::elsewhere::Told;
@@ -405,7 +404,7 @@ impl Logins {
             let devices = devices.map(|(_, device)| device);
             let usable = devices.filter(|one| policy.allows(record, one) && reaches(one));
             let mut ways: Vec<_> = usable.map(|device| way(device)).collect();
-            if asker == Asker::Client(PORTAL) && state.activations().invites(user, clock::now()) {
+            if policy::is_invited(state, asker, user, clock::now()) {
                 ways.push("invitation");
             }
             ways.sort_unstable();

@@ -10,7 +10,7 @@ use std::vec;
 
 use data_encoding::BASE64URL_NOPAD;
 use watchword_core::attempt::{Asker, Decided, Exemption, Reason, Verdict};
-use watchword_core::client::{FirstFactor, PORTAL, PasscodeInput, SecondFactor, Source};
+use watchword_core::client::{FirstFactor, PasscodeInput, SecondFactor, Source};
 use watchword_core::command::{Decision, FirstProof, Proof};
 use watchword_core::device::{Contact, Device, Passkey, Question};
 use watchword_core::directory::Directory;
@@ -122,8 +122,7 @@ impl<'a> Seen<'a> {
                 }
                 _ => user.clone(),
             },
-            is_invited: request.asker == Asker::Client(PORTAL)
-                && state.activations().invites(id, now),
+            is_invited: policy::is_invited(state, request.asker, id, now),
             compared: AtomicUsize::new(0),
             carried: carried.collect(),
             lost: lost_texts(state, id),
@@ -188,7 +187,8 @@ impl Subject<'_> {
     pub(super) fn exemption(&self) -> Option<Exemption> {
         let exemptions = Some(&self.request.policy.exemptions);
         let applies = |reason| policy::exempts(exemptions, &self.user, self.now, reason);
-        [Exemption::Disabled, Exemption::Unenrolled].into_iter().find(|reason| applies(*reason))
+        let unenrolled = (!self.is_invited).then_some(Exemption::Unenrolled);
+        [Exemption::Disabled].into_iter().chain(unenrolled).find(|reason| applies(*reason))
     }
 
     /// Ways to ask for the second factor, best first: what was requested just now (`wish`), the

@@ -29,6 +29,7 @@ mod meeting;
 mod mschap;
 mod phone;
 mod pin;
+mod portal;
 mod question;
 mod radius_reply;
 mod same_person;

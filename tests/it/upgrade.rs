@@ -107,10 +107,11 @@ fn wait_until_equal(nodes: &[Node]) {
 }
 
 /// What only the newest feature level knows: further names, roles, and requests that are made once.
-fn newest(node: &Node) -> [Outcome; 4] {
+fn newest(node: &Node) -> [Outcome; 5] {
     let request = ["--request", "0123456789abcdef0123456789abcdef"];
     [
         node.cli(&["user", "alias", "add", "jo", "jo.public"]),
+        node.cli(&["settings", "set", "portal.name", "Example"]),
         node.cli(&["role", "set", "readers", "users.see"]),
         node.cli(&["admin", "add", "jo", "--role", "helpdesk"]),
         node.cli(&[&["user", "edit", "jo", "--mail", "jo@example.org"], &request[..]].concat()),

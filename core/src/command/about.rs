@@ -136,7 +136,9 @@ impl Command {
             Self::EndSessions { user } => vec![(HelpUsers, Some(*user))],
             Self::IfUnchanged(guarded) => return guarded.command.needs(state),
             // Only people themselves do this.
-            Self::BeginEnrolment(_) | Self::CancelEnrolment { .. } => return None,
+            Self::BeginEnrolment(_) | Self::CancelEnrolment { .. } | Self::DisownLogin { .. } => {
+                return None;
+            }
             Self::OpenSession(_)
             | Self::NoteUse { .. }
             | Self::ShowAgain { .. }
@@ -173,6 +175,7 @@ impl Command {
         match self {
             Self::BlockUser { reason, .. }
             | Self::UnblockUser { reason, .. }
+            | Self::DisownLogin { reason, .. }
             | Self::GrantBypass { reason, .. } => Some(reason).filter(|text| !text.is_empty()),
             Self::IfUnchanged(guarded) => guarded.command.reason(),
             _ => None,
@@ -201,6 +204,7 @@ impl Command {
             Self::AddDevice { .. } => "device.add",
             Self::AssignDevice { .. } => "device.assign",
             Self::RevokeDevice { .. } => "device.revoke",
+            Self::DisownLogin { .. } => "user.report_fraud",
             Self::LoseDevice { .. } => "device.lose",
             Self::RenewSheet { .. } => "device.renew",
             Self::BeginEnrolment(_) => "device.try",
@@ -307,6 +311,7 @@ pub(super) fn subject(state: &State, command: &Command) -> Subject {
         Command::RevokeDevice { device }
         | Command::LoseDevice { device }
         | Command::ResyncDevice { device, .. } => of_device(*device),
+        Command::DisownLogin { user, .. } => Subject { record: Record::None, ..of_user(*user) },
         Command::BeginEnrolment(new) => Subject { record: Record::None, ..of_user(new.user) },
         Command::CancelEnrolment { enrolment } => match state.enrolments().get(*enrolment) {
             Some(tried) => Subject { record: Record::None, ..of_user(tried.user) },

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Countable, Moment, Refusal, Text, check_count, check_text};
+use super::{Command, Countable, Moment, Refusal, Text, check_count, check_text};
 use crate::access::{Access, Holder};
 use crate::attempt::{Acceptance, Asker, Verdict};
-use crate::client::{ClientKind, built_in};
+use crate::client::{ClientKind, PORTAL, built_in};
 use crate::id::{AccessId, ClientId, UserId};
 use crate::limits::{DECISION_MS, KEY_MS, KEYS_MAX, SESSION_MS_MAX, USER_GROUPS_MAX};
 use crate::mutant::Mutant;
@@ -117,6 +117,11 @@ pub(super) fn open_session(state: &mut State, at: Moment, new: &NewSession) -> R
     else {
         return Err(Refusal::SignInUnknown);
     };
+    let ms_max = match state.user(new.user).filter(|_| new.client == PORTAL) {
+        Some(user) if !state.settings.is_portal_open(user) => return Err(Refusal::PortalClosed),
+        Some(user) => state.settings.portal_session_ms(user),
+        None => SESSION_MS_MAX,
+    };
     let shown = state.proves_second(new.user, by).then_some(time);
     earlier.into_iter().for_each(|(id, _)| drop(state.accesses.remove(id)));
     let access = Access {
@@ -124,7 +129,7 @@ pub(super) fn open_session(state: &mut State, at: Moment, new: &NewSession) -> R
         holder,
         label: new.from.chars().take(64).collect::<String>().into(),
         since: at.now,
-        until: Some(at.now.plus_ms(new.for_ms.min(SESSION_MS_MAX))),
+        until: Some(at.now.plus_ms(new.for_ms.min(ms_max))),
         used: None,
         shown,
     };
@@ -168,6 +173,16 @@ pub(super) fn show_again(
             Ok(())
         }
         None => Err(Refusal::SignInUnknown),
+    }
+}
+
+/// The user from whom `command` takes a password or a device. The sessions that were opened with it must
+/// end, too: a thief could add another method there.
+pub(super) fn reset_by(state: &State, command: &Command) -> Option<UserId> {
+    match command.unguarded() {
+        _ if Mutant::KeepSessions.lives() => None,
+        Command::ChangeUser { user, change } if change.password.is_some() => Some(*user),
+        _ => state.device(command.removed_device()?)?.user,
     }
 }
 

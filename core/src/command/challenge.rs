@@ -578,7 +578,7 @@ fn settle_alone(state: &mut State, at: Moment, open: &OpenChallenge, answer: Rep
         Report::Unreached(why) => why.into(),
         Report::Cancelled => Reason::Cancelled,
         Report::Fraud(_) => {
-            block_for_fraud(state, at, open);
+            open.unanswered.user.into_iter().for_each(|user| block_for_fraud(state, at, user));
             Reason::FraudReported
         }
     };
@@ -596,13 +596,12 @@ fn settle_alone(state: &mut State, at: Moment, open: &OpenChallenge, answer: Rep
 }
 
 /// Blocks the user if the settings say so, because somebody else knows the password.
-fn block_for_fraud(state: &mut State, at: Moment, open: &OpenChallenge) {
+pub(super) fn block_for_fraud(state: &mut State, at: Moment, id: UserId) {
     let days = state.settings.fraud_block_days();
     let until = Some(at.now.plus_ms(days * 86_400_000));
     // An administrator's block that lasts longer stays.
     let lasts_longer = |block: &Block| block.until.is_none() || block.until > until;
-    if let Some(id) = open.unanswered.user
-        && let Some(user) = state.user(id)
+    if let Some(user) = state.user(id)
         && days > 0
         && !user.block.as_deref().is_some_and(lasts_longer)
     {

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 use super::about::{self, Subject};
-use super::{Applied, Command, Moment, Refusal, notice};
+use super::{Applied, Command, Moment, Refusal, access, notice};
 use crate::actor::Actor;
 use crate::describe::Fields;
 use crate::id::{RequestId, UserId};
@@ -82,11 +82,16 @@ pub(super) fn apply(state: &mut State, at: Moment, change: &Change) -> Applied {
     let before = subject.fields(state);
     let by = state.actor_name(actor);
     let notice = notice::before(state, at, actor, command);
+    let reset = access::reset_by(state, command);
     let applied = command.apply(state, at);
     if applied != Applied::Done {
         return applied;
     }
     state.requests.note(*request, at.index);
+    if let Some(user) = reset {
+        let own = if let Actor::Session { session, .. } = actor { Some(*session) } else { None };
+        state.accesses.end_others_of(user, own, at.now);
+    }
     notice.into_iter().for_each(|notice| state.notices.add(at.index, notice));
     let mut changes = before.changes(&subject.fields(state));
     // The record may not keep the reason, or may have had the same one before.

@@ -53,12 +53,17 @@ pub enum ClientFields {
     Sdk,
 }
 
-impl ClientFields {
-    /// The feature level from which on it may be proposed.
+impl PutClient {
+    /// The feature level from which nodes can read it.
     pub(super) fn feature_level(&self) -> u32 {
-        match self {
-            Self::Radius(_) | Self::Radsec(_) => FIRST_FEATURE_LEVEL,
-            Self::Sdk => EXACT_FEATURE_LEVEL,
+        let of_groups = self.policy.second_factor_of.iter().map(|(_, second)| second);
+        let names_passkeys = of_groups.chain([&self.policy.second_factor]).any(
+            |second| matches!(second, SecondFactor::Only(these) if these.contains(&Factor::Passkey)),
+        );
+        match self.fields {
+            _ if names_passkeys => EXACT_FEATURE_LEVEL,
+            ClientFields::Radius(_) | ClientFields::Radsec(_) => FIRST_FEATURE_LEVEL,
+            ClientFields::Sdk => EXACT_FEATURE_LEVEL,
         }
     }
 }

@@ -132,6 +132,7 @@ pub(super) fn permits(state: &State, command: &Command) -> bool {
         | Command::NoteUse { .. }
         | Command::CancelEnrolment { .. }
         | Command::LoseDevice { .. }
+        | Command::DisownLogin { .. }
         | Command::ShowAgain { .. }
         | Command::NoteTold { .. }
         | Command::Object { .. }

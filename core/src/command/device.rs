@@ -172,7 +172,17 @@ pub(super) fn assign(state: &mut State, id: DeviceId, user: Option<UserId>) -> R
         (Some(owner), None) => take_away(state, id, owner),
         (None, _) => {}
     }
-    hand_over(state, id, Device { user, ..Device::clone(&device) })
+    hand_over(state, id, Device { user, ..Device::clone(&device) })?;
+    state.enrolments.end_of_device(id);
+    Ok(())
+}
+
+/// Takes a device from its user. A token with a serial number is the company's, and goes back to stock.
+pub(super) fn retire(state: &mut State, id: DeviceId) -> Result<(), Refusal> {
+    match state.device(id).is_some_and(|device| device.serial.is_empty()) {
+        true => revoke(state, id),
+        false => assign(state, id, None),
+    }
 }
 
 fn take_away(state: &mut State, id: DeviceId, owner: UserId) {
@@ -295,9 +305,7 @@ fn pushed(state: &mut State, id: DeviceId) -> Result<&mut Option<Sealed>, Refusa
 
 pub(super) fn revoke(state: &mut State, id: DeviceId) -> Result<(), Refusal> {
     let device = state.remove_device(id).ok_or(Refusal::DeviceUnknown)?;
-    if let Some((tried, _)) = state.enrolments.of_device(id) {
-        state.enrolments.take(tried);
-    }
+    state.enrolments.end_of_device(id);
     if let Some(owner) = device.user {
         take_away(state, id, owner);
     }
@@ -341,6 +349,7 @@ pub(super) fn resync(
             totp.last_step = Some(second);
         }
     }
+    state.enrolments.end_of_device(id);
     Ok(())
 }
 

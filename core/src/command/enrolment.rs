@@ -6,13 +6,13 @@ use serde::{Deserialize, Serialize};
 
 use super::about::Subject;
 use super::change::tell_own;
-use super::{Countable, Moment, NewDevice, Refusal, check_count, device};
+use super::{Moment, NewDevice, Refusal, device};
 use crate::activation::CodeDigest;
 use crate::describe::Fields;
 use crate::device::Device;
 use crate::enrolment::Enrolment;
 use crate::id::{AccessId, DeviceId, EnrolmentId, UserId};
-use crate::limits::{ENROLMENT_FAILURES_MAX, ENROLMENT_MS, USER_DEVICES_MAX};
+use crate::limits::{ENROLMENT_FAILURES_MAX, ENROLMENT_MS};
 use crate::mutant::Mutant;
 use crate::notice::News;
 use crate::state::State;
@@ -57,8 +57,7 @@ pub(super) fn begin(state: &mut State, at: Moment, new: &NewEnrolment) -> Result
     if new.replaces.iter().any(|old| !user.devices.contains(old)) {
         return Err(Refusal::DeviceUnknown);
     }
-    let kept = user.devices.iter().filter(|id| !new.replaces.contains(id));
-    check_count(kept.count() + 1, USER_DEVICES_MAX, Countable::Devices)?;
+    state.check_room(&user, matches!(new.method, NewMethod::App(_)), &new.replaces)?;
     let until = at.now.plus_ms(ENROLMENT_MS);
     let method = match &new.method {
         NewMethod::App(_) => None,
@@ -111,14 +110,14 @@ pub(super) fn complete(state: &mut State, at: Moment, id: EnrolmentId) {
     let Some(enrolment) = state.enrolments.take(id) else { return };
     let Some((device, added)) = &enrolment.method else { return };
     let user = enrolment.user;
-    let news = News::Added { device: *device, label: added.label.clone() };
+    let news = News::Added { device: *device, label: added.shown_name() };
     let notice = state.notice(user, at.now, news);
     let is_theirs = |old: &&DeviceId| state.device(**old).is_some_and(|old| old.user == Some(user));
     // An administrator may have given one of them to somebody else.
     for old in enrolment.replaces.iter().filter(is_theirs).copied().collect::<Vec<_>>() {
         let subject = Subject::device_of(state, user, old);
         let before = subject.fields(state);
-        if device::revoke(state, old).is_ok() {
+        if device::retire(state, old).is_ok() {
             tell_own(state, at, user, "device.revoke", subject, &before);
         }
     }

@@ -508,6 +508,15 @@ pub enum Command {
         /// The key, sealed for the device's id.
         key: Sealed,
     },
+    /// A user says that a login was somebody else's. From feature level 2 on.
+    DisownLogin {
+        /// The user.
+        user: UserId,
+        /// The session in which the user says so. All others end.
+        session: AccessId,
+        /// Which login it was, for the record.
+        reason: Arc<str>,
+    },
 }
 
 /// The result of an entry.
@@ -879,6 +888,12 @@ pub enum Refusal {
     /// Somebody has objected already, or the time is over.
     #[error("this link was used already, or has expired")]
     NoticeUnknown,
+    /// The setting `portal.open` says so for this user.
+    #[error("the portal is closed")]
+    PortalClosed,
+    /// The setting `portal.apps_max` allows no further app.
+    #[error("there are too many smartphones; replace one")]
+    TooManyApps,
 }
 
 /// A text that was refused.
@@ -1095,7 +1110,7 @@ impl Command {
             | Self::UseKey { .. }
             | Self::Reseal { .. }
             | Self::RetireKeys { .. } => 1,
-            Self::AddClient(put) | Self::EditClient(put) => put.fields.feature_level(),
+            Self::AddClient(put) | Self::EditClient(put) => put.feature_level(),
             Self::AnswerChallenge { answer, .. } => answer.feature_level(),
             Self::AddDevice { device, .. } => device.kind.feature_level(),
             Self::Conclude(conclude) => conclude.feature_level(),
@@ -1125,11 +1140,22 @@ impl Command {
             | Self::BeginEnrolment(_)
             | Self::CancelEnrolment { .. }
             | Self::LoseDevice { .. }
+            | Self::DisownLogin { .. }
             | Self::RenewSheet { .. }
             | Self::ShowAgain { .. }
             | Self::NoteTold { .. }
             | Self::Object { .. }
             | Self::GiveAppKey { .. } => EXACT_FEATURE_LEVEL,
+        }
+    }
+
+    /// The device that it takes from a user.
+    pub(crate) fn removed_device(&self) -> Option<DeviceId> {
+        match self.unguarded() {
+            Self::RevokeDevice { device }
+            | Self::LoseDevice { device }
+            | Self::AssignDevice { device, user: None } => Some(*device),
+            _ => None,
         }
     }
 
@@ -1178,6 +1204,7 @@ impl Command {
                 state.notices.note_told(*notice);
                 Ok(())
             }
+            Self::DisownLogin { user, session, .. } => notice::disown(state, at, *user, *session),
             Self::Object { notice } => notice::object(state, at, *notice),
             Self::DeleteUser { user } => user::delete(state, at, *user),
             Self::ErasePerson { user } => user::erase(state, at, *user),

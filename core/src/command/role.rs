@@ -69,5 +69,7 @@ pub(super) fn grant(state: &mut State, id: UserId, grants: &[Grant]) -> Result<(
     grants.sort_unstable();
     grants.dedup();
     state.administrators.insert(id, grants.into());
+    // Less was enough to begin them than an administrator must show.
+    state.enrolments.end_all_of(id);
     Ok(())
 }

@@ -7,9 +7,6 @@ use crate::limits::SETTING_CHANGES_MAX;
 use crate::settings::{Setting, SettingError, Value};
 use crate::state::State;
 
-/// Settings that came with feature level 2.
-const SINCE_EXACT: [&str; 1] = ["history.days"];
-
 pub(super) fn change(
     state: &mut State,
     at: Moment,
@@ -23,15 +20,11 @@ pub(super) fn change(
     }
     check_count(changes.len(), SETTING_CHANGES_MAX, Countable::SettingChanges)?;
     for (key, value) in changes {
-        let checked = match value {
-            Some(value) => Setting::check(key, value),
-            None => Setting::find(key).map(drop),
-        };
-        checked.map_err(Refusal::Setting)?;
-        if !state.is_exact() && SINCE_EXACT.contains(&&**key) {
+        if Setting::find(key).map_err(Refusal::Setting)?.feature_level() > state.feature_level() {
             // The first release refuses it in the same words.
             return Err(Refusal::Setting(SettingError::Unknown(key.clone())));
         }
+        value.iter().try_for_each(|value| Setting::check(key, value)).map_err(Refusal::Setting)?;
     }
     state.settings.change(at.index, at.now, by.clone(), changes);
     Ok(())

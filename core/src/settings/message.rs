@@ -86,6 +86,10 @@ messages! {
         "The same if the next login needs no second factor.",
         "Your next sign-in needs only the password.",
         "Ihre nächste Anmeldung braucht nur das Passwort.";
+    portal_questions, "portal.questions", "",
+        "Security questions that the portal proposes, separated by semicolons. People can write their own.",
+        "What was your first concert?; What was your favourite toy called?; Where did you learn to swim?; Which dish did you hate as a child?",
+        "Was war Ihr erstes Konzert?; Wie hieß Ihr liebstes Spielzeug?; Wo haben Sie schwimmen gelernt?; Welches Essen mochten Sie als Kind nicht?";
     prompt_passcode, "prompt.passcode", "",
         "Prompt for a token's passcode. In all prompts, {application} stands for what the user logs in to.",
         "Enter your passcode:",

@@ -4,8 +4,9 @@
 //! A setting that is absent from the replicated values has its default.
 
 mod message;
+mod portal;
+mod released;
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -16,7 +17,6 @@ use crate::language::Language;
 use crate::limits::{CHALLENGE_MS_MAX, PICTURE_BYTES_MAX, SETTING_HISTORY_MAX, TEXT_BYTES_MAX};
 use crate::lockout::Limits;
 use crate::map::OrdMap;
-use crate::own::Offer;
 use crate::time::Timestamp;
 use crate::user::{Method, User};
 pub use message::Words;
@@ -58,8 +58,7 @@ pub enum Kind {
         /// The words.
         among: &'static [&'static str],
     },
-    /// Any of these words, with commas between, or `none`. A key with a group behind it, such as
-    /// `:staff`, holds the words for the users of that group.
+    /// Any of these words, with commas between, or `none`.
     Words {
         /// The words.
         among: &'static [&'static str],
@@ -200,34 +199,6 @@ const TEXTS: &[Setting] = &[
         doc: "Order in which methods are tried for users who have not chosen one: the first that the user has is taken. A user who has none of them is asked for a token's passcode.",
     },
     Setting {
-        key: "portal.offers",
-        kind: Kind::Words {
-            among: Offer::NAMES,
-            default: "app, passkey, text, call, authenticator, token, codes, pin, method, language",
-        },
-        doc: "What people can do for themselves in the portal. portal.offers:staff says it for the users of the group staff.",
-    },
-    Setting {
-        key: "portal.name",
-        kind: Kind::Text { default: "" },
-        doc: "The organisation's name on the pages of the portal; empty: that of oath.issuer.",
-    },
-    Setting {
-        key: "portal.colour",
-        kind: Kind::Text { default: "" },
-        doc: "Colour of buttons and links in the portal, such as #0a5a8c; empty: Watchword's own.",
-    },
-    Setting {
-        key: "portal.logo",
-        kind: Kind::Picture,
-        doc: "The organisation's logo on the pages of the portal; empty: Watchword's own.",
-    },
-    Setting {
-        key: "portal.help",
-        kind: Kind::Text { default: "" },
-        doc: "Whom people turn to if they cannot sign in to the portal, such as: the help desk, +44 20 7946 0123.",
-    },
-    Setting {
         key: "user.language",
         kind: Kind::Language,
         doc: "Language of messages and calls to users who have not chosen one.",
@@ -242,7 +213,12 @@ const NOTHING: &str = "none";
 
 /// Every setting, by name.
 pub fn table() -> impl Iterator<Item = &'static Setting> {
-    INTEGERS.iter().chain(TEXTS).chain(message::MESSAGES)
+    INTEGERS
+        .iter()
+        .chain(TEXTS)
+        .chain(portal::LOOK)
+        .chain(portal::SWITCHES)
+        .chain(message::MESSAGES)
 }
 
 /// Why a setting cannot have a value.
@@ -300,8 +276,8 @@ pub enum SettingError {
 }
 
 impl Setting {
-    /// The row named `key`. For a message, `key` may end with a language: `text.message.de`. For words,
-    /// it may end with a group: `portal.offers:staff`.
+    /// The row named `key`. For a message, `key` may end with a language: `text.message.de`. For a switch
+    /// of the portal, it may end with a group: `portal.offers:staff`.
     ///
     /// # Errors
     /// [`SettingError::Unknown`].
@@ -312,9 +288,8 @@ impl Setting {
             message::MESSAGES.iter().find(|row| row.key == message)
         };
         let for_one_group = || {
-            let (words, group) = key.split_once(':')?;
-            let is_such = |row: &&Self| row.key == words && matches!(row.kind, Kind::Words { .. });
-            TEXTS.iter().find(is_such).filter(|_| is_text(group))
+            let (switch, group) = key.split_once(':')?;
+            portal::SWITCHES.iter().find(|row| row.key == switch).filter(|_| is_text(group))
         };
         let found = table().find(|row| row.key == key).or_else(in_one_language);
         let found = found.or_else(for_one_group);
@@ -510,40 +485,9 @@ impl Settings {
         user.profile.language.unwrap_or_else(|| self.user_language())
     }
 
-    /// What `user` can do for themselves. If several groups of the user have a setting of their own, the
-    /// first by name counts.
-    pub fn offers(&self, user: &User) -> BTreeSet<Offer> {
-        let of_group = |group: &Arc<str>| self.explicit(&format!("portal.offers:{group}"));
-        let words = match user.profile.groups.iter().find_map(of_group) {
-            Some(Value::Text(words)) => words.clone(),
-            Some(Value::Integer(_)) | None => self.text("portal.offers"),
-        };
-        let is_named = |offer: &Offer| words.split(',').any(|word| word.trim() == offer.name());
-        Offer::ALL.into_iter().filter(is_named).collect()
-    }
-
-    /// The organisation's name on the pages of the portal.
-    pub fn portal_name(&self) -> Arc<str> {
-        Some(self.text("portal.name")).filter(|name| !name.is_empty()).unwrap_or(self.oath_issuer())
-    }
-
-    /// The colour of the portal. May be empty.
-    pub fn portal_colour(&self) -> Arc<str> {
-        self.text("portal.colour")
-    }
-
-    /// The logo of the portal as a `data:` URI. May be empty.
-    pub fn portal_logo(&self) -> Arc<str> {
-        self.text("portal.logo")
-    }
-
-    /// Whom people turn to if they cannot sign in. May be empty.
-    pub fn portal_help(&self) -> Arc<str> {
-        self.text("portal.help")
-    }
-
     fn text(&self, key: &str) -> Arc<str> {
-        match TEXTS.iter().find(|row| row.key == key).map(|row| self.value(row)) {
+        match TEXTS.iter().chain(portal::LOOK).find(|row| row.key == key).map(|row| self.value(row))
+        {
             Some(Value::Text(text)) => text,
             _ => "".into(),
         }

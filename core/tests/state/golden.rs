@@ -417,6 +417,14 @@ fn exact_commands() -> Vec<(&'static str, Command)> {
         ("note_told", Command::NoteTold { notice: 8 }),
         ("object", Command::Object { notice: 8 }),
         ("give_app_key", Command::GiveAppKey { device: device_id(9), key: Sealed::new(b"sealed") }),
+        (
+            "disown_login",
+            Command::DisownLogin {
+                user: user_id(99),
+                session: access_id(43),
+                reason: "login 7".into(),
+            },
+        ),
     ]
 }
 
@@ -520,6 +528,7 @@ fn is_sampled(command: &Command) -> bool {
         | Command::BeginEnrolment(_)
         | Command::CancelEnrolment { .. }
         | Command::LoseDevice { .. }
+        | Command::DisownLogin { .. }
         | Command::RenewSheet { .. }
         | Command::ShowAgain { .. }
         | Command::NoteTold { .. }

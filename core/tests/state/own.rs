@@ -3,18 +3,23 @@
 
 use watchword_core::actor::Actor;
 use watchword_core::attempt::{Acceptance, Asker, Reason, Verdict};
-use watchword_core::client::PORTAL;
+use watchword_core::client::{
+    CONSOLE, ClientPolicy, FirstFactor, PORTAL, Remembering, Scope, SecondFactor,
+};
 use watchword_core::command::{
     Change, Conclude, Finding, FirstProof, Guarded, NewDevice, NewEnrolment, NewMethod, NewSession,
-    Open, Proof, Report, Seen, UserChange,
+    Open, Proof, PutClient, Report, Seen, UserChange,
 };
 use watchword_core::device::{Contact, Kind, Passkey};
+use watchword_core::factor::Factor;
 use watchword_core::id::{ChallengeId, EnrolmentId};
 use watchword_core::language::Language;
-use watchword_core::limits::{ENROLMENT_FAILURES_MAX, ENROLMENT_MS, SECOND_FACTOR_MS};
+use watchword_core::limits::{ENROLMENT_FAILURES_MAX, ENROLMENT_MS, NOTICE_MS, SECOND_FACTOR_MS};
 use watchword_core::open_challenge::{Approval, Asked};
+use watchword_core::policy::remembers;
 use watchword_core::role::Grant;
-use watchword_core::settings::Value;
+use watchword_core::sealed::Sealed;
+use watchword_core::settings::{Setting, SettingError};
 use watchword_core::user::{Method, User};
 use watchword_core::{Applied, Command, Refusal, State};
 
@@ -75,6 +80,21 @@ fn with_session() -> Replica {
     let second = Proof::Passcode { device: device_id(1), moving_factor: 0 };
     assert!(matches!(sign_in(&mut replica, 1, second), Verdict::Accepted(_)));
     replica
+}
+
+fn set(key: &str, text: &str) -> Command {
+    let changes = vec![(key.into(), Some(Setting::parse(key, text).expect("a value")))];
+    Command::ChangeSettings { by: "test".into(), if_revision: None, changes }
+}
+
+fn only(factor: Factor) -> ClientPolicy {
+    let second_factor = SecondFactor::Only([factor].into());
+    ClientPolicy { second_factor, ..policy(FirstFactor::local(), true) }
+}
+
+fn make_auditor() -> Command {
+    let grants = vec![Grant { role: "auditor".into(), groups: [].into() }];
+    Command::GrantRoles { user: user_id(1), grants }
 }
 
 fn devices(replica: &Replica) -> Vec<u8> {
@@ -222,10 +242,7 @@ fn nobody_changes_others_or_what_an_administrator_decides() {
         own(n, Command::GrantBypass { user, reason, by, for_ms: 60_000 })
     };
     assert_eq!(replica.apply(bypass(10)), refused(Refusal::NotOffered));
-    let offer = Value::Text("bypass".into());
-    let (by, changes) = ("test".into(), vec![("portal.offers:staff".into(), Some(offer))]);
-    let offered = Command::ChangeSettings { by, if_revision: None, changes };
-    assert_eq!(replica.apply(offered), Applied::Done);
+    assert_eq!(replica.apply(set("portal.offers:staff", "bypass")), Applied::Done);
     let staff = UserChange { groups: Some(["staff".into()].into()), ..UserChange::default() };
     replica.apply(Command::ChangeUser { user: user_id(1), change: staff });
     assert_eq!(replica.apply(bypass(11)), Applied::Done);
@@ -269,6 +286,8 @@ fn somebody_without_a_method_gets_the_first_one_by_the_password_but_no_administr
     let trusting = portal_login(&replica.state, 1, Proof::TrustedNetwork);
     assert_eq!(replica.apply(Command::Conclude(trusting)), Applied::Stale);
     assert!(matches!(sign_in(&mut replica, 2, exempt), Verdict::Accepted(_)));
+    let early = Command::RenewSheet { user: user_id(1), device: codes_device(12) };
+    assert_eq!(replica.apply(own(9, early)), refused(Refusal::SecondFactorNeeded));
     assert_eq!(replica.apply(begun()), Applied::Done);
     assert!(matches!(replica.verdict(tries(5, 9, 3)), Verdict::Accepted(_)));
     // She has just shown it, and makes recovery codes at once.
@@ -276,8 +295,7 @@ fn somebody_without_a_method_gets_the_first_one_by_the_password_but_no_administr
     assert_eq!(replica.apply(own(2, codes)), Applied::Done);
     let administrator = || {
         let mut replica = with_nothing();
-        let role = Grant { role: "auditor".into(), groups: [].into() };
-        replica.apply(Command::GrantRoles { user: user_id(1), grants: vec![role] });
+        replica.apply(make_auditor());
         replica
     };
     let mut replica = administrator();
@@ -290,6 +308,8 @@ fn somebody_without_a_method_gets_the_first_one_by_the_password_but_no_administr
     // The code of an invitation is enough. It works once, and only at the portal.
     let mut replica = administrator();
     replica.apply(invite(7));
+    let without = portal_login(&replica.state, 29, exempt);
+    assert_eq!(replica.apply(Command::Conclude(without)), Applied::Stale);
     let invited = Proof::Invited { code: [7; 32] };
     let elsewhere = conclude(30, Finding::proven(FirstProof::Signed, invited));
     assert_eq!(replica.verdict(elsewhere), Verdict::Refused(Reason::PasscodeUsed));
@@ -309,8 +329,7 @@ fn who_did_not_make_a_change_objects_once_and_everything_of_the_thief_ends() {
     assert_eq!(replica.state.notices().untold().count(), 0);
     assert_eq!(replica.apply(Command::Object { notice }), Applied::Done);
     assert_eq!(devices(&replica), [2]);
-    let now = replica.state.time();
-    let is_blocked = |user: &User| user.block_at(now).is_some();
+    let is_blocked = |user: &User| user.block.as_ref().is_some_and(|block| block.until.is_none());
     assert!(replica.state.user(user_id(1)).is_some_and(|user| is_blocked(user)));
     let begun = own(2, begin(NewMethod::Device(hotp_device(10)), &[]));
     assert_eq!(replica.apply(begun), refused(Refusal::AccessUnknown));
@@ -346,8 +365,15 @@ fn a_token_from_stock_goes_to_whoever_shows_its_passcode_first() {
     let late = replica.verdict(tries(5, 20, 3));
     assert_eq!(late, Verdict::Refused(Reason::DeviceRevoked));
     assert_eq!(replica.apply(assign(None)), Applied::Done);
-    assert!(matches!(replica.verdict(tries(6, 20, 3)), Verdict::Accepted(_)));
+    // Bob may have used passcodes meanwhile, so she begins again.
+    assert_eq!(replica.verdict(tries(6, 20, 3)), Verdict::Refused(Reason::DeviceRevoked));
+    replica.apply(own(2, begin(NewMethod::Stock(device_id(20)), &[])));
+    assert!(matches!(replica.verdict(tries(7, 20, 3)), Verdict::Accepted(_)));
     assert_eq!(devices(&replica), [1, 2, 20]);
+    // When she replaces it, the company still has it.
+    replica.apply(own(3, begin(NewMethod::Device(hotp_device(9)), &[20])));
+    assert!(matches!(replica.verdict(tries(8, 9, 0)), Verdict::Accepted(_)));
+    assert_eq!(replica.state.device(device_id(20)).map(|token| token.user), Some(None));
 }
 
 #[test]
@@ -497,4 +523,116 @@ fn new_codes_end_the_earlier_ones_in_the_same_entry() {
     }
     let token = Command::RenewSheet { user: user_id(1), device: hotp_device(14) };
     assert_eq!(replica.apply(token), refused(Refusal::DeviceMalformed));
+}
+
+#[test]
+fn a_cluster_with_nodes_of_the_first_release_takes_no_setting_that_they_lack() {
+    let mut replica = Replica::at_level(1);
+    for key in ["portal.name", "portal.open:staff", "notify.pin.de", "history.days"] {
+        let unknown = Refusal::Setting(SettingError::Unknown(key.into()));
+        assert_eq!(replica.apply(set(key, "1")), refused(unknown));
+    }
+    assert_eq!(replica.apply(set("prompt.pin.de", "PIN:")), Applied::Done);
+    let passkeys = put_client(5, "vpn", "192.0.2.0/24", only(Factor::Passkey));
+    assert_eq!(Command::AddClient(passkeys).feature_level(), 2);
+}
+
+#[test]
+fn the_switches_of_the_portal_hold_in_the_entry_that_decides() {
+    let mut replica = with_session();
+    replica.apply(set("portal.apps_max", "1"));
+    assert_eq!(replica.apply(own(1, begin(NewMethod::App([6; 32]), &[]))), Applied::Done);
+    replica.apply(activate(6, 8));
+    assert!(replica.state.app(device_id(8)).is_some());
+    replica.apply(invite(7));
+    replica.apply(activate(7, 9));
+    assert!(replica.state.app(device_id(8)).is_none(), "another app has taken its place");
+    let app = |n, replaces| own(n, begin(NewMethod::App([5; 32]), replaces));
+    assert_eq!(replica.apply(app(2, &[])), refused(Refusal::TooManyApps));
+    assert_eq!(replica.apply(app(3, &[9])), Applied::Done);
+
+    let bypass = |n| {
+        let (user, reason, by) = (user_id(1), "phone at home".into(), "alice".into());
+        own(n, Command::GrantBypass { user, reason, by, for_ms: 3_600_000 })
+    };
+    replica.apply(set("portal.offers", "bypass"));
+    assert_eq!(replica.apply(bypass(4)), refused(Refusal::NotOffered));
+    replica.apply(set("portal.bypass_minutes_max", "60"));
+    assert_eq!(replica.apply(bypass(5)), Applied::Done);
+    replica.apply(set("portal.open", "0"));
+    assert_eq!(replica.apply(bypass(6)), refused(Refusal::PortalClosed));
+
+    let mut replica = Replica::with_alice();
+    replica.apply(set("portal.session_minutes", "15"));
+    sign_in(&mut replica, 1, Proof::Passcode { device: device_id(1), moving_factor: 0 });
+    replica.now += 15 * 60_000;
+    assert_eq!(replica.apply(app(7, &[])), refused(Refusal::AccessUnknown));
+}
+
+#[test]
+fn the_link_in_a_notice_ends_after_a_week_though_nothing_else_happens() {
+    let mut replica = with_session();
+    replica.apply(own(1, Command::RevokeDevice { device: device_id(2) }));
+    let (notice, _) = replica.state.notices().untold().next().expect("she is told");
+    replica.now += NOTICE_MS;
+    assert_eq!(replica.apply(Command::Object { notice }), refused(Refusal::NoticeUnknown));
+}
+
+#[test]
+fn a_login_that_was_not_hers_blocks_her_as_a_fraud_in_the_app_does() {
+    let mut replica = with_session();
+    let disown = |n, user| {
+        let (user, session, reason) = (user_id(user), access_id(SESSION), "login 0".into());
+        own(n, Command::DisownLogin { user, session, reason })
+    };
+    let is_blocked = |it: &Replica| it.state.user(user_id(1)).expect("alice").block.is_some();
+    assert_eq!(replica.apply(disown(1, 2)), refused(Refusal::NoChange));
+    assert_eq!((replica.apply(disown(2, 1)), is_blocked(&replica)), (Applied::Done, false));
+    replica.apply(set("fraud.block_days", "1"));
+    assert_eq!((replica.apply(disown(3, 1)), is_blocked(&replica)), (Applied::Done, true));
+}
+
+#[test]
+fn what_a_thief_has_begun_ends_when_an_administrator_steps_in() {
+    let change = UserChange { password: Some(None), ..UserChange::default() };
+    for command in [
+        Command::ChangeUser { user: user_id(1), change },
+        Command::RevokeDevice { device: device_id(1) },
+        make_auditor(),
+    ] {
+        let mut replica = with_session();
+        replica.apply(own(1, begin(NewMethod::Device(hotp_device(9)), &[])));
+        let (actor, request) = (Actor::Local { node: 1, name: "root".into() }, request_id(2_000));
+        let change = Change { request, since: 0, actor, from: "".into(), command: command.clone() };
+        assert_eq!(replica.apply(Command::Change(Box::new(change))), Applied::Done);
+        let verdict = replica.verdict(tries(5, 9, 0));
+        assert_eq!(verdict, Verdict::Refused(Reason::DeviceRevoked), "{command:?}");
+    }
+}
+
+#[test]
+fn the_passcode_of_an_app_never_passes_for_an_approval() {
+    let mut replica = Replica::with_alice();
+    let remembering = Some(Remembering { scope: Scope::User, for_ms: 60_000 });
+    let client = |id, name: &str, policy| {
+        Command::EditClient(PutClient { id, name: name.into(), policy, ..put_program(0) })
+    };
+    for command in [
+        invite(7),
+        activate(7, 9),
+        Command::GiveAppKey { device: device_id(9), key: Sealed::new(b"sealed") },
+        make_auditor(),
+        client(CONSOLE, "console", only(Factor::App)),
+        client(PORTAL, "portal", ClientPolicy { remembering, ..only(Factor::Totp) }),
+    ] {
+        assert_eq!(replica.apply(command), Applied::Done);
+    }
+    let second = Proof::Passcode { device: device_id(9), moving_factor: replica.step() };
+    let client_revision = replica.index();
+    let login = Conclude { client_revision, ..portal_login(&replica.state, 1, second) };
+    let attempt = replica.decide(login).attempt;
+    assert_eq!(replica.apply(open_session(attempt)), Applied::Done);
+    let (state, wants_app) = (&replica.state, ClientPolicy { remembering, ..only(Factor::App) });
+    assert!(!state.may_change_methods(user_id(1), access_id(SESSION)));
+    assert!(!remembers(state, state.time(), &wants_app, user_id(1), client_id(1), None));
 }

@@ -207,6 +207,8 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::RoleInUse(_)
         | Refusal::SignInUnknown
         | Refusal::NotOffered
+        | Refusal::PortalClosed
+        | Refusal::TooManyApps
         | Refusal::LastMethod
         | Refusal::FeatureDisabled(_) => (StatusCode::CONFLICT, "conflict"),
         Refusal::ChangedMeanwhile => (StatusCode::CONFLICT, "changed"),

@@ -114,6 +114,11 @@ impl Scene {
         self.world.hosts.iter().for_each(|node| turmoil::partition(node.name.as_str(), host));
     }
 
+    /// Ends that.
+    pub(crate) fn repair(&self, host: &str) {
+        self.world.hosts.iter().for_each(|node| turmoil::repair(node.name.as_str(), host));
+    }
+
     /// Delivers the messages that were held back.
     pub(crate) fn release(&self, host: &str) {
         self.world.hosts.iter().for_each(|node| turmoil::release(node.name.as_str(), host));

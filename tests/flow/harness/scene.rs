@@ -240,16 +240,17 @@ impl Scene {
 async fn software(host: Rc<Host>) -> turmoil::Result {
     let one = host.clone();
     spawn_local(async move {
-        let logins = loop {
-            let running = one.running.borrow().as_ref().map(|node| node.logins.clone());
+        let (logins, admin) = loop {
+            let running =
+                one.running.borrow().as_ref().map(|node| (node.logins.clone(), node.admin.clone()));
             match running {
-                Some(logins) => break logins,
+                Some(parts) => break parts,
                 None => sleep(TICK).await,
             }
         };
         let stop = CancellationToken::new();
         let concluding = logins.clone().conclude_unanswered(stop.clone());
-        tokio::join!(concluding, logins.take_text_news(stop));
+        tokio::join!(concluding, admin.tell_people(stop.clone()), logins.take_text_news(stop));
     });
     host::software(host).await
 }

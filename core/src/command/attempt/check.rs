@@ -114,7 +114,7 @@ fn check_again(
     let Some(verdict @ Verdict::Accepted(accepted)) = earlier else {
         return Verdict::Refused(Reason::PasscodeUsed).into();
     };
-    match accepted.device().map(|device| held(state, command, policy, device)) {
+    match accepted.device().map(|_| owned(state, command, policy, state.shown_by(accepted))) {
         Some(Err(reason)) => Verdict::Refused(reason).into(),
         Some(Ok(_)) | None => Ruling { again: Some(before.attempt), ..verdict.into() },
     }
@@ -146,9 +146,8 @@ fn check_renewed(
     let still_counts = || {
         let shown = command.challenge.and_then(|one| shown_before(state, one.id, attempt));
         shown.is_some_and(|(first, second)| {
-            let device = second.device();
             check_first(state, command, policy, first).is_ok()
-                && device.is_some_and(|device| held(state, command, policy, device).is_ok())
+                && owned(state, command, policy, state.shown_by(second)).is_ok()
         })
     };
     let counts = !state.is_exact() || Mutant::TrustRenewed.lives() || still_counts();
@@ -473,6 +472,13 @@ fn check_second(
                 true => Ok(Verdict::Accepted(Acceptance::TrustedNetwork)),
                 false => Err(Stale),
             }
+        }
+        Proof::Exempt(Exemption::Unenrolled)
+            if command
+                .user
+                .is_some_and(|user| policy::is_invited(state, command.asker, user, at.now)) =>
+        {
+            Err(Stale)
         }
         Proof::Exempt(exemption) => match is_exempt(state, at, command, policy, exemption) {
             true => Ok(Verdict::Accepted(Acceptance::Exempt(exemption))),

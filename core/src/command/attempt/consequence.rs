@@ -47,11 +47,12 @@ pub(super) fn settle(state: &mut State, at: Moment, command: &Conclude, verdict:
         Verdict::Accepted(accepted) => {
             use_up(state, at, command.finding);
             // A login that goes on with a new PIN has shown its device before.
-            let device = accepted.device().or_else(|| match so_far {
-                Some(SoFar::Shown { second, .. }) => second.device(),
-                _ => None,
-            });
-            if let Some(device) = device {
+            let shown = match so_far {
+                Some(SoFar::Shown { second, .. }) if accepted.device().is_none() => second,
+                _ => accepted,
+            };
+            // A remembered login names only its device, so an app's passcode would pass for an approval.
+            if let Some(device) = shown.device().filter(|_| state.app_token_of(shown).is_none()) {
                 remember(state, at, command, user, device);
             }
             forgive(state, user, accepted, command.finding);

@@ -49,7 +49,7 @@ pub(super) fn add(table: Table) -> Table {
 }
 
 async fn portal(Stranger(admin): Stranger) -> Answer<Json<watchword_admin::PortalView>> {
-    Ok(Json(admin.portal()))
+    Ok(Json(admin.portal().await?))
 }
 
 /// An objection to a change.

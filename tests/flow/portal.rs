@@ -1,0 +1,80 @@
+//! What people do about their own accounts, where time and providers matter.
+
+use watchword_admin::{
+    AccountEdit, Admin, AdminError, By, EnrolmentAnswer, EnrolmentSpec, InvitationSpec, SignIn,
+};
+use watchword_core::device::Contact;
+use watchword_sim::carrier::CARRIER;
+
+use crate::harness::{Outcome as _, flow, minutes, text};
+
+const PASSWORD: &str = "correct horse";
+const NUMBER: &str = "+442079460123";
+
+fn sign_in(passcode: Option<String>) -> SignIn {
+    let (username, password) = ("jo".to_owned(), text(PASSWORD));
+    SignIn { username, password, passcode, portal: true, ..SignIn::default() }
+}
+
+/// The operations of Jo, who signs in to the portal with this passcode.
+async fn jo(admin: Admin, passcode: Option<String>) -> Result<Admin, AdminError> {
+    let secret = admin.sign_in(sign_in(passcode)).await?.secret.expect("a session");
+    let actor = admin.holder(&secret).await?.expect("its holder");
+    Ok(admin.by(By::new(actor, "", None)))
+}
+
+#[test]
+fn a_person_hears_of_a_change_though_the_provider_was_away_and_the_node_restarts() {
+    flow(async |at| {
+        let carrier = at.carrier().await;
+        let passcode = at.user("jo").with_password(PASSWORD).with_hotp().await.passcode(0);
+        at.add_phone("jo", NUMBER, Contact::Text).await;
+        at.cut(CARRIER);
+        let edit = AccountEdit { pin: text("8302"), ..AccountEdit::default() };
+        let change = async |admin| jo(admin, Some(passcode)).await?.edit_account(edit).await;
+        at.admin(change).await.done();
+        at.wait(minutes(2)).await;
+        assert!(carrier.errands().is_empty());
+        at.repair(CARRIER);
+        at.restart().await;
+        let (number, said) = carrier.text(0).await;
+        assert!(number == NUMBER[1..] && said.contains("new%20PIN"), "{number}: {said}");
+    });
+}
+
+#[test]
+fn an_invited_person_needs_the_code_and_it_counts_once() {
+    flow(async |at| {
+        at.user("jo").with_password(PASSWORD).await;
+        let enrol = async |admin: Admin| {
+            let code =
+                admin.invite_app("jo", InvitationSpec { seconds: 600, mail: false }).await?.code;
+            let asked = admin.sign_in(sign_in(None)).await?;
+            assert_eq!((asked.secret, asked.login.ways), (None, vec!["invitation".to_owned()]));
+            let answer = SignIn { login: asked.login.id, ..sign_in(Some(code)) };
+            assert!(admin.sign_in(answer).await?.secret.is_some());
+            admin.sign_in(sign_in(None)).await
+        };
+        assert!(at.admin(enrol).await.done().login.ways.is_empty());
+    });
+}
+
+#[test]
+fn a_password_is_not_enough_to_have_texts_sent_without_end() {
+    flow(async |at| {
+        let carrier = at.carrier().await;
+        at.user("jo").with_password(PASSWORD).await;
+        let flood = async |admin| {
+            let jo = jo(admin, None).await?;
+            for _ in 0..20 {
+                let (kind, number) = ("text".to_owned(), NUMBER.to_owned());
+                let tried = jo.enrol(EnrolmentSpec { kind, number, ..Default::default() }).await?;
+                let wrong = EnrolmentAnswer { answer: text("0"), ..Default::default() };
+                jo.answer_enrolment(&tried.id, wrong).await?;
+            }
+            Ok(())
+        };
+        assert!(at.admin(flood).await.refused().starts_with("too many numbers"));
+        assert_eq!(carrier.errands().len(), 10);
+    });
+}
