@@ -43,7 +43,8 @@ pub(super) fn run(args: &PortalArgs) -> Done {
     let config = PortalConfig::read(&args.config)?;
     logging::start(&config.log)?;
     leave_no_core_file()?;
-    let router = router(&config)?;
+    let remote = remote(&config)?;
+    let router = router(&remote);
     let HttpsConfig { listen, local_listen, certificate_file, key_file, proxies, .. } =
         &config.https;
     let shown = Arc::new(ShownCertificate::read(certificate_file, key_file)?);
@@ -63,6 +64,7 @@ pub(super) fn run(args: &PortalArgs) -> Done {
         tracing::info!(address = %listener.local_addr()?, "the portal is served");
         tasks.spawn(server(router).over_tls(tls).serve(Door::Tcp(listener), stop.clone()));
         tasks.spawn(shown.clone().follow(stop.clone()));
+        tasks.spawn(stop.clone().run_until_cancelled_owned(remote.watch(web::SDK_PATH)));
         let mut hangup = tokio::signal::unix::signal(SignalKind::hangup())?;
         let signal = loop {
             tokio::select! {
@@ -83,15 +85,18 @@ async fn bind(address: &std::net::SocketAddr) -> Result<TcpListener, Failure> {
     bound.map_err(|error| Failure::new(format!("cannot listen at {address}: {error}")))
 }
 
-/// The pages, and the way to the nodes for phones and providers.
-fn router(config: &PortalConfig) -> Result<Router, Failure> {
+fn remote(config: &PortalConfig) -> Result<Arc<Remote>, Failure> {
     let authority = |(host, port): (Arc<str>, u16)| {
         let host = if host.contains(':') { format!("[{host}]") } else { host.to_string() };
         Ok(format!("{host}:{port}").parse::<Authority>()?)
     };
     let nodes = addresses(&config.nodes)?.into_iter().map(authority);
     let nodes = nodes.collect::<Result<Vec<_>, Failure>>()?;
-    let remote = Remote::new(nodes, tls_client(&trust(config.ca_file.as_deref())?)?);
+    Ok(Remote::new(nodes, tls_client(&trust(config.ca_file.as_deref())?)?))
+}
+
+/// The pages, and the way to the nodes for phones and providers.
+fn router(remote: &Arc<Remote>) -> Router {
     let (apps, to_portal) = (remote.clone(), || async { Redirect::to(PORTAL_PAGE) });
     let pass = any(move |request| apps.clone().pass(request));
     let router = Router::new()
@@ -99,7 +104,7 @@ fn router(config: &PortalConfig) -> Result<Router, Failure> {
         .route(APP_PAGE.trim_end_matches('/'), pass.clone())
         .route(APP_PAGE, pass.clone())
         .route(&format!("{APP_PAGE}{{*rest}}"), pass);
-    Ok(web::with_pages(router, PORTAL_PATH, pages::router(remote.api(web::SDK_PATH))))
+    web::with_pages(router, PORTAL_PATH, pages::router(remote.api(web::SDK_PATH)))
 }
 
 /// Applies the log level and the certificate that the file names now.

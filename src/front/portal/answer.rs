@@ -2,21 +2,54 @@
 
 use askama::Template;
 use axum::http::StatusCode;
-use axum::response::Response;
-use chrono::{DateTime, Utc};
+use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
-use watchword_admin::{LoginView, PasskeySignature};
+use watchword_admin::{EnrolmentView, LoginView, PasskeySignature};
 
-use super::page::{Page, show};
+use super::page::{Page, Shown, show};
+use super::visitor::Visitor;
+
+/// How long a page waits for an answer before it asks again, in seconds.
+const WAIT_SECONDS: u64 = 20;
+
+/// What the address of a question says.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct Step {
+    /// How the visitor wants to answer, if not as asked.
+    pub(crate) way: String,
+    /// Whether a page that is open waits for a change.
+    pub(crate) wait: bool,
+    /// What that page asks for.
+    asks: String,
+}
+
+impl Step {
+    pub(crate) fn wait_seconds(&self) -> u64 {
+        if self.wait { WAIT_SECONDS } else { 0 }
+    }
+
+    /// Answers a page that waits: it stays while the login `asks` the same, or else loads `at`.
+    pub(crate) fn after_waiting(
+        &self,
+        visitor: &Visitor,
+        asks: Option<&str>,
+        at: &str,
+    ) -> Response {
+        if asks == Some(&self.asks) {
+            StatusCode::NO_CONTENT.into_response()
+        } else {
+            visitor.go(at)
+        }
+    }
+}
 
 /// What somebody has answered.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct Answer {
-    /// What was typed.
+    /// A code, a PIN or the answer to a question.
     answer: String,
-    /// The login that the page has asked for.
-    login: String,
     /// Another way to be asked: `app`, `call`, `text` or `?`.
     ask: String,
     /// A signature of a passkey, in four parts.
@@ -31,11 +64,6 @@ impl Answer {
     pub(crate) fn typed(&self) -> Option<String> {
         let said = if self.ask.is_empty() { &self.answer } else { &self.ask };
         Some(said.trim().to_owned()).filter(|said| !said.is_empty())
-    }
-
-    /// The login that it belongs to, if the page has named one.
-    pub(crate) fn login(&self) -> Option<String> {
-        Some(self.login.clone()).filter(|login| !login.is_empty())
     }
 
     /// The signature of a passkey.
@@ -56,10 +84,8 @@ pub(crate) struct Question<'a> {
     pub(crate) way: &'a str,
     /// Where the page is, behind the path of the portal. The answer goes there, too.
     pub(crate) at: &'a str,
-    /// Where to begin again.
-    pub(crate) back: &'a str,
-    /// Whether the person is signing in, and may have lost the phone.
-    pub(crate) is_sign_in: bool,
+    /// The new method that is tried. Nothing else can answer then.
+    pub(crate) trial: Option<&'a EnrolmentView>,
 }
 
 /// The user answers elsewhere, and the page waits.
@@ -70,8 +96,7 @@ struct Waiting<'a> {
     question: &'a Question<'a>,
     asks: &'a str,
     title: String,
-    seconds: i64,
-    has_other: bool,
+    seconds: u64,
 }
 
 /// The user types something, or touches a passkey.
@@ -84,9 +109,6 @@ struct Code<'a> {
     hint: String,
     /// Whether the field takes digits only.
     is_number: bool,
-    /// Whether there is anything to type. Some people have only passkeys.
-    is_typed: bool,
-    has_other: bool,
 }
 
 /// The ways in which somebody can answer.
@@ -108,90 +130,68 @@ impl Question<'_> {
         self.login.ways.iter().any(|one| one == way)
     }
 
-    /// Whether the sign-in may fail for want of a phone. A new PIN is asked for when all else was right.
+    /// Whether the person may be stuck for want of a phone. A new PIN is asked for when all else was right.
     fn may_need_phone(&self) -> bool {
-        self.is_sign_in && self.login.asks.as_deref() != Some("pin")
+        self.trial.is_none() && self.login.asks.as_deref() != Some("pin")
     }
 
     fn has_other(&self) -> bool {
-        let asked = self.login.asks.as_deref().unwrap_or_default();
-        self.login.ways.iter().any(|way| way != asked && way != "passkey")
+        self.trial.is_none() && self.login.ways.len() > 1
     }
 
-    /// Whether the user types something, unless a passkey answers.
-    fn is_typed(&self) -> bool {
-        !self.way.is_empty()
-            || self.login.asks.as_deref() != Some("passcode")
-            || self.offers("passcode")
-    }
-
-    /// Shows the page.
-    pub(crate) fn show(&self, page: Page) -> Response {
-        let status =
-            if page.flaw.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
-        let has_other = self.has_other();
+    /// The way in which the page asks. For people who have no token, the nodes ask for a passcode and mean
+    /// what else can answer.
+    fn asks(&self) -> &str {
         match (self.way, self.login.asks.as_deref().unwrap_or_default()) {
-            ("other", _) => show(status, &Ways { page, question: self }),
-            ("", asks @ ("app" | "call" | "reply")) => {
-                let (seconds, title) = (
-                    self.seconds(),
-                    match asks {
-                        "app" => page.say("Confirm on your phone"),
-                        "call" => page.say("We are calling you"),
-                        _ => page.say("Answer our text"),
-                    },
-                );
-                show(status, &Waiting { page, question: self, asks, title, seconds, has_other })
+            ("", "passcode") => {
+                let mut ways = ["passcode", "passkey", "invitation", "codes"].into_iter();
+                ways.find(|way| self.offers(way)).unwrap_or("passcode")
             }
-            (way, asks) => {
-                let (title, hint, is_number) = self.words(&page, way, asks);
-                let is_typed = self.is_typed();
-                let code =
-                    Code { page, question: self, title, hint, is_number, is_typed, has_other };
-                show(status, &code)
-            }
+            ("", asks) => asks,
+            (way, _) => way,
         }
     }
 
-    /// How long the user may still take.
-    fn seconds(&self) -> i64 {
-        let expires = self.login.expires.as_deref().unwrap_or_default();
-        let expires = DateTime::parse_from_rfc3339(expires);
-        expires.map_or(0, |until| (until.to_utc() - Utc::now()).num_seconds().max(0))
+    /// Shows the page.
+    pub(crate) fn show(&self, page: Page) -> Shown {
+        let (question, asks) = (self, self.asks());
+        let title = match asks {
+            "other" => return show(&Ways { page, question }),
+            "app" => page.say("Confirm on your phone"),
+            "call" => page.say("We are calling you"),
+            "reply" => page.say("Answer our text"),
+            _ => {
+                let (title, hint, is_number) = self.words(&page, asks);
+                return show(&Code { page, question, title, hint, is_number });
+            }
+        };
+        let seconds = page.seconds_until(self.login.expires.as_deref().unwrap_or_default());
+        show(&Waiting { page, question, asks, title, seconds })
     }
 
-    /// Title and hint for what is typed, and whether it is a number.
-    fn words(&self, page: &Page, way: &str, asks: &str) -> (String, String, bool) {
-        match (way, asks) {
-            ("codes", _) => (
+    /// Title and hint for the field, and whether it takes a number.
+    fn words(&self, page: &Page, asks: &str) -> (String, String, bool) {
+        let prompt = self.login.prompt.as_deref().filter(|_| self.way.is_empty());
+        let prompt = prompt.map(|prompt| page.say(prompt));
+        let asked = || prompt.clone().unwrap_or_else(|| page.say("Code"));
+        match asks {
+            "codes" => (
                 page.say("Enter a recovery code"),
                 page.say("It is on the sheet that you have kept. Each code works once."),
                 false,
             ),
-            ("invitation", _) => (
+            "invitation" => (
                 page.say("Enter the code from your help desk"),
                 page.say("It has 16 letters and digits, and works once."),
                 false,
             ),
-            ("", "text") => {
-                let prompt = self.login.prompt.clone().unwrap_or_default();
-                (page.say("Enter the code from the text"), prompt, true)
-            }
-            ("", "pin") => {
-                let prompt = self.login.prompt.clone().unwrap_or_default();
-                (page.say("Choose a new PIN"), prompt, true)
-            }
-            ("", "question") => {
-                let prompt = self.login.prompt.clone().unwrap_or_default();
-                (page.say("Answer your question"), prompt, false)
-            }
-            _ if !self.is_typed() => (page.say("Use your passkey"), String::new(), false),
+            "text" => (page.say("Enter the code from the text"), asked(), true),
+            "pin" => (page.say("Choose a new PIN"), asked(), true),
+            "question" => (page.say("Answer your question"), asked(), false),
+            "passkey" => (page.say("Use your passkey"), String::new(), false),
             _ => {
-                let hint = self.login.prompt.clone().filter(|_| asks == "passcode");
-                let hint = hint.unwrap_or_else(|| {
-                    page.say("Your token or an app on your phone shows it. If you have a PIN, type it behind the code.")
-                });
-                (page.say("Enter your code"), hint, true)
+                let usual = page.say("Your token or an app on your phone shows it. If you have a PIN, type it behind the code.");
+                (page.say("Enter your code"), prompt.unwrap_or(usual), true)
             }
         }
     }

@@ -1,19 +1,24 @@
 //! The files that pages load.
 
-use std::sync::LazyLock;
+use std::io::Read;
+use std::sync::{Arc, LazyLock};
 
 use axum::Router;
-use axum::http::StatusCode;
+use axum::body::Bytes;
 use axum::http::header::{
-    CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, X_CONTENT_TYPE_OPTIONS,
+    ACCEPT_ENCODING, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_SECURITY_POLICY, CONTENT_TYPE, VARY,
+    X_CONTENT_TYPE_OPTIONS,
 };
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use data_encoding::{BASE64, HEXLOWER};
+use flate2::Compression;
+use flate2::read::GzEncoder;
 use sha2::{Digest, Sha256};
 
-use super::Portal;
 use super::visitor::Visitor;
+use super::{Portal, colour};
 
 const SCRIPT: &str = "text/javascript; charset=utf-8";
 const STYLE: &str = "text/css; charset=utf-8";
@@ -40,14 +45,36 @@ pub(crate) fn version() -> &'static str {
 pub(crate) fn router() -> Router<Portal> {
     let mut router = Router::new().route("/colour.css", get(colour)).route("/logo", get(logo));
     for (path, kind, content) in FILES {
-        let headers =
-            [(CONTENT_TYPE, kind), (CACHE_CONTROL, "public, max-age=31536000, immutable")];
-        router = router.route(path, get(move || async move { (headers, content) }));
+        let packed = Arc::new(LazyLock::new(move || gzip(content)));
+        let file = move |asked: HeaderMap| async move {
+            let headers = [
+                (CONTENT_TYPE, kind),
+                (CACHE_CONTROL, "public, max-age=31536000, immutable"),
+                (VARY, "accept-encoding"),
+            ];
+            match takes_gzip(&asked).then(|| Option::clone(&packed)).flatten() {
+                Some(packed) => (headers, [(CONTENT_ENCODING, "gzip")], packed).into_response(),
+                None => (headers, content).into_response(),
+            }
+        };
+        router = router.route(path, get(file));
     }
     router
 }
 
-/// The organisation's own logo. Whoever opens it by itself runs no script that is in it.
+fn takes_gzip(headers: &HeaderMap) -> bool {
+    let taken = headers.get(ACCEPT_ENCODING).and_then(|taken| taken.to_str().ok());
+    taken.is_some_and(|taken| taken.split(',').any(|one| one.trim() == "gzip"))
+}
+
+/// Only these files are packed. The length of a packed page would tell something about its secrets.
+fn gzip(content: &str) -> Option<Bytes> {
+    let mut packed = Vec::new();
+    GzEncoder::new(content.as_bytes(), Compression::best()).read_to_end(&mut packed).ok()?;
+    Some(packed.into())
+}
+
+/// The organisation's own logo. A browser that opens it by itself runs no script that is in it.
 async fn logo(visitor: Visitor) -> Response {
     let page = visitor.page().await;
     let picture = page.logo().strip_prefix("data:").and_then(|uri| {
@@ -66,7 +93,6 @@ async fn logo(visitor: Visitor) -> Response {
 
 /// The organisation's own colour.
 async fn colour(visitor: Visitor) -> Response {
-    let colour = visitor.page().await.colour();
-    let style = format!(":root {{ --accent: {colour}; --on-accent: #ffffff; }}");
+    let style = colour::style(visitor.page().await.colour()).unwrap_or_default();
     ([(CONTENT_TYPE, STYLE), (CACHE_CONTROL, "public, max-age=60")], style).into_response()
 }

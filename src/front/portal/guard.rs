@@ -14,17 +14,17 @@ pub(crate) async fn check(request: Request, next: Next) -> Response {
     let host = request.uri().authority().map(ToString::to_string);
     match request.method().is_safe() || is_own(request.headers(), host.as_deref()) {
         true => next.run(request).await,
-        false => {
-            let reason =
-                "This form was sent by another site. Open the portal yourself, and try again.";
-            (StatusCode::FORBIDDEN, reason).into_response()
-        }
+        false => StatusCode::FORBIDDEN.into_response(),
     }
 }
 
 /// Whether the page that sends a form is on the host that it asks.
 fn is_own(headers: &HeaderMap, authority: Option<&str>) -> bool {
     let header = |name| headers.get(name).and_then(|value| value.to_str().ok());
+    // The browser's own word holds also behind a proxy that names another host.
+    if let Some(site) = header("sec-fetch-site") {
+        return site == "same-origin";
+    }
     let host = header(HOST.as_str()).or(authority);
     let origin = header(ORIGIN.as_str()).and_then(|origin| origin.split_once("://"));
     matches!((host, origin), (Some(host), Some((_, origin))) if host.eq_ignore_ascii_case(origin))

@@ -7,15 +7,26 @@
 //! Everything works without script. With script, htmx waits until somebody has answered elsewhere, and
 //! leads to the next page.
 
-mod account;
+mod activity;
 mod add;
 mod answer;
+mod colour;
+mod confirm;
+mod fallback;
 mod file;
 mod guard;
+mod home;
+mod method;
+mod new_phone;
 mod nodes;
 mod page;
+mod person;
+mod preference;
+mod qr;
 mod remote;
 mod sign_in;
+mod trial;
+mod trouble;
 mod visitor;
 mod words;
 
@@ -23,7 +34,8 @@ use std::sync::Arc;
 
 use axum::Router;
 use axum::extract::DefaultBodyLimit;
-use axum::middleware::from_fn;
+use axum::http::StatusCode;
+use axum::middleware::{from_fn, from_fn_with_state};
 use axum::routing::{get, post};
 pub use nodes::{Ask, Nodes};
 pub use remote::Remote;
@@ -45,28 +57,31 @@ pub(crate) struct Portal {
 pub fn router(nodes: Nodes) -> Router {
     let portal = Portal { nodes, look: Arc::default() };
     let pages = Router::new()
-        .route("/", get(account::home))
+        .route("/", get(home::home))
         .route("/sign-in", post(sign_in::begin))
         .route("/sign-in/next", get(sign_in::next).post(sign_in::answer))
         .route("/sign-out", post(sign_in::sign_out))
-        .route("/confirm", get(sign_in::confirm).post(sign_in::answer_confirm))
+        .route("/confirm", get(confirm::ask).post(confirm::begin))
+        .route("/confirm/next", get(confirm::next).post(confirm::answer))
         .route("/add", get(add::choose).post(add::begin))
-        .route("/add/passkey", get(add::passkey))
         .route("/add/{kind}", get(add::describe))
-        .route("/add/try/{id}", get(add::next).post(add::answer))
-        .route("/new-phone", get(add::new_phone))
-        .route("/methods/{id}", get(account::method).post(account::change_method))
-        .route("/codes", get(account::about_codes).post(account::make_codes))
-        .route("/questions", get(account::questions).post(account::set_questions))
-        .route("/pin", get(account::pin).post(account::set_pin))
-        .route("/language", get(account::language).post(account::set_language))
-        .route("/bypass", get(account::bypass).post(account::grant_bypass))
-        .route("/sign-ins", get(account::sign_ins))
-        .route("/sign-ins/{number}", get(account::suspicion).post(account::disown))
-        .route("/sessions", get(account::sessions).post(account::end_session))
-        .route("/not-me/{link}", get(account::objection).post(account::object))
-        .fallback(page::nowhere)
+        .route("/add/try/{id}", get(trial::next).post(trial::answer))
+        .route("/new-phone", get(new_phone::ask).post(new_phone::begin))
+        .route("/methods/{id}", get(method::choices).post(method::change))
+        .route("/codes", get(fallback::codes).post(fallback::make_codes))
+        .route("/questions", get(fallback::questions).post(fallback::set_questions))
+        .route("/bypass", get(fallback::bypass).post(fallback::grant_bypass))
+        .route("/bypass/end", post(fallback::end_bypass))
+        .route("/pin", get(preference::pin).post(preference::set_pin))
+        .route("/language", get(preference::language).post(preference::set_language))
+        .route("/sign-ins", get(activity::sign_ins))
+        .route("/sign-ins/{number}", get(activity::suspicion).post(activity::disown))
+        .route("/sessions", get(activity::sessions))
+        .route("/sessions/{id}", post(activity::end_session))
+        .route("/not-me/{link}", get(activity::objection).post(activity::object))
+        .fallback(StatusCode::NOT_FOUND)
         .layer(from_fn(guard::check))
+        .layer(from_fn_with_state(portal.clone(), trouble::explain))
         .layer(DefaultBodyLimit::max(FORM_BYTES_MAX))
         .with_state(portal.clone());
     pages.merge(file::router().with_state(portal))

@@ -1,16 +1,20 @@
 //! Asks the nodes, through their API for programs.
 
+use std::fmt;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use axum::body::{Body, to_bytes};
+use axum::body::{Body, Bytes, to_bytes};
 use axum::http::header::{AUTHORIZATION, CONTENT_TYPE};
-use axum::http::{Method, Request, Response, StatusCode};
-use data_encoding::HEXLOWER;
+use axum::http::request::Builder;
+use axum::http::{Request, Response};
+use data_encoding::{DecodeError, HEXLOWER};
 use futures::future::BoxFuture;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use watchword_base::random;
+use watchword_admin::{SignIn, SignedIn};
+use watchword_base::error_chain::chain;
+use watchword_base::{random, throttle};
 
 use super::remote::REQUEST_KEY;
 
@@ -25,12 +29,18 @@ const ANSWER_BYTES_MAX: usize = 1024 * 1024;
 pub struct Nodes(Arc<Ask>);
 
 /// Why a node has not done what it was asked for.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Problem {
-    /// The kind of problem, which never changes.
-    pub(crate) code: String,
-    /// What to tell the person, in English.
-    pub(crate) message: String,
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Problem {
+    /// Nobody is signed in any more.
+    SignedOut,
+    /// The person must show the second factor again first.
+    SecondFactor,
+    /// No node can decide now.
+    Unavailable,
+    /// What the request is about has ended. With the node's words, in English.
+    Gone(String),
+    /// Anything else, with the node's words.
+    Refused(String),
 }
 
 /// An error as the API tells it.
@@ -42,19 +52,57 @@ struct Told {
 }
 
 impl Problem {
-    /// Nobody is signed in any more.
-    pub(crate) fn is_signed_out(&self) -> bool {
-        self.code == "unauthorized"
+    /// What to say above the form that was sent. An error: filling it in again would not help.
+    pub(crate) fn flaw(self) -> Result<String, Self> {
+        match self {
+            Self::Refused(flaw) => Ok(flaw),
+            Self::SignedOut | Self::SecondFactor | Self::Unavailable | Self::Gone(_) => Err(self),
+        }
     }
 
-    /// The second factor must be shown again first.
-    pub(crate) fn needs_second(&self) -> bool {
-        self.code == "second_factor"
+    /// `None` in place of [`Problem::Gone`].
+    pub(crate) fn unless_gone<T>(answer: Result<T, Self>) -> Result<Option<T>, Self> {
+        match answer {
+            Err(Self::Gone(_)) => Ok(None),
+            answer => answer.map(Some),
+        }
     }
 
-    fn unavailable() -> Self {
-        let message = "This does not work at the moment. Try again in a minute.".to_owned();
-        Self { code: "unavailable".to_owned(), message }
+    /// A fault that is no visitor's. Operators read what it was.
+    fn broken(error: impl std::error::Error) -> Self {
+        throttle::once_a_second("portal", |suppressed| {
+            tracing::warn!(
+                error = chain(&error),
+                suppressed,
+                "a page got no answer that it can read"
+            );
+        });
+        Self::Unavailable
+    }
+}
+
+/// An id in the address of a page. It has only hexadecimal digits, so it is safe in a path of the API.
+#[derive(Deserialize)]
+#[serde(try_from = "String")]
+pub(crate) struct Id(String);
+
+impl Id {
+    pub(crate) fn is(&self, id: &str) -> bool {
+        self.0 == id
+    }
+}
+
+impl TryFrom<String> for Id {
+    type Error = DecodeError;
+
+    fn try_from(text: String) -> Result<Self, DecodeError> {
+        HEXLOWER.decode(text.as_bytes()).map(|_| Self(text))
+    }
+}
+
+impl fmt::Display for Id {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
     }
 }
 
@@ -75,7 +123,7 @@ impl Nodes {
 
 impl Caller<'_> {
     pub(crate) async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Problem> {
-        self.ask(Method::GET, path, None::<()>).await
+        read(&self.ask(Request::get(path), None).await?)
     }
 
     pub(crate) async fn post<T: DeserializeOwned>(
@@ -83,67 +131,68 @@ impl Caller<'_> {
         path: &str,
         body: impl Serialize,
     ) -> Result<T, Problem> {
-        self.ask(Method::POST, path, Some(body)).await
+        read(&self.ask(repeatable(Request::post(path))?, Some(written(body)?)).await?)
     }
 
-    /// Has a node do something that needs no details.
-    pub(crate) async fn ask_nothing<T: DeserializeOwned>(&self, path: &str) -> Result<T, Problem> {
-        self.ask(Method::POST, path, Some(serde_json::json!({}))).await
+    /// Posts something whose answer says nothing that a page needs.
+    pub(crate) async fn tell(&self, path: &str, body: impl Serialize) -> Result<(), Problem> {
+        self.ask(repeatable(Request::post(path))?, Some(written(body)?)).await.map(drop)
     }
 
-    pub(crate) async fn patch<T: DeserializeOwned>(
-        &self,
-        path: &str,
-        body: impl Serialize,
-    ) -> Result<T, Problem> {
-        self.ask(Method::PATCH, path, Some(body)).await
+    pub(crate) async fn patch(&self, path: &str, body: impl Serialize) -> Result<(), Problem> {
+        self.ask(repeatable(Request::patch(path))?, Some(written(body)?)).await.map(drop)
     }
 
     pub(crate) async fn delete(&self, path: &str) -> Result<(), Problem> {
-        self.ask::<Option<serde_json::Value>>(Method::DELETE, path, None::<()>).await.map(drop)
+        self.ask(repeatable(Request::delete(path))?, None).await.map(drop)
     }
 
-    async fn ask<T: DeserializeOwned>(
-        &self,
-        method: Method,
-        path: &str,
-        body: Option<impl Serialize>,
-    ) -> Result<T, Problem> {
-        let mut request = Request::builder().method(method).uri(path);
+    /// A step of a sign-in. What the person has typed goes to one node only: at a second one, a wrong
+    /// password would count twice.
+    pub(crate) async fn sign_in(&self, step: SignIn) -> Result<SignedIn, Problem> {
+        match (&step.password, &step.passcode, &step.passkey) {
+            (None, None, None) => self.post("/sessions", step).await,
+            _ => read(&self.ask(Request::post("/sessions"), Some(written(step)?)).await?),
+        }
+    }
+
+    async fn ask(&self, mut request: Builder, json: Option<Body>) -> Result<Bytes, Problem> {
         if let Some(secret) = self.secret {
             request = request.header(AUTHORIZATION, format!("Bearer {secret}"));
-            // If a node dies meanwhile, another one can be asked.
-            if let Ok(key) = random::bytes::<16>() {
-                request = request.header(REQUEST_KEY, HEXLOWER.encode(&key));
-            }
         }
-        let body = match body {
-            Some(body) => {
-                request = request.header(CONTENT_TYPE, "application/json");
-                serde_json::to_vec(&body).map(Body::from).map_err(|_| Problem::unavailable())?
-            }
-            None => Body::empty(),
-        };
-        // What people type may be in the path, but only letters that an address can hold.
-        let request = request.body(body).map_err(|_| Problem {
-            code: "not_found".to_owned(),
-            message: "There is no such page.".to_owned(),
-        })?;
+        if json.is_some() {
+            request = request.header(CONTENT_TYPE, "application/json");
+        }
+        let request = request.body(json.unwrap_or_default()).map_err(Problem::broken)?;
         let answer = (self.nodes.0)(request, self.from).await;
         let status = answer.status();
-        let body = to_bytes(answer.into_body(), ANSWER_BYTES_MAX).await;
-        let body = body.map_err(|_| Problem::unavailable())?;
-        if status.is_success() {
-            let body = if status == StatusCode::NO_CONTENT { &b"null"[..] } else { &body };
-            return serde_json::from_slice(body).map_err(|_| Problem::unavailable());
+        if status.is_server_error() {
+            return Err(Problem::Unavailable);
         }
-        let told: Option<Told> = serde_json::from_slice(&body).ok();
-        Err(match told.filter(|_| !status.is_server_error()) {
-            Some(Told { kind, detail }) => {
-                let code = kind.rsplit('#').next().unwrap_or_default().to_owned();
-                Problem { code, message: detail }
-            }
-            None => Problem::unavailable(),
+        let body = to_bytes(answer.into_body(), ANSWER_BYTES_MAX).await.map_err(Problem::broken)?;
+        if status.is_success() {
+            return Ok(body);
+        }
+        let Told { kind, detail } = read(&body)?;
+        Err(match kind.rsplit('#').next() {
+            Some("unauthorized") => Problem::SignedOut,
+            Some("second_factor") => Problem::SecondFactor,
+            Some("not_found") => Problem::Gone(detail),
+            _ => Problem::Refused(detail),
         })
     }
+}
+
+/// Gives a request a key, so that another node can be asked if the first one dies.
+fn repeatable(request: Builder) -> Result<Builder, Problem> {
+    let key = random::bytes::<16>().map_err(Problem::broken)?;
+    Ok(request.header(REQUEST_KEY, HEXLOWER.encode(&key)))
+}
+
+fn written(body: impl Serialize) -> Result<Body, Problem> {
+    serde_json::to_vec(&body).map(Body::from).map_err(Problem::broken)
+}
+
+fn read<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
+    serde_json::from_slice(body).map_err(Problem::broken)
 }

@@ -1,6 +1,6 @@
 //! What every page has, and how it is sent.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use askama::Template;
@@ -8,9 +8,9 @@ use axum::http::header::{CACHE_CONTROL, HeaderName, LOCATION};
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::{Html, IntoResponse, Response};
 use chrono::{DateTime, Local};
-use serde::Deserialize;
-
+use tokio::time::timeout;
 use watchword_admin::{AccountView, PortalView};
+use watchword_base::clock;
 
 use super::PORTAL_PATH;
 use super::file::version;
@@ -20,6 +20,8 @@ use super::words::Words;
 
 /// How long the look of the pages is remembered.
 const LOOK_LASTS: Duration = Duration::from_secs(10);
+/// How long a page waits for a newer one.
+const LOOK_PATIENCE: Duration = Duration::from_secs(2);
 
 /// Headers that protect a page. It runs only scripts of this site, loads nothing from elsewhere, and
 /// nothing else can contain it. The browser keeps no copy.
@@ -37,13 +39,15 @@ const HEADERS: [(HeaderName, &str); 4] = [
 
 /// How the pages look, as the nodes said lately.
 #[derive(Default)]
-pub(crate) struct Look(Mutex<Option<(tokio::time::Instant, PortalView)>>);
+pub(crate) struct Look(Mutex<Option<(Duration, Arc<PortalView>)>>);
 
 /// What every page has.
 pub(crate) struct Page {
     words: &'static Words,
-    look: PortalView,
-    /// The name of whoever is signed in.
+    look: Arc<PortalView>,
+    /// When a node has told that, by the monotonic clock.
+    seen: Duration,
+    /// The name of the person who is signed in.
     pub(crate) person: Option<String>,
     /// What was wrong with the form that was sent.
     pub(crate) flaw: Option<String>,
@@ -72,8 +76,8 @@ impl Page {
     }
 
     /// The organisation's colour. Empty: Watchword's own.
-    pub(crate) fn colour(&self) -> String {
-        self.look.colour.clone()
+    pub(crate) fn colour(&self) -> &str {
+        &self.look.colour
     }
 
     /// The organisation's logo as a `data:` URI. Empty: Watchword's own.
@@ -92,46 +96,49 @@ impl Page {
         time.map_or_else(|_| rfc3339.to_owned(), |time| time.format("%Y-%m-%d %H:%M").to_string())
     }
 
-    /// The same page, with what was wrong with a form.
-    pub(crate) fn flawed(self, problem: &Problem) -> Self {
-        let flaw = self.say(&problem.message);
-        self.with_flaw(Some(flaw))
+    /// Seconds until a moment, by the nodes' clock. That of this host may be minutes off.
+    pub(crate) fn seconds_until(&self, rfc3339: &str) -> u64 {
+        let [then, seen] = [rfc3339, &self.look.time].map(DateTime::parse_from_rfc3339);
+        let left = then.ok().zip(seen.ok()).and_then(|(then, seen)| (then - seen).to_std().ok());
+        left.unwrap_or_default().saturating_sub(since(self.seen)).as_secs()
     }
 
-    /// The same, in the language of the page already.
-    pub(crate) fn with_flaw(self, flaw: Option<String>) -> Self {
-        Self { flaw, ..self }
+    /// The same page, with what was wrong with a form.
+    pub(crate) fn flawed(self, english: &str) -> Self {
+        Self { flaw: Some(self.say(english)), ..self }
     }
 
     /// The same page, with what has just been done.
-    pub(crate) fn telling(self, news: Option<String>) -> Self {
-        Self { news, ..self }
+    pub(crate) fn telling(self, english: Option<&str>) -> Self {
+        Self { news: english.map(|news| self.say(news)), ..self }
     }
 }
 
+fn since(seen: Duration) -> Duration {
+    clock::monotonic().saturating_sub(seen)
+}
+
 impl Look {
-    async fn seen_by(&self, visitor: &Visitor) -> PortalView {
-        let known = self.0.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        if let Some((since, look)) = &known
-            && since.elapsed() < LOOK_LASTS
-        {
-            return look.clone();
-        }
+    async fn seen_by(&self, visitor: &Visitor) -> (Duration, Arc<PortalView>) {
+        let lock = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_fresh = lock().as_ref().is_some_and(|(seen, _)| since(*seen) < LOOK_LASTS);
         // If no node answers, the pages still look as before.
-        let seen = visitor.api().get::<PortalView>("/portal").await.ok();
-        let look = seen.or(known.map(|(_, look)| look)).unwrap_or_default();
-        let entry = Some((tokio::time::Instant::now(), look.clone()));
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = entry;
-        look
+        if !is_fresh
+            && let Ok(Ok(look)) = timeout(LOOK_PATIENCE, visitor.api().get("/portal")).await
+        {
+            *lock() = Some((clock::monotonic(), Arc::new(look)));
+        }
+        let plain = || PortalView { name: "Watchword".to_owned(), ..PortalView::default() };
+        lock().clone().unwrap_or_else(|| (clock::monotonic(), Arc::new(plain())))
     }
 }
 
 impl Visitor {
     /// A page for somebody who is not signed in.
     pub(crate) async fn page(&self) -> Page {
-        let look = self.portal().look.seen_by(self).await;
+        let (seen, look) = self.portal().look.seen_by(self).await;
         let words = self.words.unwrap_or_else(|| Words::or_english(&look.language));
-        Page { words, look, person: None, flaw: None, news: None }
+        Page { words, look, seen, person: None, flaw: None, news: None }
     }
 
     /// A page for the owner of `account`.
@@ -155,37 +162,17 @@ impl Visitor {
             false => (StatusCode::SEE_OTHER, [(LOCATION, to)]).into_response(),
         }
     }
-
-    /// Says what cannot be done. Leads to the sign-in if that is missing, or to the second factor and
-    /// then back to the page `then`.
-    pub(crate) async fn refuse(&self, problem: &Problem, then: &str) -> Response {
-        if problem.is_signed_out() {
-            return self.signed_out(self.go(""));
-        }
-        if problem.needs_second() {
-            return self.go(&format!("confirm?then={then}"));
-        }
-        let page = self.page().await;
-        let text = page.say(&problem.message);
-        let title = page.say("That did not work");
-        show(StatusCode::CONFLICT, &Message { page, title, text, button: None })
-    }
-
-    /// Nothing has changed since the page was sent, which waits.
-    pub(crate) fn unchanged(&self) -> Response {
-        StatusCode::NO_CONTENT.into_response()
-    }
-
-    /// A page that only says something.
-    pub(crate) async fn tell(&self, title: &str, text: &str) -> Response {
-        let page = self.page().await;
-        let (title, text) = (page.say(title), page.say(text));
-        show(StatusCode::OK, &Message { page, title, text, button: None })
-    }
 }
 
+/// What a handler answers. [`super::trouble`] makes a page of the problem.
+pub(crate) type Shown = Result<Response, Problem>;
+
 /// Sends a page.
-pub(crate) fn show(status: StatusCode, template: &impl Template) -> Response {
+pub(crate) fn show(template: &impl Template) -> Shown {
+    Ok(show_as(StatusCode::OK, template))
+}
+
+pub(crate) fn show_as(status: StatusCode, template: &impl Template) -> Response {
     match template.render() {
         Ok(html) => (status, HEADERS, Html(html)).into_response(),
         // Only the memory could be missing.
@@ -193,48 +180,36 @@ pub(crate) fn show(status: StatusCode, template: &impl Template) -> Response {
     }
 }
 
-/// A page that says something, perhaps with a button.
+/// A page that says something. Its texts are in English, and the template translates them.
 #[derive(Template)]
 #[template(path = "message.html")]
-pub(crate) struct Message {
-    pub(crate) page: Page,
-    pub(crate) title: String,
-    pub(crate) text: String,
-    /// What the button says. It sends an empty form to the same address.
-    pub(crate) button: Option<String>,
+pub(crate) struct Message<'a> {
+    page: Page,
+    title: &'a str,
+    text: &'a str,
+    button: Option<&'a str>,
+    next: Option<&'a str>,
 }
 
-/// What a page was asked for.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-pub(crate) struct Asked {
-    /// The page that comes after this one.
-    pub(crate) then: String,
-    /// How the visitor wants to go on.
-    pub(crate) way: String,
-    /// Whether to wait for a change.
-    pub(crate) wait: bool,
-    /// How the page that waits asks the user.
-    pub(crate) asks: String,
-    /// The method that a new one replaces.
-    pub(crate) replaces: String,
-    /// What was done before.
-    pub(crate) done: String,
-}
-
-impl Asked {
-    /// Where to go next: a page of the portal, and nothing else.
-    pub(crate) fn next(&self) -> &str {
-        let is_plain = |one: char| one.is_ascii_alphanumeric() || "-/?=&".contains(one);
-        if self.then.chars().all(is_plain) { &self.then } else { "" }
+impl<'a> Message<'a> {
+    pub(crate) fn new(page: Page, title: &'a str, text: &'a str) -> Self {
+        Self { page, title, text, button: None, next: Some("") }
     }
-}
 
-pub(crate) async fn nowhere(visitor: Visitor) -> Response {
-    let page = visitor.page().await;
-    let title = page.say("There is no such page");
-    let text = page.say("The address may be misspelt, or the page has moved.");
-    show(StatusCode::NOT_FOUND, &Message { page, title, text, button: None })
+    /// With a button that sends an empty form to the same address.
+    pub(crate) fn with_button(self, button: &'a str) -> Self {
+        Self { button: Some(button), ..self }
+    }
+
+    /// Continues at this page of the portal, not at the first.
+    pub(crate) fn leading_to(self, next: &'a str) -> Self {
+        Self { next: Some(next), ..self }
+    }
+
+    /// Leads nowhere, because the first page would lead back here.
+    pub(crate) fn last(self) -> Self {
+        Self { next: None, ..self }
+    }
 }
 
 #[cfg(test)]
@@ -242,15 +217,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_page_leads_only_to_others_of_the_portal() {
-        let next = |then: &str| {
-            let then = then.to_owned();
-            Asked { then, ..Asked::default() }.next().to_owned()
-        };
-        assert_eq!(next("add/text?replaces=0a"), "add/text?replaces=0a");
-        for evil in ["https://evil.example", "\\\\evil.example", "a\r\nb", "..%2f", "@evil.example"]
-        {
-            assert_eq!(next(evil), "", "{evil:?}");
-        }
+    fn the_time_that_is_left_does_not_depend_on_the_clock_of_this_host() {
+        let look =
+            Arc::new(PortalView { time: "2001-01-01T10:00:00Z".into(), ..Default::default() });
+        let (words, seen) = (Words::of("en").expect("English"), clock::monotonic());
+        let page = Page { words, look, seen, person: None, flaw: None, news: None };
+        assert!((3_000..=3_600).contains(&page.seconds_until("2001-01-01T11:00:00Z")));
+        assert_eq!(page.seconds_until("2001-01-01T09:59:00Z"), 0);
     }
 }

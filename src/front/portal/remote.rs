@@ -1,28 +1,31 @@
 //! The nodes, as a host in the perimeter network reaches them: over HTTPS, with no rights of its own.
 //!
-//! If a node does not answer, the next one is asked, and is asked first from then on. A request is sent
-//! again only if it does no harm twice: the first node may have done its part before it died.
+//! The host asks each node every second whether it can decide. So a node that hangs or is cut off holds
+//! nobody up for long, although some requests rightly wait for a minute. A request goes to a second node
+//! only if it does no harm twice: the first one may have done its part before it died.
 
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use axum::body::{Body, Bytes, to_bytes};
 use axum::extract::Request;
-use axum::http::header::{CONNECTION, HOST, HeaderMap, HeaderName, TRANSFER_ENCODING, UPGRADE};
+use axum::http::header::{CONNECTION, HOST, HeaderName, TRANSFER_ENCODING, UPGRADE};
 use axum::http::request::Parts;
 use axum::http::uri::Authority;
 use axum::http::{HeaderValue, Response, StatusCode, Uri};
 use axum::response::IntoResponse;
+use futures::future::join_all;
 use http_body_util::Full;
 use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
 use rustls::ClientConfig;
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
 use watchword_base::error_chain::chain;
-use watchword_base::throttle;
 
 use super::nodes::Nodes;
 
@@ -30,6 +33,9 @@ use super::nodes::Nodes;
 const CONNECT: Duration = Duration::from_secs(2);
 /// How long an answer may take. Phones wait almost a minute for a login.
 const PATIENCE: Duration = Duration::from_secs(65);
+/// Pause between two questions whether a node can decide, and how long it may take to answer.
+const PROBE_PAUSE: Duration = Duration::from_secs(1);
+const PROBE_PATIENCE: Duration = Duration::from_secs(3);
 /// Longest request, in bytes.
 const REQUEST_BYTES_MAX: usize = 64 * 1024;
 /// Names the sender of a request. Nodes believe it if their `[https] proxies` holds this host.
@@ -41,8 +47,15 @@ pub(crate) const REQUEST_KEY: HeaderName = HeaderName::from_static("idempotency-
 pub struct Remote {
     client: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
     nodes: Vec<Authority>,
-    /// The node that has answered last.
-    first: AtomicUsize,
+    /// Why nodes have failed lately, by their places in `nodes`.
+    down: watch::Sender<BTreeMap<usize, String>>,
+}
+
+/// Why a node has not answered.
+struct Silence {
+    why: String,
+    /// Whether the node may have got the request.
+    was_sent: bool,
 }
 
 impl Remote {
@@ -56,7 +69,44 @@ impl Remote {
         let https = https.enable_http1().wrap_connector(tcp);
         let mut client = Client::builder(TokioExecutor::new());
         client.pool_timer(TokioTimer::new()).pool_idle_timeout(Duration::from_secs(5));
-        Arc::new(Self { client: client.build(https), nodes, first: AtomicUsize::new(0) })
+        Arc::new(Self { client: client.build(https), nodes, down: watch::Sender::default() })
+    }
+
+    /// Finds out for ever which nodes can decide. `path` is that of the API for programs.
+    pub async fn watch(self: Arc<Self>, path: &'static str) {
+        let (remote, path) = (&*self, &format!("{path}/portal"));
+        let probes = self.nodes.iter().enumerate().map(|(place, node)| async move {
+            loop {
+                let answer = remote.ask_one(node, path, Request::default(), PROBE_PATIENCE).await;
+                let failure = match answer {
+                    Ok(answer) if answer.status().is_success() => {
+                        // The connection is kept only if the answer is read.
+                        let body = to_bytes(answer.into_body(), REQUEST_BYTES_MAX);
+                        let is_whole = matches!(timeout(PROBE_PATIENCE, body).await, Ok(Ok(_)));
+                        (!is_whole).then(|| "its answer breaks off".to_owned())
+                    }
+                    Ok(_) => {
+                        Some("it has no API there; name the port of its sdk_listen".to_owned())
+                    }
+                    Err(silence) => Some(silence.why),
+                };
+                remote.note(place, node, failure);
+                sleep(PROBE_PAUSE).await;
+            }
+        });
+        join_all(probes).await;
+    }
+
+    fn note(&self, place: usize, node: &Authority, failure: Option<String>) {
+        let is_news = self.down.send_if_modified(|down| match &failure {
+            Some(why) => down.insert(place, why.clone()).as_ref() != Some(why),
+            None => down.remove(&place).is_some(),
+        });
+        match failure {
+            Some(error) if is_news => tracing::warn!(%node, error, "a node does not answer"),
+            None if is_news => tracing::info!(%node, "a node answers again"),
+            _ => {}
+        }
     }
 
     /// The API for programs, which is below `path` at each node.
@@ -100,48 +150,65 @@ impl Remote {
         if let Some(Ok(host)) = host {
             parts.headers.entry(HOST).or_insert(host);
         }
-        let first = self.first.load(Ordering::Relaxed);
-        let places = (0..self.nodes.len()).map(|step| (first + step) % self.nodes.len());
-        for place in places {
-            match self.ask_one(place, &parts, body.clone()).await {
-                Ok(answer) => {
-                    self.first.store(place, Ordering::Relaxed);
-                    return answer;
+        let path = parts.uri.path_and_query().map_or("/", |path| path.as_str());
+        let mut nodes: Vec<_> = self.nodes.iter().enumerate().collect();
+        let down = self.down.borrow().clone();
+        nodes.sort_by_key(|(place, _)| down.contains_key(place));
+        for (place, node) in nodes {
+            let mut request = Request::new(Full::new(body.clone()));
+            *request.method_mut() = parts.method.clone();
+            *request.headers_mut() = parts.headers.clone();
+            let answer = tokio::select! {
+                answer = self.ask_one(node, path, request, PATIENCE) => answer,
+                silence = self.failure_of(place) => Err(silence),
+            };
+            match answer {
+                Ok(answer) => return answer,
+                Err(Silence { why, was_sent }) => {
+                    self.note(place, node, Some(why));
+                    if was_sent && !is_repeatable(&parts) {
+                        break;
+                    }
                 }
-                Err(is_harmless) if is_harmless || is_repeatable(&parts) => {}
-                Err(_) => break,
             }
         }
-        StatusCode::SERVICE_UNAVAILABLE.into_response()
+        let text = "This does not work at the moment. Try again in a minute.";
+        (StatusCode::SERVICE_UNAVAILABLE, text).into_response()
     }
 
-    /// Asks one node. The error says whether the request certainly had no effect.
+    /// Ends when the node is down, and has stayed so for longer than an election takes.
+    async fn failure_of(&self, place: usize) -> Silence {
+        let mut down = self.down.subscribe();
+        while down.wait_for(|down| down.contains_key(&place)).await.is_ok() {
+            if timeout(PROBE_PATIENCE, down.wait_for(|down| !down.contains_key(&place)))
+                .await
+                .is_err()
+            {
+                break;
+            }
+        }
+        Silence { why: "it hangs".to_owned(), was_sent: true }
+    }
+
     async fn ask_one(
         &self,
-        place: usize,
-        parts: &Parts,
-        body: Bytes,
-    ) -> Result<Response<Body>, bool> {
-        let node = self.nodes.get(place).ok_or(true)?;
-        let path = parts.uri.path_and_query().map_or("/", |path| path.as_str());
+        node: &Authority,
+        path: &str,
+        mut request: Request<Full<Bytes>>,
+        patience: Duration,
+    ) -> Result<Response<Body>, Silence> {
         let uri = Uri::builder().scheme("https").authority(node.clone()).path_and_query(path);
-        let mut request = Request::new(Full::new(body));
-        *request.method_mut() = parts.method.clone();
-        *request.uri_mut() = uri.build().map_err(|_| true)?;
-        *request.headers_mut() = parts.headers.clone();
-        let (why, is_harmless) =
-            match tokio::time::timeout(PATIENCE, self.client.request(request)).await {
-                Ok(Ok(answer)) if answer.status() == StatusCode::SERVICE_UNAVAILABLE => {
-                    ("it cannot decide".to_owned(), false)
-                }
-                Ok(Ok(answer)) => return Ok(passed_on(answer.map(Body::new))),
-                Ok(Err(error)) => (chain(&error), error.is_connect()),
-                Err(_) => ("it takes too long".to_owned(), false),
-            };
-        throttle::once_a_second("portal_node", |suppressed| {
-            tracing::warn!(%node, error = why, suppressed, "a node does not answer");
-        });
-        Err(is_harmless)
+        *request.uri_mut() =
+            uri.build().map_err(|error| Silence { why: chain(&error), was_sent: false })?;
+        let (why, was_sent) = match timeout(patience, self.client.request(request)).await {
+            Ok(Ok(answer)) if answer.status() == StatusCode::SERVICE_UNAVAILABLE => {
+                ("it cannot decide".to_owned(), true)
+            }
+            Ok(Ok(answer)) => return Ok(passed_on(answer.map(Body::new))),
+            Ok(Err(error)) => (chain(&error), !error.is_connect()),
+            Err(_) => ("it takes too long".to_owned(), true),
+        };
+        Err(Silence { why, was_sent })
     }
 }
 
@@ -154,6 +221,5 @@ fn passed_on(mut answer: Response<Body>) -> Response<Body> {
 
 /// Whether a request does no harm if two nodes get it.
 fn is_repeatable(parts: &Parts) -> bool {
-    let has_key = |headers: &HeaderMap| headers.contains_key(REQUEST_KEY);
-    parts.method.is_safe() || has_key(&parts.headers)
+    parts.method.is_safe() || parts.headers.contains_key(REQUEST_KEY)
 }

@@ -1,4 +1,4 @@
-//! Whoever opens a page: the session, the sign-in that is under way, the address and the language.
+//! Somebody who opens a page: the session, the sign-in that is under way, the address and the language.
 
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -27,7 +27,6 @@ const QUESTION_BYTES_MAX: usize = 2_048;
 const LANGUAGE: &str = "watchword-language";
 /// How long the cookies of a sign-in are kept, in seconds. The nodes end it earlier.
 const LOGIN_SECONDS: u32 = 900;
-const SESSION_SECONDS: u32 = 12 * 3_600;
 const YEAR_SECONDS: u32 = 365 * 24 * 3_600;
 
 /// Somebody who opens a page.
@@ -43,7 +42,7 @@ pub(crate) struct Visitor {
     pub(crate) words: Option<&'static Words>,
     /// Whether htmx has sent the request.
     pub(crate) is_htmx: bool,
-    /// Whether the connection is safe. Some browsers keep no safe cookie for a page of the same host.
+    /// Whether the page is at `localhost`, where some browsers keep no cookie that is marked `Secure`.
     is_local: bool,
 }
 
@@ -104,39 +103,39 @@ impl Visitor {
         self.secret.is_some()
     }
 
-    fn set(&self, response: &mut Response, name: &str, value: &str, seconds: u32) {
+    fn set(&self, response: &mut Response, name: &str, value: &str, seconds: Option<u32>) {
+        let lasts = seconds.map(|seconds| format!("; Max-Age={seconds}")).unwrap_or_default();
         let safe = if self.is_local { "" } else { "; Secure" };
-        let cookie = format!(
-            "{name}={value}; Path={PORTAL_PATH}; Max-Age={seconds}; HttpOnly; SameSite=Lax{safe}"
-        );
+        let cookie =
+            format!("{name}={value}; Path={PORTAL_PATH}{lasts}; HttpOnly; SameSite=Lax{safe}");
         // A name or secret from a node holds only letters that a header can hold.
         if let Ok(cookie) = HeaderValue::from_str(&cookie) {
             response.headers_mut().append(SET_COOKIE, cookie);
         }
     }
 
-    /// Keeps the secret of a new session in the browser, in place of any that was there before.
+    /// Keeps the secret of a new session until the browser closes, in place of any that was there before.
     pub(crate) fn signed_in(&self, mut response: Response, secret: &str) -> Response {
-        self.set(&mut response, SESSION, secret, SESSION_SECONDS);
+        self.set(&mut response, SESSION, secret, None);
         self.done_waiting(response)
     }
 
     /// Keeps the name of a login that waits, and what it asks.
     pub(crate) fn waiting(&self, mut response: Response, login: &LoginView) -> Response {
         let name = login.id.as_deref().unwrap_or_default();
-        self.set(&mut response, LOGIN, name, LOGIN_SECONDS);
+        self.set(&mut response, LOGIN, name, Some(LOGIN_SECONDS));
         let prompt = login.prompt.as_deref().filter(|text| text.len() <= QUESTION_BYTES_MAX);
         match prompt.map(|text| BASE64URL_NOPAD.encode(text.as_bytes())) {
-            Some(text) => self.set(&mut response, QUESTION, &text, LOGIN_SECONDS),
-            None => self.set(&mut response, QUESTION, "", 0),
+            Some(text) => self.set(&mut response, QUESTION, &text, Some(LOGIN_SECONDS)),
+            None => self.set(&mut response, QUESTION, "", Some(0)),
         }
         response
     }
 
     /// Forgets the login.
     pub(crate) fn done_waiting(&self, mut response: Response) -> Response {
-        self.set(&mut response, LOGIN, "", 0);
-        self.set(&mut response, QUESTION, "", 0);
+        self.set(&mut response, LOGIN, "", Some(0));
+        self.set(&mut response, QUESTION, "", Some(0));
         response
     }
 
@@ -148,13 +147,13 @@ impl Visitor {
 
     /// Forgets everything about a session.
     pub(crate) fn signed_out(&self, mut response: Response) -> Response {
-        self.set(&mut response, SESSION, "", 0);
+        self.set(&mut response, SESSION, "", Some(0));
         self.done_waiting(response)
     }
 
     /// Keeps the language.
     pub(crate) fn speaking(&self, mut response: Response, language: &str) -> Response {
-        self.set(&mut response, LANGUAGE, language, YEAR_SECONDS);
+        self.set(&mut response, LANGUAGE, language, Some(YEAR_SECONDS));
         response
     }
 }

@@ -12,26 +12,20 @@ use std::sync::LazyLock;
 pub(crate) struct Words {
     /// Its two letters.
     pub(crate) code: &'static str,
-    /// Its own name.
-    pub(crate) name: &'static str,
     texts: BTreeMap<String, String>,
 }
 
-const FILES: [(&str, &str, &str); 4] = [
-    ("en", "English", include_str!("words/en.toml")),
-    ("de", "Deutsch", include_str!("words/de.toml")),
-    ("fr", "Français", include_str!("words/fr.toml")),
-    ("es", "Español", include_str!("words/es.toml")),
-];
+/// The two letters and the content of each file in `words/`.
+const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/words.rs"));
 
 static ALL: LazyLock<Vec<Words>> = LazyLock::new(|| {
-    let words = |(code, name, file): (&'static str, &'static str, &str)| {
+    let words = |&(code, file): &(&'static str, &str)| {
         // A test reads all files, so each is right.
         let texts: BTreeMap<String, String> = toml::from_str(file).unwrap_or_default();
         let pattern = |(english, text): (String, String)| (pattern(&english).0, text);
-        Words { code, name, texts: texts.into_iter().map(pattern).collect() }
+        Words { code, texts: texts.into_iter().map(pattern).collect() }
     };
-    FILES.into_iter().map(words).collect()
+    FILES.iter().map(words).collect()
 });
 
 /// The text with a mark in place of each number and each quoted part, and those parts.
@@ -76,8 +70,13 @@ impl Words {
 
     /// The language, or English.
     pub(crate) fn or_english(code: &str) -> &'static Self {
-        static ENGLISH: Words = Words { code: "en", name: "English", texts: BTreeMap::new() };
+        static ENGLISH: Words = Words { code: "en", texts: BTreeMap::new() };
         Self::of(code).or_else(|| Self::of("en")).unwrap_or(&ENGLISH)
+    }
+
+    /// Its own name.
+    pub(crate) fn name(&self) -> String {
+        self.say("the name of this language")
     }
 
     /// An English text in this language. What nobody has translated stays English.
@@ -95,30 +94,6 @@ impl Words {
         })
     }
 }
-
-/// What nodes tell people who do something wrong.
-#[cfg(test)]
-const TOLD: &[&str] = &[
-    "\"1\" is no telephone number; write it with its country's code, such as +49 30 1234567",
-    "\"1\" is the number of no telephone in its country",
-    "no free token has this number; the help desk can look it up",
-    "a PIN is made of digits",
-    "a PIN has 4 to 16 digits",
-    "a PIN has no three digits in a row or alike, and no four of the telephone number",
-    "the user has had this PIN before",
-    "the user already has this number with the same way to answer",
-    "this is the last method; replace it, or say that it is lost",
-    "this is not offered here",
-    "there is no such enrolment, or it has ended",
-    "an answer has 3 letters and digits at least",
-    "give more questions: a login asks 2 (questions.asked)",
-    "the user's phone could not be texted or called",
-    "the phone was busy",
-    "nobody answered the phone",
-    "the call was ended without an answer",
-    "nothing was pressed in the call",
-    "a machine answered the phone, it seems",
-];
 
 #[cfg(test)]
 mod tests {
@@ -154,16 +129,13 @@ mod tests {
     #[test]
     fn every_language_says_everything_and_nothing_else() {
         let (said, mut gaps) = (said(), Vec::new());
-        // What nodes say to people, besides.
-        let told: BTreeSet<String> = TOLD.iter().map(|text| (*text).to_owned()).collect();
-        for (code, _, file) in FILES {
-            let texts: BTreeMap<String, String> = toml::from_str(file).expect("a table of texts");
+        let read =
+            |file| toml::from_str::<BTreeMap<String, String>>(file).expect("a table of texts");
+        let told = read(include_str!("words/en.toml")).into_keys().collect();
+        for &(code, file) in FILES {
+            let texts = read(file);
             let known: BTreeSet<String> = texts.keys().cloned().collect();
-            if code == "en" {
-                gaps.extend(known.difference(&told).map(|text| format!("no node says {text:?}")));
-                continue;
-            }
-            let all: BTreeSet<String> = said.union(&told).cloned().collect();
+            let all = if code == "en" { known.clone() } else { &said | &told };
             gaps.extend(all.difference(&known).map(|text| format!("{code} lacks {text:?}")));
             gaps.extend(known.difference(&all).map(|text| format!("{code}: nobody says {text:?}")));
             let parts = |text: &str| text.matches('{').count() + pattern(text).1.len();

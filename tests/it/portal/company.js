@@ -7,8 +7,16 @@ const path = require('path');
 const { forward } = require('./forward.js');
 const { until } = require('./person.js');
 
-/** All that people may do for themselves. */
-const OFFERS = 'app, passkey, text, call, authenticator, token, codes, questions, pin, method, language, bypass';
+const SETTINGS = {
+  'portal.offers': 'app, passkey, text, call, authenticator, token, codes, questions, pin, method, language, bypass',
+  'portal.suggests': 'codes, text',
+  'portal.bypass_minutes_max': '30',
+  'portal.country': 'GB',
+  // As it is, nobody could read it on a dark page.
+  'portal.colour': '#0a5a8c',
+};
+/** Somebody who never opens the portal. */
+const ABSENT = { username: 'never-here', mail: 'absent@example.org', full_name: 'Somebody Absent' };
 
 /** Passes each request on to the next node, and to the one after it if nothing listens there. */
 function proxy(ports) {
@@ -23,11 +31,11 @@ function proxy(ports) {
         const passed = http.request({ host: '127.0.0.1', port: ports[next % ports.length], method, path: url, headers, agent: false });
         passed.on('response', (answer) => {
           response.writeHead(answer.statusCode, answer.headers);
-          answer.pipe(response);
+          answer.on('error', () => response.destroy()).pipe(response);
         });
         passed.on('error', (error) => {
           if (error.code === 'ECONNREFUSED' && left) ask(left - 1);
-          else response.writeHead(502).end('the node is gone');
+          else if (!response.headersSent) response.writeHead(502).end('the node is gone');
         });
         passed.end(Buffer.concat(parts));
       };
@@ -59,7 +67,10 @@ class Company {
     const port = isRemote ? await company.serveElsewhere() : await company.balance(ports);
     company.url = `http://localhost:${port}`;
     company.run('settings', 'set', 'app.url', company.url);
-    company.run('settings', 'set', 'portal.offers', OFFERS);
+    for (const setting of Object.entries(SETTINGS)) company.run('settings', 'set', ...setting);
+    company.run('settings', 'set', 'portal.logo', '--file', path.join(__dirname, '../../../src/front/web/page/icon.png'));
+    company.run('client', 'edit', 'portal', '--second-factor', 'app,call,text,totp,hotp,passkey,recovery,questions');
+    company.run('user', 'import', company.write('absent.csv', `${Object.keys(ABSENT)}\n${Object.values(ABSENT)}\n`));
     // The last node is the one that stays.
     company.config = configs.at(-1);
     return company;
@@ -103,17 +114,18 @@ key_file = "https.key"
     return started;
   }
 
-  /** The keys that protect the nodes' data. */
-  keysOfNodes() {
+  /** The keys that protect the nodes' data, and what the nodes know of people who were not in the portal. */
+  secrets() {
+    const passwords = [...this.said.matchAll(/User-Password = '(\w+)/g)].map(([, password]) => password);
     const folder = path.join(path.dirname(this.config), '..');
     const nodes = fs.readdirSync(folder).filter((name) => name.startsWith('node'));
     return nodes.flatMap((node) => {
       const key = fs.readFileSync(path.join(folder, node, 'data.key'));
       return [key, Buffer.from(String(key).trim(), 'hex'), Buffer.from(String(key).trim(), 'base64')].filter((one) => one.length >= 16);
-    });
+    }).concat(passwords, Object.values(ABSENT));
   }
 
-  /** What the host that serves the portal knows of these texts: in its memory, and in files that it holds open. */
+  /** What the host that serves the portal has in its memory of these texts, and how many bytes it has ever written to a disk. */
   knows(texts) {
     const own = `/proc/${this.host.pid}`;
     const memory = fs.openSync(`${own}/mem`, 'r');
@@ -127,12 +139,28 @@ key_file = "https.key"
       } catch { continue; }
       texts.filter((text) => part.includes(text)).forEach((text) => found.add(text));
     }
-    const files = fs.readdirSync(`${own}/fd`).map((fd) => fs.readlinkSync(`${own}/fd/${fd}`)).filter((file) => file.startsWith('/') && file !== '/dev/null');
-    return { found: [...found], files };
+    const [, written] = fs.readFileSync(`${own}/io`, 'utf8').match(/^write_bytes: (\d+)/m);
+    return { found: [...found], written: Number(written) };
   }
 
   /** Runs a command of the program at a node. */
   run(...words) { return execFileSync(this.program, [...words, '--config', this.config], { encoding: 'utf8' }); }
+
+  /** Writes a file beside those of a node, and returns its path. */
+  write(name, content) {
+    const file = path.join(path.dirname(this.config), name);
+    fs.writeFileSync(file, content, { mode: 0o600 });
+    return file;
+  }
+
+  /** Calls the API for programs at the last node. */
+  async post(operation, body) {
+    const url = `http://127.0.0.1:${this.ports.at(-1)}/MultiFactorAuthWebServiceSdk/v1${operation}`;
+    return (await fetch(url, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) })).json();
+  }
+
+  /** The first node takes connections, and answers nothing. */
+  freeze() { process.kill(this.nodes[0], 'SIGSTOP'); }
 
   /** Waits for the next line that the telephones print, from this point of the output on. */
   hear(from, wanted) {
@@ -154,8 +182,9 @@ key_file = "https.key"
     const { port } = this.proxy.address();
     this.proxy.close();
     this.proxy.closeAllConnections();
-    await act();
+    const result = await act();
     await new Promise((resolve) => { this.proxy.listen(port, '127.0.0.1', resolve); });
+    return result;
   }
 
   async stop() {

@@ -1,4 +1,4 @@
-//! What other sites cannot do to the portal and its visitors.
+//! What other sites cannot do to the portal and its visitors, and where bad requests end.
 
 use crate::harness::{Certificates, Node, fetch};
 use crate::phone::{address, node};
@@ -46,9 +46,12 @@ fn other_sites_can_neither_contain_a_page_nor_send_a_form() {
         ask(&node, &certificates, &format!("{PORTAL}/sign-in"), &[&form[..], more].concat())
     };
     let own = format!("Origin: {}", address(&node));
-    for strange in
-        [&[][..], &["--header", "Origin: https://evil.example"], &["--header", "Origin: null"]]
-    {
+    for strange in [
+        &[][..],
+        &["--header", "Origin: https://evil.example"],
+        &["--header", "Origin: null"],
+        &["--header", "Sec-Fetch-Site: same-site"],
+    ] {
         let (status, said) = sign_in(strange);
         assert_eq!((status, header(&said, "set-cookie").len()), (403, 0), "{strange:?}: {said}");
     }
@@ -66,7 +69,44 @@ fn other_sites_can_neither_contain_a_page_nor_send_a_form() {
 
     // A link leads nowhere else afterwards.
     let secret = session.split(';').next().expect("a value");
-    let path = format!("{PORTAL}/confirm?then=https://evil.example");
-    let (_, said) = ask(&node, &certificates, &path, &["--cookie", secret]);
-    assert!(!said.contains("evil.example"), "{said}");
+    for (then, expected) in [("pin", "pin"), ("https://evil.example", ""), ("//evil.example", "")] {
+        let path = format!("{PORTAL}/confirm?then={then}");
+        let (_, said) = ask(&node, &certificates, &path, &["--cookie", secret]);
+        assert_eq!(header(&said, "location"), [format!("{PORTAL}/{expected}")], "{said}");
+    }
+}
+
+#[test]
+fn what_goes_wrong_ends_on_a_page_that_says_so() {
+    let certificates = Certificates::new();
+    let node = node(&certificates, &[]);
+    // A browser with its cookies, behind a proxy that names another host.
+    let browser = ["--location", "--cookie", "", "--header", "Sec-Fetch-Site: same-origin"];
+    let open = |path: &str, more: &[&str]| {
+        ask(&node, &certificates, &format!("{PORTAL}/{path}"), &[&browser[..], more].concat()).1
+    };
+    for (path, more, expected) in [
+        ("nowhere", &[][..], "There is no such page"),
+        ("methods/..%2fsessions", &[], "There is no such page"),
+        ("sign-ins/first", &[], "There is no such page"),
+        ("sign-in", &[], "Here you look after"),
+        ("sign-in", &["--data", "username=jo"], "The form did not arrive whole"),
+        ("sign-in/next", &[], "it took too long"),
+        ("pin", &[], "You are not signed in any more"),
+        ("not-me/7-00", &["--data", ""], "This link has ended"),
+    ] {
+        let page = open(path, more);
+        assert!(page.contains(expected) && page.contains("<h1"), "{path}: {page}");
+    }
+
+    // People see only what is offered and can work. This node has no provider.
+    let sign_in = || open("sign-in", &["--data", "username=jo&password=correct+horse"]);
+    node.cli(&["settings", "set", "portal.offers", "text, authenticator"]).done();
+    let page = sign_in();
+    let is_shown = |kind| page.contains(&format!("value=\"{kind}\""));
+    assert_eq!(["authenticator", "text", "token"].map(is_shown), [true, false, false], "{page}");
+    node.cli(&["settings", "set", "portal.offers", "none"]).done();
+    assert!(sign_in().contains("Your help desk sets up new methods"));
+    node.cli(&["settings", "set", "portal.open", "0"]).done();
+    assert!(sign_in().contains("These pages are closed"));
 }

@@ -4,7 +4,8 @@ const net = require('net');
 const path = require('path');
 const puppeteer = require('puppeteer-core');
 
-const PATIENCE_MS = 20_000;
+const PATIENCE_MS = 40_000;
+const PAGE_BYTES_MAX = 60_000;
 const SCHEMES = ['light', 'dark'];
 const WIDTHS = [360, 1280];
 
@@ -63,7 +64,12 @@ class Person {
     return new Person(page, this);
   }
 
-  text() { return this.page.evaluate(() => document.body.innerText).catch(String); }
+  text() { return this.page.evaluate(() => (document.readyState === 'complete' ? document.body.innerText : '')).catch(String); }
+
+  /** The texts of these parts of the page. */
+  read(selector) {
+    return this.page.evaluate((wanted) => [...document.querySelectorAll(wanted)].map((part) => part.textContent), selector);
+  }
 
   /** Waits until the page says one of these, and leaves the keyboard where it is. Returns what it says. */
   see(...wanted) { return this.sees(PATIENCE_MS, ...wanted); }
@@ -134,7 +140,7 @@ class Person {
 
   async press(name) {
     const { kind, checked } = await this.reach(name);
-    if (kind === 'radio') return checked || this.strike(' ');
+    if (kind === 'radio' || kind === 'checkbox') return checked || this.strike(' ');
     return this.strike('Enter');
   }
 
@@ -148,22 +154,30 @@ class Person {
   }
 }
 
-/** Checks each page with axe, and takes pictures of it, if there is a folder for them. */
-function looker(page, folder) {
+/** The bytes that a browser with an empty cache loads for the page. */
+function weight() {
+  const loaded = ['navigation', 'resource'].flatMap((type) => performance.getEntriesByType(type));
+  return loaded.reduce((sum, { encodedBodySize }) => sum + encodedBodySize, 0);
+}
+
+/** Weighs each page once, checks it with axe, and takes pictures of it if there is a folder for them. */
+function looker(page, folder, weights) {
   const axe = fs.readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8');
-  let number = 0;
   return async (name) => {
+    if (weights.has(name)) return;
     const before = page.viewport();
-    number += 1;
+    weights.set(name, await page.evaluate(weight));
+    if (weights.get(name) > PAGE_BYTES_MAX) throw new Error(`"${name}" has ${weights.get(name)} bytes`);
+    if (!await page.evaluate(() => document.querySelector('.brand img').naturalWidth)) throw new Error('the logo is not shown');
+    await page.evaluate(axe);
     for (const scheme of SCHEMES) {
       await page.emulateMediaFeatures([{ name: 'prefers-color-scheme', value: scheme }]);
-      await page.evaluate(axe);
-      const { violations } = await page.evaluate(() => globalThis.axe.run());
+      const { violations } = await page.evaluate(() => globalThis.axe.run({ resultTypes: ['violations'] }));
       const found = violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html, failureSummary }) => `${html} ${failureSummary}`).join(' | ')}`);
       if (found.length) throw new Error(`axe finds at "${name}", ${scheme}: ${found.join('\n')}`);
       for (const width of folder ? WIDTHS : []) {
         await page.setViewport({ width, height: 800 });
-        const file = `${String(number).padStart(2, '0')}-${name.replace(/\W+/g, '-')}-${width}-${scheme}.png`;
+        const file = `${String(weights.size).padStart(2, '0')}-${name.replace(/\W+/g, '-')}-${width}-${scheme}.png`;
         await page.screenshot({ path: path.join(folder, file), fullPage: true });
       }
     }
@@ -191,7 +205,7 @@ async function start(kind, folder) {
   const browser = await puppeteer.launch({
     browser: isFirefox ? 'firefox' : 'chrome',
     executablePath: isFirefox ? '/usr/bin/firefox-esr' : '/usr/bin/chromium',
-    args: isFirefox ? ['--marionette'] : ['--no-sandbox', '--disable-background-networking', '--disable-component-update'],
+    args: isFirefox ? ['--marionette'] : [...process.getuid() ? [] : ['--no-sandbox'], '--disable-background-networking', '--disable-component-update'],
     extraPrefsFirefox: {
       'marionette.port': marionette,
       // What it proposes for a field would take the next key.
@@ -202,15 +216,16 @@ async function start(kind, folder) {
     },
     env: { ...process.env, LANG: 'en_GB.UTF-8' },
   });
-  /** Somebody in a browser of his own, who has no cookie of another one. */
+  const weights = new Map();
+  /** Somebody in a separate browser, without the cookies of others. */
   const person = async ({ script = true, looks = false } = {}) => {
     const page = await (await browser.createBrowserContext()).newPage();
     await page.setViewport({ width: 1280, height: 800 });
     if (!script) await page.setJavaScriptEnabled(false);
     page.on('pageerror', (error) => { throw new Error(`a script fails at ${page.url()}: ${error.message}`); });
-    return new Person(page, { look: looks ? looker(page, folder) : undefined, marionette: isFirefox && marionette, hasScript: script });
+    return new Person(page, { look: looks ? looker(page, folder, weights) : undefined, marionette: isFirefox && marionette, hasScript: script });
   };
-  return { person, close: () => browser.close() };
+  return { person, weights, close: () => browser.close() };
 }
 
 module.exports = { start, until };

@@ -58,7 +58,14 @@ document.addEventListener('click', event => {
   const button = event.target.closest('button');
   if (button?.hasAttribute('data-use-passkey')) withPasskey(button.form, usePasskey);
   if (button?.hasAttribute('data-print')) print();
+  if (button?.dataset.copy) copy(button);
 });
+
+async function copy(button) {
+  await navigator.clipboard.writeText(button.dataset.copy);
+  button.textContent = button.dataset.copied;
+  said.textContent = button.dataset.copied;
+}
 
 // Moments are written in the time of the node. Readers know their own.
 function tellTimes() {

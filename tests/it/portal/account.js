@@ -1,0 +1,172 @@
+// Journeys of somebody who has methods: PIN, questions, bypass, language, and what goes wrong.
+const assert = require('assert/strict');
+const { add, approve, byText, goOn, home, pressUntil, signIn, signInAgain, useAnotherWay } = require('./steps.js');
+
+module.exports = {
+  async 'security questions'(scene) {
+    const { me } = scene;
+    await me.press('Security questions');
+    await me.see('Write questions');
+    await me.type('Your answer 1', 'the lake');
+    await me.press('Keep these');
+    await me.see('Answer more questions');
+    await me.look('questions');
+    await me.type('Question 2', 'Where is the boat?');
+    await me.type('Your answer 2', 'the harbour');
+    await me.press('Keep these');
+    await me.see('It is changed');
+    await signInAgain(scene);
+    await useAnotherWay(me, 'By my questions');
+    const answers = new Map([['What was your first concert?', 'the lake'], ['Where is the boat?', 'the harbour']]);
+    while (answers.size) {
+      const question = await me.see(...answers.keys());
+      await me.type(question, answers.get(question));
+      await me.press('Continue');
+      answers.delete(question);
+    }
+    await home(me);
+  },
+
+  async bypass(scene) {
+    const { me } = scene;
+    await me.press('I left my phone at home');
+    await me.see('Your next sign-in needs only your password');
+    await me.look('bypass');
+    await me.type('Minutes', '20');
+    await me.press('Allow it once');
+    await me.see('Your next sign-in needs only the password, until');
+    await me.look('bypass-granted');
+    await signInAgain(scene);
+    await home(me);
+  },
+
+  async 'a change needs a second factor, and who declines is not asked again'(scene) {
+    const { me, phone } = scene;
+    await phone.page.bringToFront();
+    await phone.page.reload();
+    await me.press('Set a PIN');
+    await me.see('Confirm that it is you');
+    await me.look('confirm');
+    await me.press('Ask me now');
+    await me.see('Confirm on your phone');
+    await phone.page.bringToFront();
+    await phone.see('It is not me');
+    await pressUntil(phone, 'Decline', 'No sign-in waits');
+    await goOn(me);
+    await me.see('That did not work');
+    await me.press('Continue');
+    await me.see('Confirm that it is you');
+    await me.press('Ask me now');
+    await approve(scene);
+    await me.see('Choose a new PIN');
+  },
+
+  async PIN({ me }) {
+    await me.type('New PIN', '1234');
+    await me.type('The same once more', '4321');
+    await me.press('Keep this PIN');
+    await me.see('two different PINs');
+    await me.look('pin');
+    await me.type('New PIN', '4711');
+    await me.type('The same once more', '4711');
+    await me.press('Keep this PIN');
+    await me.see('It is changed');
+  },
+
+  async 'two tabs and the back button'({ me, company }) {
+    await me.press('Where I am signed in');
+    await me.see('This browser');
+    await me.look('sessions');
+    const other = await me.tab();
+    await other.open(me.page.url());
+    await other.press('Sign out');
+    await other.see('Here you look after');
+    // The tab that was left open says what is next, and the browser's way back shows nothing of the account.
+    await me.open(`${company.url}/MultiFactorAuth/pin`);
+    await me.see('You are not signed in any more');
+    await other.page.goBack();
+    await other.see('Here you look after');
+    await other.page.close();
+  },
+
+  async 'an expired PIN'(scene) {
+    const { me, company } = scene;
+    [scene.pin] = company.run('user', 'pin', company.newcomer.name, '--generate', '--temporary').match(/\d+/);
+    await signIn(me, company.newcomer);
+    await byText(scene, () => useAnotherWay(me, 'By a text'));
+    await me.see('Choose a new PIN');
+    await me.look('expired-pin');
+    for (const asked of ['Your PIN has expired', 'Enter the new PIN once more']) {
+      await me.see(asked);
+      await me.type(asked, '830275');
+      await me.press('Continue');
+    }
+    await home(me);
+  },
+
+  async 'a provider that fails'({ me, company }) {
+    company.run('provider', 'remove', 'texts');
+    company.run('provider', 'add', 'http', 'texts', '--url', 'http://127.0.0.1:1/', '--json', '{"to": "{to}", "text": "{text}"}');
+    await add(me, 'A mobile phone that gets texts');
+    await me.see('Which number is it?');
+    await me.type('Telephone number', '0044 20 7946 0200');
+    await me.press('Text me now');
+    await me.see('We could not reach your phone');
+    await me.look('no-text');
+    await me.press('Watchword');
+    await home(me);
+  },
+
+  async language({ me }) {
+    await me.press('Language');
+    await me.see('For these pages');
+    await me.look('language');
+    await me.press('Deutsch');
+    await me.press('Continue');
+    await me.see('Methode hinzufügen');
+    await me.look('german');
+    await me.press('Sprache');
+    await me.see('Für diese Seiten');
+    await me.press('English');
+    await me.press('Weiter');
+    await me.see('It is changed');
+  },
+
+  async fraud({ me, company }) {
+    await me.press('All');
+    await me.see('Wrong password');
+    await me.look('sign-ins');
+    await me.press('This was not me');
+    await me.see('Was this somebody else?');
+    await me.look('not-me');
+    await me.press('Yes, that was not me');
+    await me.see('Thank you for telling us');
+    await me.look('thanks');
+    assert.match(company.run('audit', '--csv'), /user\.report_fraud/);
+  },
+
+  async 'a change that was not mine, in another browser'({ me, company, person }) {
+    const [, link] = await company.hear(0, /Was this not you\? Then open (\S+)/);
+    const owner = await person();
+    await owner.open(link);
+    await owner.see('Did you not make this change?');
+    await owner.look('not-my-change');
+    await owner.press('It was not me: block my account');
+    await owner.see('Your account is blocked');
+    await owner.look('blocked');
+    await owner.open(link);
+    await owner.press('It was not me: block my account');
+    await owner.see('This link has ended');
+    await owner.open(company.url);
+    await signIn(owner, company.newcomer);
+    await owner.see('is wrong, or you cannot sign in');
+    await me.open(company.url);
+    await me.see('Here you look after');
+  },
+
+  async 'a search of the host'({ company }) {
+    // That it knows the one person who was there shows that the search works.
+    const { name } = company.newcomer;
+    assert.deepEqual(company.knows([name, ...company.secrets()]), { found: [name], written: 0 });
+  },
+};

@@ -1,0 +1,231 @@
+// Journeys in which somebody adds, uses, replaces and loses methods. Each begins and ends on the first page.
+const assert = require('assert/strict');
+const { passcode } = require('./passcode.js');
+const { add, approve, byCall, byText, choose, connect, home, signIn, signInAgain, useAnotherWay } = require('./steps.js');
+
+const WORKS = 'It works, and counts from now on';
+/** The key of RFC 4226, appendix D. */
+const TOKEN_KEY = 'GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ';
+
+async function newPhone(me, old, where) {
+  await me.press('I have a new phone');
+  await me.see('What was on your old phone?');
+  for (const method of old) await me.press(method);
+  await me.press(where);
+  await me.look('new-phone');
+  await me.press('Continue');
+}
+
+async function signInByCode(scene, code) {
+  await signInAgain(scene);
+  await useAnotherWay(scene.me, 'With a code');
+  await scene.me.see('Enter your code');
+  await scene.me.look('code');
+  await scene.me.type('Your token or an app on your phone shows it', code);
+  await scene.me.press('Continue');
+  await home(scene.me);
+}
+
+module.exports = {
+  async 'first sign-in'({ me, company }) {
+    await me.open(company.url);
+    await me.see('Here you look after');
+    await me.look('sign-in');
+    await signIn(me, { ...company.newcomer, password: 'wrong' });
+    await me.see('is wrong');
+    await me.look('wrong-password');
+    await signIn(me, company.newcomer);
+    await me.see('Welcome');
+    await me.look('what-do-you-have');
+  },
+
+  async 'first enrolment'(scene) {
+    const { me } = scene;
+    await choose(me, 'A smartphone');
+    await me.see('Connect your phone');
+    await me.look('connect');
+    await me.press('I have done it');
+    await me.see('Your phone is not connected yet');
+    await connect(scene);
+    await me.look('recovery-codes');
+    await me.press('Show me my codes');
+    await me.see('Keep these codes');
+    await me.look('keep-these-codes');
+    scene.codes = await me.read('.codes li');
+    // A reload must not void the codes that were just printed. Firefox asks first, where no script can answer.
+    if (!me.marionette) {
+      await me.page.reload();
+      await me.see('New codes replace your earlier ones');
+    }
+    await me.press(me.marionette ? 'I have kept them' : 'Not now');
+    assert.deepEqual(await home(me), ['Phone', 'Recovery codes']);
+    await me.see('Still to set up');
+    await me.look('methods');
+  },
+
+  async 'a phone without a connection'(scene) {
+    const { company, phone } = scene;
+    await phone.see('Show a passcode');
+    await phone.page.bringToFront();
+    const [digits] = await company.cutOff(async () => {
+      await phone.page.reload();
+      await phone.see('It changes in');
+      return phone.read('#digits');
+    });
+    await signInByCode(scene, digits);
+  },
+
+  async 'a node dies between password and approval'(scene) {
+    const { me, company } = scene;
+    await signInAgain(scene);
+    await me.see('enter this number');
+    await me.look('confirm-on-your-phone');
+    if (company.host) {
+      // The host notices by itself that a node hangs. A plain proxy does not.
+      company.freeze();
+      await me.page.reload();
+      await me.see('enter this number');
+    }
+    await company.kill();
+    await approve(scene);
+    await home(me);
+  },
+
+  async text(scene) {
+    const { me } = scene;
+    await add(me, 'A mobile phone that gets texts');
+    await me.see('Which number is it?');
+    await me.type('Telephone number', '12345');
+    await me.press('Text me now');
+    await me.see('No telephone has the number "12345"');
+    await me.look('wrong-number');
+    await me.type('Telephone number', '(020) 7946-0199');
+    await byText(scene, () => me.press('Text me now'));
+    await me.see(WORKS);
+  },
+
+  async call(scene) {
+    const { me } = scene;
+    await add(me, 'Any telephone');
+    await me.see('Which number is it?');
+    await me.look('number');
+    await me.type('Telephone number', '+44 (0)20 7946 0198');
+    await byCall(scene, () => me.press('Call me now'));
+    await me.see(WORKS);
+    await signInAgain(scene);
+    await byCall(scene, () => useAnotherWay(me, 'By a call'));
+    await home(me);
+  },
+
+  async 'authenticator app, whose clock is minutes off at first'({ me }) {
+    await add(me, 'An authenticator app');
+    await me.see('Scan this');
+    await me.press('I cannot scan it');
+    await me.look('authenticator');
+    const [key] = await me.read('#key');
+    await me.type('The code that it shows now', passcode(key, Math.floor(Date.now() / 30_000) + 14));
+    await me.press('Try it');
+    await me.see('the clock may be wrong');
+    await me.look('wrong-code');
+    assert.deepEqual(await me.read('#key'), [key]);
+    await me.type('The code that it shows now', passcode(key).replace(/.../, '$& '));
+    await me.press('Try it');
+    await me.see(WORKS);
+  },
+
+  async 'token by serial number'(scene) {
+    const { me, company } = scene;
+    company.run('device', 'import', company.write('stock.csv', `serial,hotp_key\nT-2308,${TOKEN_KEY}\n`));
+    await add(me, 'A key ring token');
+    await me.see('Which token is it?');
+    await me.type('Serial number', 'T-2380');
+    await me.press('Continue');
+    await me.see('No free token has this number');
+    await me.look('serial-number');
+    await me.type('Serial number', 'T-2308');
+    await me.press('Continue');
+    await me.see('Enter the code that it shows');
+    await me.type('The code that it shows now', passcode(TOKEN_KEY, 0));
+    await me.press('Try it');
+    await me.see(WORKS);
+    await signInByCode(scene, passcode(TOKEN_KEY, 1));
+  },
+
+  async 'new phone, with the old one'(scene) {
+    const { me, phone: old } = scene;
+    const before = await home(me);
+    await newPhone(me, ['Phone'], 'I still have it');
+    await choose(me, 'An authenticator app');
+    await me.see('Scan this');
+    await me.press('‹ What do you have?');
+    await me.see('It replaces: Phone');
+    await choose(me, 'A smartphone');
+    await connect(scene);
+    assert.deepEqual((await home(me)).sort(), before.sort());
+    await old.page.bringToFront();
+    await old.page.reload();
+    await old.see('This phone was removed');
+    await old.page.close();
+  },
+
+  async 'new phone, without the old one'(scene) {
+    const { me, codes } = scene;
+    await scene.phone.page.close();
+    await signInAgain(scene);
+    await useAnotherWay(me, 'With a recovery code');
+    await me.see('Enter a recovery code');
+    await me.type('It is on the sheet', codes[0]);
+    await me.press('Continue');
+    await me.see('9 left');
+    await newPhone(me, ['Phone', 'Authenticator app'], 'It is gone');
+    await me.see('It is switched off');
+    await me.look('switched-off');
+    await choose(me, 'A smartphone');
+    await connect(scene);
+    assert.deepEqual(await home(me), ['Recovery codes', 'Text to …99', 'Call to …98', 'Token T-2308', 'Phone']);
+  },
+
+  async 'default method'(scene) {
+    const { me } = scene;
+    await me.press('Change Text');
+    await me.see('It is lost');
+    await me.look('method');
+    await me.press('Ask me in this way first');
+    await me.see('Asked first');
+    await byText(scene, () => signInAgain(scene));
+    await home(me);
+    await me.press('Change Phone');
+    await me.see('It is lost');
+    await me.press('Ask me in this way first');
+    await me.see('Asked first');
+  },
+
+  async passkey(scene) {
+    const { me, company } = scene;
+    await me.passkeys();
+    await add(me, 'A passkey');
+    await me.see('A name for it');
+    await me.look('passkey');
+    await me.type('A name for it', 'Phone');
+    await me.press('Make the passkey');
+    await me.see('Use your passkey');
+    await me.look('use-your-passkey');
+    await me.press('Use a passkey');
+    await me.see(WORKS);
+    await signInAgain(scene);
+    await useAnotherWay(me, 'Use a passkey');
+    await me.see('Use your passkey');
+    await me.press('Use a passkey');
+    assert.equal((await home(me)).at(-1), 'Phone (2)');
+
+    // The same passkey signs in through the API, by the policy of the console.
+    const { name: username, password } = company.newcomer;
+    const { login } = await company.post('/sessions', { username, password });
+    const passkey = await me.page.evaluate(async ({ challenge, domain, credentials }) => {
+      const elements = { credential: {}, client_data: {}, authenticator_data: {}, signature: {} };
+      await usePasskey({ dataset: { passkey: challenge, domain, credentials: credentials.join(' ') }, elements });
+      return Object.fromEntries(Object.entries(elements).map(([name, { value }]) => [name, value]));
+    }, login.passkey);
+    assert.match((await company.post('/sessions', { login: login.id, passkey })).secret, /^wws_/);
+  },
+};

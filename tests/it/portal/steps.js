@@ -1,0 +1,101 @@
+// Steps that several journeys have in common. A scene has the company, the browser, the person (`me`), and what the
+// person has got so far: a `phone`, recovery `codes`, a `pin`.
+
+/** Presses a button of the app until it has worked. While the nodes elect another master, the app asks to try again. */
+async function pressUntil(phone, button, wanted) {
+  for (let said = ''; said !== wanted;) {
+    if (!(await phone.text()).includes(wanted)) await phone.press(button);
+    said = await phone.sees(5_000, wanted).catch(() => '');
+  }
+}
+
+/** Without script, the page goes on when its button is pressed. */
+async function goOn(me) {
+  if (!me.hasScript) await me.press('I have done it');
+}
+
+/** Approves on the phone what the page asks for, with the number that it shows, if there is one. */
+async function approve({ me, phone, pin }) {
+  await me.see('Confirm on your phone');
+  const [number] = await me.read('#number');
+  await phone.page.bringToFront();
+  await phone.see('It is not me');
+  if (number) await phone.type('Number from the sign-in', number);
+  if (pin) await phone.type('Your PIN', pin);
+  await pressUntil(phone, 'Approve', 'No sign-in waits');
+  await goOn(me);
+}
+
+async function signIn(me, { name, password }) {
+  await me.see('Here you look after');
+  await me.type('Name', name);
+  await me.type('Password', password);
+  await me.press('Continue');
+}
+
+async function signInAgain({ me, company }) {
+  await me.press('Sign out');
+  await signIn(me, company.newcomer);
+}
+
+async function useAnotherWay(me, way) {
+  await me.see('Use another way');
+  await me.press('Use another way');
+  await me.see('How do you want to confirm?');
+  await me.look('another-way');
+  await me.press(way);
+}
+
+async function choose(me, method) {
+  await me.see('What do you have?');
+  await me.press(method);
+  await me.press('Continue');
+}
+
+async function add(me, method) {
+  await me.press('Add a method');
+  await choose(me, method);
+}
+
+/** Sets the app up on another phone, by the link on the page, and tries it. */
+async function connect(scene) {
+  const { me, browser } = scene;
+  await me.see('Connect your phone');
+  const link = await me.page.evaluate(() => document.querySelector('a[href*="MultiFactorAuthMobile"]').href);
+  scene.phone = await browser.person();
+  await scene.phone.open(link);
+  await pressUntil(scene.phone, 'Activate', 'This phone is set up');
+  await goOn(me);
+  await approve(scene);
+  await me.see('It works, and counts from now on');
+}
+
+/** Does something that sends a text, and types its code. */
+async function byText({ me, company, pin = '' }, act) {
+  const before = company.said.length;
+  await act();
+  await me.see('Enter the code from the text');
+  await me.look('text');
+  const [, code] = await company.hear(before, /text to \S+: (\d{6}) is your/);
+  await me.type('The code that we sent', code + pin);
+  await me.press('Continue');
+}
+
+/** Does something that makes the telephone ring, and presses its key. */
+async function byCall({ me, company }, act) {
+  const before = company.said.length;
+  await act();
+  await me.see('We are calling you');
+  await me.look('call');
+  await company.hear(before, /call to /);
+  await fetch(company.keys, { method: 'POST', body: '#' });
+  await goOn(me);
+}
+
+/** Waits for the first page, and returns the names of the methods there. */
+async function home(me) {
+  await me.see('you confirm each sign-in with one of these');
+  return me.read('[aria-labelledby=methods] strong');
+}
+
+module.exports = { add, approve, byCall, byText, choose, connect, goOn, home, pressUntil, signIn, signInAgain, useAnotherWay };
