@@ -27,7 +27,7 @@ async function run() {
     }
     if (browser.weights.size) console.log(`${browser.weights.size} pages, ${Math.max(...browser.weights.values())} bytes at most`);
   } catch (error) {
-    console.log(company.run('attempts'));
+    console.log(company.run('attempts'), company.run('audit'));
     throw error;
   } finally {
     await browser.close();

@@ -1,12 +1,15 @@
 // Steps that several journeys have in common. A scene has the company, the browser, the person (`me`), and what the
 // person has got so far: a `phone`, recovery `codes`, a `pin`.
+const { until } = require('./person.js');
 
 /** Presses a button of the app until it has worked. While the nodes elect another master, the app asks to try again. */
-async function pressUntil(phone, button, wanted) {
-  for (let said = ''; said !== wanted;) {
-    if (!(await phone.text()).includes(wanted)) await phone.press(button);
-    said = await phone.sees(5_000, wanted).catch(() => '');
-  }
+async function pressUntil(phone, button, ...wanted) {
+  await until(async () => `"${button}" does not lead to "${wanted}":\n${await phone.text()}`, async () => {
+    // The press before may work at last while the keyboard looks for the button, which is gone then.
+    const text = await phone.text();
+    if (!wanted.some((one) => text.includes(one))) await phone.press(button);
+    return phone.sees(5_000, ...wanted);
+  });
 }
 
 /** Without script, the page goes on when its button is pressed. */
@@ -64,7 +67,8 @@ async function connect(scene) {
   const link = await me.page.evaluate(() => document.querySelector('a[href*="MultiFactorAuthMobile"]').href);
   scene.phone = await browser.person();
   await scene.phone.open(link);
-  await pressUntil(scene.phone, 'Activate', 'This phone is set up');
+  // The first question may come before anybody has read that the phone is set up.
+  await pressUntil(scene.phone, 'Activate', 'This phone is set up', 'Decline');
   await goOn(me);
   await approve(scene);
   await me.see('It works, and counts from now on');
