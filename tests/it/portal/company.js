@@ -175,6 +175,8 @@ key_file = "https.key"
       socket.on('error', () => resolve(true));
     });
     await until(async () => 'the node still answers', () => isGone(this.ports[0]));
+    // The next demo that starts takes the free port, and knows nobody's session. Nothing listens at this one.
+    this.ports[0] = 1;
   }
 
   /** Does something while nobody reaches the nodes. */
