@@ -15,6 +15,7 @@ use crate::device::{Device, Kind};
 use crate::id::{AccessId, DeviceId, EnrolmentId, UserId};
 use crate::limits::{ENROLMENTS_MAX, USER_ENROLMENTS_MAX};
 use crate::map::OrdMap;
+use crate::policy;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::User;
@@ -194,7 +195,11 @@ impl State {
     /// The device of an enrolment, while it can still be added: as long as its session is open.
     fn tried(&self, id: EnrolmentId) -> Option<(DeviceId, &Arc<Device>)> {
         let enrolment = self.enrolments.get(id).filter(|one| one.until > self.time)?;
-        self.accesses.get(enrolment.session).filter(|session| session.is_open(self.time))?;
+        let session = self.accesses.get(enrolment.session).filter(|one| one.is_open(self.time))?;
+        // The password may not be enough any more: the user may have been invited since.
+        if session.shown.is_none() && !policy::password_enrols(self, enrolment.user) {
+            return None;
+        }
         let (device, tried) = enrolment.method.as_ref()?;
         // The user may have added other methods since.
         let is_app = matches!(tried.kind, Kind::App { .. });

@@ -5,8 +5,8 @@
 //! last method by mistake, which would lock them out.
 
 use crate::access::Access;
-use crate::attempt::{Acceptance, Exemption};
-use crate::client::{CONSOLE, PORTAL};
+use crate::attempt::Acceptance;
+use crate::client::CONSOLE;
 use crate::command::{
     Command, Countable, NewEnrolment, NewMethod, Refusal, UserChange, check_count,
 };
@@ -213,21 +213,14 @@ impl State {
     /// the first.
     pub fn may_change_methods(&self, user: UserId, session: AccessId) -> bool {
         let access = self.own_access(user, session);
-        access.is_some_and(|access| self.has_shown(access) || self.may_add_first(user, access))
+        access.is_some_and(|access| {
+            let is_new = self.time.ms_since(access.since) < ENROLMENT_MS;
+            self.has_shown(access) || (is_new && policy::password_enrols(self, user))
+        })
     }
 
     fn has_shown(&self, access: &Access) -> bool {
         access.shown.is_some_and(|at| self.time.ms_since(at) < SECOND_FACTOR_MS)
-    }
-
-    /// The password is never enough for an administrator's first method.
-    fn may_add_first(&self, user: UserId, access: &Access) -> bool {
-        let exemptions = self.client(PORTAL).map(|portal| portal.policy.exemptions);
-        self.grants(user).is_empty()
-            && self.time.ms_since(access.since) < ENROLMENT_MS
-            && exemptions.zip(self.user(user)).is_some_and(|(exemptions, user)| {
-                policy::exempts(Some(&exemptions), user, self.time, Exemption::Unenrolled)
-            })
     }
 
     /// Whether this login has shown a second factor that may change methods. Those of an administrator

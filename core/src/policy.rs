@@ -73,6 +73,18 @@ pub fn is_invited(state: &State, asker: Asker, user: UserId, now: Timestamp) -> 
     asker == Asker::Client(PORTAL) && state.activations().invites(user, now)
 }
 
+/// Whether the password alone lets `user` add a first method in the portal. It never does for an
+/// administrator.
+pub(crate) fn password_enrols(state: &State, user: UserId) -> bool {
+    let now = state.time();
+    let is_exempt = state.client(PORTAL).zip(state.user(user)).is_some_and(|(portal, user)| {
+        exempts(Some(&portal.policy.exemptions), user, now, Exemption::Unenrolled)
+    });
+    is_exempt
+        && state.grants(user).is_empty()
+        && !is_invited(state, Asker::Client(PORTAL), user, now)
+}
+
 /// Returns the user's address, if the client has signed the request that contains it.
 pub fn place(remote: &str, is_signed: bool) -> Option<&str> {
     is_signed.then_some(remote)

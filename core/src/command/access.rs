@@ -176,13 +176,19 @@ pub(super) fn show_again(
     }
 }
 
-/// The user from whom `command` takes a password or a device. The sessions that were opened with it must
-/// end, too: a thief could add another method there.
+/// The user from whom `command` takes a password or a device.
 pub(super) fn reset_by(state: &State, command: &Command) -> Option<UserId> {
     match command.unguarded() {
-        _ if Mutant::KeepSessions.lives() => None,
         Command::ChangeUser { user, change } if change.password.is_some() => Some(*user),
         _ => state.device(command.removed_device()?)?.user,
+    }
+}
+
+/// A password or a device of `user` has ended. The sessions that it may have opened end, too: a thief
+/// could add another method there. Only the session that made the change stays.
+pub(super) fn reset(state: &mut State, at: Moment, user: UserId, by: Option<AccessId>) {
+    if !Mutant::KeepSessions.lives() {
+        state.accesses.end_others_of(user, by, at.now);
     }
 }
 

@@ -90,7 +90,7 @@ pub(super) fn apply(state: &mut State, at: Moment, change: &Change) -> Applied {
     state.requests.note(*request, at.index);
     if let Some(user) = reset {
         let own = if let Actor::Session { session, .. } = actor { Some(*session) } else { None };
-        state.accesses.end_others_of(user, own, at.now);
+        access::reset(state, at, user, own);
     }
     notice.into_iter().for_each(|notice| state.notices.add(at.index, notice));
     let mut changes = before.changes(&subject.fields(state));

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::about::Subject;
 use super::change::tell_own;
-use super::{Moment, NewDevice, Refusal, device};
+use super::{Moment, NewDevice, Refusal, access, device};
 use crate::activation::CodeDigest;
 use crate::describe::Fields;
 use crate::device::Device;
@@ -118,6 +118,7 @@ pub(super) fn complete(state: &mut State, at: Moment, id: EnrolmentId) {
         let subject = Subject::device_of(state, user, old);
         let before = subject.fields(state);
         if device::retire(state, old).is_ok() {
+            access::reset(state, at, user, Some(enrolment.session));
             tell_own(state, at, user, "device.revoke", subject, &before);
         }
     }

@@ -475,6 +475,36 @@ fn who_has_only_the_password_adds_nothing_once_there_is_a_method() {
 }
 
 #[test]
+fn an_invitation_stops_somebody_who_has_signed_in_by_the_password_before() {
+    let exempt = Proof::Exempt(watchword_core::attempt::Exemption::Unenrolled);
+    let mut replica = Replica::default();
+    assert_eq!(replica.apply(new_user(1, "alice", Vec::new())), Applied::Done);
+    assert!(matches!(sign_in(&mut replica, 2, exempt), Verdict::Accepted(_)));
+    let begun = |n, device| own(n, begin(NewMethod::Device(hotp_device(device)), &[]));
+    assert_eq!(replica.apply(begun(1, 9)), Applied::Done);
+    assert_eq!(replica.apply(invite(7)), Applied::Done);
+    assert_eq!(replica.verdict(tries(5, 9, 3)), Verdict::Refused(Reason::DeviceRevoked));
+    assert_eq!(replica.apply(begun(2, 10)), refused(Refusal::SecondFactorNeeded));
+}
+
+#[test]
+fn a_method_that_is_replaced_takes_the_other_sessions_with_it() {
+    for (replaces, stays) in [(&[][..], true), (&[1], false)] {
+        let mut replica = with_session();
+        // Somebody else has her token, and has signed in with it.
+        let second = Proof::Passcode { device: device_id(1), moving_factor: 1 };
+        let attempt = replica.decide(portal_login(&replica.state, 2, second)).attempt;
+        let Command::OpenSession(hers) = open_session(attempt) else { panic!("a session") };
+        let other = NewSession { id: access_id(51), digest: [51; 32], ..hers };
+        assert_eq!(replica.apply(Command::OpenSession(other)), Applied::Done);
+        replica.apply(own(1, begin(NewMethod::Device(hotp_device(9)), replaces)));
+        assert!(matches!(replica.verdict(tries(5, 9, 3)), Verdict::Accepted(_)));
+        let may_change = |session| replica.state.may_change_methods(user_id(1), access_id(session));
+        assert_eq!((may_change(SESSION), may_change(51)), (true, stays));
+    }
+}
+
+#[test]
 fn a_replaced_token_that_is_somebody_elses_by_now_stays() {
     let mut replica = with_session();
     let token = Command::AddDevice { user: Some(user_id(1)), device: numbered(20, "23087") };
