@@ -13,6 +13,7 @@ mod members;
 #[path = "common/pki.rs"]
 mod pki;
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -23,6 +24,7 @@ use pki::Pki;
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
+use watchword_base::port::Reserved;
 use watchword_cluster::{
     Cluster, Credentials, MemoryDisk, Options, ProposeError, Role, Status, TransferError,
     Transport, Without, node_name,
@@ -33,6 +35,11 @@ use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command};
 
 const PATIENCE: Duration = Duration::from_secs(20);
+
+/// An address that no other test gets, also while its replica is stopped.
+fn own_address() -> SocketAddr {
+    Box::leak(Box::new(Reserved::any().expect("a port"))).address()
+}
 
 /// One running replica.
 struct Site {
@@ -47,7 +54,7 @@ struct Site {
 
 impl Site {
     async fn start(pki: &Pki, node: u64) -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
+        let listener = TcpListener::bind(own_address()).await.expect("a port");
         let dir = tempfile::tempdir().expect("a directory");
         Self::start_in(dir, pki, node, listener).await
     }
@@ -427,15 +434,13 @@ async fn wait_with_a_wrong_clock() -> bool {
 async fn a_node_that_has_not_caught_up_gets_no_vote() {
     let pki = Pki::new();
     let sites = found(&pki, 1).await;
-    let reserved = TcpListener::bind("127.0.0.1:0").await.expect("a port");
-    let address = reserved.local_addr().expect("an address").to_string();
+    let address = own_address().to_string();
     assert_eq!(admit(&sites[0].cluster, 2, &address).await, Applied::Admitted(2));
     sites[0].until("it learns", |cluster| cluster.status().learners.len() == 1).await;
     tokio::time::sleep(Duration::from_secs(1)).await;
     let status = sites[0].cluster.status();
     assert_eq!((status.voters.len(), status.learners.len()), (1, 1), "nobody answers there");
     assert_eq!(sites[0].cluster.propose(add_user(1)).await, Ok(Applied::Done));
-    drop(reserved);
     let dir = tempfile::tempdir().expect("a directory");
     let listener = TcpListener::bind(&address).await.expect("the port");
     let late = Site::start_in(dir, &pki, 2, listener).await;
@@ -512,7 +517,7 @@ async fn a_hand_over_to_a_node_whose_disk_hangs_leaves_the_leader_in_place() {
     let mut sites = found(&pki, 2).await;
     sites[1].cluster.drain(true).await.expect("it does not lead");
     let disk = MemoryDisk::new(Duration::from_millis(1));
-    let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
+    let listener = TcpListener::bind(own_address()).await.expect("a port");
     let dir = tempfile::tempdir().expect("a directory");
     let third = Site::start_on(Some(&disk), dir, &pki, 3, listener, 0).await;
     assert_eq!(admit(&sites[0].cluster, 3, &third.address).await, Applied::Admitted(3));
@@ -550,8 +555,7 @@ async fn a_follower_that_does_not_reach_the_leader_is_not_ready() {
     let mut sites = found(&Pki::new(), 3).await;
     let leader = sites.remove(leader_of(&sites));
     let node = leader.cluster.status().node_id;
-    let nobody = TcpListener::bind("127.0.0.1:0").await.and_then(|free| free.local_addr());
-    let address = nobody.expect("a port").to_string();
+    let address = own_address().to_string();
     let change = NodeChange { address: Some(address.as_str().into()), priority: None };
     let told = leader.cluster.propose(Command::EditNode { node, change }).await;
     assert_eq!(told, Ok(Applied::Done));

@@ -6,6 +6,7 @@
 pub mod clock;
 pub mod error_chain;
 pub mod health;
+pub mod port;
 pub mod random;
 pub mod rates;
 pub mod text;

@@ -148,9 +148,8 @@ mod tests {
     #[tokio::test]
     async fn an_address_that_does_not_answer_does_not_hide_the_next() {
         let (dead, _queue) = dead().await;
-        let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
-        let closed = listener.local_addr().expect("an address");
-        drop(listener);
+        let reserved = crate::port::Reserved::any().expect("a port");
+        let closed = reserved.address();
         let alive = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let alive = alive.local_addr().expect("an address");
         let connected = first([dead, closed, alive].into_iter().map(TcpStream::connect)).await;

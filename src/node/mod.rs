@@ -348,6 +348,7 @@ mod tests {
     use std::os::unix::net::UnixStream;
 
     use metrics_exporter_prometheus::PrometheusBuilder;
+    use watchword_base::port::Reserved;
 
     use super::*;
 
@@ -357,8 +358,8 @@ mod tests {
 
     /// The file of a node in `dir` on free ports, with `advertise` for its peers.
     fn config(dir: &Path, advertise: &str) -> Config {
-        let tcp = || TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr());
-        let [peers, metrics] = [tcp(), tcp()].map(|address| address.expect("a port"));
+        let tcp = || Box::leak(Box::new(Reserved::any().expect("a port"))).address();
+        let (peers, metrics) = (tcp(), tcp());
         let radius = UdpSocket::bind("127.0.0.1:0").and_then(|socket| socket.local_addr());
         let radius = radius.expect("a port");
         let text = format!(

@@ -5,6 +5,7 @@
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
+use std::ops::RangeInclusive;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
@@ -13,8 +14,10 @@ use watchword_radius::packet::Code;
 use crate::harness::{DEADLINE, Nas, Node, Question, SECRET, Sent};
 use crate::radius_login::KEY;
 
-/// Threads that log users in, and the number of users of each thread.
-const WORKERS: usize = 8;
+/// Threads that log users in. They mostly wait for lost replies, so a long run has more of them.
+const WORKERS: RangeInclusive<usize> = 8..=32;
+const LOGINS_OF_WORKER: usize = 250;
+/// The users of each thread.
 const USERS: usize = 40;
 /// One reply in this many is lost.
 const LOST: u64 = 5;
@@ -130,10 +133,11 @@ fn work(
 fn logins_survive_the_death_of_leaders_and_none_is_doubled() {
     let logins = std::env::var("WATCHWORD_CHAOS_LOGINS").ok();
     let logins: usize = logins.map_or(2_000, |logins| logins.parse().expect("a number"));
-    let per_worker = logins.div_ceil(WORKERS);
+    let workers = (logins / LOGINS_OF_WORKER).clamp(*WORKERS.start(), *WORKERS.end());
+    let per_worker = logins.div_ceil(workers);
     let mut nodes: Vec<Node> = Node::three().into();
     nodes[0].add_client("vpn", "127.0.0.1", &["--first-factor", "none"]);
-    let rows = (0..WORKERS * USERS).map(|user| format!("user{user},{}\n", KEY.0));
+    let rows = (0..workers * USERS).map(|user| format!("user{user},{}\n", KEY.0));
     nodes[0].import(&format!("username,hotp_key\n{}", rows.collect::<String>()));
     nodes[0].cli(&["settings", "set", "attempts.kept", "1000000"]).done();
     let servers: Vec<SocketAddr> = nodes.iter().map(|node| node.radius).collect();
@@ -141,7 +145,7 @@ fn logins_survive_the_death_of_leaders_and_none_is_doubled() {
     let (done, failed) = (AtomicUsize::new(0), AtomicBool::new(false));
     let mut kills = 0;
     let requests: u64 = std::thread::scope(|scope| {
-        let workers: Vec<_> = (0..WORKERS)
+        let workers: Vec<_> = (0..workers)
             .map(|worker| {
                 let (servers, passcodes, done, failed) = (&servers, &passcodes, &done, &failed);
                 scope.spawn(move || {

@@ -14,6 +14,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
+use watchword_base::port::Reserved;
 use watchword_core::Applied;
 
 use super::members::{CLUSTER, admission, founding, token};
@@ -150,6 +151,8 @@ impl Site {
 struct Home {
     dir: TempDir,
     address: String,
+    /// Keeps the address free while the follower is dead.
+    _port: Reserved,
     sync: Duration,
     began: Instant,
 }
@@ -168,10 +171,10 @@ impl Home {
         }
         let options = replica(dir.path(), NODE, pki.transport(NODE), began);
         Cluster::create_empty(&options).await.expect("created");
-        let reserved = TcpListener::bind("127.0.0.1:0").await.expect("a port");
-        let address = reserved.local_addr().expect("an address").to_string();
+        let port = Reserved::any().expect("a port");
+        let address = port.address().to_string();
         fs::write(dir.path().join("address"), &address).expect("written");
-        Self { dir, address, sync, began }
+        Self { dir, address, _port: port, sync, began }
     }
 
     fn start(&self) -> Running {

@@ -31,6 +31,7 @@ use watchword_admin::{
     Sheet, StatusView, TokenSpec, UserSpec,
 };
 use watchword_base::clock;
+use watchword_base::port::Reserved;
 use watchword_base::random;
 use watchword_keys::certificate::pem;
 use watchword_keys::replace_private;
@@ -173,7 +174,12 @@ fn start(
 ) -> Result<DemoNode, Failure> {
     let dir = dir.join(format!("node{number}"));
     std::fs::DirBuilder::new().mode(0o700).create(&dir)?;
-    let peers = listen(ports.unwrap_or(0))?.local_addr()?;
+    // The cluster records this address, so the node cannot move to another port if this one is taken.
+    let reserved = Reserved::any()?;
+    let peers = match ports {
+        Some(first) => listen(first)?.local_addr()?,
+        None => reserved.address(),
+    };
     let config = write_config(&dir, number, peers, ports)?;
     if number == 1 {
         logging::start(&config.log)?;
