@@ -233,6 +233,14 @@ impl Cluster {
         self.missing().map_or(0, |missing| missing.end - missing.start)
     }
 
+    /// Whether some of these records are among them.
+    pub fn lacks_history(&self, numbers: &std::ops::Range<u64>) -> bool {
+        let kept =
+            self.look(|state| state.history().segments().next().map_or(0, |(first, _)| first));
+        let start = numbers.start.max(kept);
+        self.missing().is_some_and(|missing| missing.start < numbers.end && start < missing.end)
+    }
+
     fn missing(&self) -> Option<std::ops::Range<u64>> {
         let (archive, next) = (&self.inner.archive, self.look(|state| state.history().next()));
         archive.missing().or_else(|| (archive.end() < next).then(|| archive.end()..next))

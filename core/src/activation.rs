@@ -5,7 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::id::UserId;
+use crate::id::{DeviceId, UserId};
 use crate::limits::ACTIVATIONS_MAX;
 use crate::map::OrdMap;
 use crate::time::Timestamp;
@@ -30,6 +30,8 @@ pub struct Activations {
     by_digest: OrdMap<CodeDigest, Activation>,
     by_user: OrdMap<UserId, CodeDigest>,
     by_expiry: OrdMap<(Timestamp, CodeDigest), ()>,
+    /// The devices that end when these codes have enrolled an app.
+    replaced: OrdMap<CodeDigest, DeviceId>,
 }
 
 impl Activations {
@@ -68,7 +70,23 @@ impl Activations {
     pub(crate) fn forget(&mut self, digest: &CodeDigest) {
         let Some(activation) = self.by_digest.remove(digest) else { return };
         self.by_user.remove(&activation.user);
+        self.replaced.remove(digest);
         self.by_expiry.remove(&(activation.expires, *digest));
+    }
+
+    /// The app of this code takes the place of `old`.
+    pub(crate) fn note_replaced(&mut self, digest: CodeDigest, old: DeviceId) {
+        if self.by_digest.get(&digest).is_some() {
+            self.replaced.insert(digest, old);
+        }
+    }
+
+    pub(crate) fn replaced_by(&self, digest: &CodeDigest) -> Option<DeviceId> {
+        self.replaced.get(digest).copied()
+    }
+
+    pub(crate) fn replaced(&self) -> &OrdMap<CodeDigest, DeviceId> {
+        &self.replaced
     }
 
     /// Returns all codes, by digest.
@@ -76,8 +94,11 @@ impl Activations {
         self.by_digest.iter().map(|(_, activation)| activation)
     }
 
-    pub(crate) fn from_records(records: Vec<Activation>) -> Self {
-        let mut activations = Self::default();
+    pub(crate) fn from_records(
+        records: Vec<Activation>,
+        replaced: Vec<(CodeDigest, DeviceId)>,
+    ) -> Self {
+        let mut activations = Self { replaced: replaced.into_iter().collect(), ..Self::default() };
         for activation in records {
             activations.forget(&activation.digest);
             activations.insert(activation);
@@ -110,7 +131,7 @@ mod tests {
         activations.invite(activation(4, 3, 40), Timestamp(20));
         let kept: Vec<_> = activations.iter().map(|one| one.digest[0]).collect();
         assert_eq!(kept, [3, 4]);
-        let same = Activations::from_records(activations.iter().copied().collect());
+        let same = Activations::from_records(activations.iter().copied().collect(), Vec::new());
         assert!(same.iter().eq(activations.iter()) && same.by_expiry.len() == 2);
     }
 }

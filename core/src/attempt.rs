@@ -212,7 +212,7 @@ impl Acceptance {
 }
 
 /// Why an attempt was refused.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, thiserror::Error)]
 pub enum Reason {
     /// No user has this name.
     #[error("unknown user")]

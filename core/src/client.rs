@@ -434,6 +434,10 @@ impl Client {
     /// How users are authenticated for `asker`, who is this client.
     pub fn policy_for(&self, asker: Asker) -> Cow<'_, ClientPolicy> {
         match asker {
+            // The help desk reads a number to its caller. So nobody approves who is not on that call.
+            Asker::Event(CONSOLE) => {
+                Cow::Owned(ClientPolicy { number_matching: true, ..EVENT_POLICY.clone() })
+            }
             Asker::Event(_) => Cow::Borrowed(&EVENT_POLICY),
             Asker::Trial(_) => Cow::Borrowed(&TRIAL_POLICY),
             Asker::Again(_) => Cow::Owned(self.policy.second_alone()),

@@ -107,6 +107,7 @@ impl State {
             administrators: _,
             // What was told stays as it was told.
             history: _,
+            forwarded: _,
             accesses,
             enrolments,
             notices,

@@ -194,6 +194,11 @@ impl State {
         &self.history
     }
 
+    /// The number of the first record that the syslog server lacks. `None`: there is no such server.
+    pub fn forwarded(&self) -> Option<u64> {
+        self.forwarded
+    }
+
     /// Takes the records that were made since the last call. The caller puts them into the archive.
     pub fn take_told(&mut self) -> Vec<Told> {
         std::mem::take(&mut self.history.told)

@@ -8,6 +8,7 @@ use crate::id::UserId;
 use crate::map::OrdMap;
 use crate::names::FullName;
 use crate::state::State;
+use crate::time::Timestamp;
 use crate::user::User;
 
 /// All users with their names, as they were at some moment.
@@ -25,14 +26,17 @@ impl State {
 }
 
 impl People {
-    /// Users who have got other names, devices or a new profile since `earlier`, were added or are
-    /// gone. What changes with each login does not count.
+    /// Users who have got other names, devices or a new profile since `earlier`, may log in otherwise,
+    /// were added or are gone. What changes with each login does not count, such as a wrong guess.
     pub fn changed_since(&self, earlier: &Self) -> BTreeSet<UserId> {
         let mut changed = BTreeSet::new();
         self.users.for_each_change(&earlier.users, |id, before, after| {
             let is_same = before.zip(after).is_some_and(|(before, after)| {
                 (&before.name, &before.profile, &before.devices)
                     == (&after.name, &after.profile, &after.devices)
+                    && (before.enabled, &before.block, &before.bypass)
+                        == (after.enabled, &after.block, &after.bypass)
+                    && locks(before) == locks(after)
             });
             if !is_same {
                 changed.insert(*id);
@@ -43,4 +47,9 @@ impl People {
         });
         changed
     }
+}
+
+/// When the user's locks end, or have ended.
+fn locks(user: &User) -> [Option<Timestamp>; 2] {
+    [user.password_lockout, user.passcode_lockout].map(|lockout| lockout.locked_until(Timestamp(0)))
 }

@@ -74,6 +74,7 @@ impl State {
         // Somebody may have signed out since, or may have been signed out.
         self.accesses.end_all_sessions();
         self.history = self.history.begun_anew();
+        self.forwarded = self.forwarded.map(|_| self.history.next());
         self.nodes =
             Nodes { authority: Some(Arc::new(found.authority.clone())), ..Nodes::default() };
         let founder = Node::new(found.address.clone(), found.public_key.clone(), true, self.time);

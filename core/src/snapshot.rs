@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize, Serializer};
 
 use crate::accepted::{AcceptedLogin, AcceptedLogins};
 use crate::access::{Access, Accesses};
-use crate::activation::{Activation, Activations};
+use crate::activation::{Activation, Activations, CodeDigest};
 use crate::attempt::{Attempts, AttemptsParts, AttemptsRef};
 use crate::challenge::{AnsweredChallenges, ChallengeRef};
 use crate::client::Client;
@@ -136,6 +136,8 @@ struct TablesV2 {
     enrolments: Vec<(EnrolmentId, Enrolment)>,
     notices: Vec<(u64, Arc<Notice>)>,
     app_tokens: Vec<(DeviceId, Arc<Device>)>,
+    replaced: Vec<(CodeDigest, DeviceId)>,
+    forwarded: Option<u64>,
 }
 
 /// The same for writing.
@@ -159,6 +161,8 @@ struct TablesV2Ref<'a> {
     enrolments: Vec<(EnrolmentId, &'a Enrolment)>,
     notices: Vec<(u64, &'a Notice)>,
     app_tokens: Pairs<'a, DeviceId, Arc<Device>>,
+    replaced: Pairs<'a, CodeDigest, DeviceId>,
+    forwarded: Option<u64>,
 }
 
 /// The beginning of every form. The level says which form it is.
@@ -232,6 +236,8 @@ impl State {
                 enrolments: self.enrolments.records(),
                 notices: self.notices.records(),
                 app_tokens: Pairs(&self.app_tokens),
+                replaced: Pairs(self.activations.replaced()),
+                forwarded: self.forwarded,
             };
             codec::encode_into(&(snapshot, tables), &mut bytes)?;
         } else {
@@ -280,7 +286,7 @@ impl State {
                 parts.open_challenges,
                 tables.open_explanations,
             ),
-            activations: Activations::from_records(parts.activations),
+            activations: Activations::from_records(parts.activations, tables.replaced),
             held_replies: HeldReplies::from_records(parts.held_replies),
             recent_logins: RecentLogins::from_records(parts.recent_logins),
             attempts: Attempts::from_parts(parts.attempts)
@@ -304,6 +310,7 @@ impl State {
             enrolments: Enrolments::from_records(tables.enrolments),
             notices: Notices::from_records(tables.notices),
             app_tokens: tables.app_tokens.into_iter().collect(),
+            forwarded: tables.forwarded,
         };
         names.iter().for_each(|(name, id)| state.insert_name(name, *id));
         tables.names.into_iter().for_each(|(name, id)| state.names.insert(name, id));

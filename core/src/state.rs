@@ -102,6 +102,8 @@ pub struct State {
     pub(crate) notices: Notices,
     /// The tokens inside apps that show passcodes, by the ids of these apps.
     pub(crate) app_tokens: OrdMap<DeviceId, Arc<Device>>,
+    /// The first record of the history that the syslog server lacks.
+    pub(crate) forwarded: Option<u64>,
 }
 
 impl Default for State {
@@ -148,6 +150,7 @@ impl Default for State {
             accesses: Accesses::default(),
             enrolments: Enrolments::default(),
             notices: Notices::default(),
+            forwarded: None,
             app_tokens: OrdMap::default(),
         }
     }

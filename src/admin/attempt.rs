@@ -13,6 +13,7 @@ use watchword_core::permission::Permission;
 use watchword_core::record::{Glance, Record};
 use watchword_core::state::State;
 
+use super::advice::advice;
 use super::audit::first_since;
 use super::client::find_client;
 use super::whose::Whose;
@@ -40,6 +41,8 @@ pub struct AttemptQuery {
     pub accepted: Option<bool>,
     /// Only attempts from this number on. If it is absent, the latest.
     pub from: Option<u64>,
+    /// Without `from`: the latest attempts before this number.
+    pub before: Option<u64>,
     /// At most so many attempts.
     pub limit: Option<usize>,
     /// What users have confirmed or declined in place of logins: events, new methods, and their second
@@ -89,6 +92,12 @@ pub struct AttemptView {
     /// What the program has told the user; empty if it has said nothing.
     #[serde(default)]
     pub text: String,
+    /// The reason without the id of a device, as reports count it.
+    #[serde(default)]
+    pub basis: String,
+    /// What a help desk does about a refusal. Empty if there is nothing to do.
+    #[serde(default)]
+    pub advice: String,
 }
 
 impl Admin {
@@ -262,7 +271,8 @@ fn page(state: &State, wanted: &Wanted<'_>) -> AttemptsPage {
             (numbers, record.next())
         }
         None => {
-            let newest_first = (record.first()..record.next()).rev();
+            let newest_first =
+                (record.first()..record.next().min(wanted.query.before.unwrap_or(u64::MAX))).rev();
             let mut numbers: Vec<u64> = newest_first
                 .filter(|&number| record.get(number).is_some_and(|one| is_wanted(number, one)))
                 .take(limit)
@@ -292,7 +302,9 @@ fn older(
     wanted: &Wanted<'_>,
     limit: usize,
 ) -> Result<Vec<AttemptView>, HistoryError> {
-    let (history, end) = (state.history(), state.attempts().first());
+    let before = wanted.query.before.filter(|_| wanted.query.from.is_none());
+    let (history, end) =
+        (state.history(), state.attempts().first().min(before.unwrap_or(u64::MAX)));
     let from = wanted.query.from.unwrap_or(0);
     let begun = |number: u64| {
         let before = history.segments().take_while(|(_, segment)| segment.attempts <= number);
@@ -372,7 +384,7 @@ pub(super) fn refused_event(reason: Reason) -> String {
     }
 }
 
-fn view(
+pub(super) fn view(
     state: &State,
     (number, attempt): (u64, &Attempt),
     continued: bool,
@@ -386,6 +398,11 @@ fn view(
         },
     };
     let application = application.filter(|text| !text.is_empty()).unwrap_or_else(|| client.clone());
+    let (basis, advice) = match attempt.verdict {
+        Verdict::Accepted(by) => (by.name().to_owned(), ""),
+        Verdict::Refused(_) if continued || !attempt.asker.is_login() => (reason_of(attempt), ""),
+        Verdict::Refused(reason) => (reason.to_string(), advice(reason)),
+    };
     AttemptView {
         number,
         time: rfc3339(attempt.time),
@@ -402,6 +419,8 @@ fn view(
             false => attempt.request.to_string(),
         },
         text: text.unwrap_or_default().to_owned(),
+        basis,
+        advice: advice.to_owned(),
     }
 }
 

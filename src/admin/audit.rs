@@ -1,6 +1,7 @@
 //! The record of changes, as administrators read it.
 
-use std::ops::ControlFlow;
+use std::iter::once;
+use std::ops::{ControlFlow, Range};
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -10,6 +11,7 @@ use watchword_core::history::History;
 use watchword_core::node::NodeId;
 use watchword_core::permission::Permission;
 use watchword_core::record::{Change, Event, Glance, Record, Signed};
+use watchword_core::role::Reach;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_keys::pki::verify;
@@ -37,6 +39,8 @@ pub struct AuditQuery {
     pub until: Option<u64>,
     /// Only changes from this number on. If it is absent, the latest.
     pub from: Option<u64>,
+    /// Only changes before this number.
+    pub before: Option<u64>,
     /// At most so many changes.
     pub limit: Option<usize>,
     /// If there is no such change yet, wait for one, for at most so many seconds, and no longer than
@@ -132,7 +136,7 @@ impl Admin {
 
     async fn audit_page(&self, state: State, query: AuditQuery) -> Result<AuditPage, AdminError> {
         let whose = query.user.as_deref().map(|name| Whose::called(&state, name)).transpose()?;
-        let end = state.history().next();
+        let end = state.history().next().min(query.before.unwrap_or(u64::MAX));
         let limit = query.limit.unwrap_or(100).clamp(1, PAGE_MAX);
         let since = first_since(state.history(), query.since);
         let first = query.from.map_or(since, |from| from.max(since));
@@ -151,7 +155,7 @@ impl Admin {
                     && query.until.is_none_or(|until| event.time.0 < until)
                     && one.sees(&state, Permission::SeeChanges, event.user)
             };
-            let see = |number, record| {
+            let mut see = |number, record| {
                 if let Record::Event(event) = record
                     && wanted(&event)
                 {
@@ -163,7 +167,30 @@ impl Admin {
                 }
             };
             let key = whose.as_ref().and_then(Whose::key);
-            one.cluster.visit_some_history(first..end, order, key, |_login| false, see)?;
+            let is_plain = whose.is_none()
+                && (&query.by, query.since, query.until) == (&None, None, None)
+                && state.reach(&one.by.actor, Permission::SeeChanges) == Ok(Reach::Everybody);
+            let tally = is_plain.then(|| one.tallied.as_it_is()).flatten();
+            let action = query.action.as_deref().unwrap_or_default();
+            // Changes about people who were erased are left out, so there must be some to spare.
+            let known = tally.map(|tally| tally.changes(action, &(first..end), order, 2 * limit));
+            let mut is_full = false;
+            for records in places(first..end, order, known, 2 * limit) {
+                one.cluster.visit_some_history(
+                    records,
+                    order,
+                    key,
+                    |_login| false,
+                    |number, record| {
+                        let flow = see(number, record);
+                        is_full = flow.is_break();
+                        flow
+                    },
+                )?;
+                if is_full {
+                    break;
+                }
+            }
             if order == Order::NewestFirst {
                 found.reverse();
             }
@@ -210,6 +237,29 @@ impl Admin {
             })
         });
         Ok(verified.await.map_err(|_| AdminError::UnexpectedResult)??)
+    }
+}
+
+/// Where to look for changes among `records`, in this order. `known` are the first `limit` of them, as far
+/// as the tally has read. It spares a search through millions of logins.
+fn places(
+    records: Range<u64>,
+    order: Order,
+    known: Option<(Vec<u64>, u64)>,
+    limit: usize,
+) -> Vec<Range<u64>> {
+    let Some((numbers, read)) = known else { return vec![records] };
+    let read = read.clamp(records.start.min(records.end), records.end);
+    let last = numbers.last().copied().filter(|_| numbers.len() == limit);
+    let singles = numbers.into_iter().map(|number| number..number + 1);
+    match order {
+        Order::OldestFirst => {
+            singles.chain(once(last.map_or(read, |last| last + 1)..records.end)).collect()
+        }
+        Order::NewestFirst => once(read..records.end)
+            .chain(singles)
+            .chain(last.map(|last| records.start..last))
+            .collect(),
     }
 }
 
@@ -300,5 +350,19 @@ fn shown(value: &str) -> String {
     match value.strip_prefix('@').and_then(|ms| ms.parse().ok()) {
         Some(ms) => rfc3339(Timestamp(ms)),
         None => value.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_the_tally_does_not_know_is_searched() {
+        let at = |order, numbers: &[u64]| places(10..100, order, Some((numbers.to_vec(), 80)), 2);
+        assert_eq!(at(Order::OldestFirst, &[20]), [20..21, 80..100]);
+        assert_eq!(at(Order::OldestFirst, &[20, 30]), [20..21, 30..31, 31..100]);
+        assert_eq!(at(Order::NewestFirst, &[30]), [80..100, 30..31]);
+        assert_eq!(at(Order::NewestFirst, &[30, 20]), [80..100, 30..31, 20..21, 10..20]);
     }
 }

@@ -9,7 +9,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use watchword_base::compiled_here;
 use watchword_core::attempt::Asker;
+use watchword_core::client::CONSOLE;
 use watchword_core::id::RequestId;
+use watchword_core::permission::Permission;
 
 use super::attempt::refused_event;
 use super::login::{checked_text, patience};
@@ -38,12 +40,18 @@ pub struct ConfirmationView {
     /// Names an open confirmation in the next request.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub id: Option<String>,
+    /// The number that the user must enter in the app, if a help desk verifies its caller.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub number: Option<u8>,
     /// When it is too late to answer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub expires: Option<String>,
     /// Why it was refused, for programs that may see logins.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
+    /// When it was decided.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time: Option<String>,
     /// Number in the record of logins.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub attempt: Option<u64>,
@@ -97,6 +105,53 @@ impl Admin {
         self.known_event(self.logins.cancel(asker, id).await?, id)
     }
 
+    /// Asks a user in the app whether they are the one who is calling the help desk. The help desk reads
+    /// a number to the caller, which the app asks for.
+    ///
+    /// # Errors
+    /// When the caller may not help this user, or the user cannot be asked now.
+    #[compiled_here]
+    pub async fn verify_caller(&self, name: &str) -> Result<ConfirmationView, AdminError> {
+        let state = self.state().await?;
+        let (user, _) = self.find_visible(&state, Permission::HelpUsers, name)?;
+        let asker: String = self.shown_as(&state).chars().take(48).collect();
+        let event = ProgramLogin {
+            asker: Asker::Event(CONSOLE),
+            id: RequestId(self.draw()?),
+            username: state.own_name(user).to_string().into(),
+            remote: Default::default(),
+            text: checked_text(&format!("Are you speaking to {asker} of the help desk?"))?,
+        };
+        Ok(self.shown_event(&self.logins.begin(&event, Typed::default()).await?))
+    }
+
+    /// How that stands. Waits for the user.
+    ///
+    /// # Errors
+    /// When this user was not asked under this id.
+    #[compiled_here]
+    pub async fn verification(
+        &self,
+        name: &str,
+        id: &str,
+        wait_seconds: u64,
+    ) -> Result<ConfirmationView, AdminError> {
+        let state = self.state().await?;
+        let (user, _) = self.find_visible(&state, Permission::HelpUsers, name)?;
+        let asked =
+            id.parse().ok().and_then(|request| match state.open_challenges().of_request(request) {
+                Some(open) => open.unanswered.user,
+                None => state.attempts().of_request(request)?.1.user,
+            });
+        let unknown = || AdminError::NotFound { what: "verification", name: id.to_owned() };
+        // Otherwise what one person has confirmed would count for another.
+        if asked != Some(user) {
+            return Err(unknown());
+        }
+        let standing = self.awaited(Asker::Event(CONSOLE), id, patience(wait_seconds)).await?;
+        Ok(self.shown_event(&standing.ok_or_else(unknown)?))
+    }
+
     /// How a login or an event stands. Waits for its user. A node that stops answers at once, so that
     /// the program asks another.
     pub(super) async fn awaited(
@@ -124,8 +179,12 @@ impl Admin {
         let decided = |status: &str, reason: Option<String>, attempt: u64| ConfirmationView {
             status: status.to_owned(),
             id: None,
+            number: None,
             expires: None,
             reason: reason.filter(|_| self.may_know()),
+            time: self
+                .cluster
+                .look(|state| state.attempts().get(attempt).map(|one| rfc3339(one.time))),
             attempt: Some(attempt),
         };
         match standing {
@@ -133,11 +192,13 @@ impl Admin {
             Standing::Refused { reason, attempt } => {
                 decided("refused", Some(refused_event(*reason)), *attempt)
             }
-            Standing::Open(OpenLogin { name, expires, .. }) => ConfirmationView {
+            Standing::Open(OpenLogin { name, expires, number, .. }) => ConfirmationView {
                 status: "open".to_owned(),
                 id: Some(name.clone()),
+                number: *number,
                 expires: Some(rfc3339(*expires)),
                 reason: None,
+                time: None,
                 attempt: None,
             },
         }

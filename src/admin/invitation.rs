@@ -49,6 +49,9 @@ pub struct InvitationSpec {
     /// Whether the link goes to the user's mail address, too.
     #[serde(default)]
     pub mail: bool,
+    /// The id of the user's old phone. It is switched off when the new one is there.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replaces: Option<String>,
 }
 
 impl InvitationSpec {
@@ -104,7 +107,12 @@ impl Admin {
         let url = activation_url(&state, &code);
         let expires = clock::now().plus_ms(for_ms);
         let by = self.shown_as(&state);
-        self.propose(Command::InviteApp { digest, user, by, for_ms }).await?;
+        let old = spec.replaces.as_deref().map(super::device::parse_id).transpose()?;
+        let invitation = match old {
+            Some(old) => Command::InviteInstead { digest, user, by, for_ms, old },
+            None => Command::InviteApp { digest, user, by, for_ms },
+        };
+        self.propose(invitation).await?;
         let unsent = match url.as_ref().filter(|_| spec.mail) {
             Some(url) => self.mail_link(&state, record, url, expires).await.err(),
             None => None,

@@ -1,12 +1,14 @@
 //! The operations of administrators.
 //!
-//! The command line uses this crate, as the console and the SDK will. Only this crate and
+//! The command line, the API and its pages use this crate. Only this crate and
 //! [`watchword_auth`] propose. Each function looks names up in a fresh state, makes what a command
 //! must carry (ids, sealed secrets, hashes), proposes one command and reports what `apply`
 //! answered.
 
 mod access;
 mod account;
+mod advice;
+mod alert;
 mod at_node;
 mod attempt;
 mod audit;
@@ -47,19 +49,24 @@ mod search;
 mod setting;
 mod status;
 mod stock;
+mod syslog;
 mod table;
+mod tally;
 mod test_login;
 mod upgrade;
+mod usage;
 mod user;
 mod version;
 mod whose;
 
 use std::collections::HashSet;
 use std::ops::Deref;
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
 pub use access::{CallerView, KeySpec, KeyView, MadeKey, SessionView, SignedIn};
 pub use account::{AccountEdit, AccountView, MethodView, OwnBypass, PortalView, Reassurance};
+pub use alert::{AlertKind, AlertView};
 pub use attempt::{AttemptQuery, AttemptView, AttemptsPage};
 pub use audit::{AuditPage, AuditQuery, AuditView, FieldView, IntegrityView};
 pub use backup::BackupSpec;
@@ -107,13 +114,14 @@ pub use recording::{RecordingSpec, RecordingView};
 pub use rekey::{RekeySpec, RekeyView};
 pub use role::{AdministratorView, GrantView, RoleSpec, RoleView};
 use search::SearchIndex;
-pub use search::{UserFilter, UserStatus};
+pub use search::{PeopleCount, PeopleReport, UserFilter, UserStatus};
 pub use setting::{SettingView, SettingsChangeView, SettingsEdit, SettingsView};
 pub use status::{CertificateView, StatusView};
 pub use stock::{Assignment, StockPage};
 pub use table::{ImportRow, Reading, RowError, Rows, TokenRow, listed, read_rows, read_tokens};
 pub use test_login::{TestLogin, TestReport};
 pub use upgrade::{NodeRelease, UpgradeEnd, UpgradeView};
+pub use usage::{DeliveryCount, PeriodCount, UsageQuery, UsageReport};
 pub use user::{BlockSpec, BypassSpec, PinSpec, PinView, UserEdit, UserSpec, UserView, UsersPage};
 pub use version::Versioned;
 pub use watchword_base::clock::rfc3339;
@@ -167,6 +175,11 @@ pub struct AdminParts {
     uses: Arc<Uses>,
     /// By what users are found.
     index: SearchIndex,
+    /// What the archive says, in numbers.
+    tallied: Arc<tally::Tallied>,
+    syslog: Arc<syslog::Syslog>,
+    /// Where the node keeps its data, if it has a disk.
+    data_dir: Option<PathBuf>,
 }
 
 /// Why something was not done. Nothing was changed, unless the outcome is unknown.
@@ -248,8 +261,20 @@ impl Admin {
         stop: CancellationToken,
     ) -> Self {
         let by = By::node(cluster.status().node_id);
-        let (shown, uses, index) = Default::default();
-        let parts = AdminParts { cluster, keys, reach, logins, stop, shown, uses, index };
+        let (shown, uses, index, tallied, syslog, data_dir) = Default::default();
+        let parts = AdminParts {
+            cluster,
+            keys,
+            reach,
+            logins,
+            stop,
+            shown,
+            uses,
+            index,
+            tallied,
+            syslog,
+            data_dir,
+        };
         Self { parts: Arc::new(parts), by }
     }
 
@@ -268,6 +293,19 @@ impl Admin {
     ) -> Self {
         Arc::make_mut(&mut self.parts).shown = shown.into_iter().collect();
         self
+    }
+
+    /// Adds the directory in which the node keeps its data.
+    #[must_use]
+    pub fn keeping(mut self, data_dir: PathBuf) -> Self {
+        Arc::make_mut(&mut self.parts).data_dir = Some(data_dir);
+        self
+    }
+
+    /// Whether this node does what only one must do.
+    fn leads(&self) -> bool {
+        let status = self.cluster.status();
+        status.leader == Some(status.node_id)
     }
 
     /// Makes a change. If nobody knows whether it was made, it is proposed again under the same

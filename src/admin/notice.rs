@@ -52,8 +52,7 @@ impl Admin {
                 }
                 _ = look.tick() => {}
             }
-            let status = self.cluster.status();
-            if status.leader != Some(status.node_id) {
+            if !self.leads() {
                 telling.clear();
                 begun.clear();
                 continue;

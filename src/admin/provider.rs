@@ -305,16 +305,38 @@ impl Admin {
         let (extension, label) = (String::new(), String::new());
         let phone =
             parse_phone(&PhoneSpec { number: test.number, extension, contact, label }, None)?;
-        let done = match contact {
+        Ok(self.try_phone(vec![provider], phone).await)
+    }
+
+    /// Texts or calls a user's telephone, as a login would.
+    ///
+    /// # Errors
+    /// When there is no such telephone of somebody whom the caller may help.
+    #[watchword_base::compiled_here]
+    pub async fn test_phone(&self, id: &str) -> Result<ProviderReport, AdminError> {
+        let state = self.see(Permission::HelpUsers).await?;
+        let device = state.device(super::device::parse_id(id)?);
+        state.check_permission(
+            &self.by.actor,
+            Permission::HelpUsers,
+            device.and_then(|one| one.user),
+        )?;
+        let unknown = || AdminError::NotFound { what: "telephone", name: id.to_owned() };
+        let phone = device.and_then(|device| device.phone()).ok_or_else(unknown)?;
+        Ok(self.try_phone(state.carriers(phone.contact.into()), phone.clone()).await)
+    }
+
+    async fn try_phone(&self, providers: Vec<ProviderEntry>, phone: Phone) -> ProviderReport {
+        let done = match phone.contact {
             Contact::Text | Contact::Reply => {
                 let (text, number) = (Zeroizing::new(TRIAL.to_owned()), phone.number);
                 let (lost, reports) = (String::new(), String::new());
                 let message = Message::Text(Text { number, text, lost, reports });
-                let taken = self.reach.deliveries.send(&[provider], &message, ONCE).await;
+                let taken = self.reach.deliveries.send(&providers, &message, ONCE).await;
                 taken_of(taken, "text")
             }
             Contact::Call => {
-                let heard = self.try_call(provider, phone).await;
+                let heard = self.try_call(providers, phone).await;
                 heard.map_err(|error| chain(&error)).map(|heard| match heard {
                     Some(Heard::Keys(keys)) => {
                         format!("the call was answered, and {}# pressed", *keys)
@@ -330,14 +352,14 @@ impl Admin {
                 })
             }
         };
-        Ok(report(done))
+        report(done)
     }
 
     /// Calls a telephone. Returns which keys were pressed. `None`: the provider itself speaks to
     /// the user, and does not report the keys.
     async fn try_call(
         &self,
-        provider: ProviderEntry,
+        providers: Vec<ProviderEntry>,
         phone: Phone,
     ) -> Result<Option<Heard>, CallError> {
         let (page, [greeting, thanks]) = self.cluster.look(|state| {
@@ -350,7 +372,7 @@ impl Admin {
         // The call ends properly even if the administrator does not wait for the result.
         let trial = tokio::spawn(async move {
             let Called::Answered(mut call) =
-                deliveries.call(&[provider], &phone, &page, ONCE).await?
+                deliveries.call(&providers, &phone, &page, ONCE).await?
             else {
                 return Ok(None);
             };

@@ -11,7 +11,9 @@ use watchword_core::Command;
 use watchword_core::permission::Permission;
 use watchword_core::settings::{Kind, Setting, Settings, SettingsChange, Value, table};
 
-use super::{Admin, AdminError, rfc3339};
+use super::certificate::parse_digests;
+use super::syslog::SYSLOG_PORT;
+use super::{Admin, AdminError, host_and_port, rfc3339};
 use watchword_delivery::is_mail_address;
 
 /// The setting that decides when a node with a wrong clock is taken out of service.
@@ -74,11 +76,27 @@ fn check_text(key: &str, text: &str) -> Result<(), AdminError> {
             "a country's code in ISO 3166, such as GB",
         ),
         "app.url" => (text.is_empty() || is_server(text), "https://HOST[:PORT]"),
-        "notify.mail" => (text.is_empty() || all(&is_mail_address), "mail addresses"),
+        "alert.webhook" => {
+            (text.is_empty() || is_webhook(text), "an address that begins with https:// or http://")
+        }
+        "syslog.server" => {
+            (text.is_empty() || host_and_port(text, SYSLOG_PORT).is_some(), "HOST[:PORT]")
+        }
+        "syslog.fingerprint" => (
+            text.is_empty() || parse_digests(&[text.to_owned()]).is_ok(),
+            "a SHA-256 digest: 64 hexadecimal digits",
+        ),
+        "notify.mail" | "alert.mail" => {
+            (text.is_empty() || all(&is_mail_address), "mail addresses")
+        }
         "portal.colour" => (text.is_empty() || is_colour(text), "#RRGGBB"),
         _ => return Ok(()),
     };
     if fits { Ok(()) } else { Err(AdminError::Invalid(format!("{key} must be {expected}"))) }
+}
+
+fn is_webhook(text: &str) -> bool {
+    text.parse::<Uri>().is_ok_and(|url| matches!(url.scheme_str(), Some("https" | "http")))
 }
 
 /// `#RRGGBB`.

@@ -92,6 +92,12 @@ pub struct StatusView {
     /// The certificates that this node shows.
     #[serde(default)]
     pub certificates: Vec<CertificateView>,
+    /// Room on the disk of its data directory, in bytes.
+    #[serde(default)]
+    pub disk_free_bytes: Option<u64>,
+    /// What has lately failed at this node: directories, providers, gateways.
+    #[serde(default)]
+    pub alerts: Vec<crate::AlertView>,
 }
 
 impl Admin {
@@ -138,6 +144,10 @@ impl Admin {
             rekey_unfinished: !state.data_keys().is_settled,
             settings_revision: state.settings().revision(),
             certificates: self.certificates(),
+            disk_free_bytes: (self.data_dir.as_ref())
+                .and_then(|dir| rustix::fs::statvfs(dir).ok())
+                .map(|disk| disk.f_bavail.saturating_mul(disk.f_frsize)),
+            alerts: self.own_alerts(&state),
         }
     }
 

@@ -38,6 +38,7 @@ mod response;
 mod second;
 mod subject;
 mod texts;
+mod trouble;
 mod turn;
 mod voice;
 mod waiting;
@@ -62,6 +63,7 @@ pub use program::{Asks, OpenLogin, ProgramLogin, Reply, Standing, Typed};
 pub use reach::Reach;
 pub use request::{Credential, Error, Grant, Outcome, Request, Session, Trace};
 pub use second::generator;
+pub use trouble::{Trouble, Troubles};
 pub use voice::trial_page;
 pub use watchword_delivery::{Subscription, SubscriptionKeys};
 pub use watchword_directory::{Relayed, Said};
@@ -103,6 +105,7 @@ use crate::metrics as names;
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_base::throttle;
+use watchword_directory::DirectoryError;
 use watchword_keys::{Keyring, Owner};
 
 /// How often one request is examined. Then the node gives up, because the state keeps changing.
@@ -136,6 +139,8 @@ pub struct LoginParts {
     bounds: Bounds,
     calls: Arc<Calls>,
     meters: Meters,
+    /// What has lately kept logins from being decided here.
+    pub troubles: Troubles,
 }
 
 /// Counters of accepted logins. Counters of refused logins are looked up by the reason.
@@ -204,6 +209,7 @@ impl Logins {
             bounds: Bounds::default(),
             calls: Arc::default(),
             meters,
+            troubles: Troubles::default(),
         }))
     }
 
@@ -229,6 +235,12 @@ impl Logins {
         let waits = |state: &State| state.open_challenges().of_request(id).is_some();
         match decided.unwrap_or(Err(Error::TooLate)) {
             Err(Error::TooLate) if self.cluster.look(waits) => Err(Error::Unanswered),
+            Err(Error::Directory(error)) => {
+                if let DirectoryError::Unreachable { directory, .. } = &error {
+                    self.troubles.note(Trouble::Directory(directory.clone()));
+                }
+                Err(Error::Directory(error))
+            }
             decided => decided,
         }
     }

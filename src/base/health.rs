@@ -35,6 +35,8 @@ struct Lately {
     failures: u32,
     /// The time until which it rests, by the monotonic clock.
     rests_until: Duration,
+    /// Why it has failed first.
+    reason: Option<String>,
 }
 
 impl Health {
@@ -64,6 +66,11 @@ impl Health {
         (lately.failures > 0).then(|| lately.rests_until.saturating_sub(clock::monotonic()))
     }
 
+    /// Why it has failed. `None` while it is well.
+    pub fn failure(&self) -> Option<String> {
+        self.lately().reason.clone()
+    }
+
     /// Notes whether `server` has answered, and logs it if that has changed. True when it has just
     /// failed.
     pub fn note<T, E: std::error::Error>(
@@ -83,6 +90,7 @@ impl Health {
                 let is_news = lately.failures == 0;
                 if is_news {
                     tracing::warn!(%server, error = chain(error), "a server fails");
+                    lately.reason = Some(chain(error));
                 }
                 lately.failures = lately.failures.saturating_add(1);
                 let doubled =

@@ -497,7 +497,7 @@ fn add_codes(args: &AddArgs) -> Done {
 }
 
 fn invite(args: &InviteArgs) -> Done {
-    let spec = InvitationSpec { seconds: args.time.as_secs(), mail: args.mail };
+    let spec = InvitationSpec { seconds: args.time.as_secs(), mail: args.mail, replaces: None };
     let mut node = Connection::open(&args.node)?;
     let invitation: Invitation =
         node.post(&path(&["v1", "users", &args.user, "invitation"]), &spec)?;

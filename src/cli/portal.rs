@@ -13,7 +13,7 @@ use tokio::signal::unix::SignalKind;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use watchword_auth::APP_PAGE;
-use watchword_front_portal::{self as pages, PORTAL_PATH, Remote};
+use watchword_front_pages::{self as pages, PORTAL_PATH, Remote};
 use watchword_front_web::{self as web, Door, HttpsConfig, Server};
 
 use super::delivery::{addresses, trust};
@@ -104,7 +104,12 @@ fn router(remote: &Arc<Remote>) -> Router {
         .route(APP_PAGE.trim_end_matches('/'), pass.clone())
         .route(APP_PAGE, pass.clone())
         .route(&format!("{APP_PAGE}{{*rest}}"), pass);
-    web::with_pages(router, PORTAL_PATH, pages::router(remote.api(web::SDK_PATH)))
+    web::with_pages(
+        router,
+        PORTAL_PATH,
+        pages::portal(remote.api(web::SDK_PATH)),
+        pages::PORTAL_FORM_BYTES_MAX,
+    )
 }
 
 /// Applies the log level and the certificate that the file names now.

@@ -99,6 +99,11 @@ impl Carrier {
         self.health.note(&name, &answered);
     }
 
+    /// Why it has failed. `None` while it is well.
+    pub(super) fn failure(&self) -> Option<String> {
+        self.health.failure()
+    }
+
     /// Whether it is asked in its turn, and not last.
     pub(super) fn is_due(&self) -> bool {
         *self.busy_until() <= clock::monotonic() && self.health.is_due(self.timeout)

@@ -56,6 +56,7 @@ use tokio_rustls::server::TlsStream;
 pub use voice::sign as sign_form;
 use watchword_base::compiled_here;
 use watchword_core::device::Phone;
+use watchword_core::directory::Trust;
 use watchword_core::id::ProviderId;
 use watchword_core::provider::{Gateway, Provider, ProviderEntry, ProviderFields};
 use watchword_core::state::State;
@@ -65,7 +66,8 @@ use zeroize::Zeroizing;
 
 use watchword_base::error_chain::chain;
 use watchword_base::throttle;
-use watchword_base::wire::{Dial, over_tcp};
+use watchword_base::wire::{Dial, Wire, over_tcp};
+use watchword_keys::tls::tls_client;
 use watchword_keys::{Keyring, Owner};
 
 /// The port of SIP if none is given (RFC 3261 section 19.1.2).
@@ -74,6 +76,8 @@ pub const SIP_PORT: u16 = 5060;
 const PUSHES_MAX: usize = 256;
 /// How many events about texts may wait.
 const NEWS_MAX: usize = 1_024;
+/// How long a server may take for each step of a post.
+const POST_PATIENCE: Duration = Duration::from_secs(10);
 
 /// The error for a provider that cannot be asked, with the reason.
 fn malformed(reason: &str) -> ProviderError {
@@ -200,6 +204,40 @@ impl Deliveries {
     pub fn forget_all_but(&self, state: &State) {
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         known.retain(|id, _| state.provider(*id).is_some());
+    }
+
+    /// Why this provider, as it is set up now, has not taken the last message. `None`: it has, or this
+    /// node has not asked it.
+    pub fn failure_of(&self, (id, provider): &ProviderEntry) -> Option<String> {
+        let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        known.get(id).filter(|(revision, _)| *revision == provider.revision)?.1.failure()
+    }
+
+    /// Posts JSON to an address that an administrator has named.
+    ///
+    /// # Errors
+    /// When the server does not take it.
+    #[compiled_here]
+    pub async fn post(&self, url: &str, json: String) -> Result<(), ProviderError> {
+        let request = hyper::Request::post(url).header("content-type", "application/json");
+        let request = request.body(json.into()).map_err(|_| malformed("it has no address"))?;
+        let exchange = Exchange::new(&self.ways.dial, &Trust::System, POST_PATIENCE)?;
+        let answer = exchange.ask(request).await?;
+        answer
+            .status
+            .is_success()
+            .then_some(())
+            .ok_or_else(|| answer.harmless_refusal(&answer.said()))
+    }
+
+    /// Connects to a server over TLS. The caller must limit the time.
+    ///
+    /// # Errors
+    /// When the server does not answer, or its certificate is not accepted.
+    #[compiled_here]
+    pub async fn open(&self, host: &str, port: u16, trust: &Trust) -> std::io::Result<Wire> {
+        let tls = Arc::new(tls_client(trust).map_err(std::io::Error::other)?);
+        connect(&self.ways.dial, &host.into(), port, Some(&tls)).await
     }
 
     /// Accepts a delivery host, and uses it until it disconnects. `is_known` says whether a

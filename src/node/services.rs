@@ -26,7 +26,7 @@ use watchword_admin::Admin;
 use watchword_auth::{Logins, Reach};
 use watchword_base::error_chain::chain;
 use watchword_delivery::RELAY_PROTOCOL;
-use watchword_front_portal as portal;
+use watchword_front_pages as pages;
 use watchword_front_radius::exchange::{Exchanges, Place, Service};
 use watchword_front_radius::listener::Listener;
 use watchword_front_radius::radsec::RadsecListener;
@@ -196,7 +196,9 @@ impl Sockets {
             [self.certificate.clone(), self.https.as_ref().map(|https| https.certificate.clone())];
         let named = ["radsec", "https"].into_iter().zip(shown.clone());
         let named = named.filter_map(|(section, shown)| Some((section, shown?)));
-        let admin = Admin::new(cluster.clone(), keys.clone(), reach, door, halt).showing(named);
+        let admin = Admin::new(cluster.clone(), keys.clone(), reach, door, halt)
+            .showing(named)
+            .keeping(config.data_dir.clone());
         if let Some(socket) = self.https {
             let HttpsSocket { listener, certificate, tls, relays, sdk, local, config, .. } = socket;
             let limited = |router| {
@@ -204,8 +206,18 @@ impl Sockets {
                     Server::per_address(router, app_connections(), config.connections_per_address);
                 server.behind(&config.proxies)
             };
-            let with_sdk =
-                |router| web::with_sdk(router, logins.clone(), admin.clone(), certificate.clone());
+            let nodes = pages::Nodes::new(web::inside(admin.clone()));
+            // The console is where the API is: an operator may keep both from the public address.
+            let with_sdk = |router| {
+                let console = pages::console(nodes.clone(), stop.clone());
+                let router = web::with_pages(
+                    router,
+                    pages::CONSOLE_PATH,
+                    console,
+                    pages::CONSOLE_FORM_BYTES_MAX,
+                );
+                web::with_sdk(router, logins.clone(), admin.clone(), certificate.clone())
+            };
             let mut router = web::app_router(logins.clone(), certificate.clone());
             match sdk {
                 None => router = with_sdk(router),
@@ -215,8 +227,9 @@ impl Sockets {
                     tasks.spawn(server.serve(Door::Tcp(listener), stop.clone()));
                 }
             }
-            let pages = portal::router(portal::Nodes::new(web::inside(admin.clone())));
-            let router = web::with_pages(router, portal::PORTAL_PATH, pages);
+            let portal = pages::portal(nodes.clone());
+            let router =
+                web::with_pages(router, pages::PORTAL_PATH, portal, pages::PORTAL_FORM_BYTES_MAX);
             let (taken, hosts) = mpsc::channel(RELAYS_MAX);
             let beside = Beside { protocol: RELAY_PROTOCOL, tls: relays, taken };
             tasks.spawn(logins.clone().take_hosts(hosts, stop.clone()));
@@ -230,6 +243,8 @@ impl Sockets {
         tasks.spawn(logins.clone().conclude_unanswered(stop.clone()));
         tasks.spawn(logins.clone().take_text_news(stop.clone()));
         tasks.spawn(admin.clone().tell_people(stop.clone()));
+        tasks.spawn(admin.clone().send_alerts());
+        tasks.spawn(admin.clone().send_to_syslog());
         let exchanges = Arc::new(Exchanges::new(logins.clone(), keys.clone(), &config.radius));
         for listener in self.radius.into_iter().chain(self.accounting) {
             tasks.spawn(listener.serve(exchanges.clone(), stop.clone(), tasks.clone()));

@@ -47,8 +47,10 @@ fn an_invited_person_needs_the_code_and_it_counts_once() {
     flow(async |at| {
         at.user("jo").with_password(PASSWORD).await;
         let enrol = async |admin: Admin| {
-            let code =
-                admin.invite_app("jo", InvitationSpec { seconds: 600, mail: false }).await?.code;
+            let code = admin
+                .invite_app("jo", InvitationSpec { seconds: 600, mail: false, replaces: None })
+                .await?
+                .code;
             let asked = admin.sign_in(sign_in(None)).await?;
             assert_eq!((asked.secret, asked.login.ways), (None, vec!["invitation".to_owned()]));
             let answer = SignIn { login: asked.login.id, ..sign_in(Some(code)) };

@@ -57,8 +57,10 @@ impl Phone {
     /// When the user cannot be invited, or the node refuses the app.
     pub async fn enrol(node: &Handles, name: &str) -> anyhow::Result<Self> {
         let key = EcdsaKeyPair::generate(&ECDSA_P256_SHA256_FIXED_SIGNING).context("no key")?;
-        let invitation =
-            node.admin.invite_app(name, InvitationSpec { seconds: 600, mail: false }).await?;
+        let invitation = node
+            .admin
+            .invite_app(name, InvitationSpec { seconds: 600, mail: false, replaces: None })
+            .await?;
         let public_key = key.public_key().as_ref();
         let app = node.logins.activate_app(&invitation.code, public_key, "phone").await?;
         Ok(Self { app, key })

@@ -29,7 +29,7 @@ const CRATES: &[(&str, &str, &[&str])] = &[
     ),
     // A front knows neither another front nor what lies behind `auth` and `admin`.
     // It calls the API of a node, and knows only the types of its answers.
-    ("front-portal", "src/front/portal", &["admin", "base"]),
+    ("front-pages", "src/front/pages", &["admin", "base"]),
     ("front-radius", "src/front/radius", &["auth", "base", "core", "keys", "radius"]),
     ("front-web", "src/front/web", &["admin", "auth", "base", "core", "keys"]),
 ];

@@ -70,6 +70,7 @@ impl Command {
             Self::BlockUser { user, .. }
             | Self::UnblockUser { user, .. }
             | Self::GrantBypass { user, .. }
+            | Self::InviteInstead { user, .. }
             | Self::InviteApp { user, .. } => vec![(HelpUsers, Some(*user))],
             Self::AddDevice { user, .. } => vec![(EditUsers, *user)],
             Self::RenewSheet { user, .. } => vec![(EditUsers, Some(*user))],
@@ -143,6 +144,7 @@ impl Command {
             | Self::NoteUse { .. }
             | Self::ShowAgain { .. }
             | Self::NoteTold { .. }
+            | Self::NoteForwarded { .. }
             | Self::Object { .. } => return None,
             Self::LearnClient { .. }
             | Self::LearnServer { .. }
@@ -200,7 +202,7 @@ impl Command {
             Self::UnblockUser { .. } => "user.unblock",
             Self::GrantBypass { for_ms: 0, .. } => "user.withdraw_bypass",
             Self::GrantBypass { .. } => "user.bypass",
-            Self::InviteApp { .. } => "user.invite",
+            Self::InviteApp { .. } | Self::InviteInstead { .. } => "user.invite",
             Self::AddDevice { .. } => "device.add",
             Self::AssignDevice { .. } => "device.assign",
             Self::RevokeDevice { .. } => "device.revoke",
@@ -246,6 +248,7 @@ impl Command {
             | Self::NoteUse { .. }
             | Self::ShowAgain { .. }
             | Self::NoteTold { .. }
+            | Self::NoteForwarded { .. }
             | Self::Object { .. } => "",
             Self::LearnClient { .. }
             | Self::LearnServer { .. }
@@ -297,6 +300,7 @@ pub(super) fn subject(state: &State, command: &Command) -> Subject {
         | Command::UnblockUser { user, .. }
         | Command::GrantBypass { user, .. }
         | Command::InviteApp { user, .. }
+        | Command::InviteInstead { user, .. }
         | Command::GrantRoles { user, .. } => of_user(*user),
         Command::AddDevice { user: Some(user), device } | Command::RenewSheet { user, device } => {
             Subject::device_of(state, *user, device.id)
@@ -387,6 +391,7 @@ pub(super) fn subject(state: &State, command: &Command) -> Subject {
         | Command::NoteUse { .. }
         | Command::ShowAgain { .. }
         | Command::NoteTold { .. }
+        | Command::NoteForwarded { .. }
         | Command::Object { .. } => other("", Record::None),
         Command::IfUnchanged(guarded) => subject(state, &guarded.command),
         Command::Change(change) => subject(state, &change.command),

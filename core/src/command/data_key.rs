@@ -135,6 +135,8 @@ pub(super) fn permits(state: &State, command: &Command) -> bool {
         | Command::DisownLogin { .. }
         | Command::ShowAgain { .. }
         | Command::NoteTold { .. }
+        | Command::InviteInstead { .. }
+        | Command::NoteForwarded { .. }
         | Command::Object { .. }
         | Command::CorrectTime
         | Command::UseKey { .. }

@@ -185,6 +185,28 @@ pub(super) fn retire(state: &mut State, id: DeviceId) -> Result<(), Refusal> {
     }
 }
 
+/// Ends the `old` devices of `user`, who has added another in their place, perhaps in a `session`.
+pub(super) fn replace(
+    state: &mut State,
+    at: Moment,
+    user: UserId,
+    old: &[DeviceId],
+    session: Option<AccessId>,
+) {
+    for &old in old {
+        // An administrator may have given it to somebody else.
+        if state.device(old).is_none_or(|old| old.user != Some(user)) {
+            continue;
+        }
+        let subject = Subject::device_of(state, user, old);
+        let before = subject.fields(state);
+        if retire(state, old).is_ok() {
+            super::access::reset(state, at, user, session);
+            tell_own(state, at, user, "device.revoke", subject, &before);
+        }
+    }
+}
+
 fn take_away(state: &mut State, id: DeviceId, owner: UserId) {
     let next_attempt = state.attempts.next();
     if let Some(owner) = state.user_mut(owner) {
@@ -195,22 +217,25 @@ fn take_away(state: &mut State, id: DeviceId, owner: UserId) {
     }
 }
 
-/// Stores the digest of a code that enrols an app for `user`.
+/// Stores the digest of a code that enrols an app for `user`, perhaps in the place of an `old` device.
 pub(super) fn invite(
     state: &mut State,
     at: Moment,
     digest: CodeDigest,
     (user, by): (UserId, &Arc<str>),
     for_ms: u64,
+    old: Option<DeviceId>,
 ) -> Result<(), Refusal> {
-    if state.user(user).is_none() {
-        return Err(Refusal::UserUnknown);
+    let record = state.user(user).ok_or(Refusal::UserUnknown)?;
+    if old.is_some_and(|old| !record.devices.contains(&old)) {
+        return Err(Refusal::DeviceUnknown);
     }
     if !ACTIVATION_MS.contains(&for_ms) {
         return Err(Refusal::ActivationTooLong);
     }
     let expires = at.now.plus_ms(for_ms);
     state.activations.invite(Activation { digest, user, expires }, at.now);
+    old.into_iter().for_each(|old| state.activations.note_replaced(digest, old));
     state.note(at.now, user, by, Deed::AppInvited);
     Ok(())
 }
@@ -248,7 +273,9 @@ pub(super) fn activate(state: &mut State, at: Moment, new: &ActivateApp) -> Resu
         return Ok(());
     }
     let (subject, before) = (Subject::device_of(state, user, new.device), Fields::default());
+    let old = state.activations.replaced_by(&new.digest);
     hand_over(state, new.device, device)?;
+    replace(state, at, user, old.as_slice(), None);
     tell_own(state, at, user, "device.add", subject, &before);
     state.activations.forget(&new.digest);
     state.note(at.now, user, &BY_USER.into(), Deed::AppEnrolled { label: new.label.clone() });

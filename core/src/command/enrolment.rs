@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::about::Subject;
 use super::change::tell_own;
-use super::{Moment, NewDevice, Refusal, access, device};
+use super::{Moment, NewDevice, Refusal, device};
 use crate::activation::CodeDigest;
 use crate::describe::Fields;
 use crate::device::Device;
@@ -112,16 +112,7 @@ pub(super) fn complete(state: &mut State, at: Moment, id: EnrolmentId) {
     let user = enrolment.user;
     let news = News::Added { device: *device, label: added.shown_name() };
     let notice = state.notice(user, at.now, news);
-    let is_theirs = |old: &&DeviceId| state.device(**old).is_some_and(|old| old.user == Some(user));
-    // An administrator may have given one of them to somebody else.
-    for old in enrolment.replaces.iter().filter(is_theirs).copied().collect::<Vec<_>>() {
-        let subject = Subject::device_of(state, user, old);
-        let before = subject.fields(state);
-        if device::retire(state, old).is_ok() {
-            access::reset(state, at, user, Some(enrolment.session));
-            tell_own(state, at, user, "device.revoke", subject, &before);
-        }
-    }
+    device::replace(state, at, user, &enrolment.replaces, Some(enrolment.session));
     let added = Device { created: at.now, ..Device::clone(added) };
     device::adopt(state, *device, added, Some(enrolment.session));
     state.accesses.note_shown(enrolment.session, at.now);

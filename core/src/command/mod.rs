@@ -517,6 +517,25 @@ pub enum Command {
         /// Which login it was, for the record.
         reason: Arc<str>,
     },
+    /// Invites a user to enrol an app in the place of a device, which ends when the app is there. From
+    /// feature level 2 on.
+    InviteInstead {
+        /// Digest of the code.
+        digest: CodeDigest,
+        /// The user.
+        user: UserId,
+        /// The administrator who invites.
+        by: Arc<str>,
+        /// How long the code counts, in milliseconds.
+        for_ms: u64,
+        /// The user's old phone.
+        old: DeviceId,
+    },
+    /// Records how much of the history the syslog server has. From feature level 2 on.
+    NoteForwarded {
+        /// The number of the first record that it lacks.
+        next: u64,
+    },
 }
 
 /// The result of an entry.
@@ -1144,6 +1163,8 @@ impl Command {
             | Self::RenewSheet { .. }
             | Self::ShowAgain { .. }
             | Self::NoteTold { .. }
+            | Self::InviteInstead { .. }
+            | Self::NoteForwarded { .. }
             | Self::Object { .. }
             | Self::GiveAppKey { .. } => EXACT_FEATURE_LEVEL,
         }
@@ -1247,7 +1268,15 @@ impl Command {
             Self::ConcludeAll(all) => return attempt::conclude_all(state, at, all),
             Self::HoldReply(reply) => attempt::hold(state, at, reply),
             Self::InviteApp { digest, user, by, for_ms } => {
-                device::invite(state, at, *digest, (*user, by), *for_ms)
+                device::invite(state, at, *digest, (*user, by), *for_ms, None)
+            }
+            Self::InviteInstead { digest, user, by, for_ms, old } => {
+                device::invite(state, at, *digest, (*user, by), *for_ms, Some(*old))
+            }
+            Self::NoteForwarded { next } => {
+                // An earlier leader's entry may come late.
+                state.forwarded = state.forwarded.map(|known| known.max(*next));
+                Ok(())
             }
             Self::ActivateApp(new) => device::activate(state, at, new),
             Self::OpenChallenge(open) => return challenge::open(state, at, open),

@@ -27,5 +27,8 @@ pub(super) fn change(
         value.iter().try_for_each(|value| Setting::check(key, value)).map_err(Refusal::Setting)?;
     }
     state.settings.change(at.index, at.now, by.clone(), changes);
+    // The first syslog server gets what happens from this change on. Its successor goes on where it stopped.
+    let has_server = !state.settings.syslog_server().is_empty();
+    state.forwarded = has_server.then(|| state.forwarded.unwrap_or(state.history.next()));
     Ok(())
 }

@@ -189,6 +189,26 @@ const TEXTS: &[Setting] = &[
         doc: "Mail addresses that are notified when a user reports a fraud, separated by commas.",
     },
     Setting {
+        key: "alert.mail",
+        kind: Kind::Text { default: "" },
+        doc: "Mail addresses that get alerts, such as that a node is down, separated by commas.",
+    },
+    Setting {
+        key: "alert.webhook",
+        kind: Kind::Text { default: "" },
+        doc: "Address to which the nodes post each alert as JSON.",
+    },
+    Setting {
+        key: "syslog.server",
+        kind: Kind::Text { default: "" },
+        doc: "Syslog server that gets all logins and changes over TLS, as HOST[:PORT].",
+    },
+    Setting {
+        key: "syslog.fingerprint",
+        kind: Kind::Text { default: "" },
+        doc: "SHA-256 digest of that server's certificate; empty: an authority of the operating system has issued it.",
+    },
+    Setting {
         key: "app.url",
         kind: Kind::Text { default: "" },
         doc: "Address at which phones reach the nodes, such as https://mfa.example.org:8443; it is part of each invitation.",
@@ -463,6 +483,26 @@ impl Settings {
     /// The addresses that get a mail when a user reports a fraud.
     pub fn notify_mail(&self) -> Arc<str> {
         self.text("notify.mail")
+    }
+
+    /// The addresses that get alerts by mail.
+    pub fn alert_mail(&self) -> Arc<str> {
+        self.text("alert.mail")
+    }
+
+    /// Where alerts are posted. Empty: nowhere.
+    pub fn alert_webhook(&self) -> Arc<str> {
+        self.text("alert.webhook")
+    }
+
+    /// The syslog server. Empty: there is none.
+    pub fn syslog_server(&self) -> Arc<str> {
+        self.text("syslog.server")
+    }
+
+    /// The digest of its certificate. Empty: the operating system's authorities decide.
+    pub fn syslog_fingerprint(&self) -> Arc<str> {
+        self.text("syslog.fingerprint")
     }
 
     /// Returns the address at which phones reach the nodes. Empty if it is not set.

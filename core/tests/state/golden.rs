@@ -415,6 +415,17 @@ fn exact_commands() -> Vec<(&'static str, Command)> {
         ("renew_sheet", Command::RenewSheet { user: user_id(1), device: codes_device(63) }),
         ("show_again", Command::ShowAgain { session: access_id(43), attempt: 7 }),
         ("note_told", Command::NoteTold { notice: 8 }),
+        ("note_forwarded", Command::NoteForwarded { next: 5 }),
+        (
+            "invite_instead",
+            Command::InviteInstead {
+                digest: [64; 32],
+                user: user_id(1),
+                by: "root".into(),
+                for_ms: 600_000,
+                old: device_id(63),
+            },
+        ),
         ("object", Command::Object { notice: 8 }),
         ("give_app_key", Command::GiveAppKey { device: device_id(9), key: Sealed::new(b"sealed") }),
         (
@@ -532,6 +543,8 @@ fn is_sampled(command: &Command) -> bool {
         | Command::RenewSheet { .. }
         | Command::ShowAgain { .. }
         | Command::NoteTold { .. }
+        | Command::InviteInstead { .. }
+        | Command::NoteForwarded { .. }
         | Command::Object { .. }
         | Command::GiveAppKey { .. }
         | Command::ExportDevices { .. } => true,

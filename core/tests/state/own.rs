@@ -505,6 +505,30 @@ fn a_method_that_is_replaced_takes_the_other_sessions_with_it() {
 }
 
 #[test]
+fn the_old_phone_ends_when_the_invited_one_is_there() {
+    let instead = |digest, old| Command::InviteInstead {
+        digest: [digest; 32],
+        user: user_id(1),
+        by: "desk".into(),
+        for_ms: 600_000,
+        old: device_id(old),
+    };
+    let mut replica = with_session();
+    assert_eq!(replica.apply(new_user(2, "bob", vec![hotp_device(5)])), Applied::Done);
+    assert_eq!(replica.apply(instead(7, 5)), refused(Refusal::DeviceUnknown));
+    // A later invitation replaces nothing, unless it says so.
+    assert_eq!(replica.apply(instead(6, 2)), Applied::Done);
+    assert_eq!(replica.apply(invite(7)), Applied::Done);
+    assert_eq!(replica.apply(activate(7, 9)), Applied::Done);
+    assert_eq!(replica.apply(instead(8, 9)), Applied::Done);
+    assert_eq!(devices(&replica), [1, 2, 9]);
+    replica.state = State::decode(&replica.state.encode().expect("encoded")).expect("decoded");
+    assert_eq!(replica.apply(activate(8, 10)), Applied::Done);
+    assert_eq!(devices(&replica), [1, 2, 10]);
+    assert!(!replica.state.may_change_methods(user_id(1), access_id(SESSION)));
+}
+
+#[test]
 fn a_replaced_token_that_is_somebody_elses_by_now_stays() {
     let mut replica = with_session();
     let token = Command::AddDevice { user: Some(user_id(1)), device: numbered(20, "23087") };

@@ -1,13 +1,13 @@
 //! What people know of users, as one long text: a search reads it in some milliseconds, where looking
 //! at each of a million records takes half a second.
 //!
-//! The text has a line for each user, by name. Users who have changed since then are looked at
+//! The text has a line for each user, by name. Beside it stands what lists are filtered by. Users who have changed since then are looked at
 //! directly; if there are too many of them, it is written anew. While it is being written, searches do
-//! without it. It costs about a hundred octets for each user, and is dropped when nobody has searched
+//! without it. It costs about 130 octets for each user, and is dropped when nobody has searched
 //! for a while.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -17,7 +17,9 @@ use watchword_core::id::UserId;
 use watchword_core::name::UserName;
 use watchword_core::people::People;
 use watchword_core::state::State;
-use watchword_core::user::User;
+use watchword_core::user::{User, UserEntry};
+
+use super::mark::Marks;
 
 /// How many users may have changed before the text is written anew.
 const CHANGED_MAX: usize = if cfg!(test) { 4 } else { 2_000 };
@@ -40,23 +42,62 @@ struct Kept {
 }
 
 /// The text, and who was changed since it was written.
-pub(super) struct Index {
+pub(crate) struct Index {
     written: Arc<Written>,
     /// The people as this index knows them.
     people: People,
-    changed: BTreeSet<UserId>,
+    changed: Ids,
+}
+
+/// Some users. To ask it about a million others takes a millisecond.
+pub(super) struct Ids {
+    all: BTreeSet<UserId>,
+    /// Whether one of them begins with these two octets. Ids are random.
+    begins: Vec<bool>,
+}
+
+impl Ids {
+    fn beginning(UserId([first, second, ..]): UserId) -> usize {
+        usize::from(u16::from_le_bytes([first, second]))
+    }
+
+    pub(super) fn contains(&self, id: UserId) -> bool {
+        self.begins.get(Self::beginning(id)) == Some(&true) && self.all.contains(&id)
+    }
+}
+
+impl FromIterator<UserId> for Ids {
+    fn from_iter<T: IntoIterator<Item = UserId>>(ids: T) -> Self {
+        let (all, mut begins) = (BTreeSet::from_iter(ids), vec![false; 1 << 16]);
+        for id in &all {
+            begins.get_mut(Self::beginning(*id)).into_iter().for_each(|begins| *begins = true);
+        }
+        Self { all, begins }
+    }
+}
+
+/// What the index knows of a user, besides the text.
+pub(super) struct Line {
+    pub(super) id: UserId,
+    /// Where the user's text ends.
+    end: u32,
+    /// Which of [`Index::groups`] the user has.
+    pub(super) groups: u32,
+    pub(super) marks: Marks,
+    /// A time at which the user was added or has logged in. There may be a later one.
+    pub(super) active: AtomicU64,
 }
 
 /// The text. Nothing in it changes.
 struct Written {
     text: String,
-    /// Where the line of each user ends.
-    lines: Vec<(u32, UserId)>,
+    lines: Vec<Line>,
+    groups: Vec<Arc<[Arc<str>]>>,
 }
 
 impl SearchIndex {
     /// The index for `state`. `None`: it must be written first, which begins now. Call this in a runtime.
-    pub(super) fn of(&self, state: &State) -> Option<Arc<Index>> {
+    pub(crate) fn of(&self, state: &State) -> Option<Arc<Index>> {
         let before = self.kept().as_ref().map(|kept| kept.index.clone());
         let index = before.and_then(|before| before.followed_by(state.people())).map(Arc::new);
         match &index {
@@ -104,40 +145,88 @@ impl SearchIndex {
 }
 
 impl Index {
-    fn write(state: &State) -> Self {
+    pub(super) fn write(state: &State) -> Self {
         let (mut text, mut lines) = (String::new(), Vec::with_capacity(state.user_count()));
+        let (mut groups, mut numbers) = (Vec::new(), BTreeMap::new());
         for (id, user) in state.users_after(None) {
             describe(state, id, user, &mut text);
-            lines.push((u32::try_from(text.len()).unwrap_or(u32::MAX), id));
+            let number = numbers.entry(&user.profile.groups).or_insert_with(|| {
+                groups.push(user.profile.groups.clone());
+                u32::try_from(groups.len() - 1).unwrap_or(u32::MAX)
+            });
+            lines.push(Line {
+                id,
+                end: u32::try_from(text.len()).unwrap_or(u32::MAX),
+                groups: *number,
+                marks: Marks::of(state, user, state.time()),
+                active: user.created.0.into(),
+            });
         }
         text.shrink_to_fit();
-        let written = Arc::new(Written { text, lines });
-        Self { written, people: state.people(), changed: BTreeSet::new() }
+        let written = Arc::new(Written { text, lines, groups });
+        Self { written, people: state.people(), changed: Ids::from_iter([]) }
     }
 
     /// The same index for a newer state. `None`: too many people have changed.
-    fn followed_by(&self, people: People) -> Option<Self> {
+    pub(super) fn followed_by(&self, people: People) -> Option<Self> {
         let mut changed = people.changed_since(&self.people);
-        changed.extend(&self.changed);
+        changed.extend(&self.changed.all);
         let written = self.written.clone();
-        (changed.len() <= CHANGED_MAX).then_some(Self { written, people, changed })
+        (changed.len() <= CHANGED_MAX).then(|| Self {
+            written,
+            people,
+            changed: Ids::from_iter(changed),
+        })
     }
 
-    /// Users after the one called `after`, by name, who may know of one of `needles`, which are in small
-    /// letters. The caller looks at each.
+    /// The sets of groups that users have.
+    pub(super) fn groups(&self) -> &[Arc<[Arc<str>]>] {
+        &self.written.groups
+    }
+
+    /// Asks `wanted` once about each set of groups. Returns what it says about the groups of a line.
+    pub(super) fn by_groups(&self, wanted: impl Fn(&[Arc<str>]) -> bool) -> impl Fn(&Line) -> bool {
+        let answers: Vec<_> = self.groups().iter().map(|groups| wanted(groups)).collect();
+        move |line| answers.get(line.groups as usize) == Some(&true)
+    }
+
+    /// The lines that are still true.
+    pub(super) fn unchanged(&self) -> impl Iterator<Item = &Line> {
+        self.written.lines.iter().filter(|line| !self.changed.contains(line.id))
+    }
+
+    /// Users after the one called `after`, by name, who may be `wanted` and may know of one of `needles`,
+    /// if there are any. These are in small letters. The caller looks at each user.
     pub(super) fn find<'a>(
         &'a self,
         state: &'a State,
         after: Option<&UserName>,
         needles: &'a [String],
+        wanted: impl Fn(&Line) -> bool + 'a,
     ) -> impl Iterator<Item = UserId> + 'a {
-        let changed =
-            self.changed.iter().filter_map(|id| Some((state.user(*id)?.name.clone(), *id)));
+        let changed = unindexed(state, Some(self)).map(|(id, user)| (user.name.clone(), id));
         let is_after = |name: &UserName| after.is_none_or(|after| name > after);
         let changed: BTreeMap<_, _> = changed.filter(|(name, _)| is_after(name)).collect();
-        let unchanged = self.written.find(self.written.line_after(after), needles);
-        let unchanged = unchanged.filter(|id| !self.changed.contains(id));
-        merged(state, unchanged, changed.into_iter())
+        let first = self.written.line_after(after);
+        let lines: Box<dyn Iterator<Item = &Line>> = match needles {
+            [] => Box::new(self.written.lines.iter().skip(first)),
+            _ => Box::new(self.written.find(first, needles)),
+        };
+        let unchanged = lines.filter(move |line| !self.changed.contains(line.id) && wanted(line));
+        merged(state, unchanged.map(|line| line.id), changed.into_iter())
+    }
+}
+
+/// The users of whom `index` knows nothing, or something that is not true any more.
+pub(super) fn unindexed<'a>(
+    state: &'a State,
+    index: Option<&'a Index>,
+) -> Box<dyn Iterator<Item = UserEntry<'a>> + 'a> {
+    match index {
+        Some(index) => {
+            Box::new(index.changed.all.iter().filter_map(|id| Some((*id, state.user(*id)?))))
+        }
+        None => Box::new(state.users_after(None)),
     }
 }
 
@@ -161,7 +250,7 @@ fn merged<'a>(
 impl Written {
     fn start_of(&self, line: usize) -> usize {
         let before = line.checked_sub(1).and_then(|before| self.lines.get(before));
-        before.map_or(0, |(end, _)| *end as usize)
+        before.map_or(0, |before| before.end as usize)
     }
 
     /// The first line of a user who comes after this name.
@@ -184,11 +273,7 @@ impl Written {
     }
 
     /// The users from line `first` on whose lines contain one of `needles`.
-    fn find<'a>(
-        &'a self,
-        first: usize,
-        needles: &'a [String],
-    ) -> impl Iterator<Item = UserId> + 'a {
+    fn find<'a>(&'a self, first: usize, needles: &'a [String]) -> impl Iterator<Item = &'a Line> {
         let finders: Vec<_> = needles.iter().map(|needle| Finder::new(needle.as_str())).collect();
         let mut at = self.start_of(first);
         // The next place of each needle, once it was looked for.
@@ -201,10 +286,10 @@ impl Written {
                 }
             }
             let place = next.iter().flatten().copied().min().filter(|place| *place < usize::MAX)?;
-            let line = self.lines.partition_point(|(end, _)| (*end as usize) <= place);
-            let (end, id) = self.lines.get(line)?;
-            at = *end as usize;
-            Some(*id)
+            let line =
+                self.lines.get(self.lines.partition_point(|line| line.end as usize <= place))?;
+            at = line.end as usize;
+            Some(line)
         })
     }
 }
@@ -286,7 +371,7 @@ mod tests {
                     });
                     needles.iter().any(|needle| line.contains(needle))
                 };
-                let found = index.find(&state, after.as_ref(), &needles).filter(is_meant);
+                let found = index.find(&state, after.as_ref(), &needles, |_| true).filter(is_meant);
                 let all = state.users_after(after.as_ref()).map(|(id, _)| id).filter(is_meant);
                 prop_assert_eq!(sorted_names(&state, found), sorted_names(&state, all));
             }

@@ -1,18 +1,29 @@
 //! Finds users by what people know of them: a name, a mail address, a telephone number or the serial
 //! number of a token.
 
+mod census;
 mod index;
+mod mark;
 
+use std::sync::Arc;
+
+use census::Marker;
+pub(crate) use census::covered;
+pub use census::{PeopleCount, PeopleReport};
+use index::Index;
 pub(crate) use index::SearchIndex;
-
+pub use mark::UserStatus;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use watchword_core::id::UserId;
+use watchword_core::name::UserName;
 use watchword_core::permission::Permission;
+use watchword_core::role::Reach;
 use watchword_core::state::State;
 use watchword_core::user::{User, UserEntry};
 
 use super::name::first_after;
+use super::tally::Tally;
 use super::user::{PAGE_MAX, view};
 use super::{Admin, AdminError, UsersPage};
 
@@ -29,33 +40,8 @@ pub struct UserFilter {
     pub q: Option<String>,
     /// Only users in this group.
     pub group: Option<String>,
-    /// Only users in this state.
+    /// Only users of whom this is true.
     pub status: Option<UserStatus>,
-}
-
-/// Whether a user may log in.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum UserStatus {
-    /// The user may.
-    Enabled,
-    /// An administrator has disabled the user.
-    Disabled,
-    /// An administrator has blocked the user, or the user has reported a fraud.
-    Blocked,
-    /// Too many passwords or passcodes were wrong.
-    Locked,
-}
-
-impl UserStatus {
-    fn name(self) -> &'static str {
-        match self {
-            Self::Enabled => "enabled",
-            Self::Disabled => "disabled",
-            Self::Blocked => "blocked",
-            Self::Locked => "locked",
-        }
-    }
 }
 
 impl Admin {
@@ -67,37 +53,66 @@ impl Admin {
         let state = self.see(Permission::SeeUsers).await?;
         let reach = state.reach(&self.by.actor, Permission::SeeUsers)?;
         let after = filter.after.as_deref().map(|name| first_after(&state, name)).transpose()?;
-        let limit = filter.limit.unwrap_or(100).clamp(1, PAGE_MAX);
-        let sought = filter.q.as_deref().map(Sought::new);
+        let UserFilter { q, group, status, .. } = &filter;
+        let selects =
+            q.is_some() || group.is_some() || status.is_some() || reach != Reach::Everybody;
         // It may have to be written, which takes the runtime.
-        let index = sought.as_ref().and_then(|_| self.index.of(&state));
-        let page = watchword_cluster::off_thread(move || {
-            let is_in_group = |user: &User| match &filter.group {
-                None => true,
-                Some(group) => user.profile.groups.iter().any(|one| **one == **group),
-            };
-            let index = sought.as_ref().and_then(|sought| Some((index?, sought.needles())));
-            let all: Box<dyn Iterator<Item = UserEntry<'_>>> = match &index {
-                Some((index, needles)) => {
-                    let found = index.find(&state, after.as_ref(), needles);
-                    Box::new(found.filter_map(|id| Some((id, state.user(id)?))))
-                }
-                None => Box::new(state.users_after(after.as_ref())),
-            };
-            let found = all.filter(|(id, user)| {
-                reach.covers(Some(user))
-                    && is_in_group(user)
-                    && sought.as_ref().is_none_or(|sought| sought.is_in(&state, *id, user))
-            });
-            let found = found.map(|(id, user)| view(&state, id, user));
-            let mut found = found
-                .filter(|user| filter.status.is_none_or(|status| user.state == status.name()))
-                .peekable();
-            let users: Vec<_> = found.by_ref().take(limit).collect();
-            let next = found.peek().and(users.last()).map(|last| last.username.clone());
-            UsersPage { users, next, total: state.user_count() }
+        let index = selects.then(|| self.index.of(&state)).flatten();
+        let needs_logins = *status == Some(UserStatus::Inactive);
+        let find = move |tally: Option<&Tally>| {
+            if needs_logins && tally.is_none() {
+                let reason =
+                    "this node is still reading the record of logins; try again in a moment";
+                return Err(AdminError::Conflict(reason.to_owned()));
+            }
+            let marker = Marker::new(&state, tally);
+            Ok(filter.page(&state, &reach, &marker, index.as_deref(), after.as_ref()))
+        };
+        if needs_logins {
+            return self.with_tally(find).await;
+        }
+        let page = watchword_cluster::off_thread(move || find(None));
+        page.await.map_err(|_| AdminError::UnexpectedResult)?
+    }
+}
+
+impl UserFilter {
+    /// Blocks.
+    fn page(
+        &self,
+        state: &State,
+        reach: &Reach,
+        marker: &Marker<'_>,
+        index: Option<&Index>,
+        after: Option<&UserName>,
+    ) -> UsersPage {
+        let sought = self.q.as_deref().map(Sought::new);
+        let needles = sought.as_ref().map(Sought::needles).unwrap_or_default();
+        let takes_groups = |groups: &[Arc<str>]| {
+            let is_in = |wanted: &String| groups.iter().any(|group| **group == **wanted);
+            census::covers(reach, groups) && self.group.as_ref().is_none_or(is_in)
+        };
+        let all: Box<dyn Iterator<Item = UserEntry<'_>>> = match index {
+            Some(index) => {
+                let takes_groups = index.by_groups(takes_groups);
+                let found = index.find(state, after, &needles, move |line| {
+                    takes_groups(line)
+                        && self.status.is_none_or(|status| marker.of_line(line).has(status))
+                });
+                Box::new(found.filter_map(|id| Some((id, state.user(id)?))))
+            }
+            None => Box::new(state.users_after(after)),
+        };
+        let found = all.filter(|(id, user)| {
+            takes_groups(&user.profile.groups)
+                && sought.as_ref().is_none_or(|sought| sought.is_in(state, *id, user))
+                && self.status.is_none_or(|status| marker.of_user(*id, user).has(status))
         });
-        page.await.map_err(|_| AdminError::UnexpectedResult)
+        let mut found = found.map(|(id, user)| view(state, id, user)).peekable();
+        let limit = self.limit.unwrap_or(100).clamp(1, PAGE_MAX);
+        let users: Vec<_> = found.by_ref().take(limit).collect();
+        let next = found.peek().and(users.last()).map(|last| last.username.clone());
+        UsersPage { users, next, total: state.user_count() }
     }
 }
 

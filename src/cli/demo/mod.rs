@@ -27,8 +27,8 @@ use crate::join;
 use crate::logging;
 use crate::node;
 use watchword_admin::{
-    ClientSpec, CodesSpec, DeviceKind, DeviceSpec, Enrolled, Invitation, InvitationSpec, NewToken,
-    Sheet, StatusView, TokenSpec, UserSpec,
+    ClientSpec, CodesSpec, DeviceKind, DeviceSpec, Enrolled, GrantView, Invitation, InvitationSpec,
+    NewToken, Sheet, StatusView, TokenSpec, UserSpec,
 };
 use watchword_base::clock;
 use watchword_base::port::Reserved;
@@ -318,6 +318,8 @@ fn populate(node: &mut Connection, secret: &str) -> Result<[DemoUser; 6], Failur
     let sheet: Sheet =
         node.post(&path(&["v1", "users", alice.name, "codes"]), &CodesSpec { count: 1 })?;
     alice.code = sheet.codes.into_iter().next();
+    let owner = GrantView { role: "owner".to_owned(), groups: Vec::new() };
+    node.post::<_, serde_json::Value>(&path(&["v1", "administrators", alice.name]), &owner)?;
     let bob = add_user(node, "bob", Some(DeviceKind::Hotp))?;
     let [carol, dave, erin, frank] =
         ["carol", "dave", "erin", "frank"].map(|name| add_user(node, name, None));
@@ -352,7 +354,7 @@ fn enrol_phone(
     config: &Config,
     file: &Path,
 ) -> Result<(), Failure> {
-    let spec = InvitationSpec { seconds: 60, mail: false };
+    let spec = InvitationSpec { seconds: 60, mail: false, replaces: None };
     let invitation: Invitation =
         node.post(&path(&["v1", "users", user.name, "invitation"]), &spec)?;
     let https = config.https.as_ref().ok_or_else(|| Failure::new("no address for apps"))?;
@@ -393,6 +395,8 @@ fn explain(
     let metrics = first.config.metrics.listen;
     let portal = first.local_url()?;
     let DemoUser { name: new, password: new_password, .. } = frank;
+    let DemoUser { name: owner, password: owner_password, key: owner_key, .. } = alice;
+    let owner_key = owner_key.as_deref().unwrap_or_default();
     let line = |user: &DemoUser, behind: &str| {
         let DemoUser { name, password, .. } = user;
         format!(
@@ -425,6 +429,8 @@ fn explain(
         "Watchword answers RADIUS on {radius}, ready after {elapsed_ms} ms.\n\n{lines}\n\
          In a browser on this computer, {portal} is the portal, where people look after their own sign-in methods.\n\
          Sign in as {new} with the password {new_password}. He has no method yet, so he adds his first one.\n\n\
+         {portal}/admin is the console. Its owner is {owner}, with the password {owner_password} and this code:\n\n\
+         \x20 oathtool --totp -b {owner_key}\n\n\
          In another terminal, log alice in (TOTP; each passcode works once in the whole cluster):\n\n{alice_line}\n\n\
          Log her in without her token, by a recovery code, which is good once:\n\n{code_line}\n\n\
          Log bob in (HOTP; count on with -c 1, -c 2, …):\n\n{bob_line}\n\n\

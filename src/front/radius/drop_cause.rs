@@ -4,6 +4,9 @@
 //! or if the node itself cannot decide. It answers whatever people type. See also
 //! `refusal`.
 
+use std::net::IpAddr;
+
+use watchword_auth::Trouble;
 use watchword_radius::packet::PacketError;
 
 /// Why a packet gets no reply.
@@ -66,6 +69,29 @@ impl DropCause {
 }
 
 impl DropCause {
+    /// What is wrong with the gateway at this address, if an administrator can put it right.
+    pub(crate) fn trouble(self, from: IpAddr) -> Option<Trouble> {
+        let from = from.to_canonical();
+        match self {
+            Self::UnknownClient => Some(Trouble::Stranger(from)),
+            Self::BadRequestAuthenticator
+            | Self::BadMessageAuthenticator
+            | Self::SecretMismatch => Some(Trouble::WrongSecret(from)),
+            Self::NoMessageAuthenticator | Self::ProxyStateUnsigned => {
+                Some(Trouble::Unsigned(from))
+            }
+            Self::Malformed(_)
+            | Self::GoesRound
+            | Self::UnsupportedCode
+            | Self::TooFast
+            | Self::Overload
+            | Self::NotReady
+            | Self::Undecided
+            | Self::NotPassedOn
+            | Self::ReplyTooLong => None,
+        }
+    }
+
     /// Whether the packets that follow on the same connection cannot be trusted either (RFC 6613
     /// section 2.6.4).
     pub const fn ends_connection(self) -> bool {

@@ -156,7 +156,7 @@ impl Exchanges {
         match self.try_receive(datagram, source, place) {
             Ok(received) => received,
             Err(cause) => {
-                report_drop(cause, source);
+                self.report_drop(cause, source);
                 Received::Dropped
             }
         }
@@ -197,7 +197,7 @@ impl Exchanges {
     ) -> Result<Received, DropCause> {
         self.meters.requests.increment(1);
         self.try_receive_by(session, octets, source).or_else(|cause| {
-            report_drop(cause, source);
+            self.report_drop(cause, source);
             if cause.ends_connection() { Err(cause) } else { Ok(Received::Dropped) }
         })
     }
@@ -326,7 +326,7 @@ impl Exchanges {
         };
         self.meters.in_flight.decrement(1);
         self.meters.seconds.record(clock::monotonic().saturating_sub(received));
-        reply.map_err(|cause| report_drop(cause, source)).ok()
+        reply.map_err(|cause| self.report_drop(cause, source)).ok()
     }
 
     async fn try_answer(&self, pending: Pending) -> Result<Arc<[u8]>, DropCause> {
@@ -368,6 +368,18 @@ impl Exchanges {
         let reply: Arc<[u8]> = buffer.into();
         keep_for_copies(token, &reply);
         Ok(reply)
+    }
+
+    /// Counts a packet without a reply under its cause, and logs at most one a second for each cause.
+    fn report_drop(&self, cause: DropCause, source: SocketAddr) {
+        if let Some(trouble) = cause.trouble(source.ip()) {
+            self.logins.troubles.note(trouble);
+        }
+        let cause = cause.name();
+        counter!(names::RADIUS_DROPPED, "cause" => cause).increment(1);
+        throttle::once_a_second(cause, |suppressed| {
+            tracing::warn!(%source, cause, suppressed, "RADIUS packet dropped");
+        });
     }
 
     /// Gets the decision on a login. Returns a refusal if no node could decide it.
@@ -489,13 +501,4 @@ fn status_name(status: u32) -> &'static str {
         8 => "off",
         _ => "other",
     }
-}
-
-/// Counts a packet without a reply under its cause, and logs at most one a second for each cause.
-fn report_drop(cause: DropCause, source: SocketAddr) {
-    let cause = cause.name();
-    counter!(names::RADIUS_DROPPED, "cause" => cause).increment(1);
-    throttle::once_a_second(cause, |suppressed| {
-        tracing::warn!(%source, cause, suppressed, "RADIUS packet dropped");
-    });
 }

@@ -36,8 +36,6 @@ use watchword_keys::certificate::ShownCertificate;
 pub const APP_PATH: &str = "/MultiFactorAuthMobile/v1";
 /// Largest request body, in bytes.
 const BODY_BYTES_MAX: usize = 4_096;
-/// The same for pages. What browsers say about passkeys takes some kilobytes.
-const PAGE_BODY_BYTES_MAX: usize = 16 * 1024;
 /// How long a body may take to arrive.
 const BODY_PATIENCE: Duration = Duration::from_secs(5);
 /// Longest wait for a login, in seconds. Firewalls and proxies close connections that are silent
@@ -203,9 +201,9 @@ pub fn with_sdk(
     router.nest_service(SDK_PATH, sdk::router(admin).layer(Extension(origins)))
 }
 
-/// Pages of another front, below `path`.
-pub fn with_pages(router: Router, path: &str, pages: Router) -> Router {
-    let bodies = Bodies { bytes_max: PAGE_BODY_BYTES_MAX, patience: Some(BODY_PATIENCE) };
+/// Pages of another front, below `path`. Their forms have `bytes_max` at most.
+pub fn with_pages(router: Router, path: &str, pages: Router, bytes_max: usize) -> Router {
+    let bodies = Bodies { bytes_max, patience: Some(BODY_PATIENCE) };
     router.nest_service(path, bodies.limit(pages))
 }
 

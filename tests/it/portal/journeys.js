@@ -1,41 +1,7 @@
-// What people do in the portal, from the first sign-in to a reported fraud, while a node dies.
-//
-//   node journeys.js PROGRAM firefox|chromium|plain|remote [FOLDER FOR PICTURES]
-//
-// `plain` is Chromium without script. `remote` is Chromium with a host before the nodes that serves the portal and is no
-// node. That takes a network namespace of one's own.
-const fs = require('fs');
-const { Company } = require('./company.js');
-const { start } = require('./person.js');
+// What people do in the portal, from the first sign-in to a reported fraud, while a node dies. travel.js says how to run it.
+const { kind, travel } = require('./travel.js');
 
-const [program, kind, folder] = process.argv.slice(2);
 const journeys = { ...require('./methods.js'), ...require('./account.js') };
 if (kind === 'plain') delete journeys.passkey;
 delete journeys[kind === 'remote' ? 'a phone without a connection' : 'a search of the host'];
-
-async function run() {
-  if (folder) fs.mkdirSync(folder, { recursive: true });
-  const company = await Company.start(program, kind === 'remote');
-  const browser = await start(kind, folder);
-  try {
-    const person = () => browser.person({ script: kind !== 'plain', looks: kind === 'chromium' });
-    const scene = { company, browser, person, me: await person() };
-    console.log(`journeys: ${Object.keys(journeys).length}`);
-    for (const [name, journey] of Object.entries(journeys)) {
-      await journey(scene);
-      console.log(`done ${name}`);
-    }
-    if (browser.weights.size) console.log(`${browser.weights.size} pages, ${Math.max(...browser.weights.values())} bytes at most`);
-  } catch (error) {
-    console.log(company.run('attempts'), company.run('audit'));
-    throw error;
-  } finally {
-    await browser.close();
-    await company.stop();
-  }
-}
-
-run().then(() => process.exit(), (error) => {
-  console.log(`failed ${error.stack}`);
-  process.exit(1);
-});
+travel(journeys);

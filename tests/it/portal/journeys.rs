@@ -5,7 +5,12 @@ use crate::harness::{Process, in_namespaces, script, watchword};
 
 /// Makes all journeys in this browser. Each has its own deadline.
 fn go_through(browser: &str) {
-    let mut command = script("../portal/journeys.js");
+    go_by("../portal/journeys.js", browser);
+}
+
+/// The same with the journeys of this script.
+pub(crate) fn go_by(journeys: &str, browser: &str) {
+    let mut command = script(journeys);
     command.arg(watchword().get_program()).arg(browser);
     let mut process = Process::spawn(browser, &mut command);
     let count = |line: &str| line.strip_prefix("journeys: ")?.parse::<usize>().ok();

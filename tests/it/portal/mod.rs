@@ -1,4 +1,4 @@
 //! The portal, as people use it.
 
 mod guard;
-mod journeys;
+pub(crate) mod journeys;

@@ -28,7 +28,7 @@ function focus(wanted) {
   const nameOf = (part) => part.getAttribute('aria-label') ?? ([...part.labels ?? []].map(text).join(' ') || text(part));
   const it = document.activeElement;
   if (!it || it === document.body) return { name: null };
-  const all = [...document.querySelectorAll('a, button, input, summary')];
+  const all = [...document.querySelectorAll('a, button, input, select, summary, textarea')];
   const target = all.find((part) => nameOf(part).startsWith(wanted));
   const isBehind = Boolean(target && it.compareDocumentPosition(target) & Node.DOCUMENT_POSITION_PRECEDING);
   const isBeside = it.type === 'radio' && target?.name === it.name;
@@ -102,7 +102,7 @@ class Person {
     const seen = [];
     // Firefox hears the keyboard only in the window that is in front.
     await this.page.bringToFront();
-    for (let step = 0; step < 80; step += 1) {
+    for (let step = 0; step < 160; step += 1) {
       const at = await until(async () => 'no page', () => this.page.evaluate(focus, name));
       if (at.name?.startsWith(name)) return at;
       seen.push(at.name);
@@ -142,6 +142,12 @@ class Person {
     const { kind, checked } = await this.reach(name);
     if (kind === 'radio' || kind === 'checkbox') return checked || this.strike(' ');
     return this.strike('Enter');
+  }
+
+  /** Chooses from a list, by typing the beginning of the choice. */
+  async choose(name, choice) {
+    await this.reach(name);
+    return this.page.keyboard.type(choice);
   }
 
   async type(name, text) {

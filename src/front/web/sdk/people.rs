@@ -7,8 +7,9 @@ use watchword_admin::{
     Assignment, BlockSpec, BypassSpec, CallerView, CodesSpec, Comparison, ConfirmationSpec,
     ConfirmationView, DeviceSpec, DeviceView, Enrolled, ExportPage, ExportSpec, ImportRow,
     Invitation, InvitationSpec, LoginAnswer, LoginSpec, LoginView, NamesEdit, PersonalData,
-    PhoneSpec, PinSpec, PinView, QuestionsSpec, ResyncSpec, RowOutcome, SessionView, Sheet, SignIn,
-    SignedIn, TestLogin, TestReport, TokenRow, UserEdit, UserFilter, UserSpec, UserView, Versioned,
+    PhoneSpec, PinSpec, PinView, ProviderReport, QuestionsSpec, ResyncSpec, RowOutcome,
+    SessionView, Sheet, SignIn, SignedIn, TestLogin, TestReport, TokenRow, UserEdit, UserFilter,
+    UserSpec, UserView, Versioned,
 };
 use watchword_core::limits::TEXT_BYTES_MAX;
 use watchword_core::permission::Permission::{
@@ -17,7 +18,7 @@ use watchword_core::permission::Permission::{
 
 use super::super::asked::{Asked, Stranger};
 use super::super::error::ApiError;
-use super::super::request::{Json, Path, Query};
+use super::super::request::{Json, Nothing, Path, Query};
 use super::list::{Created, List, Page, Tagged};
 use super::merge::{Patch, Put};
 use super::operations::Table;
@@ -95,6 +96,18 @@ pub(super) fn add(table: Table) -> Table {
         .post("/users/{user}/pin", EditUsers, "Set a PIN", set_pin)
         .delete("/users/{user}/pin", EditUsers, "Remove the PIN", remove_pin)
         .delete("/users/{user}/sessions", HelpUsers, "Sign a user out everywhere", end_sessions)
+        .post(
+            "/users/{user}/verifications",
+            HelpUsers,
+            "Ask in the app whether the user is the one who calls",
+            verify_caller,
+        )
+        .get(
+            "/users/{user}/verifications/{id}",
+            HelpUsers,
+            "See how that stands, and wait for the user",
+            verification,
+        )
         .post("/import", EditUsers, "Add up to 1,000 users, each with a result", import_users)
         .post("/import/differences", EditUsers, "Compare users with a table", compare_users)
         .about("Methods")
@@ -117,6 +130,7 @@ pub(super) fn add(table: Table) -> Table {
             assign_token,
         )
         .post("/methods/{id}/resync", HelpUsers, "Resynchronise a token", resync_token)
+        .post("/methods/{id}/test", HelpUsers, "Text or call a user's telephone", test_phone)
         .get("/stock", SeeUsers, "List tokens that nobody has", list_stock)
         .post("/stock", EditUsers, "Import up to 1,000 tokens, each with a result", import_tokens)
         .post("/export", ReadKeys, "Read the keys of tokens", export_tokens)
@@ -192,6 +206,30 @@ async fn cancel_confirmation(
     Path(id): Path<String>,
 ) -> Answer<Json<ConfirmationView>> {
     Ok(Json(admin.cancel_confirmation(&id).await?))
+}
+
+async fn verify_caller(
+    Asked(admin): Asked,
+    Path(name): Path<String>,
+    Nothing: Nothing,
+) -> Answer<Created<ConfirmationView>> {
+    Ok(Created(admin.verify_caller(&name).await?))
+}
+
+async fn verification(
+    Asked(admin): Asked,
+    Path((name, id)): Path<(String, String)>,
+    Query(Wait { wait }): Query<Wait>,
+) -> Answer<Json<ConfirmationView>> {
+    Ok(Json(admin.verification(&name, &id, wait).await?))
+}
+
+async fn test_phone(
+    Asked(admin): Asked,
+    Path(id): Path<String>,
+    Nothing: Nothing,
+) -> Answer<Json<ProviderReport>> {
+    Ok(Json(admin.test_phone(&id).await?))
 }
 
 async fn list_users(

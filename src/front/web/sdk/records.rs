@@ -4,11 +4,12 @@ use axum::http::StatusCode;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use watchword_admin::{
-    AdministratorView, AttemptQuery, AttemptView, AuditQuery, AuditView, EventQuery, EventView,
-    GrantView, IntegrityView, RoleSpec, RoleView, WAIT_SECONDS_MAX,
+    AdministratorView, AlertView, AttemptQuery, AttemptView, AuditQuery, AuditView, EventQuery,
+    EventView, GrantView, IntegrityView, PeopleReport, RoleSpec, RoleView, UsageQuery, UsageReport,
+    WAIT_SECONDS_MAX,
 };
 use watchword_core::permission::Permission::{
-    EditAdministrators, SeeAdministrators, SeeChanges, SeeLogins,
+    EditAdministrators, SeeAdministrators, SeeChanges, SeeLogins, SeeUsers,
 };
 
 use super::super::asked::Asked;
@@ -26,6 +27,15 @@ pub(super) fn add(table: Table) -> Table {
         .get("/events", SeeChanges, "List changes, or follow them", list_events)
         .get("/events/verification", SeeChanges, "Check that no record was changed", verify_events)
         .get("/history", SeeChanges, "List blocks, bypasses and new apps of users", list_history)
+        .about("Reports")
+        .get("/alerts", SeeLogins, "List what needs attention", list_alerts)
+        .get("/reports/people", SeeUsers, "Count users by status and group", count_people)
+        .get(
+            "/reports/logins",
+            SeeLogins,
+            "Count logins by period, method, reason and country",
+            count_logins,
+        )
         .about("Administrators")
         .get("/roles", SeeAdministrators, "List roles and what they allow", list_roles)
         .post("/roles", EditAdministrators, "Add or replace a role", put_role)
@@ -75,6 +85,21 @@ async fn list_history(
     Query(query): Query<EventQuery>,
 ) -> Answer<List<EventView>> {
     Ok(List::whole(admin.events(query).await?))
+}
+
+async fn list_alerts(Asked(admin): Asked) -> Answer<List<AlertView>> {
+    Ok(List::whole(admin.alerts().await?))
+}
+
+async fn count_people(Asked(admin): Asked) -> Answer<Json<PeopleReport>> {
+    Ok(Json(admin.count_people().await?))
+}
+
+async fn count_logins(
+    Asked(admin): Asked,
+    Query(query): Query<UsageQuery>,
+) -> Answer<Json<UsageReport>> {
+    Ok(Json(admin.count_logins(query).await?))
 }
 
 async fn list_roles(Asked(admin): Asked) -> Answer<List<RoleView>> {

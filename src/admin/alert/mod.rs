@@ -1,0 +1,238 @@
+//! What somebody should know now: a node is down, a provider fails, a user has reported a fraud.
+//!
+//! An alert is not stored. It is true for as long as its cause is, and any node can find that out.
+
+mod send;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use futures::future::join_all;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_auth::Trouble;
+use watchword_base::{clock, compiled_here};
+use watchword_core::permission::Permission;
+use watchword_core::role::Reach;
+use watchword_core::state::State;
+use watchword_core::time::Timestamp;
+
+use super::tally::{HOUR_MS, Hours};
+use super::{Admin, AdminError, By, StatusView, rfc3339};
+
+/// How long another node may take to say how it is.
+const PATIENCE: Duration = Duration::from_millis(500);
+/// For how long a fraud is an alert.
+const FRAUD_MS: u64 = HOUR_MS;
+const WEEK_HOURS: u64 = 7 * 24;
+/// With how many earlier weeks the refusals of an hour are compared: at least, and at most.
+const WEEKS: [u64; 2] = [2, 8];
+/// Fewer refusals in an hour are never unusual.
+const REFUSALS_MIN: u64 = 20;
+/// A node with less room on its disk needs attention, in bytes.
+const DISK_BYTES_MIN: u64 = 512 * 1024 * 1024;
+
+/// Something that needs attention.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct AlertView {
+    /// What it is about.
+    pub kind: AlertKind,
+    /// Which one: a node's id, the name of a directory, a provider or a user, or a gateway's address.
+    pub subject: String,
+    /// What is wrong, in a sentence or two.
+    pub text: String,
+}
+
+/// What an alert is about.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "lowercase")]
+pub enum AlertKind {
+    /// A node is down.
+    Node,
+    /// The cluster can lose no other node.
+    Tolerance,
+    /// A certificate expires soon.
+    Certificate,
+    /// A node's disk is nearly full.
+    Disk,
+    /// The syslog server does not take the records.
+    Syslog,
+    /// A directory does not answer.
+    Directory,
+    /// A provider takes no texts, calls, pushes or mail.
+    Provider,
+    /// A gateway's requests are dropped.
+    Gateway,
+    /// A user has reported a fraud.
+    Fraud,
+    /// Refusals are unusually frequent for this hour of the week.
+    Refusals,
+}
+
+impl AlertKind {
+    fn about(self, subject: impl ToString, text: String) -> AlertView {
+        AlertView { kind: self, subject: subject.to_string(), text }
+    }
+
+    /// Whether it is about the nodes themselves.
+    pub fn is_of_nodes(self) -> bool {
+        matches!(self, Self::Node | Self::Tolerance | Self::Certificate | Self::Disk)
+    }
+
+    /// Whether it keeps people from logging in. Help desks need to know that, too.
+    pub fn stops_logins(self) -> bool {
+        matches!(self, Self::Directory | Self::Provider | Self::Gateway)
+    }
+}
+
+impl Admin {
+    /// What needs attention in the whole cluster, as far as the caller may know it.
+    ///
+    /// # Errors
+    /// When the caller may not see logins, or no fresh state can be read.
+    #[compiled_here]
+    pub async fn alerts(&self) -> Result<Vec<AlertView>, AdminError> {
+        let state = self.see(Permission::SeeLogins).await?;
+        let sees_nodes = state.check_some(&self.by.actor, Permission::SeeNodes).is_ok();
+        let mut alerts = self.alerts_of_nodes(&state).await;
+        alerts.retain(|alert| sees_nodes || alert.kind.stops_logins());
+        let reach = state.reach(&self.by.actor, Permission::SeeLogins)?;
+        let now = clock::now().max(state.time());
+        let of_logins = self.with_tally(move |tally| {
+            let Some(tally) = tally else { return Ok(Vec::new()) };
+            let recent =
+                tally.frauds.iter().rev().take_while(|(time, _)| now.ms_since(*time) < FRAUD_MS);
+            let frauds = recent.filter(|(.., user)| {
+                state.user(*user).is_some_and(|user| reach.covers(Some(user)))
+            });
+            let frauds = frauds.map(|(time, user)| {
+                let (name, time) = (state.own_name(*user), rfc3339(*time));
+                let text =
+                    format!("{name} has reported at {time} that somebody else uses the account.");
+                AlertKind::Fraud.about(name, text)
+            });
+            let refusals =
+                unusual_refusals(&tally.hours, now).filter(|_| reach == Reach::Everybody);
+            Ok(frauds.chain(refusals).collect())
+        });
+        alerts.extend(of_logins.await?);
+        // Several nodes may notice the same.
+        let mut distinct = BTreeMap::new();
+        for alert in alerts {
+            distinct.entry((alert.kind, alert.subject.clone())).or_insert(alert);
+        }
+        Ok(distinct.into_values().collect())
+    }
+
+    async fn alerts_of_nodes(&self, state: &State) -> Vec<AlertView> {
+        let (own, node) = (self.status(), self.by(By::node(self.node())));
+        let (down, up): (Vec<_>, Vec<_>) =
+            state.nodes().present().partition(|(id, _)| own.down.contains(id));
+        let mut alerts: Vec<_> = (down.iter())
+            .map(|(id, one)| {
+                AlertKind::Node.about(id, format!("Node {id} at {} does not answer.", one.address))
+            })
+            .collect();
+        if own.failure_tolerance == 0 && own.voters.len() > 1 {
+            let text = "The cluster can lose no other node: if one more fails, nobody can sign in.";
+            alerts.push(AlertKind::Tolerance.about("", text.to_owned()));
+        }
+        let asked = up.iter().map(|(id, _)| tokio::time::timeout(PATIENCE, node.status_of(*id)));
+        // A node that says nothing now counts as down in a moment.
+        let statuses = join_all(asked).await.into_iter().flatten().flatten();
+        alerts.extend(statuses.flat_map(of_status));
+        alerts
+    }
+
+    /// What only this node knows.
+    pub(super) fn own_alerts(&self, state: &State) -> Vec<AlertView> {
+        let node = self.node();
+        let dropped = |from, why: &str| {
+            AlertKind::Gateway.about(from, format!("Node {node} drops requests from {from}: {why}"))
+        };
+        let troubles = self.logins.troubles.lately().into_iter().map(|trouble| match trouble {
+            Trouble::Directory(name) => {
+                let text = format!("The directory \"{name}\" has not answered node {node}, so its people could not sign in.");
+                AlertKind::Directory.about(name, text)
+            }
+            Trouble::WrongSecret(from) => dropped(from, "the gateway has another shared secret, perhaps an old one."),
+            Trouble::Unsigned(from) => dropped(from, "the gateway does not send Message-Authenticator."),
+            Trouble::Stranger(from) => dropped(from, "no application has this address."),
+        });
+        let providers = state.providers().into_iter().filter_map(|provider| {
+            let (name, why) =
+                (&provider.1.fields.name, self.reach.deliveries.failure_of(&provider)?);
+            let text = format!(
+                "The provider \"{name}\" has not taken the last message of node {node}: {why}."
+            );
+            Some(AlertKind::Provider.about(name, text))
+        });
+        let syslog = self.syslog.failure().map(|why| {
+            let server = state.settings().syslog_server();
+            AlertKind::Syslog
+                .about(&server, format!("The syslog server {server} does not take records: {why}."))
+        });
+        troubles.chain(providers).chain(syslog).collect()
+    }
+}
+
+/// What a node says about itself.
+fn of_status(status: StatusView) -> Vec<AlertView> {
+    let StatusView { node, certificates, disk_free_bytes, mut alerts, .. } = status;
+    alerts.extend(certificates.into_iter().filter_map(|one| {
+        let text = format!("The certificate \"{}\" of node {node} {}.", one.name, one.warning?);
+        Some(AlertKind::Certificate.about(format!("{node} {}", one.name), text))
+    }));
+    alerts.extend(disk_free_bytes.filter(|free| *free < DISK_BYTES_MIN).map(|free| {
+        AlertKind::Disk
+            .about(node, format!("The disk of node {node} has only {} MB left.", free / 1_000_000))
+    }));
+    alerts
+}
+
+/// Says so if this hour has twice as many refusals as the same hour of any earlier week.
+fn unusual_refusals(hours: &Hours, now: Timestamp) -> Option<AlertView> {
+    let refused = |hour: u64| -> u64 {
+        let endings = hours.within(hour..hour + 1);
+        endings.filter(|(_, ending, _)| ending.verdict.is_err()).map(|(.., count)| count).sum()
+    };
+    let ([weeks_min, weeks_max], hour) = (WEEKS, now.0 / HOUR_MS);
+    let weeks = (hour.saturating_sub(hours.first()?) / WEEK_HOURS).min(weeks_max);
+    let usual = (1..=weeks).map(|week| refused(hour - week * WEEK_HOURS)).max()?;
+    let count = refused(hour);
+    (weeks >= weeks_min && count >= REFUSALS_MIN && count > 2 * usual).then(|| {
+        let text = format!(
+            "{count} sign-ins were refused in this hour; in the same hour of the last {weeks} weeks it was {usual} at most."
+        );
+        AlertKind::Refusals.about("", text)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use watchword_core::attempt::{Asker, Reason, Verdict};
+
+    use super::*;
+    use crate::tally::tests::login;
+
+    #[test]
+    fn refusals_are_unusual_by_what_this_hour_of_the_week_has_seen() {
+        // Refusals in the same hour of successive weeks, the present one last.
+        let is_unusual = |weeks: &[u64]| {
+            let (state, mut hours) = (State::default(), Hours::default());
+            for (week, count) in (0..).zip(weeks) {
+                let refusal =
+                    login(0, week * WEEK_HOURS, Asker::Console, Verdict::Refused(Reason::PinWrong));
+                (0..*count).for_each(|_| hours.see(&state, &refusal));
+            }
+            let now = (weeks.len() as u64 - 1) * WEEK_HOURS * HOUR_MS;
+            unusual_refusals(&hours, Timestamp(now)).is_some()
+        };
+        assert!(is_unusual(&[10, 30, 61]));
+        assert!(!is_unusual(&[10, 30, 60]), "Monday mornings are like that");
+        assert!(!is_unusual(&[1, 1, 19]), "too few to matter");
+        assert!(!is_unusual(&[1, 100]), "one week says nothing");
+    }
+}

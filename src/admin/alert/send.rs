@@ -1,0 +1,123 @@
+//! Sends alerts by mail and to a webhook. Only the leader does, so that each goes out once.
+//!
+//! The log does not record what was sent: an alert must go out also when little else works. So a new
+//! leader repeats those that are still true.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde_json::json;
+use tokio::time::{Instant, MissedTickBehavior};
+use watchword_base::error_chain::chain;
+use watchword_base::{clock, compiled_here};
+use watchword_core::provider::Medium;
+use watchword_core::state::State;
+use watchword_delivery::Message;
+
+use super::{AlertKind, AlertView};
+use crate::{Admin, rfc3339};
+
+/// Pause between two looks.
+const LOOK: Duration = Duration::from_secs(5);
+/// How long a node must be down. A restart takes less.
+const DOWN_MIN: Duration = Duration::from_secs(10);
+/// Pause before another try to send an alert.
+const RETRY: Duration = Duration::from_secs(60);
+/// An alert that comes back sooner than this is not sent again.
+const QUIET: Duration = Duration::from_secs(10 * 60);
+/// How long a mail server may take.
+const MAIL_PATIENCE: Duration = Duration::from_secs(20);
+
+/// Somebody who gets alerts.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Receiver {
+    Mail(String),
+    Webhook(String),
+}
+
+/// An alert on its way to one receiver.
+struct Errand {
+    /// When it was last true.
+    seen: Instant,
+    /// When to send it. `None`: it was sent.
+    due: Option<Instant>,
+}
+
+impl Admin {
+    /// Sends alerts until the node stops.
+    #[compiled_here]
+    pub async fn send_alerts(self) {
+        let mut look = tokio::time::interval(LOOK);
+        look.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut errands = BTreeMap::new();
+        let sending = async {
+            loop {
+                look.tick().await;
+                self.send_due(&mut errands).await;
+            }
+        };
+        self.stop.run_until_cancelled(sending).await;
+    }
+
+    async fn send_due(&self, errands: &mut BTreeMap<(AlertKind, String, Receiver), Errand>) {
+        let receivers = self.cluster.look(receivers);
+        if receivers.is_empty() || !self.leads() {
+            return errands.clear();
+        }
+        let now = tokio::time::Instant::now();
+        let alerts = match self.alerts().await {
+            Ok(alerts) => alerts,
+            Err(error) => return tracing::debug!(error = chain(&error), "no alerts are known"),
+        };
+        // Anybody can send a packet under a gateway's address, and must not fill a mailbox by that.
+        for alert in alerts.iter().filter(|alert| alert.kind != AlertKind::Gateway) {
+            let waits = matches!(alert.kind, AlertKind::Node | AlertKind::Tolerance);
+            let due = Some(if waits { now + DOWN_MIN } else { now });
+            for receiver in &receivers {
+                let key = (alert.kind, alert.subject.clone(), receiver.clone());
+                let errand = errands.entry(key).or_insert(Errand { seen: now, due });
+                errand.seen = now;
+                if errand.due.is_some_and(|due| due <= now) {
+                    errand.due = self.send(alert, receiver).await.err().map(|error| {
+                        tracing::warn!(error, alert = alert.text, "an alert is sent later");
+                        now + RETRY
+                    });
+                }
+            }
+        }
+        errands.retain(|_, one| one.seen == now || (one.due.is_none() && now - one.seen < QUIET));
+    }
+
+    async fn send(&self, alert: &AlertView, receiver: &Receiver) -> Result<(), String> {
+        let (name, carriers) = self
+            .cluster
+            .look(|state| (state.settings().portal_name(), state.carriers(Medium::Mail)));
+        let (AlertView { kind, subject, text }, deliveries) = (alert, &self.reach.deliveries);
+        match receiver {
+            Receiver::Mail(to) => {
+                let beginning = text.split(": ").next().unwrap_or_default();
+                let subject = format!("{name}: {}", beginning.trim_end_matches('.'));
+                let text = format!(
+                    "{text}\n\nYou get this because the setting alert.mail names your address."
+                );
+                let mail = Message::Mail { to: to.as_str().into(), subject, text };
+                deliveries
+                    .send(&carriers, &mail, MAIL_PATIENCE)
+                    .await
+                    .map(drop)
+                    .map_err(|error| chain(&error))
+            }
+            Receiver::Webhook(url) => {
+                let json = json!({"kind": kind, "subject": subject, "text": text, "time": rfc3339(clock::now())});
+                deliveries.post(url, json.to_string()).await.map_err(|error| chain(&error))
+            }
+        }
+    }
+}
+
+fn receivers(state: &State) -> Vec<Receiver> {
+    let (mail, webhook) = (state.settings().alert_mail(), state.settings().alert_webhook());
+    let mail = mail.split(',').map(str::trim).filter(|one| !one.is_empty());
+    let webhook = (!webhook.is_empty()).then(|| Receiver::Webhook(webhook.to_string()));
+    mail.map(|address| Receiver::Mail(address.to_owned())).chain(webhook).collect()
+}

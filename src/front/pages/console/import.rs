@@ -1,0 +1,106 @@
+//! Adds people from a table, after a preview. The preview carries the file, so any node can go on.
+
+use data_encoding::BASE64URL_NOPAD;
+use watchword_admin::{BATCH_ROWS_MAX, Reading, RowOutcome, read_rows};
+
+use super::desk::{Desk, View};
+use super::part::{Action, Actions, Card, Cell, Field, Form, Table, Text, Tone, capital, counted};
+use crate::nodes::{List, Problem};
+use crate::page::Shown;
+
+/// Longest file, in bytes.
+pub(super) const FILE_BYTES_MAX: usize = 256 * 1024;
+/// Rows that the preview lists. Those with a problem come first.
+const LISTED: usize = 100;
+
+pub(super) async fn import(desk: Desk) -> Shown {
+    let hint = "A CSV file of up to 1,000 rows, with a column username. It may have full_name, mail, groups and phone.";
+    let country = Field::text("country", "Country of the telephone numbers")
+        .hint("Two letters, such as GB. Needed for numbers without a country's code.");
+    let form = Form::new(
+        &desk,
+        "Show the preview",
+        [Field::file("file", "File").hint(hint).required(), country],
+    );
+    let view =
+        View::new("Import people").lead("Nothing is changed before you have seen a preview.");
+    desk.ask(view.with(Card::of(form.back("people"))), read(&desk)).await
+}
+
+async fn read(desk: &Desk) -> Shown {
+    let refused = |error: &dyn std::fmt::Display| Problem::Refused(error.to_string());
+    let (is_preview, country) = (!desk.form().has("content"), desk.form().get("country"));
+    let file = match is_preview {
+        true => desk.file.to_vec(),
+        false => BASE64URL_NOPAD
+            .decode(desk.form().get("content").as_bytes())
+            .map_err(|error| refused(&error))?,
+    };
+    let parsed = desk
+        .form()
+        .given("country")
+        .map(str::parse)
+        .transpose()
+        .map_err(|error| refused(&error))?;
+    let (mut good, mut results) = (Vec::new(), Vec::new());
+    let notes = {
+        let mut rows = read_rows(&*file, &Reading { country: parsed, ..Reading::default() })
+            .map_err(|error| refused(&error))?;
+        for (line, row) in rows.by_ref() {
+            match row {
+                Ok(row) => good.push((line, row)),
+                Err(error) => {
+                    results.push((line, String::new(), RowOutcome::Refused(error.to_string())))
+                }
+            }
+        }
+        [rows.notes(), rows.doubts()].concat()
+    };
+    if file.len() > FILE_BYTES_MAX || good.len() > BATCH_ROWS_MAX {
+        return Err(refused(
+            &"this file is too long for the console; import it by the command: watchword user import",
+        ));
+    }
+    let rows: Vec<_> = good.iter().map(|(_, row)| row).collect();
+    let outcomes: List<RowOutcome> =
+        desk.api().post(&format!("/import?dry_run={is_preview}"), rows).await?;
+    results.extend(
+        good.into_iter()
+            .zip(outcomes.items)
+            .map(|((line, row), outcome)| (line, row.user.username, outcome)),
+    );
+    let added =
+        results.iter().filter(|(.., outcome)| matches!(outcome, RowOutcome::Added)).count() as u64;
+    let (people, others) =
+        (counted(added, "person", "people"), counted(results.len() as u64 - added, "row", "rows"));
+    let go_on = Action::post(format!("Add {people}"), "people/import").first();
+    let go_on = go_on
+        .field("content", BASE64URL_NOPAD.encode(&file))
+        .field("country", country)
+        .when(is_preview && added > 0);
+    let view = match is_preview {
+        true => {
+            View::new("Preview").lead(format!("This would add {people}, and leave out {others}."))
+        }
+        false => View::new(format!("{people} added")).lead(format!("{others} left out.")),
+    };
+    let view = view.with_all(notes.iter().map(|note| Text::notice(Tone::Warn, "", capital(note))));
+    let actions =
+        Actions::new(go_on.into_iter().chain([Action::link("Back to the list", "people")]));
+    desk.show(view.with(actions).with(Card::of(table(results, is_preview))))
+}
+
+fn table(mut results: Vec<(u64, String, RowOutcome)>, is_preview: bool) -> Table {
+    results.sort_by_key(|(line, _, outcome)| (!matches!(outcome, RowOutcome::Refused(_)), *line));
+    let row = |(line, name, outcome): (u64, String, RowOutcome)| {
+        let result = match outcome {
+            RowOutcome::Added => Cell::pill(Tone::Good, if is_preview { "new" } else { "added" }),
+            RowOutcome::Exists => {
+                Cell::pill(Tone::Plain, "there already").note("Nothing is changed.")
+            }
+            RowOutcome::Refused(why) => Cell::pill(Tone::Bad, "left out").note(capital(&why)),
+        };
+        vec![Cell::number(line), Cell::text(name), result]
+    };
+    Table::new(&["Line", "Name", "Result"], results.into_iter().take(LISTED).map(row))
+}

@@ -1,0 +1,77 @@
+//! Buttons and links.
+
+use askama::Template;
+
+/// Something that somebody can do.
+pub(crate) struct Action {
+    label: String,
+    /// The page, behind the path of the console.
+    to: String,
+    is_link: bool,
+    class: String,
+    /// What it is about, for people who cannot see the row in which it stands.
+    about: String,
+    fields: Vec<(&'static str, String)>,
+}
+
+impl Action {
+    /// Leads to a page.
+    pub(crate) fn link(label: impl Into<String>, to: impl Into<String>) -> Self {
+        let (about, fields) = Default::default();
+        Self {
+            label: label.into(),
+            to: to.into(),
+            is_link: true,
+            class: "plain".to_owned(),
+            about,
+            fields,
+        }
+    }
+
+    /// Does something at once.
+    pub(crate) fn post(label: impl Into<String>, to: impl Into<String>) -> Self {
+        Self { is_link: false, ..Self::link(label, to) }
+    }
+
+    pub(crate) fn field(mut self, name: &'static str, value: impl Into<String>) -> Self {
+        self.fields.push((name, value.into()));
+        self
+    }
+
+    pub(crate) fn about(self, about: impl Into<String>) -> Self {
+        Self { about: about.into(), ..self }
+    }
+
+    /// The one that most people want on this page.
+    pub(crate) fn first(self) -> Self {
+        Self { class: String::new(), ..self }
+    }
+
+    pub(crate) fn dangerous(self) -> Self {
+        Self { class: "danger".to_owned(), ..self }
+    }
+
+    pub(crate) fn when(self, is_offered: bool) -> Option<Self> {
+        is_offered.then_some(self)
+    }
+}
+
+/// Actions in a row.
+#[derive(Template)]
+#[template(path = "console/actions.html")]
+pub(crate) struct Actions {
+    class: &'static str,
+    actions: Vec<Action>,
+}
+
+impl Actions {
+    pub(crate) fn new(actions: impl IntoIterator<Item = Action>) -> Self {
+        Self { class: "actions", actions: actions.into_iter().collect() }
+    }
+
+    /// Beside a heading, or in a table.
+    pub(crate) fn small(actions: impl IntoIterator<Item = Action>) -> Self {
+        let small = |action: Action| Action { class: action.class + " tight", ..action };
+        Self { class: "row", actions: actions.into_iter().map(small).collect() }
+    }
+}

@@ -1,0 +1,162 @@
+//! Forms. A form that was refused shows again what it was sent with, except for secrets.
+
+use askama::Template;
+
+use crate::console::desk::{Desk, Fields};
+
+/// Fields, and a button.
+#[derive(Template)]
+#[template(path = "console/form.html")]
+pub(crate) struct Form {
+    class: &'static str,
+    method: &'static str,
+    to: String,
+    fields: Vec<Field>,
+    button: String,
+    tone: &'static str,
+    /// Where "Cancel" leads.
+    back: Option<String>,
+}
+
+impl Form {
+    /// A form that is sent to the page that shows it.
+    pub(crate) fn new(
+        desk: &Desk,
+        button: impl Into<String>,
+        fields: impl IntoIterator<Item = Field>,
+    ) -> Self {
+        let fields = fields.into_iter();
+        let fields = match &desk.sent {
+            Some(sent) => fields.map(|field| field.filled(sent)).collect(),
+            None => fields.collect(),
+        };
+        Self {
+            class: "fields",
+            method: "post",
+            to: desk.here(),
+            fields,
+            button: button.into(),
+            tone: "",
+            back: None,
+        }
+    }
+
+    /// A form that puts its fields into the address of the page.
+    pub(crate) fn filter(desk: &Desk, fields: impl IntoIterator<Item = Field>) -> Self {
+        let fields = fields.into_iter().map(|field| match desk.query.get(field.name) {
+            "" => field,
+            value => field.value(value),
+        });
+        let (to, fields) = (desk.path.clone(), fields.collect());
+        Self { class: "card filters", method: "get", to, fields, ..Self::new(desk, "Show", []) }
+    }
+
+    /// The form to which the boxes of a table belong.
+    pub(crate) fn bulk(self) -> Self {
+        Self { class: "bulk", tone: "plain", ..self }
+    }
+
+    pub(crate) fn to(self, to: impl Into<String>) -> Self {
+        Self { to: to.into(), ..self }
+    }
+
+    pub(crate) fn back(self, back: impl Into<String>) -> Self {
+        Self { back: Some(back.into()), ..self }
+    }
+
+    pub(crate) fn dangerous(self) -> Self {
+        Self { tone: "danger", ..self }
+    }
+
+    fn has_file(&self) -> bool {
+        self.fields.iter().any(|field| matches!(field.kind, Kind::Input("file")))
+    }
+
+    /// A page has a filter and one other form at most.
+    fn id_of(&self, field: &Field) -> String {
+        format!("{}-{}", self.method, field.name)
+    }
+}
+
+/// Something to fill in.
+pub(crate) struct Field {
+    name: &'static str,
+    label: String,
+    hint: String,
+    value: String,
+    kind: Kind,
+    is_required: bool,
+}
+
+enum Kind {
+    /// With its type in HTML.
+    Input(&'static str),
+    Lines,
+    /// Values, each with its label.
+    Choice(Vec<(String, String)>),
+    Check,
+    Hidden,
+}
+
+impl Field {
+    fn new(name: &'static str, label: &str, kind: Kind) -> Self {
+        let (hint, value) = Default::default();
+        Self { name, label: label.to_owned(), hint, value, kind, is_required: false }
+    }
+
+    pub(crate) fn text(name: &'static str, label: &str) -> Self {
+        Self::new(name, label, Kind::Input("text"))
+    }
+
+    pub(crate) fn secret(name: &'static str, label: &str) -> Self {
+        Self::new(name, label, Kind::Input("password"))
+    }
+
+    pub(crate) fn file(name: &'static str, label: &str) -> Self {
+        Self::new(name, label, Kind::Input("file"))
+    }
+
+    pub(crate) fn lines(name: &'static str, label: &str) -> Self {
+        Self::new(name, label, Kind::Lines)
+    }
+
+    pub(crate) fn check(name: &'static str, label: &str, is_on: bool) -> Self {
+        Self::new(name, label, Kind::Check).value(if is_on { "yes" } else { "" })
+    }
+
+    pub(crate) fn hidden(name: &'static str, value: impl Into<String>) -> Self {
+        Self::new(name, "", Kind::Hidden).value(value)
+    }
+
+    /// One of these values, each with its label.
+    pub(crate) fn choice(
+        name: &'static str,
+        label: &str,
+        options: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>,
+    ) -> Self {
+        let options = options.into_iter().map(|(value, label)| (value.into(), label.into()));
+        Self::new(name, label, Kind::Choice(options.collect()))
+    }
+
+    pub(crate) fn hint(self, hint: impl Into<String>) -> Self {
+        Self { hint: hint.into(), ..self }
+    }
+
+    pub(crate) fn value(self, value: impl Into<String>) -> Self {
+        Self { value: value.into(), ..self }
+    }
+
+    pub(crate) fn required(self) -> Self {
+        Self { is_required: true, ..self }
+    }
+
+    fn filled(self, sent: &Fields) -> Self {
+        match self.kind {
+            Kind::Input("password" | "file") | Kind::Hidden => self,
+            Kind::Input(_) | Kind::Lines | Kind::Choice(_) | Kind::Check => {
+                let value = sent.get(self.name).to_owned();
+                self.value(value)
+            }
+        }
+    }
+}

@@ -1,0 +1,188 @@
+// What an administrator does, from the overview to the death of the leader.
+const assert = require('assert/strict');
+const { passcode } = require('../portal/passcode.js');
+const { until } = require('../portal/person.js');
+const { KEY, PASSWORD, atGateway, find, go, open, signIn } = require('./steps.js');
+
+const show = (company, ...words) => JSON.parse(company.run(...words, '--format', 'json'));
+
+/** Fills in a form, and sends it. */
+async function fill(me, fields, button, said, picture) {
+  for (const [name, text] of Object.entries(fields)) await me.type(name, text);
+  await go(me, button, said, picture);
+}
+
+/** The lines of the file behind the link "Export". */
+async function exported(me) {
+  const [cookies, url] = await Promise.all([me.page.cookies(), me.page.$eval('.head a[href*="export"], .head a[href*="csv"]', (link) => link.href)]);
+  const answer = await fetch(url, { headers: { cookie: cookies.map(({ name, value }) => `${name}=${value}`).join('; ') } });
+  return (await answer.text()).trim().split('\r\n');
+}
+
+module.exports = {
+  async 'the owner of the demo signs in'({ me, company }) {
+    const [, password, key] = company.said.match(/Its owner is alice, with the password (\w+) and this code:\s+oathtool --totp -b (\w+)/);
+    await signIn(me, 'alice', password, passcode(key));
+    await me.see('It can lose 1 of its 3 nodes');
+    await me.look('overview');
+  },
+
+  async 'add, edit and delete a person'(scene) {
+    const { me, company } = scene;
+    await go(me, 'People', 'Add a person', 'people');
+    await go(me, 'Add a person', 'Name for signing in', 'add-a-person');
+    await fill(me, { 'Name for signing in': 'add', 'Full name': 'Jo <Öz>', 'Mail address': 'none' }, 'Add the person', '"none" is no mail address', 'a-form-that-was-refused');
+    await fill(me, { 'Mail address': 'jo@example.org' }, 'Add the person', 'Jo <Öz>');
+    await go(me, 'Add a telephone', 'With its country');
+    await fill(me, { 'Telephone number': '+44 20 7946 0177' }, 'Add it', 'Text +442079460177', 'person');
+    await go(me, 'New PIN', 'The nodes draw a PIN');
+    await go(me, 'Draw a PIN', 'It is shown only now');
+    await find(scene, 'öz');
+    await go(me, 'Edit', 'The person may sign in');
+    company.run('user', 'edit', 'add', '--mail', 'changed@example.org');
+    await fill(me, { Groups: 'sales, staff' }, 'Save', 'changed@example.org · sales, staff');
+    await go(me, 'Remove', 'cannot be brought back', 'remove-a-method');
+    await go(me, 'Remove it', 'The method is removed');
+    await go(me, 'Delete', 'This cannot be undone');
+    await go(me, 'Delete the person', 'Jo <Öz> is deleted');
+  },
+
+  async 'import with a preview, an action for many, and its undoing'(scene) {
+    const { me, company } = scene;
+    const disabled = () => show(company, 'user', 'list').filter((user) => user.state === 'disabled').map((user) => user.username);
+    await go(me, 'Import', 'Nothing is changed before');
+    const rows = 'username;full name;groups;mail\nnew1;Müller;new;\nnew2;=1+1;new;\nnew3;;new;nowhere\nbob;;;\n';
+    await (await me.page.$('input[type=file]')).uploadFile(company.write('new.csv', Buffer.from(rows, 'latin1')));
+    await go(me, 'Show the preview', 'This would add 2 people, and leave out 2 rows', 'import-preview');
+    assert.doesNotMatch(company.run('user', 'list'), /new1/);
+    await go(me, 'Add 2 people', '2 people added');
+    company.run('user', 'disable', 'new2');
+    await open(scene, 'people?group=new');
+    assert.deepEqual((await exported(me)).slice(1).map((line) => line.split(',')[1]), ['Müller', "'=1+1"]);
+    await me.choose('For', 'All');
+    await me.choose('Action', 'Disable');
+    await go(me, 'Do it', 'Disable: 2 people?');
+    await go(me, 'Yes, for 2 people', 'Done for 1 person', 'an-action-for-many');
+    assert.deepEqual(disabled(), ['new1', 'new2', 'off']);
+    await go(me, 'Undo', 'Enable');
+    assert.deepEqual(disabled(), ['new2', 'off']);
+    await open(scene, 'people?group=new');
+    await me.press('Select new1');
+    await go(me, 'Do it', 'the user has no mail address');
+  },
+
+  async reports(scene) {
+    const { me } = scene;
+    await go(me, 'Reports', 'Each can be exported', 'reports');
+    const pages = await me.page.$$eval('main td a', (links) => links.map((link) => [link.textContent, link.href]));
+    for (const [name, url] of pages) {
+      await me.open(url);
+      if (url.includes('/reports/')) await me.look(`report-${name.toLowerCase()}`);
+      const lines = (await exported(me)).join('\n');
+      const wanted = { Enrolment: /^new,1,0 %,1,0,0$/m, Usage: /one-time bypass/, Blocks: /laptop stolen/, Bypasses: /Phone left at home/, 'Blocked now': /^block,/m };
+      assert.match(lines, wanted[name] ?? /,/, name);
+    }
+  },
+
+  async applications(scene) {
+    const { me, company } = scene;
+    await go(me, 'Applications', 'Add a RADIUS gateway', 'applications');
+    await go(me, 'Add a RADIUS gateway', 'Shared secret', 'add-a-gateway');
+    await fill(me, { Name: 'vpn/1', Addresses: '192.0.2.0/24', 'Shared secret': 'a long secret' }, 'Add it', 'What it was seen to do');
+    await go(me, 'Test a sign-in', 'It is a real sign-in');
+    await fill(me, { Name: 'secret', Password: PASSWORD }, 'Test', 'Steps');
+    await (await me.page.$('input[type=password]')).type(passcode(KEY, 0));
+    await go(me, 'Answer', 'Accepted.', 'test-a-sign-in');
+    await go(me, 'Back to vpn/1', 'What it was seen to do');
+    await go(me, 'Edit', 'New shared secret');
+    await fill(me, { 'New shared secret': 'another long secret', 'What people see': 'The VPN' }, 'Save', 'Old secret until', 'application');
+    await go(me, 'Remove', 'This cannot be undone');
+    await go(me, 'Remove it', 'vpn/1 is removed');
+    await go(me, 'Add a program', 'Who checks the password');
+    await fill(me, { Name: 'shop' }, 'Add it', 'Make a key for it now');
+    await go(me, 'Make a key', 'What it is for');
+    await fill(me, { 'What it is for': 'checkout' }, 'Make it', 'It is shown only now', 'a-key');
+    assert.equal(show(company, 'key', 'list').length, 1);
+  },
+
+  async 'directories and providers'({ me }) {
+    await go(me, 'Directories', 'has not answered', 'directories');
+    await go(me, 'Add an LDAP directory', 'People bind as', 'add-a-directory');
+    await fill(me, { Name: 'other', Servers: 'ldaps://127.0.0.1:1', 'People bind as': '{user}@example.org' }, 'Add it', 'How it is asked');
+    await go(me, 'Edit', 'People bind as');
+    await fill(me, { Servers: 'ldaps://127.0.0.1:1, ldaps://127.0.0.1:2' }, 'Save', '127.0.0.1:2');
+    await fill(me, { Name: 'jo', Password: PASSWORD }, 'Test', 'Not accepted', 'directory');
+    await go(me, 'Texts and calls', 'Delivery by country');
+    await go(me, 'Mail by SMTP', 'The connection is protected by', 'add-a-provider');
+    await fill(me, { Name: 'mail', Address: '127.0.0.1:1', Sender: 'mfa@example.org' }, 'Add it', 'Test it now');
+    await go(me, 'Test mail', 'or a mail address');
+    await fill(me, { To: 'jo@example.org' }, 'Send', 'It did not get through');
+    await go(me, 'Back to the providers', 'has not taken the last message', 'providers');
+    await go(me, 'Remove mail', 'The nodes forget it');
+    await go(me, 'Remove it', 'mail is removed');
+  },
+
+  async 'settings: search, difference, apply, roll back'({ me, company }) {
+    const minutes = () => company.run('settings', 'get', 'lockout.minutes').trim();
+    await go(me, 'Settings', 'Change several', 'settings');
+    await fill(me, { Search: 'lockout' }, 'Show', 'lockout.minutes');
+    await go(me, 'lockout.minutes', 'Go back to the default', 'a-setting');
+    await fill(me, { Value: '45' }, 'Show the difference', 'Nothing is changed yet', 'the-difference');
+    company.run('settings', 'set', 'portal.help', 'somebody was quicker');
+    await me.press('Apply');
+    await me.page.waitForSelector('[role=alert]');
+    assert.equal(minutes(), '15');
+    await go(me, 'Show the difference', 'Nothing is changed yet');
+    await go(me, 'Apply', 'It is applied', 'history-of-the-settings');
+    assert.equal(minutes(), '45');
+    await go(me, 'Roll back', 'These changes are undone');
+    await me.press('Roll back');
+    await me.see('It is rolled back');
+    assert.equal(minutes(), '15');
+  },
+
+  async 'administrators and audit'({ me }) {
+    await go(me, 'Administrators', 'Keys of programs', 'administrators');
+    await go(me, 'Give a role', 'Only for these groups');
+    await fill(me, { 'Name of the person': 'bob', 'Only for these groups': 'sales' }, 'Give it', 'bob has the role helpdesk');
+    await go(me, 'Take it away from bob', 'It allows nothing any more');
+    await go(me, 'Take it away', 'bob does not have the role');
+    await go(me, 'Audit', 'Check the record', 'audit');
+    await go(me, 'Check the record', 'Nothing was changed or removed');
+  },
+
+  async nodes({ me }) {
+    await go(me, 'Nodes', 'GB free', 'nodes');
+    await go(me, 'Drain node 2', 'Node 2 is out of service');
+    await go(me, 'Back into service node 2', 'Node 2 is in service again');
+    await go(me, 'Add a node', 'watchword join 127.0.0.1', 'add-a-node');
+    await go(me, 'Back to the nodes', 'Join tokens');
+    await go(me, 'Revoke', 'admits no node any more');
+  },
+
+  async 'live views go on when the leader dies'(scene) {
+    const { me, company } = scene;
+    const again = async () => me.hasScript || me.page.reload();
+    // Only the first node is asked, so the stream is its own.
+    const others = company.ports.splice(1);
+    await open(scene, 'sign-ins');
+    await me.look('sign-ins');
+    atGateway(company, 'before-its-death', PASSWORD);
+    await again();
+    await me.see('before-its-death');
+    if (me.hasScript) await me.page.evaluate(() => { globalThis.isSamePage = true; });
+    company.ports.push(...others);
+    await company.kill();
+    atGateway(company, 'after-its-death', PASSWORD);
+    await again();
+    await me.see('after-its-death');
+    if (me.hasScript) assert.ok(await me.page.evaluate(() => globalThis.isSamePage));
+    await until(async () => 'the node is not missed', async () => show(company, 'status').down.length);
+    await open(scene, '');
+    await me.see('Node 1 at');
+    await me.look('overview-with-a-dead-node');
+    await go(me, 'See the nodes', 'First certificate ends');
+    await go(me, 'Replace node 1', 'leaves the cluster for ever', 'replace-a-node');
+    await go(me, 'Replace node 1', 'watchword join 127.0.0.1');
+  },
+};

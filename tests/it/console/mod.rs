@@ -1,0 +1,4 @@
+//! The console, as administrators and help desks use it.
+
+mod journeys;
+mod roles;

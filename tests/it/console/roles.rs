@@ -1,0 +1,199 @@
+//! Who may open which page, and what a help desk for one group sees there.
+
+use std::path::Path;
+
+use serde_json::{Value, json};
+use watchword_front_pages::console_pages;
+
+use crate::harness::{Certificates, Fetched, Nas, Node, Question, SECRET, fetch};
+use crate::phone::{address, node};
+use crate::radius_login::KEY;
+
+const PASSWORD: &str = "correct horse";
+const ROLES: [&str; 4] = ["owner", "administrator", "helpdesk", "auditor"];
+
+/// Somebody who has signed in.
+struct Desk<'a> {
+    node: &'a Node,
+    authority: String,
+    secret: String,
+}
+
+impl<'a> Desk<'a> {
+    /// Adds somebody with this role, who is called like it.
+    fn new(node: &'a Node, certificates: &Certificates, role: &str, more: &[&str]) -> Self {
+        node.import(&format!("username,password,hotp_key\n{role},{PASSWORD},{}\n", KEY.0));
+        node.cli(&[&["admin", "add", role, "--role", role], more].concat()).done();
+        let mut desk = Self { node, authority: certificates.authority(), secret: String::new() };
+        let typed = json!({"username": role, "password": PASSWORD, "passcode": KEY.passcode(0)});
+        let session = desk.api("/sessions", &["--json", &typed.to_string()]);
+        desk.secret = session["secret"].as_str().expect("a session").to_owned();
+        desk
+    }
+
+    fn ask(&self, path: &str, more: &[&str]) -> Fetched {
+        let (cookie, bearer) = (
+            format!("watchword={}", self.secret),
+            format!("Authorization: Bearer {}", self.secret),
+        );
+        let fixed = ["--cacert", &self.authority, "--cookie", &cookie, "--header", &bearer];
+        fetch(&format!("{}{path}", address(self.node)), &[&fixed[..], more].concat())
+    }
+
+    fn api(&self, path: &str, more: &[&str]) -> Value {
+        serde_json::from_str(
+            &self.ask(&format!("/MultiFactorAuthWebServiceSdk/v1{path}"), more).body,
+        )
+        .expect("JSON")
+    }
+
+    fn send(&self, page: &str, form: &str) -> Fetched {
+        self.ask(
+            &format!("/admin{page}"),
+            &["--header", "Sec-Fetch-Site: same-origin", "--data", form],
+        )
+    }
+
+    /// Opens a page, or sends an empty form to one that only takes forms. Of a live view it reads the head.
+    fn open(&self, page: &str) -> Fetched {
+        let said = self.ask(
+            &format!("/admin{page}"),
+            if page.starts_with("/live") { &["--head"] } else { &[] },
+        );
+        // Such a page leads to the overview.
+        if said.status == 303 && !page.contains("find=") { self.send(page, "") } else { said }
+    }
+}
+
+#[test]
+fn the_manual_shows_who_may_open_which_page() {
+    let certificates = Certificates::new();
+    let node = node(&certificates, &[]);
+    let desks = ROLES.map(|role| Desk::new(&node, &certificates, role, &[]));
+    let mut rows = vec![
+        format!("| page | permission | {} |", ROLES.join(" | ")),
+        format!("|---|{}", "---|".repeat(ROLES.len() + 1)),
+    ];
+    for (page, permission) in console_pages() {
+        let cells =
+            desks.each_ref().map(|desk| match desk.open(&page.replace("{name}", "jo")).status {
+                403 => " |",
+                200 | 409 => " yes |",
+                status => panic!("{page}: {status}"),
+            });
+        rows.push(format!("| `{page}` | {permission} |{}", cells.concat()));
+    }
+    let manual = std::fs::read_to_string(
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/console-roles.md"),
+    );
+    let table = rows.join("\n");
+    assert!(
+        manual.expect("the page").trim_end().ends_with(&table),
+        "docs/console-roles.md must end with:\n{table}\n"
+    );
+}
+
+#[test]
+fn a_help_desk_for_one_group_sees_finds_and_counts_nobody_else() {
+    let certificates = Certificates::new();
+    let node = node(&certificates, &[]);
+    node.import(
+        "username,full_name,groups,phone\nours,Seen,sales,\ntheirs,Hidden,board,+442079460123\n",
+    );
+    node.add_client("gateway", "127.0.0.2", &[]);
+    let mut nas = Nas::at("127.0.0.2", node.radius, SECRET);
+    for name in ["ours", "theirs", "theirs", "stranger"] {
+        nas.ask(&Question::login(name, "wrong"));
+    }
+    node.cli(&["user", "block", "theirs", "--reason", "Hidden"]).done();
+    let desk = Desk::new(&node, &certificates, "helpdesk", &["--group", "sales"]);
+
+    let everywhere = console_pages().map(|(page, _)| page).chain([
+        "/",
+        "/people?q=hid",
+        "/people?status=blocked",
+        "/people?q=7946",
+        "/reports/enrolment?csv=yes",
+        "/reports/usage?csv=yes",
+    ]);
+    let mut all = String::new();
+    for page in everywhere.filter(|page| !page.starts_with("/live")) {
+        let page = page.replace("applications/named/{name}", "applications/named/gateway");
+        let [known, unknown] = ["theirs", "nobody"].map(|name| {
+            let said = desk.open(&page.replace("{name}", name));
+            (said.status, said.body.replace(&format!("named/{name}"), ""))
+        });
+        assert!(!page.contains("{name}") || known == unknown, "{page} tells who exists: {known:?}");
+        all += &known.1;
+    }
+    let live = format!("{}/admin/live/sign-ins", address(&node));
+    let mut curl = std::process::Command::new("curl");
+    curl.args([
+        "--silent",
+        "--no-buffer",
+        "--cacert",
+        &desk.authority,
+        "--cookie",
+        &format!("watchword={}", desk.secret),
+        &live,
+    ]);
+    let live = crate::harness::Process::spawn("a live view", &mut curl);
+    live.wait_for_output("the sign-ins so far", |line| line.contains("ours").then_some(()));
+    for name in ["theirs", "OURS"] {
+        nas.ask(&Question::login(name, "wrong"));
+    }
+    live.wait_for_output("the next sign-in", |line| line.contains("OURS").then_some(()));
+    all += &live.output();
+    assert!(all.contains("Seen"));
+    for secret in ["theirs", "Hidden", "board", "0123", "stranger"] {
+        assert!(
+            !all.contains(secret),
+            "{secret}: {:?}",
+            all.lines().find(|line| line.contains(secret))
+        );
+    }
+
+    let (people, logins) = (desk.api("/reports/people", &[]), desk.api("/reports/logins", &[]));
+    assert_eq!(
+        (&people["all"]["total"], &people["all"]["status"]["blocked"]),
+        (&json!(1), &json!(0))
+    );
+    assert_eq!(
+        logins["reasons"].as_object().expect("reasons").values().collect::<Vec<_>>(),
+        [&json!(2)]
+    );
+    for act in ["verify", "invite", "unlock", "sign-out"] {
+        assert_eq!(
+            desk.send("/people/named/theirs/help", &format!("act={act}")).status,
+            409,
+            "{act}"
+        );
+    }
+    assert!(desk.send("/people/bulk", "act=invite&name=theirs").body.contains("Done for 0 people"));
+    let phone = node.user("theirs")["devices"][0]["id"].as_str().expect("a telephone").to_owned();
+    for path in [format!("/methods/{phone}/test"), "/users/theirs/verifications".to_owned()] {
+        assert_eq!(desk.api(&path, &["--request", "POST"])["status"], 403, "{path}");
+    }
+    assert_eq!(node.user("theirs")["state"], "blocked");
+}
+
+#[test]
+fn neither_another_site_nor_a_session_of_the_portal_acts_in_the_console() {
+    let certificates = Certificates::new();
+    let node = node(&certificates, &[]);
+    let mut desk = Desk::new(&node, &certificates, "owner", &[]);
+    let delete = "/admin/people/named/jo/delete";
+    assert_eq!(
+        desk.ask(delete, &["--header", "Origin: https://evil.example", "--data", ""]).status,
+        403
+    );
+    let page = desk.ask(delete, &["--include"]).body;
+    assert!(page.contains("frame-ancestors 'none'") && page.contains("no-store"), "{page}");
+    let typed = json!({"username": "owner", "password": PASSWORD, "passcode": KEY.passcode(1), "portal": true});
+    desk.secret = desk.api("/sessions", &["--json", &typed.to_string()])["secret"]
+        .as_str()
+        .expect("a session")
+        .to_owned();
+    assert_eq!(desk.send("/people/named/jo/delete", "").status, 403);
+    assert_eq!(node.user("jo")["state"], "enabled");
+}

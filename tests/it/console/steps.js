@@ -1,0 +1,45 @@
+// Steps that the journeys in the console have in common.
+const { spawnSync } = require('child_process');
+
+/** The key of RFC 4226, appendix D. */
+const KEY = 'GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ';
+const PASSWORD = 'correct-horse';
+
+/** Signs in with a password and a code. */
+async function signIn(me, name, password, code) {
+  await me.see('This is the console');
+  await me.look('sign-in');
+  await me.type('Name', name);
+  await me.type('Password', password);
+  await me.press('Continue');
+  await me.see('Enter your code');
+  await me.page.keyboard.type(code);
+  await me.press('Continue');
+}
+
+/** Opens a page of the console. */
+function open({ me, company }, page) { return me.open(`${company.url}/admin/${page}`); }
+
+/** Finds a person from the overview, without a click: the search has the keyboard, and Enter opens. */
+async function find(scene, words) {
+  await open(scene, '');
+  await scene.me.see('Latest sign-ins');
+  await scene.me.page.keyboard.type(`${words}\n`);
+  await scene.me.see('Methods');
+}
+
+/** Presses a button or a link, and waits until the page says something. */
+async function go(me, name, said, picture) {
+  await me.press(name);
+  await me.see(said);
+  if (picture) await me.look(picture);
+}
+
+/** Signs in at the gateway, which asks the last node. Returns whether the user is let in. */
+function atGateway({ said }, name, typed, { secret = said.match(/ auth (\w+)/)[1], seconds = '20' } = {}) {
+  const [, server] = said.match(/node 3 +RADIUS (\S+)/);
+  const input = `User-Name = ${name}, User-Password = "${typed}", Message-Authenticator = 0x00`;
+  return spawnSync('radclient', ['-r', '1', '-t', seconds, server, 'auth', secret], { input }).status === 0;
+}
+
+module.exports = { KEY, PASSWORD, atGateway, find, go, open, signIn };

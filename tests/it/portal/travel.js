@@ -1,0 +1,40 @@
+// Makes journeys one after the other, in one browser and one company.
+//
+//   node journeys.js PROGRAM firefox|chromium|plain|remote [FOLDER FOR PICTURES]
+//
+// `plain` is Chromium without script. `remote` is Chromium with a host before the nodes that serves the portal and is no
+// node. That takes a network namespace of one's own.
+const fs = require('fs');
+const { Company } = require('./company.js');
+const { start } = require('./person.js');
+
+const [program, kind, folder] = process.argv.slice(2);
+
+async function run(journeys) {
+  if (folder) fs.mkdirSync(folder, { recursive: true });
+  const company = await Company.start(program, kind === 'remote');
+  const browser = await start(kind, folder);
+  try {
+    const person = () => browser.person({ script: kind !== 'plain', looks: kind === 'chromium' });
+    const scene = { company, browser, person, me: await person() };
+    console.log(`journeys: ${Object.keys(journeys).length}`);
+    for (const [name, journey] of Object.entries(journeys)) {
+      await journey(scene);
+      console.log(`done ${name}`);
+    }
+    if (browser.weights.size) console.log(`${browser.weights.size} pages, ${Math.max(...browser.weights.values())} bytes at most`);
+  } catch (error) {
+    console.log(company.run('attempts'), company.run('audit'));
+    throw error;
+  } finally {
+    await browser.close();
+    await company.stop();
+  }
+}
+
+const travel = (journeys) => run(journeys).then(() => process.exit(), (error) => {
+  console.log(`failed ${error.stack}`);
+  process.exit(1);
+});
+
+module.exports = { kind, travel };
