@@ -361,6 +361,7 @@ impl Admin {
                 if device.phone().is_some() {
                     self.count_trial(user)?;
                 }
+                self.end_trials(user, trial.asker).await?;
                 self.logins.begin(&trial, Typed::default()).await?
             }
             None => return self.failed(id, user, &enrolment),
@@ -376,6 +377,21 @@ impl Admin {
                 Ok(EnrolmentView { failed: true, ..self.failed(id, user, &enrolment)? })
             }
         }
+    }
+
+    /// Ends the questions of earlier trials. Only a few may wait for one user, and somebody who has
+    /// mistyped a number never answers them.
+    async fn end_trials(&self, user: UserId, but: Asker) -> Result<(), AdminError> {
+        let open: Vec<_> = self.cluster.look(|state| {
+            let open = state.open_challenges().asking(user);
+            open.map(|open| (open.unanswered.asker, open.unanswered.request)).collect()
+        });
+        for (asker, request) in open {
+            if matches!(asker, Asker::Trial(_)) && asker != but {
+                self.logins.cancel(asker, &request.to_string()).await?;
+            }
+        }
+        Ok(())
     }
 
     fn count_trial(&self, user: UserId) -> Result<(), AdminError> {

@@ -80,3 +80,22 @@ fn a_password_is_not_enough_to_have_texts_sent_without_end() {
         assert_eq!(carrier.errands().len(), 10);
     });
 }
+
+#[test]
+fn numbers_that_were_mistyped_do_not_block_the_next_one() {
+    flow(async |at| {
+        let carrier = at.carrier().await;
+        at.user("jo").with_password(PASSWORD).await;
+        let mistype = async |admin| {
+            let jo = jo(admin, None).await?;
+            for last in 0..5 {
+                let (kind, number) = ("text".to_owned(), format!("+44207946012{last}"));
+                let tried = jo.enrol(EnrolmentSpec { kind, number, ..Default::default() }).await?;
+                assert!(!tried.failed, "number {last}");
+            }
+            Ok(())
+        };
+        at.admin(mistype).await.done();
+        assert_eq!(carrier.errands().len(), 5);
+    });
+}

@@ -109,6 +109,7 @@ struct Code<'a> {
     hint: String,
     /// Whether the field takes digits only.
     is_number: bool,
+    seconds: u64,
 }
 
 /// The ways in which somebody can answer.
@@ -155,6 +156,7 @@ impl Question<'_> {
     /// Shows the page.
     pub(crate) fn show(&self, page: Page) -> Shown {
         let (question, asks) = (self, self.asks());
+        let seconds = page.seconds_until(self.login.expires.as_deref().unwrap_or_default());
         let title = match asks {
             "other" => return show(&Ways { page, question }),
             "app" => page.say("Confirm on your phone"),
@@ -162,10 +164,9 @@ impl Question<'_> {
             "reply" => page.say("Answer our text"),
             _ => {
                 let (title, hint, is_number) = self.words(&page, asks);
-                return show(&Code { page, question, title, hint, is_number });
+                return show(&Code { page, question, title, hint, is_number, seconds });
             }
         };
-        let seconds = page.seconds_until(self.login.expires.as_deref().unwrap_or_default());
         show(&Waiting { page, question, asks, title, seconds })
     }
 

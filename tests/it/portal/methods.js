@@ -172,7 +172,10 @@ module.exports = {
     const { me, codes } = scene;
     await scene.phone.page.close();
     await signInAgain(scene);
-    await useAnotherWay(me, 'With a recovery code');
+    await me.see('Lost your phone?');
+    await me.press('Lost your phone?');
+    await me.see('How do you want to confirm?');
+    await me.press('With a recovery code');
     await me.see('Enter a recovery code');
     await me.type('It is on the sheet', codes[0]);
     await me.press('Continue');

@@ -79,6 +79,7 @@ async function byText({ me, company, pin = '' }, act) {
   const before = company.said.length;
   await act();
   await me.see('Enter the code from the text');
+  await me.see('seconds left');
   await me.look('text');
   const [, code] = await company.hear(before, /text to \S+: (\d{6}) is your/);
   await me.type('The code that we sent', code + pin);

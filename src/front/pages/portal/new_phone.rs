@@ -5,7 +5,7 @@ use axum::Form;
 
 use super::add::BETWEEN_IDS;
 use super::method::Method;
-use super::person::{Confirmed, Person};
+use super::person::{AccountExt, Confirmed, Person};
 use crate::page::{Page, Shown, show};
 use crate::words::english;
 
@@ -19,7 +19,12 @@ struct NewPhone {
 pub(crate) async fn ask(Confirmed(Person { visitor, account, page }): Confirmed) -> Shown {
     let mut methods = Method::all(&page, &account);
     methods.retain(Method::is_on_a_phone);
-    if methods.is_empty() { Ok(visitor.go("add")) } else { show(&NewPhone { page, methods }) }
+    // That page says whom to ask if nothing can be added here.
+    if methods.is_empty() || !account.may_add() {
+        Ok(visitor.go("add"))
+    } else {
+        show(&NewPhone { page, methods })
+    }
 }
 
 pub(crate) async fn begin(
@@ -29,12 +34,16 @@ pub(crate) async fn begin(
     let is_sent = |name: &str, value: &str| fields.iter().any(|(a, b)| a == name && b == value);
     let ids = person.account.methods.iter().map(|method| method.id.as_str());
     let old: Vec<_> = ids.filter(|id| is_sent("method", id)).collect();
-    if !is_sent("old", "gone") {
-        return Ok(person.visitor.go(&format!("add?replaces={}", old.join(BETWEEN_IDS))));
-    }
+    let is_gone = is_sent("old", "gone");
     if old.is_empty() {
-        let page = person.page.flawed(english("Choose what was on the phone that is gone."));
-        return ask(Confirmed(Person { page, ..person })).await;
+        let flaw = match is_gone {
+            true => english("Choose what was on the phone that is gone."),
+            false => english("What was on your old phone?"),
+        };
+        return ask(Confirmed(Person { page: person.page.flawed(flaw), ..person })).await;
+    }
+    if !is_gone {
+        return Ok(person.visitor.go(&format!("add?replaces={}", old.join(BETWEEN_IDS))));
     }
     for id in old {
         person.visitor.api().delete(&format!("/account/methods/{id}?lost=true")).await?;
