@@ -3,7 +3,7 @@
 # Each node is a process with its own data directory "$dir/NODE", as durable as any. It listens on
 # three ports of loopback, one after the other: RADIUS, metrics, peers.
 #
-# The script sets: watchword, nodes, first_port, users, kind; and perhaps promote_after, or a function more_config NODE that prints
+# The script sets: watchword, nodes, first_port, users, kind; and perhaps promote_after, a number of groups, or a function more_config NODE that prints
 # what else belongs into the node's file.
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # the script sets them
@@ -49,6 +49,18 @@ promote_after = "${promote_after:-100ms}"
 level = "warn"
 CONF
     if declare -F more_config > /dev/null; then more_config "$node" >> "$dir/$node/watchword.toml"; fi
+}
+
+# Nodes that start from now on also listen for HTTPS, at ports behind all others. Their certificate is "$dir/server.pem".
+https_port() { echo $((first_port + 3 * nodes + $1 - 1)); }
+with_https() {
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=node \
+        -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE \
+        -keyout "$dir/server.key" -out "$dir/server.pem" 2> /dev/null
+    more_config() {
+        printf '\n[https]\nlisten = "127.0.0.1:%s"\ncertificate_file = "%s"\nkey_file = "%s"\n' \
+            "$(https_port "$1")" "$dir/server.pem" "$dir/server.key"
+    }
 }
 
 on() { local node=$1; shift; "$watchword" "$@" --config "$dir/$node/watchword.toml"; }
@@ -101,7 +113,8 @@ add_users() {
     "$watchword" bench users --count "$users" --kind "$kind" > "$dir/users.csv"
     awk -F, -v OFS=, -v hash="\"$cheap_hash\"" -v nt="$nt_hash" \
         '{ print $0, (NR == 1 ? "password_hash" : hash), (NR == 1 ? "nt_hash" : nt) }' \
-        "$dir/users.csv" > "$dir/import.csv"
+        "$dir/users.csv" |
+        awk -v groups="${groups:-0}" '{ print $0 (groups == 0 ? "" : NR == 1 ? ",groups" : ",group" (NR - 2) % groups) }' > "$dir/import.csv"
     on 1 user import "$dir/import.csv" > "$dir/import.log" 2>&1
     on 1 client add radius bench --address 127.0.0.1/32 --secret-file "$dir/secret" \
         --first-factor none > "$dir/client.log"

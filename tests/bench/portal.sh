@@ -32,19 +32,13 @@ first_port=${PORTS:-28590}
 # shellcheck source-path=SCRIPTDIR source=nodes.sh
 source "$here/nodes.sh"
 
-more_config() {
-    printf '\n[https]\nlisten = "127.0.0.1:%s"\ncertificate_file = "%s"\nkey_file = "%s"\n' \
-        "$((first_port + 3))" "$dir/server.pem" "$dir/server.key"
-}
-openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=node \
-    -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE \
-    -keyout "$dir/server.key" -out "$dir/server.pem" 2> /dev/null
+with_https
 start_nodes
 add_users
 tail -n 1 "$dir/import.log"
 
 # The browsers are elsewhere, so they take nothing from the node.
-coproc pages { exec nice -n 19 node "$here/portal.js" "https://127.0.0.1:$((first_port + 3))" "$dir/server.pem" "$dir/users.csv" "$people" "${PAGES:-20}"; }
+coproc pages { exec nice -n 19 node "$here/portal.js" "https://127.0.0.1:$(https_port 1)" "$dir/server.pem" "$dir/users.csv" "$people" "${PAGES:-20}"; }
 pids+=("$pages_PID")
 read -r said <&"${pages[0]}"
 [ "$said" = ready ]
