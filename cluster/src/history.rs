@@ -235,10 +235,9 @@ impl Cluster {
 
     /// Whether some of these records are among them.
     pub fn lacks_history(&self, numbers: &std::ops::Range<u64>) -> bool {
-        let kept =
-            self.look(|state| state.history().segments().next().map_or(0, |(first, _)| first));
-        let start = numbers.start.max(kept);
-        self.missing().is_some_and(|missing| missing.start < numbers.end && start < missing.end)
+        let start = numbers.start.max(self.look(|state| state.history().first()));
+        self.missing()
+            .is_some_and(|missing| missing.start.max(start) < missing.end.min(numbers.end))
     }
 
     fn missing(&self) -> Option<std::ops::Range<u64>> {

@@ -85,6 +85,11 @@ impl Activations {
         self.replaced.get(digest).copied()
     }
 
+    /// The device that the open invitation of `user` replaces.
+    pub(crate) fn replaced_for(&self, user: UserId, now: Timestamp) -> Option<DeviceId> {
+        self.replaced_by(&self.get(self.by_user.get(&user)?, now)?.digest)
+    }
+
     pub(crate) fn replaced(&self) -> &OrdMap<CodeDigest, DeviceId> {
         &self.replaced
     }

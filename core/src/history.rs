@@ -98,6 +98,11 @@ impl History {
         self.next
     }
 
+    /// The number of the oldest record that is kept; that of the next one if there is none.
+    pub fn first(&self) -> u64 {
+        self.segments().next().map_or(self.next, |(first, _)| first)
+    }
+
     /// Digest of all records so far.
     pub fn digest(&self) -> Digest {
         self.digest

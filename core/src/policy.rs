@@ -4,7 +4,7 @@
 //! only one that may accept.
 
 use crate::attempt::{Asker, Exemption, Reason};
-use crate::client::{ClientPolicy, Exemptions, FirstFactor, PORTAL, Source};
+use crate::client::{CONSOLE, ClientPolicy, Exemptions, FirstFactor, PORTAL, Source};
 use crate::command::FirstProof;
 use crate::device::Device;
 use crate::id::{ClientId, UserId};
@@ -28,6 +28,24 @@ pub fn admit(user: &User, now: Timestamp, exempts_disabled: bool) -> Result<(), 
         Err(Reason::PasscodeLocked)
     } else {
         Ok(())
+    }
+}
+
+/// The same for a request of `asker`. A help desk verifies its caller before it lifts a lock or a block,
+/// and that lets nobody in. But it must not give a locked user further guesses of a PIN.
+///
+/// # Errors
+/// The reason for the refusal.
+pub fn admit_for(
+    asker: Asker,
+    user: &User,
+    now: Timestamp,
+    exempts_disabled: bool,
+) -> Result<(), Reason> {
+    let guards_pin = user.pin.is_some() && user.passcode_lockout.locked_until(now).is_some();
+    match asker == Asker::Event(CONSOLE) && user.enabled && !guards_pin {
+        true => Ok(()),
+        false => admit(user, now, exempts_disabled),
     }
 }
 

@@ -96,6 +96,17 @@ pub struct FieldView {
     pub after: Option<String>,
 }
 
+impl FieldView {
+    /// Whether people want to read it. A new record has many values only because nobody has chosen one.
+    pub fn tells(&self) -> bool {
+        let is_nothing = matches!(
+            self.after.as_deref(),
+            None | Some("" | "-" | "0" | "no" | "1970-01-01T00:00:00Z")
+        );
+        self.before.is_some() || !is_nothing
+    }
+}
+
 /// Whether a node's record of logins and changes is whole.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct IntegrityView {

@@ -323,6 +323,14 @@ impl Admin {
         )?;
         let unknown = || AdminError::NotFound { what: "telephone", name: id.to_owned() };
         let phone = device.and_then(|device| device.phone()).ok_or_else(unknown)?;
+        // Each costs something, and disturbs the user.
+        if !device.and_then(|device| device.user).is_some_and(|user| self.logins.admits_trial(user))
+        {
+            return Err(AdminError::Conflict(
+                "too many telephones of this user were tried; wait an hour".to_owned(),
+            ));
+        }
+        tracing::info!(by = &*self.shown_as(&state), method = id, "a telephone is tested");
         Ok(self.try_phone(state.carriers(phone.contact.into()), phone.clone()).await)
     }
 

@@ -29,9 +29,11 @@ pub(super) const SYSLOG_PORT: u16 = 6514;
 /// Pause between two batches, unless there is more to send.
 const PAUSE: Duration = Duration::from_secs(2);
 /// Records of one batch at most.
-const BATCH: u64 = 10_000;
+const BATCH: u64 = 50_000;
 /// How long the server may take for a batch.
 const PATIENCE: Duration = Duration::from_secs(30);
+/// How long the server must keep the connection open behind a batch.
+const LINGER: Duration = Duration::from_millis(500);
 /// The facility `authpriv`, and the severities `notice` and `info` (RFC 5424 section 6.2.1).
 const NOTICE: u8 = 10 * 8 + 5;
 const INFO: u8 = 10 * 8 + 6;
@@ -116,6 +118,11 @@ impl Admin {
         };
         let mut wire = self.reach.deliveries.open(host, port, &trust).await?;
         wire.write_all(frames).await?;
+        wire.flush().await?;
+        // An end that comes before ours is no answer: the server is full, or stops.
+        if tokio::time::timeout(LINGER, wire.read(&mut [0])).await.is_ok() {
+            return Err(io::Error::other("it has ended the connection early"));
+        }
         wire.shutdown().await?;
         // A server that closes without having read everything resets the connection.
         match wire.read(&mut [0]).await {

@@ -164,8 +164,7 @@ impl Tally {
     /// Reads one step further. Returns whether there is more to read. Blocks.
     fn read_on(&mut self, cluster: &Cluster) -> Result<bool, HistoryError> {
         let state = cluster.state();
-        let kept = state.history().segments().next().map_or(0, |(first, _)| first);
-        let (first, end) = (self.next.max(kept), state.history().next());
+        let (first, end) = (self.next.max(state.history().first()), state.history().next());
         let records = first..end.min(first + STEP);
         // Records that come later from other nodes would never be counted.
         if cluster.lacks_history(&records) {

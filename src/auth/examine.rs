@@ -144,7 +144,9 @@ impl Logins {
         };
         request.note(format_args!("user {} is known", subject.user.name.text()));
         let exempts_disabled = request.policy.exemptions.disabled;
-        if let Err(reason) = policy::admit(&subject.user, subject.now, exempts_disabled) {
+        if let Err(reason) =
+            policy::admit_for(request.asker, &subject.user, subject.now, exempts_disabled)
+        {
             self.compare_with_nobody(request).await?;
             return Ok(failed(Some(subject.id), reason));
         }

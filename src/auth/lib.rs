@@ -517,7 +517,7 @@ impl Logins {
     fn may_be_asked(&self, request: &Request, user: Option<UserId>) -> bool {
         let (now, exempts_disabled) = (clock::now(), request.policy.exemptions.disabled);
         let admits = |state: &State, user: &User| {
-            policy::admit(user, now.max(state.time()), exempts_disabled).is_ok()
+            policy::admit_for(request.asker, user, now.max(state.time()), exempts_disabled).is_ok()
         };
         self.cluster.look(|state| {
             user.is_none_or(|id| state.user(id).is_some_and(|user| admits(state, user)))

@@ -192,18 +192,12 @@ fn all(node: &mut Connection, wanted: &str) -> Result<AuditPage, Failure> {
 
 fn line(change: &AuditView) -> Line {
     let value = |value: &Option<String>| value.clone().unwrap_or_else(|| "-".to_owned());
-    let is_told =
-        |field: &&FieldView| field.before.is_some() || !is_nothing(field.after.as_deref());
     let field = |FieldView { field, before, after }: &FieldView| match before {
         None => format!("{field}: {}", value(after)),
         Some(_) => format!("{field}: {} -> {}", value(before), value(after)),
     };
     let AuditView { time, by, from, action, about, fields, .. } = change.clone();
-    let changes = fields.iter().filter(is_told).map(field).collect::<Vec<_>>().join("\n");
+    let changes =
+        fields.iter().filter(|field| field.tells()).map(field).collect::<Vec<_>>().join("\n");
     Line { time, by, from, action, about, changes }
-}
-
-/// Whether a new record has this value only because nobody has chosen one.
-fn is_nothing(value: Option<&str>) -> bool {
-    matches!(value, None | Some("" | "-" | "0" | "no" | "1970-01-01T00:00:00Z"))
 }

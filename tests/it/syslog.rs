@@ -59,6 +59,9 @@ fn no_record_is_missing_though_the_server_was_down_and_the_leader_has_died() {
     let mut server = rsyslog(&certificates, address);
     let first = log_in(0..20);
     server.wait_for_lines("the first logins", |lines| names(lines) == first);
+    // Each batch ends before the next begins. So when this has arrived, the log knows of the first.
+    second.cli(&["settings", "set", "lockout.minutes", "19"]).done();
+    server.wait_for_output("a change", |line| line.contains("lockout.minutes").then_some(()));
     server.signal("TERM");
     server.wait();
     let mut later = log_in(20..40);
@@ -71,7 +74,7 @@ fn no_record_is_missing_though_the_server_was_down_and_the_leader_has_died() {
     second.cli(&["settings", "set", "lockout.minutes", "20"]).done();
     let server = rsyslog(&certificates, address);
     let is_change = |line: &String| {
-        line.starts_with("authpriv watchword change ") && line.contains("lockout.minutes")
+        line.starts_with("authpriv watchword change ") && line.contains(r#""after":"20""#)
     };
     server.wait_for_lines("the change", |lines| lines.iter().any(is_change));
     // The next leader goes on where the first has stopped.

@@ -234,6 +234,8 @@ pub(super) fn invite(
         return Err(Refusal::ActivationTooLong);
     }
     let expires = at.now.plus_ms(for_ms);
+    // If the first link has not arrived, the next one still replaces the old phone.
+    let old = old.or_else(|| state.activations.replaced_for(user, at.now));
     state.activations.invite(Activation { digest, user, expires }, at.now);
     old.into_iter().for_each(|old| state.activations.note_replaced(digest, old));
     state.note(at.now, user, by, Deed::AppInvited);

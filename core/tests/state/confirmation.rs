@@ -142,3 +142,19 @@ fn an_erased_person_is_named_nowhere_in_the_state() {
     assert!(replica.state.attempts().of_request(request_id(2)).is_some());
     assert_eq!(replica.apply(Command::ErasePerson { user: user_id(1) }), Applied::Done, "again");
 }
+
+#[test]
+fn a_help_desk_verifies_a_blocked_caller_who_stays_blocked() {
+    let mut replica = with_program();
+    let (reason, by) = ("stolen".into(), "test".into());
+    replica.apply(Command::BlockUser { user: user_id(1), reason, by, for_ms: None });
+    let Applied::Concluded(decision) = ask(&mut replica, payment(1)) else { panic!("it is asked") };
+    assert_eq!(decision.verdict, Verdict::Refused(Reason::UserBlocked));
+    let event = payment(2);
+    let unanswered =
+        Conclude { asker: Asker::Event(CONSOLE), client_revision: 0, ..event.unanswered };
+    assert!(matches!(ask(&mut replica, Open { unanswered, ..event }), Applied::Opened(_)));
+    let approval = Report::Approved(Approval { device: device_id(9), pin: None });
+    assert!(matches!(answer(&mut replica, 2, approval), Verdict::Accepted(_)));
+    assert!(replica.state.user(user_id(1)).expect("alice").block.is_some());
+}

@@ -516,16 +516,21 @@ fn the_old_phone_ends_when_the_invited_one_is_there() {
     let mut replica = with_session();
     assert_eq!(replica.apply(new_user(2, "bob", vec![hotp_device(5)])), Applied::Done);
     assert_eq!(replica.apply(instead(7, 5)), refused(Refusal::DeviceUnknown));
-    // A later invitation replaces nothing, unless it says so.
-    assert_eq!(replica.apply(instead(6, 2)), Applied::Done);
-    assert_eq!(replica.apply(invite(7)), Applied::Done);
-    assert_eq!(replica.apply(activate(7, 9)), Applied::Done);
-    assert_eq!(replica.apply(instead(8, 9)), Applied::Done);
+    // An invitation that has lapsed replaces nothing. One that is sent again does.
+    assert_eq!(replica.apply(instead(5, 2)), Applied::Done);
+    replica.now += 600_000;
+    assert_eq!(replica.apply(invite(6)), Applied::Done);
+    assert_eq!(replica.apply(activate(6, 9)), Applied::Done);
+    assert_eq!(replica.apply(instead(7, 9)), Applied::Done);
+    assert_eq!(replica.apply(invite(8)), Applied::Done);
     assert_eq!(devices(&replica), [1, 2, 9]);
     replica.state = State::decode(&replica.state.encode().expect("encoded")).expect("decoded");
     assert_eq!(replica.apply(activate(8, 10)), Applied::Done);
     assert_eq!(devices(&replica), [1, 2, 10]);
-    assert!(!replica.state.may_change_methods(user_id(1), access_id(SESSION)));
+    assert_eq!(
+        replica.apply(own(1, Command::EndSessions { user: user_id(1) })),
+        refused(Refusal::AccessUnknown)
+    );
 }
 
 #[test]

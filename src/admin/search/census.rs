@@ -59,13 +59,16 @@ pub(super) struct Marker<'a> {
     state: &'a State,
     now: Timestamp,
     invited: Ids,
-    /// `None`: the logins were not read.
+    /// `None`: the logins of the last weeks are not known.
     tally: Option<&'a Tally>,
 }
 
 impl<'a> Marker<'a> {
     pub(super) fn new(state: &'a State, tally: Option<&'a Tally>) -> Self {
         let now = clock::now().max(state.time());
+        // After a restore, or with a short history, a login of three weeks ago is not known.
+        let begun = state.history().segments().next().map(|(_, segment)| segment.since);
+        let tally = tally.filter(|_| begun.is_some_and(|begun| now.ms_since(begun) >= INACTIVE_MS));
         let invited = state.activations().iter().filter(|one| one.expires > now);
         Self { state, now, invited: invited.map(|one| one.user).collect(), tally }
     }

@@ -32,7 +32,7 @@ pub enum UserStatus {
     Bypassed,
     /// The user has the code of an invitation.
     Invited,
-    /// The user is not disabled, and has not logged in for 30 days.
+    /// The user is not disabled, and has not logged in for 30 days. Nobody is while the history is shorter.
     Inactive,
 }
 

@@ -119,6 +119,8 @@ impl UserFilter {
 /// What somebody looks for, in small letters.
 struct Sought {
     text: String,
+    /// The same as names are kept, without accents, if that differs.
+    name: Option<String>,
     /// Its digits, if it can be a telephone number.
     digits: Option<String>,
 }
@@ -130,7 +132,9 @@ impl Sought {
         let digits: String = text.chars().filter(char::is_ascii_digit).collect();
         // People write the number of their country in other ways.
         let digits = digits.trim_start_matches('0').to_owned();
-        Self { text, digits: Some(digits).filter(|digits| is_number && digits.len() >= 3) }
+        let name = UserName::canonical(&text).ok().map(|name| name.as_str().to_owned());
+        let name = name.filter(|_| !text.is_ascii() && !text.contains(['@', '\\']));
+        Self { text, name, digits: Some(digits).filter(|digits| is_number && digits.len() >= 3) }
     }
 
     /// What to look for in the index: a line without any of it is not meant.
@@ -139,13 +143,14 @@ impl Sought {
         match &self.digits {
             // Whatever has the text has the digits.
             Some(digits) if self.text.contains(digits.as_str()) => vec![digits.clone()],
-            _ => [self.text.clone()].into_iter().chain(digits).collect(),
+            _ => [self.text.clone()].into_iter().chain(digits).chain(self.name.clone()).collect(),
         }
     }
 
     fn is_in(&self, state: &State, id: UserId, user: &User) -> bool {
         let has = |text: &str| contains(text, &self.text);
         has(user.name.as_str())
+            || self.name.as_ref().is_some_and(|name| user.name.as_str().contains(name))
             || has(&user.profile.full_name)
             || has(&user.profile.mail)
             || state.other_names(id).any(|name| has(&name.to_string()))
@@ -181,6 +186,7 @@ mod tests {
         assert_eq!(digits("0151 234-567").as_deref(), Some("151234567"));
         assert_eq!(digits("+49 (151)").as_deref(), Some("49151"));
         assert_eq!(digits("jo 12"), None);
+        assert_eq!(Sought::new("Müller").needles(), ["müller", "muller"]);
         assert!(contains("Jo Müller", "müller") && contains("JO@Example.org", "jo@"));
         assert!(!contains("jo", "joe"));
     }

@@ -16,6 +16,10 @@ use super::page::{Message, show_as};
 use super::visitor::Visitor;
 use super::words::english;
 
+/// Without a majority, no node can say who is signed in. So it tells nobody more than this.
+const NO_MAJORITY: &str = "This node has no answer from a majority of the nodes, or from a server that it has asked. If you have just \
+    changed something, look whether it was done. If this lasts, run on a node's host: watchword status";
+
 impl IntoResponse for Problem {
     fn into_response(self) -> Response {
         (StatusCode::CONFLICT, Extension(self)).into_response()
@@ -46,7 +50,9 @@ pub(crate) async fn explain(visitor: Visitor, request: Request, next: Next) -> R
         (Some(Problem::Unavailable), _) => {
             let page = visitor.page().await;
             let title = english("This does not work at the moment");
-            let message = Message::new(page, title, english("Try again in a minute."));
+            let text =
+                if page.is_portal() { english("Try again in a minute.") } else { NO_MAJORITY };
+            let message = Message::new(page, title, text);
             // A page that waits takes no notice, and asks again.
             return show_as(StatusCode::SERVICE_UNAVAILABLE, &message.leading_to(&here));
         }

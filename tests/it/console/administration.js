@@ -40,7 +40,9 @@ module.exports = {
     await find(scene, 'öz');
     await go(me, 'Edit', 'The person may sign in');
     company.run('user', 'edit', 'add', '--mail', 'changed@example.org');
-    await fill(me, { Groups: 'sales, staff' }, 'Save', 'changed@example.org · sales, staff');
+    await fill(me, { Groups: 'sales, north\nstaff' }, 'Save', '“Mail address” has changed meanwhile');
+    await go(me, 'Save', 'changed@example.org · sales, north, staff');
+    assert.deepEqual(show(company, 'user', 'show', 'add').groups, ['sales, north', 'staff']);
     await go(me, 'Remove', 'cannot be brought back', 'remove-a-method');
     await go(me, 'Remove it', 'The method is removed');
     await go(me, 'Delete', 'This cannot be undone');
@@ -54,6 +56,7 @@ module.exports = {
     const rows = 'username;full name;groups;mail\nnew1;Müller;new;\nnew2;=1+1;new;\nnew3;;new;nowhere\nbob;;;\n';
     await (await me.page.$('input[type=file]')).uploadFile(company.write('new.csv', Buffer.from(rows, 'latin1')));
     await go(me, 'Show the preview', 'This would add 2 people, and leave out 2 rows', 'import-preview');
+    await me.see('the file is not Unicode');
     assert.doesNotMatch(company.run('user', 'list'), /new1/);
     await go(me, 'Add 2 people', '2 people added');
     company.run('user', 'disable', 'new2');
@@ -152,7 +155,7 @@ module.exports = {
   },
 
   async nodes({ me }) {
-    await go(me, 'Nodes', 'GB free', 'nodes');
+    await go(me, 'Nodes', 'Free disk', 'nodes');
     await go(me, 'Drain node 2', 'Node 2 is out of service');
     await go(me, 'Back into service node 2', 'Node 2 is in service again');
     await go(me, 'Add a node', 'watchword join 127.0.0.1', 'add-a-node');
@@ -177,11 +180,9 @@ module.exports = {
     await again();
     await me.see('after-its-death');
     if (me.hasScript) assert.ok(await me.page.evaluate(() => globalThis.isSamePage));
-    await until(async () => 'the node is not missed', async () => show(company, 'status').down.length);
-    await open(scene, '');
-    await me.see('Node 1 at');
+    await until(() => me.text(), async () => open(scene, '').then(() => me.sees(1_000, 'Node 1 at')));
     await me.look('overview-with-a-dead-node');
-    await go(me, 'See the nodes', 'First certificate ends');
+    await go(me, 'See the nodes', 'Certificate ends');
     await go(me, 'Replace node 1', 'leaves the cluster for ever', 'replace-a-node');
     await go(me, 'Replace node 1', 'watchword join 127.0.0.1');
   },

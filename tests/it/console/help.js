@@ -16,13 +16,13 @@ const CAUSES = {
   nothing: [(company) => atGateway(company, 'nothing', PASSWORD), 'Send an invitation, with which'],
   off: [(company) => company.run('user', 'disable', 'off') && false, 'An administrator can enable the person'],
   block: [(company) => company.run('user', 'block', 'block', '--reason', 'laptop stolen') && false, 'laptop stolen'],
-  factor: [(company) => with_(company, ['--second-factor', 'app'], () => atGateway(company, 'factor', typed(0))), 'takes none of the person'],
-  directory: [(company) => with_(company, ['--first-factor', 'corp'], () => atGateway(company, 'directory', typed(0), { seconds: '2' })), 'The directory "corp" has not answered'],
+  factor: [(company) => withPolicy(company, ['--second-factor', 'app'], () => atGateway(company, 'factor', typed(0))), 'takes none of the person'],
+  directory: [(company) => withPolicy(company, ['--first-factor', 'corp'], () => atGateway(company, 'directory', typed(0), { seconds: '2' })), 'The directory "corp" has not answered'],
   secret: [(company) => atGateway(company, 'secret', typed(0), { secret: 'the-old-secret', seconds: '0.5' }), 'another shared secret, perhaps an old one'],
 };
 
 /** Does something while the gateway has another policy. */
-function with_(company, policy, act) {
+function withPolicy(company, policy, act) {
   company.run('client', 'edit', 'demo', ...policy);
   const result = act();
   company.run('client', 'edit', 'demo', '--first-factor', 'local', '--second-factor', 'any');
@@ -71,7 +71,9 @@ module.exports = {
   async 'unlock, and resync a token'(scene) {
     const { me, company } = scene;
     await find(scene, 'lock');
-    await go(me, 'Unlock', 'The person can sign in again');
+    company.run('user', 'block', 'lock', '--reason', 'came in between');
+    await go(me, 'Unlock', 'came in between');
+    await go(me, 'Unblock', 'The person can sign in again');
     assert.ok(atGateway(company, 'lock', typed(0)));
     await find(scene, 'clock');
     await go(me, 'Resync', 'Two codes in a row', 'resync');
@@ -97,6 +99,7 @@ module.exports = {
     await find(scene, 'nothing');
     await go(me, 'Send an invitation', 'read this code aloud', 'invitation');
     scene.phone = await setUp(scene);
+    scene.company.run('user', 'block', 'nothing', '--reason', 'who is it?');
     for (const [isRight, verdict] of [[false, 'Not verified'], [true, 'It is them']]) {
       await find(scene, 'nothing');
       await go(me, 'Verify caller', 'Read this number to the caller', 'verify-caller');
@@ -111,7 +114,9 @@ module.exports = {
     }
     await me.page.reload();
     await me.see('Confirmed');
+    assert.doesNotMatch(await me.text(), /went on/i);
     await me.look('verified');
+    await go(me, 'Unblock', 'The person can sign in again');
   },
 
   async 'a new phone'(scene) {

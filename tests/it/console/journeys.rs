@@ -1,21 +1,23 @@
-//! What help desks and administrators do in the console, in real browsers and by the keyboard.
-//! `journeys.js` has the steps.
+//! What help desks and administrators do in the console, in real browsers and by the keyboard. In
+//! Chromium with script, each page is also checked by axe, weighed, and shown on a screen of 320 pixels.
 
 use crate::portal::journeys::go_by;
 
-const JOURNEYS: &str = "../console/journeys.js";
-
-/// Here each page is also checked by axe, weighed, and shown on a screen of 320 pixels.
 #[test]
-fn help_desks_and_administrators_do_their_work_in_chromium() {
-    go_by(JOURNEYS, "chromium");
+fn a_help_desk_does_its_work_in_chromium() {
+    go_by("../console/help_desk.js", "chromium");
 }
 
 mod slow {
     use super::*;
 
     #[test]
+    fn administrators_do_their_work_in_chromium() {
+        go_by("../console/journeys.js", "chromium");
+    }
+
+    #[test]
     fn the_console_works_without_script() {
-        go_by(JOURNEYS, "plain");
+        go_by("../console/journeys.js", "plain");
     }
 }

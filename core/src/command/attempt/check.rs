@@ -243,7 +243,7 @@ pub(in crate::command) fn examinable<'a>(
         };
         let exempts_disabled =
             policy.as_ref().map_or_else(claims_exemption, |policy| policy.exemptions.disabled);
-        if let Err(reason) = policy::admit(user, at.now, exempts_disabled)
+        if let Err(reason) = policy::admit_for(command.asker, user, at.now, exempts_disabled)
             && !Mutant::AdmitAtNode.lives()
         {
             return Examinable::Refused(reason);

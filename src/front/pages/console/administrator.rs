@@ -78,8 +78,8 @@ pub(super) async fn add(desk: Desk) -> Shown {
         Field::text("user", "Name of the person").required(),
         Field::choice("role", "Role", roles.iter().map(|role| (&role.name, &role.name)))
             .value("helpdesk"),
-        Field::text("groups", "Only for these groups")
-            .hint("With commas between. Leave it empty for everybody."),
+        Field::lines("groups", "Only for these groups")
+            .hint("One a line. Leave it empty for everybody."),
     ];
     let view = View::new("Give a role")
         .lead("The person needs a password and a second factor to sign in here.");
@@ -87,7 +87,7 @@ pub(super) async fn add(desk: Desk) -> Shown {
         view.with(Card::of(Form::new(&desk, "Give it", fields).back("administrators"))),
         async {
             let form = desk.form();
-            let grant = json!({"role": form.get("role"), "groups": form.list("groups")});
+            let grant = json!({"role": form.get("role"), "groups": form.lines("groups")});
             desk.api()
                 .tell(&format!("/administrators/{}", segment(form.get("user"))), grant)
                 .await?;

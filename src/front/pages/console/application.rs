@@ -15,13 +15,15 @@ use crate::page::Shown;
 /// For how long the earlier shared secret counts beside a new one, in seconds.
 const OLD_SECRET_SECONDS: u64 = 24 * 3_600;
 
+const BUILT_IN: [&str; 2] = ["console", "portal"];
+
 /// The page of an application, and its path in the API.
 fn places(name: &str) -> (String, String) {
     (format!("applications/named/{}", segment(name)), format!("/applications/{}", segment(name)))
 }
 
 fn is_built_in(client: &ClientView) -> bool {
-    client.kind == "sdk" && ["console", "portal"].contains(&&*client.name)
+    client.kind == "sdk" && BUILT_IN.contains(&&*client.name)
 }
 
 fn protocol(client: &ClientView) -> &str {
@@ -35,14 +37,24 @@ fn protocol(client: &ClientView) -> &str {
 }
 
 pub(super) async fn list(desk: Desk) -> Shown {
-    let clients: Vec<ClientView> = desk.api().list("/applications").await?;
+    let mut clients: Vec<ClientView> = desk.api().list("/applications").await?;
+    // The list has the built-in ones only when somebody has edited them.
+    for name in BUILT_IN {
+        if clients.iter().all(|client| client.name != name) {
+            clients.push(desk.api().get(&places(name).1).await?);
+        }
+    }
     let row = |one: &ClientView| {
         let name = Cell::text(&one.name).to(places(&one.name).0).note(&one.application);
         vec![
             name,
-            Cell::text(protocol(one)).note(one.known_by.join(", ")),
+            Cell::text(protocol(one)).note(if one.kind == "sdk" {
+                String::new()
+            } else {
+                one.known_by.join(", ")
+            }),
             Cell::text(&one.first_factor),
-            Cell::text(&one.second_factor),
+            Cell::text(one.second_factor.replace(',', ", ")),
         ]
     };
     let table =
@@ -221,8 +233,9 @@ fn policy_fields(now: &ClientView) -> [Field; 7] {
         Field::text("trusted_networks", "Trusted networks")
             .hint("People there need no second factor.")
             .value(now.trusted_networks.join(", ")),
-        Field::text("seconds", "Seconds that it waits for an answer")
-            .value((now.timeout_ms / 1_000).to_string())
+        Field::text("timeout_ms", "How long it waits for an answer")
+            .hint("In milliseconds.")
+            .value(now.timeout_ms.to_string())
             .required(),
         Field::check("number_matching", "People repeat a number in the app", now.number_matching),
     ]
@@ -235,7 +248,7 @@ fn written_policy(form: &Fields) -> Result<Value, Problem> {
         "second_factor": form.get("second_factor"),
         "exempt": form.get("exempt"),
         "trusted_networks": form.list("trusted_networks"),
-        "timeout_ms": form.number("seconds")?.saturating_mul(1_000),
+        "timeout_ms": form.number("timeout_ms")?,
         "number_matching": form.has("number_matching"),
     }))
 }
@@ -255,7 +268,7 @@ pub(super) async fn add(desk: Desk) -> Shown {
         first_factor,
         second_factor,
         exempt,
-        timeout_ms: 60_000,
+        timeout_ms: 120_000,
         ..ClientView::default()
     };
     let radius = [
@@ -286,17 +299,21 @@ pub(super) async fn edit(Path(name): Path<String>, desk: Desk) -> Shown {
     let secret = Field::secret("secret", "New shared secret")
         .hint("Leave it empty to keep it. The old one counts for another day.");
     let radius = [addresses(&client.known_by), secret].into_iter().filter(|_| is_radius);
-    let fields = radius.chain(policy_fields(&client)).chain([desk.seen(&json!(client))]);
-    desk.ask(View::new(format!("Edit: {name}")).with(Card::of(Form::new(&desk, "Save", fields).back(&page))), async {
+    let (form, edit) = Form::editing(&desk, radius.chain(policy_fields(&client)));
+    desk.ask(View::new(format!("Edit: {name}")).with(Card::of(form.back(&page))), async {
         let form = desk.form();
-        let mut edit = serde_json::Map::from_iter([("policy".to_owned(), desk.changed(written_policy(form)?))]);
-        if is_radius {
-            let addresses = desk.changed(json!({"known_by": form.list("addresses")})).get("known_by").cloned();
-            let keeps = form.secret("secret").map(|_| OLD_SECRET_SECONDS);
-            let radius = json!({"addresses": addresses, "secret": form.secret("secret"), "keep_old_secret_seconds": keeps});
-            edit.insert("protocol".to_owned(), json!({"radius": desk.changed(radius)}));
+        let mut change =
+            serde_json::Map::from_iter([("policy".to_owned(), edit.of(written_policy(form)?)?)]);
+        let mut radius =
+            edit.of(json!({"addresses": form.list("addresses"), "secret": form.secret("secret")}))?;
+        if let Some(radius) = radius.as_object_mut().filter(|radius| !radius.is_empty()) {
+            radius.extend(
+                form.secret("secret")
+                    .map(|_| ("keep_old_secret_seconds".to_owned(), OLD_SECRET_SECONDS.into())),
+            );
+            change.insert("protocol".to_owned(), json!({"radius": radius}));
         }
-        desk.api().patch(&path, edit).await?;
+        desk.api().patch(&path, change).await?;
         desk.done(&page, "It is saved.")
     })
     .await
@@ -320,7 +337,8 @@ pub(super) async fn add_key(Path(name): Path<String>, desk: Desk) -> Shown {
             .hint("With commas between, such as users.see.")
             .value("logins.decide")
             .required(),
-        Field::text("groups", "Only for these groups").hint("Leave it empty for everybody."),
+        Field::lines("groups", "Only for these groups")
+            .hint("One a line. Leave it empty for everybody."),
         Field::choice(
             "days",
             "It ends",
@@ -330,7 +348,7 @@ pub(super) async fn add_key(Path(name): Path<String>, desk: Desk) -> Shown {
     desk.ask(View::new(format!("Make a key: {name}")).with(Card::of(Form::new(&desk, "Make it", fields).back(&page))), async {
         let form = desk.form();
         let seconds = Some(form.number("days")?.saturating_mul(86_400)).filter(|seconds| *seconds > 0);
-        let spec = json!({"label": form.get("label"), "permissions": form.list("permissions"), "groups": form.list("groups"), "seconds": seconds});
+        let spec = json!({"label": form.get("label"), "permissions": form.list("permissions"), "groups": form.lines("groups"), "seconds": seconds});
         let made: MadeKey = desk.api().post(&format!("{path}/keys"), spec).await?;
         let card = Card::of(Text::new("Copy it into the program. It is shown only now.")).with_all(made.secret.map(|text| Secret { text }));
         desk.show(View::new(format!("The key of {name}")).with(card).with(Actions::new([Action::link(format!("Back to {name}"), &page)])))

@@ -52,7 +52,7 @@ fn fields(change: &AuditView) -> String {
         (Some(before), None) => format!("{field}: was {before}"),
         (None, None) => field.clone(),
     };
-    change.fields.iter().map(field).collect::<Vec<_>>().join("; ")
+    change.fields.iter().filter(|field| field.tells()).map(field).collect::<Vec<_>>().join("; ")
 }
 
 /// The latest first. On the page of a person, it need not say whom they are about.

@@ -87,6 +87,12 @@ pub(super) async fn act(desk: Desk) -> Shown {
         let undo = Action::post("Undo", desk.here()).field("act", undoing).field("group", group);
         changed.iter().fold(undo, |undo, name| undo.field("name", *name))
     });
+    let rest = form.given("after").map(|after| {
+        let rest = Action::post("Go on with the next", desk.here())
+            .field("scope", "all")
+            .field("after", after);
+        rest.field("act", form.get("act")).field("group", group)
+    });
     let same = match names.len() - changed.len() - failed.len() {
         0 => String::new(),
         same => {
@@ -103,7 +109,7 @@ pub(super) async fn act(desk: Desk) -> Shown {
         .then(|| Card::new("Not done").with(Table::new(&["Name", "Why"], failed)));
     desk.show(
         view.with(Actions::new(
-            [Action::link("Back to the list", list).first()].into_iter().chain(undo),
+            [Action::link("Back to the list", list).first()].into_iter().chain(rest).chain(undo),
         ))
         .with_all(failed),
     )
@@ -120,6 +126,7 @@ async fn confirm(desk: &Desk, label: &str, list: &str) -> Shown {
     };
     let yes = chosen(Action::post(format!("Yes, for {count}"), desk.here()).first());
     let yes = found.items.iter().fold(yes, |yes, user| yes.field("name", &user.username));
+    let yes = yes.field("after", found.next.clone().unwrap_or_default());
     let skip = found.next.map(|after| {
         chosen(Action::post("Skip these", desk.here())).field("scope", "all").field("after", after)
     });
@@ -161,7 +168,11 @@ impl Act {
             Self::Invite => {
                 let spec = json!({"mail": true, "seconds": INVITATION_SECONDS});
                 let invitation: Invitation = api.post(&format!("{path}/enrolments"), spec).await?;
-                invitation.unsent.map_or(Ok(()), |why| Err(Problem::Refused(why)))?;
+                if let Some(why) = invitation.unsent {
+                    // Nobody has this code, and the portal would demand it for a day. The next one ends it.
+                    api.tell(&format!("{path}/enrolments"), json!({"seconds": 60})).await?;
+                    return Err(Problem::Refused(why));
+                }
             }
             // A block has a reason that somebody should read first.
             Self::Unlock if user.state == "locked" => api.delete(&format!("{path}/block")).await?,

@@ -8,10 +8,9 @@ use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::de::DeserializeOwned;
-use serde_json::Value;
 use watchword_admin::CallerView;
 
-use super::part::{Action, Actions, Card, Field, Form, Part, Prose, Text, boxed, sentence};
+use super::part::{Action, Actions, Card, Form, Part, Prose, Text, boxed, sentence};
 use super::{Needs, SECTIONS};
 use crate::Site;
 use crate::nodes::{Caller, Problem};
@@ -164,24 +163,6 @@ impl Desk {
         }
     }
 
-    /// A field that carries what a record held when its form was first shown.
-    pub(super) fn seen(&self, now: &Value) -> Field {
-        Field::hidden(
-            "seen",
-            self.form().given("seen").map_or_else(|| now.to_string(), str::to_owned),
-        )
-    }
-
-    /// The values of `wanted` that the administrator has changed in the form. So a form that was open for
-    /// an hour overwrites nothing else that others have changed meanwhile.
-    pub(super) fn changed(&self, mut wanted: Value) -> Value {
-        let seen: Value = serde_json::from_str(self.form().get("seen")).unwrap_or_default();
-        if let Some(all) = wanted.as_object_mut() {
-            all.retain(|name, value| !value.is_null() && seen.get(name) != Some(value));
-        }
-        wanted
-    }
-
     /// A page that asks before something is done that cannot be undone.
     pub(super) fn warning(
         &self,
@@ -248,6 +229,11 @@ impl Fields {
     /// The parts of a value between commas or line breaks.
     pub(super) fn list(&self, name: &str) -> Vec<&str> {
         self.get(name).split([',', '\n']).map(str::trim).filter(|one| !one.is_empty()).collect()
+    }
+
+    /// The lines of a value, for names that may contain commas.
+    pub(super) fn lines(&self, name: &str) -> Vec<&str> {
+        self.get(name).lines().map(str::trim).filter(|one| !one.is_empty()).collect()
     }
 
     pub(super) fn number(&self, name: &str) -> Result<u64, Problem> {

@@ -150,7 +150,8 @@ fn written(kind: &str, form: &Fields) -> Value {
             "template": form.given("template"),
             "base": form.given("base"),
             "filter": form.given("filter"),
-            "account": form.given("account"),
+            // Empty: nobody signs in to search.
+            "account": form.has("base").then(|| form.get("account")),
             "password": form.secret("password"),
             "authorities": form.given("authorities").map(|pem| [pem]),
         }),
@@ -187,10 +188,10 @@ pub(super) async fn edit(Path(name): Path<String>, desk: Desk) -> Shown {
     if kind == "winbind" {
         return desk.show(view.with(Text::new("A Windows domain is set up on each node's host. Change it by the command: watchword directory edit")));
     }
-    let form = Form::new(&desk, "Save", fields(kind, &now).into_iter().chain([desk.seen(&now)]));
+    let (form, edit) = Form::editing(&desk, fields(kind, &now));
     desk.ask(view.with(Card::of(form.back(&page))), async {
         desk.api()
-            .patch(&path, json!({"fields": {kind: desk.changed(written(kind, desk.form()))}}))
+            .patch(&path, json!({"fields": {kind: edit.of(written(kind, desk.form()))?}}))
             .await?;
         desk.done(&page, "It is saved.")
     })

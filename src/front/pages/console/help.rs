@@ -6,7 +6,7 @@ use watchword_admin::{ConfirmationView, Invitation, ProviderReport};
 
 use super::desk::{Desk, View, address, segment};
 use super::part::{Action, Actions, Card, Field, Form, Secret, Text, Tone, sentence};
-use super::person::{Person, name_of};
+use super::person::{Person, name_of, state_of};
 use crate::nodes::Problem;
 use crate::page::Shown;
 
@@ -35,6 +35,11 @@ pub(super) async fn act(Path(name): Path<String>, desk: Desk) -> Shown {
             let report: ProviderReport = api.start(&format!("/methods/{}/test", phone.id)).await?;
             return desk
                 .show(tested(format!("Test: {}", name_of(phone)), &report).with(back(&person)));
+        }
+        // A block has a reason that somebody should read first.
+        "unlock" if desk.form().get("state") != state_of(&person.user) => {
+            return desk
+                .done(page, "Nothing was done, because this has changed meanwhile. Look again.");
         }
         "unlock" => ("block", "The person can sign in again."),
         "end-bypass" => ("bypass", "The bypass is withdrawn."),

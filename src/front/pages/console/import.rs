@@ -2,6 +2,7 @@
 
 use data_encoding::BASE64URL_NOPAD;
 use watchword_admin::{BATCH_ROWS_MAX, Reading, RowOutcome, read_rows};
+use watchword_base::text::CodePages;
 
 use super::desk::{Desk, View};
 use super::part::{Action, Actions, Card, Cell, Field, Form, Table, Text, Tone, capital, counted};
@@ -17,10 +18,12 @@ pub(super) async fn import(desk: Desk) -> Shown {
     let hint = "A CSV file of up to 1,000 rows, with a column username. It may have full_name, mail, groups and phone.";
     let country = Field::text("country", "Country of the telephone numbers")
         .hint("Two letters, such as GB. Needed for numbers without a country's code.");
+    let encoding = Field::text("encoding", "Encoding")
+        .hint("Only if the preview shows wrong letters, such as windows-1250.");
     let form = Form::new(
         &desk,
         "Show the preview",
-        [Field::file("file", "File").hint(hint).required(), country],
+        [Field::file("file", "File").hint(hint).required(), country, encoding],
     );
     let view =
         View::new("Import people").lead("Nothing is changed before you have seen a preview.");
@@ -42,19 +45,24 @@ async fn read(desk: &Desk) -> Shown {
         .map(str::parse)
         .transpose()
         .map_err(|error| refused(&error))?;
+    let named = |name| {
+        CodePages::named(name).ok_or_else(|| refused(&format!("no encoding is called {name}")))
+    };
+    let pages = desk.form().given("encoding").map(named).transpose()?.unwrap_or_default();
     let (mut good, mut results) = (Vec::new(), Vec::new());
     let notes = {
-        let mut rows = read_rows(&*file, &Reading { country: parsed, ..Reading::default() })
+        let mut rows = read_rows(&*file, &Reading { country: parsed, pages })
             .map_err(|error| refused(&error))?;
         for (line, row) in rows.by_ref() {
             match row {
                 Ok(row) => good.push((line, row)),
                 Err(error) => {
-                    results.push((line, String::new(), RowOutcome::Refused(error.to_string())))
+                    results.push((line, Cell::default(), RowOutcome::Refused(error.to_string())))
                 }
             }
         }
-        [rows.notes(), rows.doubts()].concat()
+        let guessed = rows.code_page().map(|page| format!("the file is not Unicode, and was read as {page}. If letters are wrong, go back and name its encoding"));
+        [rows.notes(), rows.doubts(), Vec::from_iter(guessed)].concat()
     };
     if file.len() > FILE_BYTES_MAX || good.len() > BATCH_ROWS_MAX {
         return Err(refused(
@@ -64,11 +72,9 @@ async fn read(desk: &Desk) -> Shown {
     let rows: Vec<_> = good.iter().map(|(_, row)| row).collect();
     let outcomes: List<RowOutcome> =
         desk.api().post(&format!("/import?dry_run={is_preview}"), rows).await?;
-    results.extend(
-        good.into_iter()
-            .zip(outcomes.items)
-            .map(|((line, row), outcome)| (line, row.user.username, outcome)),
-    );
+    results.extend(good.into_iter().zip(outcomes.items).map(|((line, row), outcome)| {
+        (line, Cell::text(row.user.username).note(row.user.full_name), outcome)
+    }));
     let added =
         results.iter().filter(|(.., outcome)| matches!(outcome, RowOutcome::Added)).count() as u64;
     let (people, others) =
@@ -77,6 +83,7 @@ async fn read(desk: &Desk) -> Shown {
     let go_on = go_on
         .field("content", BASE64URL_NOPAD.encode(&file))
         .field("country", country)
+        .field("encoding", desk.form().get("encoding"))
         .when(is_preview && added > 0);
     let view = match is_preview {
         true => {
@@ -87,12 +94,18 @@ async fn read(desk: &Desk) -> Shown {
     let view = view.with_all(notes.iter().map(|note| Text::notice(Tone::Warn, "", capital(note))));
     let actions =
         Actions::new(go_on.into_iter().chain([Action::link("Back to the list", "people")]));
-    desk.show(view.with(actions).with(Card::of(table(results, is_preview))))
+    let more = (results.len() > LISTED).then(|| {
+        Text::quiet(format!(
+            "These are {LISTED} of {} rows, those with a problem first.",
+            results.len()
+        ))
+    });
+    desk.show(view.with(actions).with(Card::of(table(results, is_preview)).with_all(more)))
 }
 
-fn table(mut results: Vec<(u64, String, RowOutcome)>, is_preview: bool) -> Table {
+fn table(mut results: Vec<(u64, Cell, RowOutcome)>, is_preview: bool) -> Table {
     results.sort_by_key(|(line, _, outcome)| (!matches!(outcome, RowOutcome::Refused(_)), *line));
-    let row = |(line, name, outcome): (u64, String, RowOutcome)| {
+    let row = |(line, name, outcome): (u64, Cell, RowOutcome)| {
         let result = match outcome {
             RowOutcome::Added => Cell::pill(Tone::Good, if is_preview { "new" } else { "added" }),
             RowOutcome::Exists => {
@@ -100,7 +113,7 @@ fn table(mut results: Vec<(u64, String, RowOutcome)>, is_preview: bool) -> Table
             }
             RowOutcome::Refused(why) => Cell::pill(Tone::Bad, "left out").note(capital(&why)),
         };
-        vec![Cell::number(line), Cell::text(name), result]
+        vec![Cell::number(line), name, result]
     };
     Table::new(&["Line", "Name", "Result"], results.into_iter().take(LISTED).map(row))
 }

@@ -79,7 +79,7 @@ pub(super) async fn table(desk: &Desk, is_brief: bool) -> Result<Table, Problem>
         }
         row
     }));
-    let columns = ["Node", "State", "Behind", "Clock", "Disk", "First certificate ends", "Actions"];
+    let columns = ["Node", "State", "Behind", "Clock", "Free disk", "Certificate ends", "Actions"];
     Ok(Table::new(columns.get(..4).filter(|_| is_brief).unwrap_or(&columns), rows.await))
 }
 
@@ -99,7 +99,7 @@ fn summary(member: &MemberView) -> Vec<Cell> {
         Cell::pill(tone, &member.state)
             .note(member.problem.as_deref().map(capital).unwrap_or_default()),
         Cell::text(member.lag.map(figure).unwrap_or_default()),
-        Cell::text(member.clock_offset_ms.map(|ms| format!("{ms:+} ms")).unwrap_or_default()),
+        Cell::text(member.clock_offset_ms.map(|ms| format!("{ms:+}\u{a0}ms")).unwrap_or_default()),
     ]
 }
 
@@ -131,7 +131,7 @@ async fn details(desk: &Desk, member: &MemberView) -> [Cell; 3] {
     let actions = actions.into_iter().flatten().filter(|_| desk.may("nodes.edit"));
     [
         Cell::text(
-            free.map(|bytes| format!("{:.1} GB free", bytes as f64 / 1e9)).unwrap_or_default(),
+            free.map(|bytes| format!("{:.1}\u{a0}GB", bytes as f64 / 1e9)).unwrap_or_default(),
         ),
         first.map(|one| Cell::text(&one.expires).note(&one.name)).unwrap_or_default(),
         Cell::actions(actions.map(|action| action.about(format!("node {node}")))),

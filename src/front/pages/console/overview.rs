@@ -13,6 +13,8 @@ use crate::page::Shown;
 
 /// Reasons for refusals on this page.
 const REASONS: usize = 5;
+/// Alerts of one kind that a page spells out.
+const ALIKE_MAX: usize = 3;
 
 pub(super) async fn show(desk: Desk) -> Shown {
     if desk.caller.permissions.is_empty() {
@@ -112,7 +114,16 @@ pub(super) fn notices(desk: &Desk, alerts: &[AlertView]) -> Vec<Text> {
             false => Text::notice(tone, "", format!("{} Tell an administrator.", alert.text)),
         }
     };
-    alerts.iter().map(notice).collect()
+    let mut notices = Vec::new();
+    for alike in alerts.chunk_by(|one, other| one.kind == other.kind) {
+        notices.extend(alike.iter().take(ALIKE_MAX).map(notice));
+        let others: Vec<_> = alike.iter().skip(ALIKE_MAX).map(|alert| &*alert.subject).collect();
+        notices.extend(
+            (!others.is_empty())
+                .then(|| Text::quiet(format!("More of this kind: {}.", others.join(", ")))),
+        );
+    }
+    notices
 }
 
 fn counts(people: &PeopleReport) -> Counts {

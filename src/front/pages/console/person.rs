@@ -72,7 +72,7 @@ pub(super) async fn show(Path(name): Path<String>, desk: Desk) -> Shown {
     let person = Person::called(&desk, &name).await?;
     let (attempts, confirmations, changes, mut alerts) = futures::try_join!(
         person.records::<AttemptView>(&desk, "logins.see", "/attempts?limit=10"),
-        person.records::<AttemptView>(&desk, "logins.see", "/attempts?limit=5&events=true"),
+        person.records::<AttemptView>(&desk, "logins.see", "/attempts?limit=8&events=true"),
         person.records::<AuditView>(&desk, "changes.see", "/events?limit=5"),
         overview::alerts(&desk),
     )?;
@@ -100,6 +100,9 @@ pub(super) async fn show(Path(name): Path<String>, desk: Desk) -> Shown {
     let changes = changes.map(|changes| {
         Card::new("Changes").offering(all("audit")).with(audit::table(&changes, false))
     });
+    // The step that has shown the number is no answer.
+    let confirmations =
+        confirmations.map(|all| all.into_iter().filter(|one| !one.continued).collect::<Vec<_>>());
     let confirmations = confirmations
         .filter(|all| !all.is_empty())
         .map(|all| Card::new("Confirmations").with(confirmed(&all)));
@@ -116,6 +119,11 @@ pub(super) async fn show(Path(name): Path<String>, desk: Desk) -> Shown {
 
 pub(super) fn shown_name(user: &UserView) -> &str {
     if user.full_name.is_empty() { &user.username } else { &user.full_name }
+}
+
+/// The state with its reason, as a button carries it.
+pub(super) fn state_of(user: &UserView) -> String {
+    format!("{} {}", user.state, user.state_detail.as_deref().unwrap_or_default()).trim().to_owned()
 }
 
 fn is_enrolled(user: &UserView) -> bool {
@@ -193,15 +201,18 @@ fn actions(person: &Person) -> Actions {
     let user = &person.user;
     let has_app = user.devices.iter().any(|device| device.kind == "app");
     let invite = person.button("Send an invitation", "invite");
+    let lift = |label| person.button(label, "unlock").field("state", state_of(user));
+    let unlock = lift("Unlock");
     let all = [
         person.button("Verify caller", "verify").first().when(has_app),
-        person.button("Unlock", "unlock").when(user.state == "locked"),
-        person.button("Unblock", "unlock").when(user.state == "blocked"),
+        (if has_app || !is_enrolled(user) { unlock } else { unlock.first() })
+            .when(user.state == "locked"),
+        lift("Unblock").when(user.state == "blocked"),
         Some(if is_enrolled(user) { invite } else { invite.first() }),
-        Some(match user.bypass_until {
-            Some(_) => person.button("Withdraw the bypass", "end-bypass"),
-            None => person.link("One-time bypass", "bypass"),
-        }),
+        match user.bypass_until {
+            Some(_) => Some(person.button("Withdraw the bypass", "end-bypass")),
+            None => person.link("One-time bypass", "bypass").when(user.state == "enabled"),
+        },
         person.link("Replace phone", "replace").when(is_enrolled(user)),
         person.link("Block", "block").dangerous().when(user.state != "blocked"),
     ];

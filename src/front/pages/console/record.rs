@@ -23,9 +23,9 @@ fn fields(user: Option<&UserView>) -> Vec<Field> {
             .required(),
         Field::text("full_name", "Full name").value(now(|user| user.full_name.clone())),
         Field::text("mail", "Mail address").value(now(|user| user.mail.clone())),
-        Field::text("groups", "Groups")
-            .hint("With commas between.")
-            .value(now(|user| user.groups.join(", "))),
+        Field::lines("groups", "Groups")
+            .hint("One a line.")
+            .value(now(|user| user.groups.join("\n"))),
         Field::secret("password", "Password").hint(password),
     ]
 }
@@ -36,7 +36,7 @@ fn written(form: &Fields, (switch, is_on): (&str, bool)) -> Value {
         "username": form.get("username"),
         "full_name": form.get("full_name"),
         "mail": form.get("mail"),
-        "groups": form.list("groups"),
+        "groups": form.lines("groups"),
         "password": form.secret("password"),
         switch: is_on,
     })
@@ -55,14 +55,13 @@ pub(super) async fn add(desk: Desk) -> Shown {
 pub(super) async fn edit(Path(name): Path<String>, desk: Desk) -> Shown {
     let person = Person::called(&desk, &name).await?;
     let user = &person.user;
-    let is_enabled = user.state != "disabled";
-    let now = json!({"username": user.username, "full_name": user.full_name, "mail": user.mail, "groups": user.groups, "enabled": is_enabled});
-    let more = [Field::check("enabled", "The person may sign in", is_enabled), desk.seen(&now)];
+    let enabled = Field::check("enabled", "The person may sign in", user.state != "disabled");
+    let (form, edit) = Form::editing(&desk, fields(Some(user)).into_iter().chain([enabled]));
     desk.ask(
-        page(&desk, &person, ("Edit", ""), "Save", fields(Some(user)).into_iter().chain(more)),
+        View::new(format!("Edit: {}", person.name())).with(Card::of(form.back(&person.page))),
         async {
             let wanted = written(desk.form(), ("enabled", desk.form().has("enabled")));
-            desk.api().patch(&person.path, desk.changed(wanted)).await?;
+            desk.api().patch(&person.path, edit.of(wanted)?).await?;
             desk.done(&page_of(desk.form().get("username")), "It is saved.")
         },
     )

@@ -82,6 +82,10 @@ pub(super) async fn change(desk: Desk) -> Shown {
             if !form.has("revision") {
                 return difference(&desk, &now, &changes);
             }
+            if form.number("revision")? != now.revision {
+                let why = "nothing is applied, because somebody has changed a setting meanwhile. Look at the difference again";
+                return Err(Problem::Refused(why.to_owned()));
+            }
             desk.api()
                 .patch(
                     "/settings",

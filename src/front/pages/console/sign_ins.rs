@@ -96,11 +96,15 @@ fn selected(query: &Fields, more: &[(&str, &str)]) -> String {
         "refused" => "false",
         _ => "",
     };
-    let known = [("accepted", accepted), ("since", since.as_deref().unwrap_or_default())];
-    address(
-        "/attempts",
-        query.only(&["user", "client", "reason"]).chain(known).chain(more.iter().copied()),
-    )
+    // Pages show a reason with a capital.
+    let mut reason = query.get("reason").to_owned();
+    reason.get_mut(..1).into_iter().for_each(str::make_ascii_lowercase);
+    let known = [
+        ("reason", &*reason),
+        ("accepted", accepted),
+        ("since", since.as_deref().unwrap_or_default()),
+    ];
+    address("/attempts", query.only(&["user", "client"]).chain(known).chain(more.iter().copied()))
 }
 
 /// The latest sign-ins that `query` selects.

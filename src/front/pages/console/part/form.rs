@@ -1,8 +1,15 @@
 //! Forms. A form that was refused shows again what it was sent with, except for secrets.
 
+use std::collections::BTreeMap;
+
 use askama::Template;
+use serde_json::{Value, json};
 
 use crate::console::desk::{Desk, Fields};
+use crate::nodes::Problem;
+
+/// The field with the values that a form was first shown with.
+const SEEN: &str = "seen";
 
 /// Fields, and a button.
 #[derive(Template)]
@@ -41,6 +48,30 @@ impl Form {
         }
     }
 
+    /// A form that changes a record, whose present values the fields hold. It carries the values that it
+    /// was first shown with, so that nobody overwrites what somebody else has changed meanwhile.
+    pub(crate) fn editing(desk: &Desk, fields: impl IntoIterator<Item = Field>) -> (Self, Edit) {
+        let now: Vec<_> = fields.into_iter().collect();
+        let values: BTreeMap<_, _> = now.iter().map(|field| (field.name, &*field.value)).collect();
+        let carried = Field::hidden(SEEN, json!(values).to_string());
+        let seen: Value = serde_json::from_str(desk.form().get(SEEN)).unwrap_or_default();
+        let (mut edit, mut fields) = (Edit::default(), Vec::new());
+        for field in now {
+            let differs = |text: &str| !text.trim().lines().eq(field.value.trim().lines());
+            if desk.sent.is_none() || !differs(desk.form().get(field.name)) {
+                fields.push(field);
+            } else if seen.get(field.name).and_then(Value::as_str).is_none_or(differs) {
+                edit.overtaken.push(format!("“{}”", field.label));
+                fields.push(field);
+            } else {
+                edit.changed.push(field.name);
+                fields.push(field.filled(desk.form()));
+            }
+        }
+        fields.push(carried);
+        (Self { fields, ..Self::new(desk, "Save", []) }, edit)
+    }
+
     /// A form that puts its fields into the address of the page.
     pub(crate) fn filter(desk: &Desk, fields: impl IntoIterator<Item = Field>) -> Self {
         let fields = fields.into_iter().map(|field| match desk.query.get(field.name) {
@@ -75,6 +106,30 @@ impl Form {
     /// A page has a filter and one other form at most.
     fn id_of(&self, field: &Field) -> String {
         format!("{}-{}", self.method, field.name)
+    }
+}
+
+/// What an administrator has changed in a form.
+#[derive(Default)]
+pub(crate) struct Edit {
+    changed: Vec<&'static str>,
+    /// The labels of the fields that somebody else has changed since the form was shown.
+    overtaken: Vec<String>,
+}
+
+impl Edit {
+    /// Those of the `wanted` values whose fields were changed. They are called like their fields.
+    pub(crate) fn of(&self, mut wanted: Value) -> Result<Value, Problem> {
+        if !self.overtaken.is_empty() {
+            let fields = self.overtaken.join(" and ");
+            return Err(Problem::Refused(format!(
+                "nothing is saved, because {fields} has changed meanwhile. The form shows that now. Look at it, and save again"
+            )));
+        }
+        if let Some(all) = wanted.as_object_mut() {
+            all.retain(|name, _| self.changed.contains(&name.as_str()));
+        }
+        Ok(wanted)
     }
 }
 
