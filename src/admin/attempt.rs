@@ -226,11 +226,12 @@ impl<'a> Wanted<'a> {
             && !is_erased
             && whose.as_ref().is_none_or(|whose| whose.is(state, attempt.user, &attempt.username))
             && client.as_ref().is_none_or(is_its)
-            && is_visible(attempt.user)
             && query.since.is_none_or(|since| attempt.time.0 >= since)
             && query.until.is_none_or(|until| attempt.time.0 < until)
             && query.reason.as_ref().is_none_or(|reason| reason_of(attempt).contains(&**reason))
             && query.accepted.is_none_or(|wanted| wanted == is_accepted && !went_on())
+            // This takes longest.
+            && is_visible(attempt.user)
     }
 
     /// By what the archive finds them.

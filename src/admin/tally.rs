@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::ops::{ControlFlow, Range};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
+use std::time::Duration;
 
 use smol_str::SmolStr;
 use watchword_base::error_chain::chain;
@@ -27,6 +28,8 @@ use super::{Admin, AdminError};
 pub(crate) const HOUR_MS: u64 = 3_600_000;
 /// Records that are read at once. A request reads so many itself, and does not wait for more.
 const STEP: u64 = 20_000;
+/// Pause between two readings that nobody has asked for.
+const PAUSE: Duration = Duration::from_secs(10);
 /// The actions by which users say that somebody else has used their accounts.
 const FRAUDS: [&str; 2] = ["user.report_fraud", "user.object"];
 
@@ -211,6 +214,8 @@ pub(crate) struct Tallied {
     tally: RwLock<Tally>,
     /// Whether a task reads on, because there is too much for a request.
     is_reading: AtomicBool,
+    /// Whether a task keeps it up to date.
+    is_kept: AtomicBool,
 }
 
 impl Tallied {
@@ -233,11 +238,24 @@ impl Admin {
         &self,
         work: impl FnOnce(Option<&Tally>) -> Result<T, AdminError> + Send + 'static,
     ) -> Result<T, AdminError> {
+        if !self.tallied.is_kept.swap(true, Ordering::Relaxed) {
+            tokio::spawn(self.stop.clone().run_until_cancelled_owned(self.clone().keep_tally()));
+        }
         let is_whole = self.update_tally().await?;
         let tallied = self.tallied.clone();
         let done =
             off_thread(move || work(is_whole.then(|| tallied.as_it_is()).flatten().as_deref()));
         done.await.map_err(|_| AdminError::UnexpectedResult)?
+    }
+
+    /// Reads what is new from time to time, so that the first page of a morning need not.
+    async fn keep_tally(self) {
+        loop {
+            tokio::time::sleep(PAUSE).await;
+            if let Err(error) = self.update_tally().await {
+                tracing::debug!(error = chain(&error), "the logins are counted later");
+            }
+        }
     }
 
     /// Returns whether the tally is up to date. If not, a task goes on with it.
