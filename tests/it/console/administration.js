@@ -157,6 +157,8 @@ module.exports = {
   async nodes({ me }) {
     await go(me, 'Nodes', 'Free disk', 'nodes');
     await go(me, 'Drain node 2', 'Node 2 is out of service');
+    // The next page may come from a node that hears of it a second later.
+    await until(() => me.text(), () => me.sees(1_000, 'Drained').catch(() => me.page.reload().then(() => false)));
     await go(me, 'Back into service node 2', 'Node 2 is in service again');
     await go(me, 'Add a node', 'watchword join 127.0.0.1', 'add-a-node');
     await go(me, 'Back to the nodes', 'Join tokens');

@@ -150,11 +150,13 @@ pub(super) async fn act(desk: Desk) -> Shown {
         "transfer" => {
             let node = form.number("node")?;
             api.tell("/transfer", json!({"leader": node})).await?;
+            heard(&desk, node, |member| member.role == "leader").await?;
             format!("Node {node} leads.")
         }
         act @ ("drain" | "undrain") => {
             let (node, is_drain) = (form.number("node")?, act == "drain");
             let drained: DrainView = api.post(&format!("/members/{node}/drain"), is_drain).await?;
+            heard(&desk, node, |member| (member.state == "drained") == is_drain).await?;
             let warnings =
                 drained.warnings().into_iter().map(|warning| format!(" {}.", capital(warning)));
             match is_drain {
@@ -165,6 +167,23 @@ pub(super) async fn act(desk: Desk) -> Shown {
         _ => return Err(Problem::Refused("There is no such action.".to_owned())),
     };
     desk.done("nodes", &news)
+}
+
+/// Waits a moment until this node knows what was done to another. Nodes ask each other once a second,
+/// and the next page should not contradict its news.
+async fn heard(
+    desk: &Desk,
+    node: u64,
+    is_done: impl Fn(&MemberView) -> bool,
+) -> Result<(), Problem> {
+    for _ in 0..6 {
+        let members: Vec<MemberView> = desk.api().list("/members?known=true").await?;
+        if members.iter().any(|member| member.node == node && is_done(member)) {
+            break;
+        }
+        tokio::time::sleep(PATIENCE).await;
+    }
+    Ok(())
 }
 
 /// Makes a token, and says how a node joins by it. It does not turn to the node that is `leaving`.
