@@ -162,7 +162,7 @@ impl Caller<'_> {
 
     /// Posts to an operation that takes nothing.
     pub(crate) async fn start<T: DeserializeOwned>(&self, path: &str) -> Result<T, Problem> {
-        read(&self.ask(repeatable(Request::post(path))?, Some(Body::empty())).await?)
+        self.post(path, serde_json::Map::new()).await
     }
 
     /// Deletes something, and reads the answer.

@@ -172,7 +172,7 @@ fn a_help_desk_for_one_group_sees_finds_and_counts_nobody_else() {
     assert!(desk.send("/people/bulk", "act=invite&name=theirs").body.contains("Done for 0 people"));
     let phone = node.user("theirs")["devices"][0]["id"].as_str().expect("a telephone").to_owned();
     for path in [format!("/methods/{phone}/test"), "/users/theirs/verifications".to_owned()] {
-        assert_eq!(desk.api(&path, &["--json", ""])["status"], 403, "{path}");
+        assert_eq!(desk.api(&path, &["--json", "{}"])["status"], 403, "{path}");
     }
     assert_eq!(node.user("theirs")["state"], "blocked");
 }

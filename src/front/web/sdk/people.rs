@@ -18,7 +18,7 @@ use watchword_core::permission::Permission::{
 
 use super::super::asked::{Asked, Stranger};
 use super::super::error::ApiError;
-use super::super::request::{Json, Nothing, Path, Query};
+use super::super::request::{Json, Path, Query};
 use super::list::{Created, List, Page, Tagged};
 use super::merge::{Patch, Put};
 use super::operations::Table;
@@ -208,10 +208,15 @@ async fn cancel_confirmation(
     Ok(Json(admin.cancel_confirmation(&id).await?))
 }
 
+/// The path says everything, so send `{}`.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct NoFields {}
+
 async fn verify_caller(
     Asked(admin): Asked,
     Path(name): Path<String>,
-    Nothing: Nothing,
+    Json(NoFields {}): Json<NoFields>,
 ) -> Answer<Created<ConfirmationView>> {
     Ok(Created(admin.verify_caller(&name).await?))
 }
@@ -227,7 +232,7 @@ async fn verification(
 async fn test_phone(
     Asked(admin): Asked,
     Path(id): Path<String>,
-    Nothing: Nothing,
+    Json(NoFields {}): Json<NoFields>,
 ) -> Answer<Json<ProviderReport>> {
     Ok(Json(admin.test_phone(&id).await?))
 }
