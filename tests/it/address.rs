@@ -105,6 +105,9 @@ fn nodes_that_have_changed_places_are_recorded_so() {
     let places = [second.peers(), third.peers()];
     second.move_peers_to(&places[1]);
     third.move_peers_to(&places[0]);
+    // Whichever node leads must find the other two, and that may be the first.
+    first.directory().search(&places);
+    first.process().signal("HUP");
     let nodes = [second, third]
         .map(|directory| directory.searching(&places).start_by(|command| command).ready());
     let changed = [places[1].clone(), places[0].clone()];

@@ -134,10 +134,15 @@ impl Directory {
     }
 
     /// Makes the node also look for the other nodes at `addresses`.
-    pub(crate) fn searching(self, addresses: &[String]) -> Self {
+    pub(crate) fn search(&self, addresses: &[String]) {
         let text = fs::read_to_string(self.config()).expect("its file");
         let search = format!("search = {addresses:?}\n\n[radius]");
         self.write_file("watchword.toml", &text.replacen("\n[radius]", &search, 1));
+    }
+
+    /// The same, for a node that is about to be started.
+    pub(crate) fn searching(self, addresses: &[String]) -> Self {
+        self.search(addresses);
         self
     }
 
