@@ -24,7 +24,7 @@ use tokio::sync::mpsc;
 use tokio::sync::mpsc::error::TryRecvError;
 
 use crate::contain::contain;
-use crate::medium::{Answer, Medium, Progress, Recovered, Request, answer};
+use crate::medium::{Medium, Progress, Recovered, Request, ResultSender, answer};
 use crate::probe::Step;
 use crate::runtime::{LogId, TypeConfig};
 use crate::storage::{Reader, Storage};
@@ -72,7 +72,7 @@ enum Bulk {
 /// A caller that waits until a group is durable.
 enum Waiter {
     Append(IOFlushed<TypeConfig>),
-    Other(Answer<()>),
+    Other(ResultSender<()>),
 }
 
 impl Waiter {
@@ -93,7 +93,7 @@ struct Worker {
     /// The callers that wait for the current group. They are here so that a panic does not lose
     /// them.
     waiters: Vec<Waiter>,
-    closing: Option<Answer<()>>,
+    closing: Option<ResultSender<()>>,
     /// How many requests the next groups take in at most.
     taken: Cycle<Iter<'static, usize>>,
     /// How often it looks for a request before it sleeps, when requests come close together.

@@ -14,7 +14,7 @@ use watchword_base::compiled_here;
 use watchword_proto::Frame;
 
 use crate::Cluster;
-use crate::network::{self, Client, is_unsent};
+use crate::network::{self, PeerHandle, is_unsent};
 use crate::runtime::{NodeId, TypeConfig};
 
 /// How long a node may take to store a key. With a passphrase or a hardware token that is slow.
@@ -64,7 +64,7 @@ impl Cluster {
 
     async fn call_everybody<F>(
         &self,
-        call: impl Fn(Client) -> F,
+        call: impl Fn(PeerHandle) -> F,
     ) -> Result<Vec<NodeId>, HandOutError>
     where
         F: Future<Output = Result<Response<Frame>, Status>> + Send,
@@ -91,7 +91,7 @@ impl Cluster {
         &self,
         node: NodeId,
         address: String,
-        call: &impl Fn(Client) -> F,
+        call: &impl Fn(PeerHandle) -> F,
     ) -> (NodeId, Result<(), HandOutError>)
     where
         F: Future<Output = Result<Response<Frame>, Status>> + Send,

@@ -21,7 +21,7 @@ use crate::sidecar::Marks;
 use crate::storage::Reader;
 
 /// The sender for a result. The caller may not wait any more.
-pub(crate) type Answer<T> = oneshot::Sender<io::Result<T>>;
+pub(crate) type ResultSender<T> = oneshot::Sender<io::Result<T>>;
 
 /// Something to do, in order.
 pub(crate) enum Request {
@@ -37,28 +37,28 @@ pub(crate) enum Request {
         /// The vote.
         vote: Vote,
         /// Told when it is durable.
-        done: Answer<()>,
+        done: ResultSender<()>,
     },
     /// Replaces the promises that the members have made to this node.
     Remember {
         /// The promises, by the ids of the members.
         promises: BTreeMap<NodeId, Marks>,
         /// Told when it is durable.
-        done: Answer<()>,
+        done: ResultSender<()>,
     },
     /// Removes all entries after one.
     Truncate {
         /// The last that stays; `None` removes all.
         after: Option<LogId>,
         /// Told when it is durable.
-        done: Answer<()>,
+        done: ResultSender<()>,
     },
     /// Forgets all entries up to and including one.
     Purge {
         /// The last to forget. The log may end before it.
         upto: LogId,
         /// Told when it is durable.
-        done: Answer<()>,
+        done: ResultSender<()>,
     },
     /// Writes pieces of a snapshot that is not the current one yet.
     PutChunks {
@@ -69,19 +69,19 @@ pub(crate) enum Request {
         /// The pieces.
         chunks: Vec<Vec<u8>>,
         /// Told when they are durable.
-        done: Answer<()>,
+        done: ResultSender<()>,
     },
     /// Makes a snapshot the current one after all its pieces are written, and removes the others.
     PutSnapshot {
         /// The snapshot.
         record: SnapshotRecord,
         /// Told when it is durable.
-        done: Answer<()>,
+        done: ResultSender<()>,
     },
     /// Finishes what was asked before and closes the store.
     Close {
         /// Told when it is closed.
-        done: Answer<()>,
+        done: ResultSender<()>,
     },
 }
 
@@ -103,7 +103,7 @@ impl Request {
 }
 
 /// Sends `result`. Nobody may be waiting for it any more. That is no failure: the work was done.
-pub(crate) fn answer<T>(to: Answer<T>, result: io::Result<T>) {
+pub(crate) fn answer<T>(to: ResultSender<T>, result: io::Result<T>) {
     drop(to.send(result));
 }
 
@@ -251,7 +251,10 @@ impl Medium {
     }
 
     /// Queues the request that `make` gives and waits for its answer.
-    pub(crate) async fn call<T>(&self, make: impl FnOnce(Answer<T>) -> Request) -> io::Result<T> {
+    pub(crate) async fn call<T>(
+        &self,
+        make: impl FnOnce(ResultSender<T>) -> Request,
+    ) -> io::Result<T> {
         let (to, answer) = oneshot::channel();
         self.submit(make(to));
         answer.await.map_err(|_| io::Error::other("the store is closed"))?

@@ -122,7 +122,7 @@ pub(crate) struct Network {
 }
 
 /// A handle to what a peer serves.
-pub(crate) type Client = PeerClient<InterceptedService<Channel, Stamp>>;
+pub(crate) type PeerHandle = PeerClient<InterceptedService<Channel, Stamp>>;
 
 /// A handle to the management of a peer.
 pub(crate) type Manager = ManagementClient<InterceptedService<Channel, Stamp>>;
@@ -298,7 +298,7 @@ impl Network {
     }
 
     /// A handle to what `node` at `address` serves.
-    pub(crate) fn peer(&self, node: NodeId, address: &str) -> Option<Client> {
+    pub(crate) fn peer(&self, node: NodeId, address: &str) -> Option<PeerHandle> {
         self.client(node, address, Lane::Urgent)
     }
 
@@ -308,7 +308,7 @@ impl Network {
         Some(ManagementClient::with_interceptor(channel, stamp))
     }
 
-    fn client(&self, node: NodeId, address: &str, lane: Lane) -> Option<Client> {
+    fn client(&self, node: NodeId, address: &str, lane: Lane) -> Option<PeerHandle> {
         let (channel, stamp) = self.channel_to(node, address, lane)?;
         Some(client(channel, stamp))
     }
@@ -330,7 +330,7 @@ impl Network {
     }
 
     /// A connection of its own to what `node` serves at `address`, and nowhere else.
-    pub(crate) fn visit(&self, node: NodeId, address: &str) -> Option<Client> {
+    pub(crate) fn visit(&self, node: NodeId, address: &str) -> Option<PeerHandle> {
         let (found, troubles) = (Found::default(), Troubles::default());
         let connector = self.connector(self.transport.clone()?, node, address);
         let connector = Connector { found, troubles, ..connector };
@@ -352,7 +352,7 @@ impl Network {
 }
 
 /// A handle to what is served behind `channel`. It adds `stamp` to each call.
-fn client(channel: Channel, stamp: Stamp) -> Client {
+fn client(channel: Channel, stamp: Stamp) -> PeerHandle {
     PeerClient::with_interceptor(channel, stamp)
         .max_decoding_message_size(MESSAGE_BYTES_MAX)
         .max_encoding_message_size(MESSAGE_BYTES_MAX)
@@ -496,7 +496,7 @@ pub(crate) struct Peer {
 }
 
 impl Peer {
-    fn client(&self, lane: Lane) -> Result<Client, Unreachable<TypeConfig>> {
+    fn client(&self, lane: Lane) -> Result<PeerHandle, Unreachable<TypeConfig>> {
         // openraft keeps using the address that a member had when it came.
         let addresses = self.network.addresses.lock().unwrap_or_else(PoisonError::into_inner);
         let address = addresses.get(&self.target).unwrap_or(&self.address);

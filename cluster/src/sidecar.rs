@@ -42,14 +42,14 @@ struct Slot {
 }
 
 /// The place of the slots.
-enum Place {
+enum Backing {
     /// In a file.
     File(File),
     /// On a simulation's drive.
     Drive(Drive),
 }
 
-impl Place {
+impl Backing {
     /// Writes `bytes` durably, at this offset.
     fn write(&self, bytes: &[u8], at: u64) -> io::Result<()> {
         match self {
@@ -69,7 +69,7 @@ impl Place {
 
 /// The open file.
 pub(crate) struct Sidecar {
-    place: Place,
+    place: Backing,
     node_id: NodeId,
     sequence: u64,
     marks: Marks,
@@ -98,12 +98,12 @@ impl Sidecar {
         let file = OpenOptions::new().write(true).create_new(true).open(path)?;
         file.write_all_at(&[0; SLOT_BYTES * SLOT_COUNT as usize], 0)?;
         file.sync_all()?;
-        Self { place: Place::File(file), node_id, sequence: 0, marks }.put(marks)
+        Self { place: Backing::File(file), node_id, sequence: 0, marks }.put(marks)
     }
 
     /// Makes it on a simulation's drive.
     pub(crate) fn create_on(drive: &Drive, node_id: NodeId, marks: Marks) -> io::Result<()> {
-        Self { place: Place::Drive(drive.clone()), node_id, sequence: 0, marks }.put(marks)
+        Self { place: Backing::Drive(drive.clone()), node_id, sequence: 0, marks }.put(marks)
     }
 
     /// Opens the file and finds the younger whole slot.
@@ -114,15 +114,15 @@ impl Sidecar {
             }
             opened => opened?,
         };
-        Self::in_place(Place::File(file), node_id)
+        Self::in_place(Backing::File(file), node_id)
     }
 
     /// Opens the one on a simulation's drive.
     pub(crate) fn open_on(drive: &Drive, node_id: NodeId) -> Result<Self, SidecarError> {
-        Self::in_place(Place::Drive(drive.clone()), node_id)
+        Self::in_place(Backing::Drive(drive.clone()), node_id)
     }
 
-    fn in_place(place: Place, node_id: NodeId) -> Result<Self, SidecarError> {
+    fn in_place(place: Backing, node_id: NodeId) -> Result<Self, SidecarError> {
         let slots = (0..SLOT_COUNT).filter_map(|slot| read_slot(&place, slot));
         let youngest = slots.max_by_key(|slot| slot.sequence).ok_or(SidecarError::Damaged)?;
         if youngest.node_id != node_id {
@@ -156,7 +156,7 @@ impl Sidecar {
 }
 
 /// The slot, if it is whole. A slot that cannot be read counts as torn.
-fn read_slot(place: &Place, slot: u64) -> Option<Slot> {
+fn read_slot(place: &Backing, slot: u64) -> Option<Slot> {
     let mut bytes = [0; SLOT_BYTES];
     let read = place.read(&mut bytes, slot * SLOT_BYTES as u64).ok()?;
     let (length, rest) = bytes.get(..read)?.split_first_chunk::<2>()?;

@@ -121,7 +121,13 @@ impl State {
     }
 
     /// Records that `by` has done something about `user`.
-    pub(crate) fn note(&mut self, time: Timestamp, user: UserId, by: &Arc<str>, deed: Deed) {
+    pub(crate) fn record_event(
+        &mut self,
+        time: Timestamp,
+        user: UserId,
+        by: &Arc<str>,
+        deed: Deed,
+    ) {
         let Some(username) = self.user(user).map(|user| user.name.clone()) else { return };
         self.events.record(Event { time, user, username, by: by.clone(), deed });
     }

@@ -33,7 +33,7 @@ struct Asked {
 /// What the node says.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-enum Said {
+enum Outcome {
     Done(Value),
     Refused(String),
 }
@@ -88,10 +88,10 @@ impl Admin {
             AskError::Silent { .. } | AskError::Old(_) => AdminError::Conflict(error.to_string()),
         })?;
         match serde_json::from_slice(&answer).map_err(|_| AdminError::UnexpectedResult)? {
-            Said::Done(value) => {
+            Outcome::Done(value) => {
                 serde_json::from_value(value).map_err(|_| AdminError::UnexpectedResult)
             }
-            Said::Refused(reason) => Err(AdminError::Conflict(reason)),
+            Outcome::Refused(reason) => Err(AdminError::Conflict(reason)),
         }
     }
 
@@ -106,12 +106,14 @@ impl Admin {
     pub async fn carry_out(&self, caller: NodeId, request: &[u8]) -> Vec<u8> {
         let said = match serde_json::from_slice::<Asked>(request) {
             Ok(asked) => self.by(By::node(caller)).grant(caller, asked).await,
-            Err(_) => Said::Refused("it runs another release; ask it on its own host".to_owned()),
+            Err(_) => {
+                Outcome::Refused("it runs another release; ask it on its own host".to_owned())
+            }
         };
         serde_json::to_vec(&said).unwrap_or_default()
     }
 
-    async fn grant(&self, caller: NodeId, Asked { wish, by }: Asked) -> Said {
+    async fn grant(&self, caller: NodeId, Asked { wish, by }: Asked) -> Outcome {
         let told = |what: &str| tracing::info!(by, caller, what, "another node has asked for this");
         let done = match wish {
             Wish::Status => Ok(serde_json::to_value(self.status())),
@@ -125,9 +127,9 @@ impl Admin {
             }
         };
         match done {
-            Ok(Ok(value)) => Said::Done(value),
-            Ok(Err(error)) => Said::Refused(error.to_string()),
-            Err(error) => Said::Refused(chain(&error)),
+            Ok(Ok(value)) => Outcome::Done(value),
+            Ok(Err(error)) => Outcome::Refused(error.to_string()),
+            Err(error) => Outcome::Refused(chain(&error)),
         }
     }
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use crate::Error;
 use crate::files::{File, Files};
-use crate::piece::{self, PIECE_OCTETS, Piece, Place};
+use crate::piece::{self, PIECE_OCTETS, Piece, Position};
 use crate::record::{self, RECORD_OCTETS_MAX, Record};
 
 /// So much is written at once.
@@ -35,9 +35,9 @@ pub(crate) struct Tail {
     pub(crate) written: u32,
     /// What follows that.
     pub(crate) buffer: Vec<u8>,
-    pub(crate) places: Vec<Place>,
+    pub(crate) places: Vec<Position>,
     /// The place of the next record.
-    pub(crate) end: Place,
+    pub(crate) end: Position,
 }
 
 impl Chain {
@@ -65,7 +65,7 @@ impl Chain {
         }
         piece::note_place(&mut tail.places, tail.end);
         record::encode(self.end, record, &mut tail.buffer);
-        tail.end = Place {
+        tail.end = Position {
             records: tail.end.records.saturating_add(1),
             octets: tail.written.saturating_add(tail.buffer.len() as u32),
         };
@@ -83,7 +83,7 @@ impl Chain {
         let piece = Piece { first: self.end, begins_segment, is_aside: self.is_aside };
         let file = files.create(&piece.name())?;
         let buffer = piece::beginning(self.end);
-        let (places, end) = (Vec::new(), Place::FIRST);
+        let (places, end) = (Vec::new(), Position::FIRST);
         self.tail = Some(Tail { file, written: 0, buffer, places, end });
         Arc::make_mut(&mut self.pieces).push(piece);
         Ok(())
@@ -131,7 +131,7 @@ impl Chain {
 impl Tail {
     /// Whether the record belongs to this piece.
     fn takes(&self, record: Record<&[u8]>) -> bool {
-        let is_new = self.end == Place::FIRST;
+        let is_new = self.end == Position::FIRST;
         is_new || (self.end.octets < PIECE_OCTETS && !record.begins_segment)
     }
 
@@ -158,6 +158,6 @@ impl Tail {
 pub(crate) struct TailView {
     pub(crate) written: u32,
     pub(crate) buffer: Vec<u8>,
-    pub(crate) places: Vec<Place>,
-    pub(crate) end: Place,
+    pub(crate) places: Vec<Position>,
+    pub(crate) end: Position,
 }

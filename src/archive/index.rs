@@ -18,7 +18,7 @@
 use std::ops::{ControlFlow, Range};
 
 use crate::files::{File, Files};
-use crate::piece::{Pages, Place};
+use crate::piece::{Pages, Position};
 use crate::{Error, Keys, Order};
 
 const CHECK_OCTETS: usize = 4;
@@ -47,9 +47,9 @@ pub(crate) fn named(index: &str) -> Option<u64> {
 /// An open index.
 pub(crate) struct Index {
     file: File,
-    pub(crate) places: Vec<Place>,
+    pub(crate) places: Vec<Position>,
     /// The place behind the last record.
-    pub(crate) end: Place,
+    pub(crate) end: Position,
     /// How many postings each run has.
     runs: Vec<u32>,
     /// The first hash of each block.
@@ -101,7 +101,7 @@ impl Writer {
         Ok(())
     }
 
-    fn finish(mut self, places: &[Place], end: Place) -> Result<(), Error> {
+    fn finish(mut self, places: &[Position], end: Position) -> Result<(), Error> {
         let places_as_numbers = places.iter().flat_map(|place| [place.records, place.octets]);
         let counts = [places.len(), self.runs.len(), self.hashes.len()].map(|count| count as u32);
         let numbers = places_as_numbers.chain(self.runs.iter().copied());
@@ -130,7 +130,7 @@ impl Index {
         let mut foot = read_end(&file, length, FOOT_READ_OCTETS)?;
         let counts: Vec<u32> = numbers(foot.last_chunk::<END_OCTETS>()?).collect();
         let mut counts = counts.into_iter();
-        let end = Place { records: counts.next()?, octets: counts.next()? };
+        let end = Position { records: counts.next()?, octets: counts.next()? };
         if u64::from(end.records) != records.end.checked_sub(records.start)? {
             return None;
         }
@@ -150,7 +150,7 @@ impl Index {
             return None;
         }
         let mut content = numbers(content);
-        let place = |_| Some(Place { records: content.next()?, octets: content.next()? });
+        let place = |_| Some(Position { records: content.next()?, octets: content.next()? });
         let places = (0..places).map_while(place).collect();
         let runs = content.by_ref().take(runs).collect();
         Some(Self { file, places, end, runs, hashes: content.take(blocks).collect() })

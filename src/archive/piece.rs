@@ -83,19 +83,20 @@ pub(crate) fn beginning(first: u64) -> Vec<u8> {
 
 /// A place in a piece where a record begins: how many records and octets are before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Place {
+pub(crate) struct Position {
     pub(crate) records: u32,
     pub(crate) octets: u32,
 }
 
-impl Place {
+impl Position {
     pub(crate) const FIRST: Self = Self { records: 0, octets: BEGINNING_OCTETS };
 }
 
 /// Adds a place if it is far enough behind the last one.
-pub(crate) fn note_place(places: &mut Vec<Place>, place: Place) {
-    let is_far =
-        |last: &Place| last.octets.checked_add(PAGE_OCTETS).is_some_and(|far| far <= place.octets);
+pub(crate) fn note_place(places: &mut Vec<Position>, place: Position) {
+    let is_far = |last: &Position| {
+        last.octets.checked_add(PAGE_OCTETS).is_some_and(|far| far <= place.octets)
+    };
     if places.last().is_none_or(is_far) {
         places.push(place);
     }
@@ -145,8 +146,8 @@ impl Octets {
 
 /// Finds the records of a piece by their lengths, without checking them. Returns known places among
 /// them, and the place behind the last one.
-pub(crate) fn survey(octets: &Octets) -> Result<(Vec<Place>, Place), Error> {
-    let (mut places, mut at) = (Vec::new(), Place::FIRST);
+pub(crate) fn survey(octets: &Octets) -> Result<(Vec<Position>, Position), Error> {
+    let (mut places, mut at) = (Vec::new(), Position::FIRST);
     let (mut window, length) = (Vec::new(), octets.length());
     loop {
         octets.read(at.octets..at.octets.saturating_add(PAGE_OCTETS), &mut window)?;
@@ -158,7 +159,7 @@ pub(crate) fn survey(octets: &Octets) -> Result<(Vec<Place>, Place), Error> {
                 return Ok((places, at));
             }
             note_place(&mut places, at);
-            at = Place { records: at.records.saturating_add(1), octets: end };
+            at = Position { records: at.records.saturating_add(1), octets: end };
             rest = rest.get(whole..).unwrap_or_default();
         }
         if at.octets == begun {
@@ -171,9 +172,9 @@ pub(crate) fn survey(octets: &Octets) -> Result<(Vec<Place>, Place), Error> {
 pub(crate) struct Pages {
     octets: Octets,
     first: u64,
-    places: Vec<Place>,
+    places: Vec<Position>,
     /// The place behind the last record.
-    end: Place,
+    end: Position,
     page: Vec<u8>,
     /// The number of the first record in the page.
     page_first: u64,
@@ -183,7 +184,7 @@ pub(crate) struct Pages {
 
 impl Pages {
     /// `places` and `end` are what [`survey`] has found.
-    pub(crate) fn new(octets: Octets, first: u64, places: Vec<Place>, end: Place) -> Self {
+    pub(crate) fn new(octets: Octets, first: u64, places: Vec<Position>, end: Position) -> Self {
         let (page, starts) = (Vec::new(), Vec::new());
         Self { octets, first, places, end, page, page_first: 0, starts }
     }
@@ -199,12 +200,12 @@ impl Pages {
     }
 
     /// Known places among the records.
-    pub(crate) fn places(&self) -> &[Place] {
+    pub(crate) fn places(&self) -> &[Position] {
         &self.places
     }
 
     /// The place behind the last record.
-    pub(crate) fn end_place(&self) -> Place {
+    pub(crate) fn end_place(&self) -> Position {
         self.end
     }
 
@@ -222,10 +223,10 @@ impl Pages {
     }
 
     /// Where the record is in the file, which may be behind what was written.
-    pub(crate) fn place(&self, number: u64) -> Option<Place> {
+    pub(crate) fn place(&self, number: u64) -> Option<Position> {
         let page = self.places.get(self.page_of(number)?)?;
         let records = u32::try_from(number.checked_sub(self.first)?).ok()?;
-        Some(Place { records, octets: page.octets.checked_add(self.start(number)?)? })
+        Some(Position { records, octets: page.octets.checked_add(self.start(number)?)? })
     }
 
     fn start(&self, number: u64) -> Option<u32> {
@@ -242,7 +243,7 @@ impl Pages {
     fn load(&mut self, number: u64) -> Result<(), Error> {
         self.starts.clear();
         let Some(page) = self.page_of(number) else { return Ok(()) };
-        let begin = self.places.get(page).copied().unwrap_or(Place::FIRST);
+        let begin = self.places.get(page).copied().unwrap_or(Position::FIRST);
         let end = self.places.get(page + 1).copied().unwrap_or(self.end);
         // No page is longer, unless its places are damaged.
         let longest = PAGE_OCTETS + (HEAD_OCTETS + RECORD_OCTETS_MAX) as u32;

@@ -29,7 +29,7 @@ use super::second::{Pending, Prompted, Sought};
 use super::subject::Way;
 use super::texts::lost_texts;
 use super::waiting::{self, Awaited, wait_for};
-use super::{Error, Logins, Outcome, Request, Said, Verdict, concluding, rejoin};
+use super::{Error, Logins, Outcome, RelayedReply, Request, Verdict, concluding, rejoin};
 use watchword_base::clock;
 use watchword_base::random;
 
@@ -43,7 +43,7 @@ pub(super) struct Told {
     /// The challenge that the request answers.
     pub(super) challenge: Option<ChallengeRef>,
     /// The attributes for the reply to an accepted user.
-    pub(super) said: Option<Said>,
+    pub(super) said: Option<RelayedReply>,
 }
 
 /// A login whose user is asked elsewhere.
@@ -61,7 +61,7 @@ pub(super) struct AskedElsewhere {
     /// is asked anew.
     pub(super) goes_on: bool,
     /// The attributes for the reply when the user approves.
-    pub(super) said: Option<Said>,
+    pub(super) said: Option<RelayedReply>,
 }
 
 impl Logins {

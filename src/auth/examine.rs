@@ -32,7 +32,7 @@ use super::second::{
 use super::subject::{self, Seen, Subject, TypedPin, Way};
 use super::{Credential, Error, Logins, Outcome, PasskeyAnswer, Request, challenged_client};
 use watchword_base::clock;
-use watchword_directory::{Answer, Place, Question, Reply, Said};
+use watchword_directory::{Answer, Continuation, Question, RelayedReply, Reply};
 use watchword_keys::Owner;
 
 /// The result of an examination.
@@ -43,9 +43,9 @@ pub(super) enum Examined {
     Asked(Outcome),
     /// The user must be asked with the text `prompt`. `said` are the attributes for the reply after
     /// a right answer.
-    Challenge { login: Pending, prompt: SmolStr, said: Option<Said> },
+    Challenge { login: Pending, prompt: SmolStr, said: Option<RelayedReply> },
     /// A directory asks something. `user` is `None` if the name is unknown here.
-    DirectoryAsks { user: Option<UserId>, token: AskedToken, said: Option<Said> },
+    DirectoryAsks { user: Option<UserId>, token: AskedToken, said: Option<RelayedReply> },
     /// The user must be asked in an app, or on the telephone.
     AskElsewhere(AskedElsewhere),
     /// The state was old. The request must be examined again.
@@ -58,7 +58,7 @@ pub(super) enum Examined {
         user: Option<UserId>,
         challenge: Option<ChallengeRef>,
         finding: Finding,
-        said: Option<Said>,
+        said: Option<RelayedReply>,
     },
 }
 
@@ -73,7 +73,7 @@ impl Examined {
     }
 
     /// The same, with the attributes for an accepted user. A refused user never gets them.
-    pub(super) fn granting(self, granted: Option<Said>) -> Self {
+    pub(super) fn granting(self, granted: Option<RelayedReply>) -> Self {
         match self {
             Self::Challenge { login, prompt, .. } => {
                 Self::Challenge { login, prompt, said: granted }
@@ -89,7 +89,7 @@ impl Examined {
     }
 
     /// The same, with the attributes for a refused user.
-    fn refusing(self, refused: Option<Said>) -> Self {
+    fn refusing(self, refused: Option<RelayedReply>) -> Self {
         match self {
             Self::Conclude { user, challenge, finding: finding @ Finding::Failed(_), .. } => {
                 Self::Conclude { user, challenge, finding, said: refused }
@@ -272,12 +272,14 @@ impl Logins {
                     return Ok(Some(Examined::Is(user)));
                 }
             }
-            let (relayed, place) = (&request.relayed, asked.as_ref().map(|one| &one.place));
+            let (relayed, continuation) =
+                (&request.relayed, asked.as_ref().map(|one| &one.continuation));
             let is_stranger = true;
-            let question = Question { name: typed, password, relayed, place, is_stranger, cluster };
+            let question =
+                Question { name: typed, password, relayed, continuation, is_stranger, cluster };
             let reply = self.ask_directory(request, id, &directory, &question).await?;
             let first = FirstProof::Directory { directory: id, revision: directory.revision };
-            let Reply { answer, identity, names, said, place, .. } = reply;
+            let Reply { answer, identity, names, said, continuation, .. } = reply;
             let is_right = answer == Answer::Right;
             let names: Vec<_> = names.into_iter().chain(identity.clone()).collect();
             if let Some(user) = self.known_as(&names).filter(|_| is_right) {
@@ -302,7 +304,7 @@ impl Logins {
                     failed(None, Reason::PasswordWrong).refusing(said)
                 }
                 Answer::Refused(reason) => failed(None, reason).refusing(said),
-                Answer::Asks => asks(None, &directory, name, place, said),
+                Answer::Asks => asks(None, &directory, name, continuation, said),
             }));
         }
         Ok(None)
@@ -402,7 +404,8 @@ impl Logins {
                         .is_some_and(|name| asked.is_of(name)) =>
             {
                 let Some(id) = subject.directory_at(asked.directory) else { return unknown() };
-                let examined = self.examine_directory(subject, id, Some(&asked.place)).await?;
+                let examined =
+                    self.examine_directory(subject, id, Some(&asked.continuation)).await?;
                 return Ok(examined.unwrap_or(Examined::Old));
             }
             _ => return unknown(),
@@ -463,7 +466,7 @@ impl Logins {
         Ok(examined.granting(said))
     }
 
-    /// Has a directory check the password, or sends it the answer to its question at `place`.
+    /// Has a directory check the password, or sends it the answer to its question at `continuation`.
     /// `None`: the directory does not know the user, or cannot check what the client has sent. The
     /// directory checks only one reading of the typed text: a second one would count there as a
     /// second wrong password.
@@ -471,19 +474,19 @@ impl Logins {
         &self,
         subject: &Subject<'_>,
         id: DirectoryId,
-        place: Option<&Place>,
+        continuation: Option<&Continuation>,
     ) -> Result<Option<Examined>, Error> {
         let Subject { request, user, .. } = subject;
         let Some(directory) = subject.directory(id) else { return Ok(Some(Examined::Old)) };
         // Directories are asked without the domain, so this one may mean somebody else.
-        if place.is_none()
+        if continuation.is_none()
             && self.cluster.look(|state| state.shares_name(subject.id))
             && !self.is_meant(subject, id, directory).await?
         {
             request.note(format_args!("directory {} knows somebody else", directory.name));
             return Ok(None);
         }
-        let reading = match (&request.credential, place) {
+        let reading = match (&request.credential, continuation) {
             (Credential::Sent { .. } | Credential::Passkey(_) | Credential::Nothing, _) => None,
             // The answer to the directory's own question contains nothing for this node.
             (Credential::Typed(typed), Some(_)) => Some(Reading::password(typed)),
@@ -494,12 +497,12 @@ impl Logins {
             name: request.answers.typed().unwrap_or(&request.username),
             password: reading.as_ref().map(|reading| reading.password.as_slice()),
             relayed: &request.relayed,
-            place,
+            continuation,
             is_stranger: false,
             cluster: subject.cluster,
         };
         let reply = self.ask_directory(request, id, directory, &question).await?;
-        let Reply { answer, identity, said, place, .. } = reply;
+        let Reply { answer, identity, said, continuation, .. } = reply;
         request.note(format_args!("first factor: directory {} says: {}", directory.name, answer));
         Ok(match answer {
             Answer::Unknown | Answer::Uncheckable => None,
@@ -520,7 +523,7 @@ impl Logins {
                 Some(wrong.refusing(said))
             }
             Answer::Refused(reason) => Some(failed(Some(subject.id), reason).refusing(said)),
-            Answer::Asks => Some(asks(Some(subject.id), directory, &user.name, place, said)),
+            Answer::Asks => Some(asks(Some(subject.id), directory, &user.name, continuation, said)),
         })
     }
 
@@ -960,14 +963,18 @@ fn proven(
     Examined::Conclude { user, challenge, finding: Finding::proven(first, second), said: None }
 }
 
-/// A directory asks the user `name` something, and continues at `place`.
+/// A directory asks the user `name` something, and continues at `continuation`.
 fn asks(
     user: Option<UserId>,
     directory: &Directory,
     name: &UserName,
-    place: Option<Place>,
-    said: Option<Said>,
+    continuation: Option<Continuation>,
+    said: Option<RelayedReply>,
 ) -> Examined {
-    let place = place.unwrap_or_default();
-    Examined::DirectoryAsks { user, token: AskedToken::new(directory.revision, name, place), said }
+    let continuation = continuation.unwrap_or_default();
+    Examined::DirectoryAsks {
+        user,
+        token: AskedToken::new(directory.revision, name, continuation),
+        said,
+    }
 }

@@ -66,7 +66,7 @@ pub use second::generator;
 pub use trouble::{Trouble, Troubles};
 pub use voice::trial_page;
 pub use watchword_delivery::{Subscription, SubscriptionKeys};
-pub use watchword_directory::{Relayed, Said};
+pub use watchword_directory::{Relayed, RelayedReply};
 
 use ::metrics::{Counter, counter};
 use bounds::Bounds;
@@ -348,7 +348,13 @@ impl Logins {
             };
             let applied = match self.session_of(request, &conclude)? {
                 Some(mark) => self.propose(Command::ConcludeLogin { conclude, mark }).await?,
-                None => self.conclude(conclude).await?,
+                // A relayed reply may be long, so a refusal with one gets an entry of its own.
+                None if matches!(conclude.finding, Finding::Failed(_))
+                    && conclude.reply.is_none() =>
+                {
+                    self.refuse_with_others(conclude).await?
+                }
+                None => self.propose(Command::Conclude(conclude)).await?,
             };
             match applied {
                 Applied::Concluded(decision) => {
@@ -549,7 +555,7 @@ impl Logins {
         &self,
         request: &Request,
         login: Pending,
-        said: Option<Said>,
+        said: Option<RelayedReply>,
     ) -> Result<Pending, Error> {
         let Some(sealed) = self.sealed_reply(request, said.as_ref())? else { return Ok(login) };
         let expires = login.challenge.expires;
@@ -568,7 +574,7 @@ impl Logins {
     fn sealed_reply(
         &self,
         request: &Request,
-        said: Option<&Said>,
+        said: Option<&RelayedReply>,
     ) -> Result<Option<Arc<[u8]>>, Error> {
         let Some(said) = said else { return Ok(None) };
         let sealed = self.keys.seal(Owner::Reply(request.id), said.as_bytes());
@@ -586,19 +592,19 @@ impl Logins {
     }
 
     /// The attributes that are kept for a login whose user has answered, if there are any.
-    async fn promised(&self, login: &Pending) -> Result<Option<Said>, Error> {
+    async fn promised(&self, login: &Pending) -> Result<Option<RelayedReply>, Error> {
         let Some(request) = login.reply else { return Ok(None) };
         self.held(request).await?.ok_or(Error::ReplyLost).map(Some)
     }
 
     /// The attributes that are kept for the reply to `request`. `None`: there are none, or they
     /// cannot be opened any more.
-    async fn held(&self, request: RequestId) -> Result<Option<Said>, Error> {
+    async fn held(&self, request: RequestId) -> Result<Option<RelayedReply>, Error> {
         let held = self
             .find(|state| state.held_replies().get(request).map(|held| held.sealed.clone()))
             .await?;
         let opened = held.and_then(|held| self.keys.open_bytes(Owner::Reply(request), &held).ok());
-        Ok(opened.map(Said::new))
+        Ok(opened.map(RelayedReply::new))
     }
 
     /// The outcome to answer with. `said` are the attributes for the reply, if this node knows them
@@ -607,7 +613,7 @@ impl Logins {
         &self,
         request: &Request,
         decision: Decision,
-        said: Option<Said>,
+        said: Option<RelayedReply>,
     ) -> Result<Outcome, Error> {
         let Decision { verdict, attempt, repeated, has_reply } = decision;
         if verdict == Verdict::Refused(Reason::PinExpired) {

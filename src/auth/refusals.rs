@@ -17,7 +17,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use tokio::sync::oneshot;
 use watchword_cluster::ProposeError;
-use watchword_core::command::{Conclude, Finding};
+use watchword_core::command::Conclude;
 use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_core::{Applied, Command};
@@ -63,13 +63,11 @@ impl Logins {
         }
     }
 
-    /// Proposes the decision on an attempt. A refusal waits for others.
-    pub(super) async fn conclude(&self, conclude: Conclude) -> Result<Applied, ProposeError> {
-        // Attributes for the reply may be long, so such a refusal gets an entry of its own.
-        let is_plain = matches!(conclude.finding, Finding::Failed(_)) && conclude.reply.is_none();
-        if !is_plain {
-            return self.propose(Command::Conclude(conclude)).await;
-        }
+    /// Proposes a refusal together with the others of this moment.
+    pub(super) async fn refuse_with_others(
+        &self,
+        conclude: Conclude,
+    ) -> Result<Applied, ProposeError> {
         let (applied, answer) = oneshot::channel();
         let is_first = {
             let mut refusals = self.refusals.0.lock().unwrap_or_else(PoisonError::into_inner);

@@ -27,7 +27,7 @@ use super::elsewhere::AskedElsewhere;
 use super::examine::Examined;
 use super::repeats::SLOW;
 use super::subject::{Subject, Way, decided_lately};
-use super::{Credential, Error, Logins, Outcome, Request, Said};
+use super::{Credential, Error, Logins, Outcome, RelayedReply, Request};
 use watchword_base::clock;
 use watchword_keys::Owner;
 
@@ -93,9 +93,10 @@ impl Logins {
                 let seconds = expires.ms_since(clock::now()).div_ceil(1000);
                 Outcome::Challenge { token, prompt, seconds }
             }
-            Asks::Directory(said) => {
-                Outcome::Asks { token, said: said.map(|said| Said::new(Zeroizing::new(said))) }
-            }
+            Asks::Directory(said) => Outcome::Asks {
+                token,
+                said: said.map(|said| RelayedReply::new(Zeroizing::new(said))),
+            },
         }))
     }
 
@@ -240,13 +241,13 @@ impl Logins {
     }
 
     /// The attributes for the reply when the user has approved a login that waits.
-    async fn said_of(&self, open: &OpenChallenge) -> Result<Option<Said>, Error> {
+    async fn said_of(&self, open: &OpenChallenge) -> Result<Option<RelayedReply>, Error> {
         let request = open.unanswered.request;
         match &open.unanswered.reply {
             None => self.held(request).await,
             Some(sealed) => {
                 let opened = self.keys.open_bytes(Owner::Reply(request), sealed);
-                Ok(Some(Said::new(opened.map_err(|_| Error::ReplyLost)?)))
+                Ok(Some(RelayedReply::new(opened.map_err(|_| Error::ReplyLost)?)))
             }
         }
     }

@@ -14,7 +14,7 @@ use watchword_core::policy;
 use zeroize::Zeroizing;
 
 use super::{DirectoryAnswers, PasskeyAnswer};
-use watchword_directory::{DirectoryError, Relayed, Said};
+use watchword_directory::{DirectoryError, Relayed, RelayedReply};
 use watchword_keys::KeyError;
 
 /// Longest text that a user can type into one field: RADIUS carries no more (RFC 2865 section 5.2).
@@ -203,7 +203,7 @@ pub enum Outcome {
         /// A sealed token that comes back with the answer, to any node.
         token: Vec<u8>,
         /// The question, as attributes for the reply.
-        said: Option<Said>,
+        said: Option<RelayedReply>,
     },
     /// The first factor was right; the passcode is missing.
     Challenge {
@@ -223,7 +223,7 @@ pub enum Outcome {
         /// True when this repeats an earlier decision on the same request.
         repeated: bool,
         /// Attributes that a directory adds to the reply.
-        said: Option<Said>,
+        said: Option<RelayedReply>,
     },
 }
 
@@ -238,7 +238,7 @@ pub struct Grant {
     /// Watchword does not know.
     pub groups: Arc<[Arc<str>]>,
     /// Attributes that a directory adds to the reply.
-    pub said: Option<Said>,
+    pub said: Option<RelayedReply>,
 }
 
 /// The login could not be decided. This is never a refusal: the client should ask another node.

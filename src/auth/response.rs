@@ -14,7 +14,7 @@ use watchword_core::user::Password;
 
 use super::examine::Examined;
 use super::subject::Subject;
-use super::{Credential, Error, Logins, Request, Said};
+use super::{Credential, Error, Logins, RelayedReply, Request};
 use watchword_keys::Owner;
 use watchword_radius::mschap::{Login, NtHash};
 
@@ -45,7 +45,7 @@ impl Logins {
             return self.conclude_wrong(subject, None, Reason::PasswordWrong).await.map(Some);
         }
         let first = FirstProof::Password { revision: password.revision };
-        let said = Said::new(login.success(username, &hash.session_key()));
+        let said = RelayedReply::new(login.success(username, &hash.session_key()));
         let examined = self.examine_passcode(subject, first, None, &[]).await?;
         Ok(Some(examined.granting(Some(said))))
     }

@@ -19,7 +19,7 @@ use watchword_core::time::Timestamp;
 use zeroize::Zeroizing;
 
 use watchword_base::random;
-use watchword_directory::Place;
+use watchword_directory::Continuation;
 use watchword_keys::{KeyError, Keyring, Owner};
 
 /// Length of a name's digest in octets. It can be short, because nobody gains anything from two
@@ -183,7 +183,7 @@ pub(super) struct AskedToken {
     /// Whose login it is.
     user: NameDigest,
     /// Where the directory continues.
-    pub(super) place: Place,
+    pub(super) continuation: Continuation,
 }
 
 /// How far the user has got with a new PIN.
@@ -231,8 +231,8 @@ impl Pending {
 
 impl AskedToken {
     /// What the directory of this revision has asked `user`.
-    pub(super) fn new(directory: u64, user: &UserName, place: Place) -> Self {
-        Self { directory, user: name_digest(user), place }
+    pub(super) fn new(directory: u64, user: &UserName, continuation: Continuation) -> Self {
+        Self { directory, user: name_digest(user), continuation }
     }
 
     /// Whether the directory has asked `user`.

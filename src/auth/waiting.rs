@@ -58,12 +58,12 @@ impl Seen {
 }
 
 /// The place of a waiting request. When it is dropped, the request is forgotten.
-struct Place<'a> {
+struct Waiter<'a> {
     waiting: &'a Waiting,
     request: RequestId,
 }
 
-impl Drop for Place<'_> {
+impl Drop for Waiter<'_> {
     fn drop(&mut self) {
         self.waiting.count.fetch_sub(1, Ordering::Relaxed);
         let mut waiters = self.waiting.waiters();
@@ -89,7 +89,7 @@ impl Waiting {
         let changes = cluster.changes();
         let seen = cluster.look(Seen::of);
         // Dropped after the receiver, which is closed by then.
-        let _place = Place { waiting: self, request };
+        let _place = Waiter { waiting: self, request };
         self.count.fetch_add(1, Ordering::Relaxed);
         let (decided, woken) = oneshot::channel();
         {

@@ -28,7 +28,7 @@ const ANSWER_BYTES_MAX: usize = 4_096;
 const KEEP_ALIVE: Duration = Duration::from_secs(30);
 
 /// An answer.
-pub struct Answer {
+pub struct HttpResponse {
     /// The status.
     pub status: StatusCode,
     headers: HeaderMap,
@@ -36,7 +36,7 @@ pub struct Answer {
     pub body: Vec<u8>,
 }
 
-impl Answer {
+impl HttpResponse {
     /// The error for a message that must not be sent twice. After a server error the server may
     /// have accepted the message, unless it says that it has not begun (RFC 9110 section 15.6.4).
     pub(super) fn refusal(&self, said: &str) -> ProviderError {
@@ -77,7 +77,10 @@ impl Exchange {
     }
 
     /// Sends `request` to its URL, which must name scheme and host.
-    pub async fn ask(&self, mut request: Request<Full<Bytes>>) -> Result<Answer, ProviderError> {
+    pub async fn ask(
+        &self,
+        mut request: Request<Full<Bytes>>,
+    ) -> Result<HttpResponse, ProviderError> {
         let url = request.uri().clone();
         let wire = self.connect(&url).await?;
         let named = HeaderValue::from_str(url.authority().map_or("", |host| host.as_str()));
@@ -117,7 +120,7 @@ impl Exchange {
 
     /// Reads the beginning of an answer. The status counts even if the rest does not arrive in
     /// time.
-    async fn beginning(&self, answer: Response<Incoming>) -> Answer {
+    async fn beginning(&self, answer: Response<Incoming>) -> HttpResponse {
         let (head, mut body) = answer.into_parts();
         let mut said = Vec::new();
         let reading = async {
@@ -128,7 +131,7 @@ impl Exchange {
             }
         };
         drop(timeout(self.timeout, reading).await);
-        Answer { status: head.status, headers: head.headers, body: said }
+        HttpResponse { status: head.status, headers: head.headers, body: said }
     }
 }
 
@@ -152,7 +155,10 @@ impl Session {
     }
 
     /// Sends `request` to its URL.
-    pub(super) async fn ask(&self, request: Request<Full<Bytes>>) -> Result<Answer, ProviderError> {
+    pub(super) async fn ask(
+        &self,
+        request: Request<Full<Bytes>>,
+    ) -> Result<HttpResponse, ProviderError> {
         let mut sender = self.sender(request.uri()).await?;
         let answer = self.exchange.answer_of(sender.send_request(request)).await?;
         Ok(self.exchange.beginning(answer).await)

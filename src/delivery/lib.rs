@@ -36,7 +36,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 pub use connect::connect;
-pub use exchange::{Answer, Exchange};
+pub use exchange::{Exchange, HttpResponse};
 use failover::{Asked, Carrier, Turns};
 pub use fault::{Fault, ProviderError};
 pub use http::percent_encoded;

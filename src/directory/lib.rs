@@ -19,7 +19,7 @@ use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 pub use ldap::{Lockout, Person, message};
-pub use relayed::{Relayed, Said};
+pub use relayed::{Relayed, RelayedReply};
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 use watchword_base::compiled_here;
@@ -53,7 +53,7 @@ pub struct Question<'a> {
     /// What else the client has sent, for a directory that speaks the client's protocol.
     pub relayed: &'a Relayed,
     /// If this is the answer to a question of the directory: where the directory continues.
-    pub place: Option<&'a Place>,
+    pub continuation: Option<&'a Continuation>,
     /// Whether Watchword does not know this user. The reply then lists the names by which the
     /// directory knows the user.
     pub is_stranger: bool,
@@ -63,7 +63,7 @@ pub struct Question<'a> {
 
 /// Where a directory continues after it has asked the user a question.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Place {
+pub struct Continuation {
     /// The number of the server that has asked. Only this server knows its question.
     pub server: u8,
     /// The server's State attribute, which it expects back with the answer (RFC 2865 section 5.24).
@@ -80,16 +80,23 @@ pub struct Reply {
     /// If Watchword does not know the accepted user: the names by which the directory does.
     pub names: Vec<SmolStr>,
     /// What to pass on to the client.
-    pub said: Option<Said>,
+    pub said: Option<RelayedReply>,
     /// Where the directory continues, if it has asked the user a question.
-    pub place: Option<Place>,
+    pub continuation: Option<Continuation>,
     /// The number of a server that has signed a reply for the first time although it need not.
     pub signs: Option<u8>,
 }
 
 impl From<Answer> for Reply {
     fn from(answer: Answer) -> Self {
-        Self { answer, identity: None, names: Vec::new(), said: None, place: None, signs: None }
+        Self {
+            answer,
+            identity: None,
+            names: Vec::new(),
+            said: None,
+            continuation: None,
+            signs: None,
+        }
     }
 }
 

@@ -69,9 +69,9 @@ impl Relayed {
 /// What a directory sends to the client, in the client's protocol; see [`watchword_radius::relay`].
 /// It may contain keys.
 #[derive(Clone, PartialEq, Eq)]
-pub struct Said(Arc<Zeroizing<Vec<u8>>>);
+pub struct RelayedReply(Arc<Zeroizing<Vec<u8>>>);
 
-impl Said {
+impl RelayedReply {
     /// Wraps attributes.
     pub fn new(attributes: Zeroizing<Vec<u8>>) -> Self {
         Self(Arc::new(attributes))
@@ -91,8 +91,8 @@ impl Said {
     }
 }
 
-impl fmt::Debug for Said {
+impl fmt::Debug for RelayedReply {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Said({} octets)", self.0.len())
+        write!(f, "RelayedReply({} octets)", self.0.len())
     }
 }

@@ -27,7 +27,7 @@ use watchword_auth::{Logins, Reach};
 use watchword_base::error_chain::chain;
 use watchword_delivery::RELAY_PROTOCOL;
 use watchword_front_pages as pages;
-use watchword_front_radius::exchange::{Exchanges, Place, Service};
+use watchword_front_radius::exchange::{Endpoint, Exchanges, Service};
 use watchword_front_radius::listener::Listener;
 use watchword_front_radius::radsec::RadsecListener;
 use watchword_front_radius::{RadiusConfig, RadsecConfig};
@@ -128,7 +128,7 @@ impl Sockets {
         let mut numbers = 0u16..;
         let mut listeners = |addresses: &[SocketAddr], service| {
             let listener = |(&address, number)| {
-                let listener = Listener::bind(address, Place { number, service });
+                let listener = Listener::bind(address, Endpoint { number, service });
                 listener.map_err(bind("RADIUS", address.to_string()))
             };
             addresses.iter().zip(&mut numbers).map(listener).collect::<Result<Vec<_>, _>>()

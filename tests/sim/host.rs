@@ -27,7 +27,7 @@ use watchword_core::id::ClusterId;
 use watchword_delivery::Deliveries;
 use watchword_directory::Directories;
 use watchword_front_radius::RadiusConfig;
-use watchword_front_radius::exchange::{Exchanges, Place, Received, Service};
+use watchword_front_radius::exchange::{Endpoint, Exchanges, Received, Service};
 use watchword_keys::Keyring;
 use watchword_keys::pki::{Authority, PrivateKey};
 use watchword_keys::source::KeySource;
@@ -45,9 +45,9 @@ pub const RADIUS: u16 = 1812;
 /// Port of RADIUS accounting.
 pub const ACCOUNTING: u16 = 1813;
 /// Which service answers at which port.
-const PLACES: [(u16, Place); 2] = [
-    (RADIUS, Place { number: 0, service: Service::Authentication }),
-    (ACCOUNTING, Place { number: 1, service: Service::Accounting }),
+const ENDPOINTS: [(u16, Endpoint); 2] = [
+    (RADIUS, Endpoint { number: 0, service: Service::Authentication }),
+    (ACCOUNTING, Endpoint { number: 1, service: Service::Accounting }),
 ];
 
 /// Work for the node of a host.
@@ -275,9 +275,9 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
     };
     spawn_local(serving);
     let exchanges = Rc::new(Exchanges::new(logins, keys, &RadiusConfig::default()));
-    for (port, place) in PLACES {
+    for (port, endpoint) in ENDPOINTS {
         let socket = UdpSocket::bind(("0.0.0.0", port)).await?;
-        spawn_local(answer(exchanges.clone(), socket, place));
+        spawn_local(answer(exchanges.clone(), socket, endpoint));
     }
 
     let (jobs, mut waiting) = mpsc::unbounded_channel::<Job>();
@@ -297,18 +297,22 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
 }
 
 /// Answers RADIUS.
-async fn answer(exchanges: Rc<Exchanges>, socket: UdpSocket, place: Place) -> std::io::Result<()> {
+async fn answer(
+    exchanges: Rc<Exchanges>,
+    socket: UdpSocket,
+    endpoint: Endpoint,
+) -> std::io::Result<()> {
     let socket = Rc::new(socket);
     let mut buffer = vec![0; 4096];
     loop {
         let (length, source) = socket.recv_from(&mut buffer).await?;
-        match exchanges.receive(&buffer[..length], source, place) {
+        match exchanges.receive(&buffer[..length], source, endpoint) {
             Received::Dropped => {}
             Received::Answer(reply) => drop(socket.send_to(&reply, source).await),
-            Received::Pending(pending) => {
+            Received::Checked(checked) => {
                 let (exchanges, socket) = (exchanges.clone(), socket.clone());
                 spawn_local(async move {
-                    if let Some(reply) = exchanges.answer(pending).await {
+                    if let Some(reply) = exchanges.answer(checked).await {
                         // If a reply is lost, the client asks again.
                         drop(socket.send_to(&reply, source).await);
                     }

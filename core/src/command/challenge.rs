@@ -613,6 +613,6 @@ pub(super) fn block_for_fraud(state: &mut State, at: Moment, id: UserId) {
             user.block = Some(Box::new(Block { reason, by: by.clone(), since, until }));
         }
         tell_own(state, at, id, "user.block", subject, &before);
-        state.note(at.now, id, &by, deed);
+        state.record_event(at.now, id, &by, deed);
     }
 }

@@ -238,7 +238,7 @@ pub(super) fn invite(
     let old = old.or_else(|| state.activations.replaced_for(user, at.now));
     state.activations.invite(Activation { digest, user, expires }, at.now);
     old.into_iter().for_each(|old| state.activations.note_replaced(digest, old));
-    state.note(at.now, user, by, Deed::AppInvited);
+    state.record_event(at.now, user, by, Deed::AppInvited);
     Ok(())
 }
 
@@ -280,7 +280,12 @@ pub(super) fn activate(state: &mut State, at: Moment, new: &ActivateApp) -> Resu
     replace(state, at, user, old.as_slice(), None);
     tell_own(state, at, user, "device.add", subject, &before);
     state.activations.forget(&new.digest);
-    state.note(at.now, user, &BY_USER.into(), Deed::AppEnrolled { label: new.label.clone() });
+    state.record_event(
+        at.now,
+        user,
+        &BY_USER.into(),
+        Deed::AppEnrolled { label: new.label.clone() },
+    );
     Ok(())
 }
 

@@ -58,7 +58,7 @@ pub(super) fn object(state: &mut State, at: Moment, number: u64) -> Result<(), R
             let (reason, by): (Arc<str>, _) = ("did not make a change".into(), BY_USER.into());
             let deed = Deed::Blocked { until: None, reason: reason.clone() };
             record.block = Some(Box::new(Block { reason, by, since: at.now, until: None }));
-            state.note(at.now, user, &BY_USER.into(), deed);
+            state.record_event(at.now, user, &BY_USER.into(), deed);
         }
     }
     tell_own(state, at, user, "user.object", subject, &before);

@@ -340,7 +340,7 @@ pub(super) fn block(
     let until = for_ms.map(|ms| at.now.plus_ms(ms));
     let (reason, since) = (reason.clone(), at.now);
     user.block = Some(Box::new(Block { reason: reason.clone(), by: by.clone(), since, until }));
-    state.note(at.now, id, by, Deed::Blocked { until, reason });
+    state.record_event(at.now, id, by, Deed::Blocked { until, reason });
     Ok(())
 }
 
@@ -356,7 +356,7 @@ pub(super) fn unblock(
     user.block = None;
     user.password_lockout.clear();
     user.passcode_lockout.clear();
-    state.note(at.now, id, by, Deed::Unblocked { reason: reason.clone() });
+    state.record_event(at.now, id, by, Deed::Unblocked { reason: reason.clone() });
     Ok(())
 }
 
@@ -376,7 +376,7 @@ pub(super) fn grant_bypass(
     // An administrator withdraws a bypass by replacing it with one that ends at once.
     let is_withdrawn = for_ms == 0;
     let deed = if is_withdrawn { Deed::BypassWithdrawn } else { Deed::Bypassed { until, reason } };
-    state.note(at.now, id, by, deed);
+    state.record_event(at.now, id, by, deed);
     Ok(())
 }
 

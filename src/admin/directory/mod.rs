@@ -267,7 +267,7 @@ impl Admin {
             name: &test.username,
             password: Some(password.as_bytes()),
             relayed: &Relayed::default(),
-            place: None,
+            continuation: None,
             is_stranger: false,
             cluster: state.nodes().cluster(),
         };

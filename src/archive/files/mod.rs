@@ -68,9 +68,9 @@ impl Files {
             Self::Folder(folder) => {
                 let mut options = fs::File::options();
                 options.read(true).write(true).create(true).truncate(true);
-                options.open(folder.join(name)).map(Place::Disk)
+                options.open(folder.join(name)).map(Backing::Disk)
             }
-            Self::Memory(memory) => memory.create(name).map(Place::Memory),
+            Self::Memory(memory) => memory.create(name).map(Backing::Memory),
         };
         Ok(File { place: place.map_err(self.failed("create", name))?, path: self.path(name) })
     }
@@ -80,9 +80,9 @@ impl Files {
         let place = match self {
             Self::Folder(folder) => {
                 let file = fs::File::options().read(true).write(true).open(folder.join(name));
-                file.map(Place::Disk)
+                file.map(Backing::Disk)
             }
-            Self::Memory(memory) => memory.open(name).map(Place::Memory),
+            Self::Memory(memory) => memory.open(name).map(Backing::Memory),
         };
         Ok(File { place: place.map_err(self.failed("open", name))?, path: self.path(name) })
     }
@@ -137,11 +137,11 @@ fn sync_folder(folder: &Path) -> io::Result<()> {
 
 /// An open file.
 pub(crate) struct File {
-    place: Place,
+    place: Backing,
     path: PathBuf,
 }
 
-enum Place {
+enum Backing {
     Disk(fs::File),
     Memory(memory::Open),
 }
@@ -153,8 +153,8 @@ impl File {
         while let Some(rest) = octets.get_mut(filled..).filter(|rest| !rest.is_empty()) {
             let from = at.saturating_add(filled as u64);
             let read = match &self.place {
-                Place::Disk(file) => file.read_at(rest, from),
-                Place::Memory(open) => open.read(rest, from),
+                Backing::Disk(file) => file.read_at(rest, from),
+                Backing::Memory(open) => open.read(rest, from),
             };
             match read {
                 Ok(0) => break,
@@ -169,8 +169,8 @@ impl File {
     /// Writes all of `octets` at this place. If that fails, a part may be there.
     pub(crate) fn write(&self, octets: &[u8], at: u64) -> Result<(), Error> {
         let written = match &self.place {
-            Place::Disk(file) => file.write_all_at(octets, at),
-            Place::Memory(open) => open.write(octets, at),
+            Backing::Disk(file) => file.write_all_at(octets, at),
+            Backing::Memory(open) => open.write(octets, at),
         };
         written.map_err(|error| self.failed("write", error))
     }
@@ -178,8 +178,8 @@ impl File {
     /// Removes what is behind the first `length` octets.
     pub(crate) fn cut(&self, length: u64) -> Result<(), Error> {
         let cut = match &self.place {
-            Place::Disk(file) => file.set_len(length),
-            Place::Memory(open) => open.cut(length),
+            Backing::Disk(file) => file.set_len(length),
+            Backing::Memory(open) => open.cut(length),
         };
         cut.map_err(|error| self.failed("shorten", error))
     }
@@ -187,8 +187,8 @@ impl File {
     /// How many octets it has.
     pub(crate) fn length(&self) -> Result<u64, Error> {
         let length = match &self.place {
-            Place::Disk(file) => file.metadata().map(|metadata| metadata.len()),
-            Place::Memory(open) => open.length(),
+            Backing::Disk(file) => file.metadata().map(|metadata| metadata.len()),
+            Backing::Memory(open) => open.length(),
         };
         length.map_err(|error| self.failed("read", error))
     }
@@ -196,8 +196,8 @@ impl File {
     /// Makes the content durable.
     pub(crate) fn sync(&self) -> Result<(), Error> {
         let synced = match &self.place {
-            Place::Disk(file) => file.sync_data(),
-            Place::Memory(open) => open.sync(),
+            Backing::Disk(file) => file.sync_data(),
+            Backing::Memory(open) => open.sync(),
         };
         synced.map_err(|error| self.failed("sync", error))
     }
@@ -209,9 +209,9 @@ impl File {
     pub(crate) fn settle(&self) -> Result<(), Error> {
         self.sync()?;
         match &self.place {
-            Place::Disk(file) => fadvise(file, 0, None, Advice::DontNeed)
+            Backing::Disk(file) => fadvise(file, 0, None, Advice::DontNeed)
                 .map_err(|error| self.failed("read", error.into())),
-            Place::Memory(_) => Ok(()),
+            Backing::Memory(_) => Ok(()),
         }
     }
 

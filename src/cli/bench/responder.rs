@@ -15,7 +15,7 @@ use watchword_radius::secret::Secret;
 
 /// What the responder does with one request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Answer {
+pub(super) enum Reaction {
     /// A correct reply.
     Reply(Code),
     /// Two correct replies.
@@ -37,7 +37,7 @@ impl Responder {
     /// Starts a server. `decide` gets each request and its sender, and returns the answer.
     pub(super) fn start(
         secret: &[u8],
-        mut decide: impl FnMut(&Packet<'_>, SocketAddr) -> Answer + Send + 'static,
+        mut decide: impl FnMut(&Packet<'_>, SocketAddr) -> Reaction + Send + 'static,
     ) -> Self {
         let socket = UdpSocket::bind("127.0.0.1:0").expect("socket");
         socket.set_read_timeout(Some(Duration::from_millis(20))).expect("timeout");
@@ -62,7 +62,7 @@ fn answer(
     client: SocketAddr,
     request: &Packet<'_>,
     secret: &Secret,
-    answer: Answer,
+    answer: Reaction,
 ) {
     let mut buffer = Vec::new();
     let mut send = |code, is_forged: bool| {
@@ -75,13 +75,13 @@ fn answer(
         let _ = socket.send_to(&octets, client);
     };
     match answer {
-        Answer::Reply(code) => send(code, false),
-        Answer::Twice(one, two) => {
+        Reaction::Reply(code) => send(code, false),
+        Reaction::Twice(one, two) => {
             send(one, false);
             send(two, false);
         }
-        Answer::Forged => send(Code::AccessAccept, true),
-        Answer::Silence => {}
+        Reaction::Forged => send(Code::AccessAccept, true),
+        Reaction::Silence => {}
     }
 }
 

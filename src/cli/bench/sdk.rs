@@ -50,7 +50,7 @@ struct Asked<'a> {
 }
 
 #[derive(Deserialize)]
-struct Answer<'a> {
+struct LoginStatus<'a> {
     status: &'a str,
 }
 
@@ -181,9 +181,9 @@ fn judge(status: StatusCode, body: &[u8]) -> Result<Verdict, &'static str> {
         _ => return Err("neither 200 nor 201"),
     }
     match serde_json::from_slice(body) {
-        Ok(Answer { status: "accepted" }) => Ok(Verdict::Accepted),
-        Ok(Answer { status: "refused" }) => Ok(Verdict::Refused),
-        Ok(Answer { status: "open" }) => Ok(Verdict::Asked),
+        Ok(LoginStatus { status: "accepted" }) => Ok(Verdict::Accepted),
+        Ok(LoginStatus { status: "refused" }) => Ok(Verdict::Refused),
+        Ok(LoginStatus { status: "open" }) => Ok(Verdict::Asked),
         _ => Err("the answer is not that of a login"),
     }
 }

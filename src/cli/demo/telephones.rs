@@ -62,7 +62,7 @@ struct Call {
 /// A node's instructions for a call, in TwiML: final words, or a question.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct Said {
+struct Twiml {
     say: Option<String>,
     gather: Option<Question>,
 }
@@ -189,7 +189,7 @@ impl Telephones {
     }
 
     /// Asks the nodes what comes next in a call.
-    async fn ask(&self, page: &str, digits: &str) -> Result<Said, Failure> {
+    async fn ask(&self, page: &str, digits: &str) -> Result<Twiml, Failure> {
         let fields = [("Digits".to_owned(), digits.to_owned())];
         let signature = sign_form(&self.password, page, &fields);
         // The page is named for the address in the settings. Each node answers for it.

@@ -11,7 +11,7 @@ use tokio_util::task::TaskTracker;
 use watchword_base::compiled_here;
 use watchword_core::id::ProviderId;
 
-use super::{Answer, Frame, NoCall, Order, Outgoing, PROTOCOL, RelayError, read};
+use super::{Frame, FromHost, NoCall, Order, Outgoing, PROTOCOL, RelayError, read};
 use crate::message::{Access, AnyCarrier, Ways};
 use crate::news::TextNews;
 use crate::{Call, Called, ProviderError, Sound, connect};
@@ -154,7 +154,7 @@ impl Host {
                     if heard.elapsed() > SILENCE {
                         return Err(RelayError::Silent);
                     }
-                    answers.say(0, Answer::Ping);
+                    answers.say(0, FromHost::Ping);
                     continue;
                 }
             };
@@ -186,7 +186,7 @@ impl Host {
                             Ok(client) => client.send(&message).await,
                             Err(error) => Err(error),
                         };
-                        answers.answer(order, Answer::Sent(sent.map_err(Into::into)));
+                        answers.answer(order, FromHost::Sent(sent.map_err(Into::into)));
                     });
                 }
                 Order::Call { access, phone, page } => {
@@ -200,12 +200,12 @@ impl Host {
                             Err(error) => Err(NoCall::Provider(error.into())),
                         };
                         match called {
-                            Ok(Called::Placed) => drop(answers.say(order, Answer::Placed)),
+                            Ok(Called::Placed) => drop(answers.say(order, FromHost::Placed)),
                             Ok(Called::Answered(call)) => {
-                                answers.say(order, Answer::Called(Ok(())));
+                                answers.say(order, FromHost::Called(Ok(())));
                                 speak(call, taken, order, &answers).await;
                             }
-                            Err(why) => drop(answers.answer(order, Answer::Called(Err(why)))),
+                            Err(why) => drop(answers.answer(order, FromHost::Called(Err(why)))),
                         }
                     });
                 }
@@ -242,7 +242,7 @@ impl Host {
     /// Sends a provider's report about a text to one node only: two would count it twice. The node
     /// that has sent the latest order comes first, because it probably knows the text.
     fn tell(&self, news: &TextNews) {
-        self.nodes().iter().any(|node| node.say(0, Answer::Text(news.clone())));
+        self.nodes().iter().any(|node| node.say(0, FromHost::Text(news.clone())));
     }
 
     fn prefer(&self, node: &Outgoing) {
@@ -268,7 +268,7 @@ async fn speak(
                 let asking = call.ask(sound, Duration::from_millis(patience_ms));
                 tokio::select! {
                     heard = asking => {
-                        answers.say(order, Answer::Heard(heard));
+                        answers.say(order, FromHost::Heard(heard));
                         steps.recv().await
                     }
                     // The login is over.
@@ -277,7 +277,7 @@ async fn speak(
             }
             Order::Finish { sound } => {
                 call.finish(sound).await;
-                answers.say(order, Answer::Finished);
+                answers.say(order, FromHost::Finished);
                 return;
             }
             _ => steps.recv().await,

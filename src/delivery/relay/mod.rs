@@ -70,7 +70,7 @@ enum Order {
     Listen { access: Access },
     /// The node does not need the result any more.
     Drop,
-    /// The answer to [`Answer::Ping`].
+    /// The answer to [`FromHost::Ping`].
     Pong,
     /// No provider names the host with this key.
     Stranger(String),
@@ -78,7 +78,7 @@ enum Order {
 
 /// A message from a host to a node.
 #[derive(Serialize, Deserialize)]
-enum Answer {
+enum FromHost {
     /// Whether the provider has accepted the message.
     Sent(Result<(), Failure>),
     /// Whether the user has answered the call.
@@ -126,7 +126,7 @@ impl From<Refusal> for String {
     }
 }
 
-impl Answer {
+impl FromHost {
     /// The provider's refusal, if this is one.
     fn refusal(&mut self) -> Option<&mut Refusal> {
         match self {
@@ -209,9 +209,9 @@ struct Frame<T> {
     fault: Option<Fault>,
 }
 
-impl Frame<Answer> {
+impl Frame<FromHost> {
     /// The message, with the cause of a refusal.
-    fn answer(mut self) -> Answer {
+    fn answer(mut self) -> FromHost {
         if let (Some(refusal), Some(fault)) = (self.said.refusal(), self.fault) {
             refusal.fault = fault;
         }
@@ -245,7 +245,7 @@ impl Outgoing {
     }
 
     /// The same for an answer that may be a provider's refusal.
-    fn answer(&self, order: u64, mut said: Answer) -> bool {
+    fn answer(&self, order: u64, mut said: FromHost) -> bool {
         let fault = said.refusal().map(|refusal| refusal.fault);
         self.hand_in(&Frame { order, said, fault })
     }
@@ -291,11 +291,11 @@ mod tests {
         }
         let fault = Fault::Moment { after_ms: Some(3_000) };
         let refusal = Failure::Refused(Refusal { said: "429".to_owned(), fault });
-        let frame = Frame { order: 1, said: Answer::Sent(Err(refusal)), fault: Some(fault) };
+        let frame = Frame { order: 1, said: FromHost::Sent(Err(refusal)), fault: Some(fault) };
         let text = serde_json::to_string(&frame).expect("a frame");
         let error =
-            |text: &str| match serde_json::from_str::<Frame<Answer>>(text).map(Frame::answer) {
-                Ok(Answer::Sent(Err(failure))) => ProviderError::from(failure),
+            |text: &str| match serde_json::from_str::<Frame<FromHost>>(text).map(Frame::answer) {
+                Ok(FromHost::Sent(Err(failure))) => ProviderError::from(failure),
                 _ => panic!("{text}"),
             };
         assert_eq!(error(&text).fault(), fault);

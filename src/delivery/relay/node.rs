@@ -13,7 +13,7 @@ use tokio_rustls::server::TlsStream;
 use watchword_core::device::Phone;
 use watchword_core::provider::Gateway;
 
-use super::{Answer, Order, Outgoing, RelayError, read};
+use super::{FromHost, Order, Outgoing, RelayError, read};
 use crate::message::{Access, Message};
 use crate::news::TextNews;
 use crate::{Call, CallError, Called, Heard, ProviderError, Sound};
@@ -35,7 +35,7 @@ pub(crate) struct Hosts {
 }
 
 /// The orders that wait for answers, by number.
-type Waiting = HashMap<u64, mpsc::UnboundedSender<Answer>>;
+type Waiting = HashMap<u64, mpsc::UnboundedSender<FromHost>>;
 
 /// A connection to a host.
 struct Link {
@@ -76,7 +76,7 @@ pub(crate) struct Remote {
 struct Talk {
     link: Arc<Link>,
     order: u64,
-    answers: mpsc::UnboundedReceiver<Answer>,
+    answers: mpsc::UnboundedReceiver<FromHost>,
 }
 
 /// A call that a host makes.
@@ -119,14 +119,14 @@ impl Hosts {
             );
         }
         loop {
-            let frame = timeout(SILENCE, read::<Answer>(&mut reader)).await;
+            let frame = timeout(SILENCE, read::<FromHost>(&mut reader)).await;
             let frame = frame.map_err(|_| RelayError::Silent)??;
             let order = frame.order;
             match frame.answer() {
-                Answer::Ping => drop(link.orders.say(0, Order::Pong)),
+                FromHost::Ping => drop(link.orders.say(0, Order::Pong)),
                 // If the queue is full, nobody has read it for a long time.
-                Answer::Text(news) if is_known() => drop(texts.try_send(news)),
-                Answer::Text(_) => return Err(RelayError::Stranger(host)),
+                FromHost::Text(news) if is_known() => drop(texts.try_send(news)),
+                FromHost::Text(_) => return Err(RelayError::Stranger(host)),
                 answer => link.hear(order, answer),
             }
         }
@@ -152,7 +152,7 @@ impl Link {
         talk.link.orders.say(number, order).then_some(talk)
     }
 
-    fn hear(&self, order: u64, answer: Answer) {
+    fn hear(&self, order: u64, answer: FromHost) {
         if let Some(waiter) = self.waiting().as_ref().and_then(|waiting| waiting.get(&order)) {
             // The waiting task may just have given up.
             drop(waiter.send(answer));
@@ -198,7 +198,7 @@ impl Remote {
         // The host may need the time-out three times: to connect, to send and to wait for the
         // answer.
         match timeout(3 * self.access.timeout(), talk.answers.recv()).await {
-            Ok(Some(Answer::Sent(sent))) => sent.map_err(ProviderError::from),
+            Ok(Some(FromHost::Sent(sent))) => sent.map_err(ProviderError::from),
             Ok(_) => Err(ProviderError::Unknown("the host that asks it has gone".to_owned())),
             Err(late) => Err(ProviderError::Unknown(late.to_string())),
         }
@@ -212,9 +212,11 @@ impl Remote {
         };
         let mut talk = self.ask(order).await.map_err(CallError::Provider)?;
         match timeout(CALLING, talk.answers.recv()).await {
-            Ok(Some(Answer::Called(Ok(())))) => Ok(Called::Answered(Call::There(RemoteCall(talk)))),
-            Ok(Some(Answer::Placed)) => Ok(Called::Placed),
-            Ok(Some(Answer::Called(Err(why)))) => Err(why.into()),
+            Ok(Some(FromHost::Called(Ok(())))) => {
+                Ok(Called::Answered(Call::There(RemoteCall(talk))))
+            }
+            Ok(Some(FromHost::Placed)) => Ok(Called::Placed),
+            Ok(Some(FromHost::Called(Err(why)))) => Err(why.into()),
             // The phone may be ringing, and the provider then asks the nodes what to say.
             _ if matches!(self.access.gateway, Gateway::Voice { .. }) => Ok(Called::Placed),
             _ => {
@@ -250,7 +252,7 @@ impl RemoteCall {
         let Self(talk) = self;
         talk.link.orders.say(talk.order, Order::Ask { sound, patience_ms });
         match talk.answers.recv().await {
-            Some(Answer::Heard(heard)) => heard,
+            Some(FromHost::Heard(heard)) => heard,
             _ => Heard::End,
         }
     }

@@ -70,7 +70,7 @@ pub(super) fn question(relayed: &Relayed) -> Question<'_> {
         name: "jo",
         password: Some(b"a password"),
         relayed,
-        place: None,
+        continuation: None,
         is_stranger: false,
         cluster: ClusterId([1; 16]),
     }

@@ -49,7 +49,7 @@ enum Way {
 struct Shared {
     /// The secret that encrypts and signs on this link.
     secret: Secret,
-    proof: Arc<Proof>,
+    proof: Arc<ForgeryGuard>,
     waiting: Mutex<Waiting>,
     /// Whether the link has ended.
     has_ended: AtomicBool,
@@ -76,7 +76,7 @@ struct Waiter {
 }
 
 /// What protects against forged replies besides the secret, and when the last replies came.
-pub(super) struct Proof {
+pub(super) struct ForgeryGuard {
     /// The server's address, for the log.
     pub(super) server: String,
     pub(super) require_message_authenticator: Requirement,
@@ -88,7 +88,7 @@ pub(super) struct Proof {
     pub(super) disbelieved: AtomicU64,
 }
 
-impl Proof {
+impl ForgeryGuard {
     /// Whether `reply` must be signed. With EAP it always must (RFC 3579 section 3.2), so such a
     /// signature does not show that the server signs other replies too.
     fn rule(&self, reply: &Packet<'_>) -> MessageAuthenticatorRule {
@@ -107,7 +107,7 @@ impl Link {
     pub(super) async fn by_udp(
         server: SocketAddr,
         secret: Secret,
-        proof: Arc<Proof>,
+        proof: Arc<ForgeryGuard>,
     ) -> io::Result<Self> {
         let any: SocketAddr = match server {
             SocketAddr::V4(_) => ([0; 4], 0).into(),
@@ -128,7 +128,7 @@ impl Link {
     /// Without random numbers.
     pub(super) fn by_tls(
         tls: TlsStream<Wire>,
-        proof: Arc<Proof>,
+        proof: Arc<ForgeryGuard>,
         patience: Duration,
     ) -> Result<Self, RandomError> {
         let secret = match tls.get_ref().1.alpn_protocol() {
@@ -232,7 +232,7 @@ impl Drop for Slot {
 }
 
 impl Shared {
-    fn new(secret: Secret, proof: Arc<Proof>, requests: u32) -> Arc<Self> {
+    fn new(secret: Secret, proof: Arc<ForgeryGuard>, requests: u32) -> Arc<Self> {
         let waiters = std::iter::repeat_with(|| None).take(REQUESTS_MAX).collect();
         Arc::new(Self {
             secret,

@@ -24,7 +24,7 @@ use zeroize::Zeroizing;
 pub(super) use server::{ServerError, Transport};
 
 use super::failover::{Asked, first_answer};
-use super::{Answer, DirectoryError, Place, Question, Reply, Said};
+use super::{Answer, Continuation, DirectoryError, Question, RelayedReply, Reply};
 use server::{Answered, Server};
 use watchword_base::clock;
 use watchword_base::text::sent;
@@ -97,9 +97,9 @@ impl RadiusDirectory {
     ) -> Result<Reply, DirectoryError> {
         let permit = self.in_flight.try_acquire();
         let _permit = permit.map_err(|_| DirectoryError::Overloaded(self.name.clone()))?;
-        let answered = match question.place {
-            Some(place) => {
-                let server = self.servers.get(usize::from(place.server));
+        let answered = match question.continuation {
+            Some(continuation) => {
+                let server = self.servers.get(usize::from(continuation.server));
                 first_answer(server.into_iter(), |server| ask(server, question, secrets)).await
             }
             None => {
@@ -187,15 +187,15 @@ fn read(
         },
         Code::AccessChallenge => {
             let state = packet.first(AttributeType::STATE).unwrap_or_default().into();
-            let place = Some(Place { server, state });
-            Reply { said: said(taken), place, ..Answer::Asks.into() }
+            let continuation = Some(Continuation { server, state });
+            Reply { said: said(taken), continuation, ..Answer::Asks.into() }
         }
         _ => Reply { said: said(of_reject(&taken)), ..refusal(packet).into() },
     })
 }
 
-fn said(taken: Zeroizing<Vec<u8>>) -> Option<Said> {
-    (!taken.is_empty()).then(|| Said::new(taken))
+fn said(taken: Zeroizing<Vec<u8>>) -> Option<RelayedReply> {
+    (!taken.is_empty()).then(|| RelayedReply::new(taken))
 }
 
 /// Keeps the attributes that a rejected client may get: messages, but nothing that configures a
@@ -286,10 +286,10 @@ mod tests {
     fn an_accept_is_passed_on_whole_and_a_challenge_with_its_place() {
         let accept = read_reply(Code::AccessAccept, None);
         assert_eq!((accept.answer, kinds(&accept)), (Answer::Right, vec![25, 18]));
-        assert!(accept.place.is_none());
+        assert!(accept.continuation.is_none());
         let asks = read_reply(Code::AccessChallenge, None);
         assert_eq!(asks.answer, Answer::Asks);
-        let place = asks.place.expect("a place");
-        assert_eq!((place.server, &*place.state), (3, &b"inner"[..]));
+        let continuation = asks.continuation.expect("a continuation");
+        assert_eq!((continuation.server, &*continuation.state), (3, &b"inner"[..]));
     }
 }

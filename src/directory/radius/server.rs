@@ -17,7 +17,7 @@ use watchword_core::client::Requirement;
 use watchword_core::directory::{Probe, RadiusServer};
 use watchword_core::id::ClusterId;
 
-use super::link::{Link, Proof, Slot};
+use super::link::{ForgeryGuard, Link, Slot};
 use crate::Question;
 use crate::certificate::CertificateProblem;
 use crate::failover::{Asked, Blame, Fault, Silence, Standing, wait};
@@ -152,7 +152,7 @@ pub(super) struct Server {
     number: u8,
     address: RadiusServer,
     transport: Transport,
-    proof: Arc<Proof>,
+    proof: Arc<ForgeryGuard>,
     probe: Probe,
     timeout: Duration,
     links: Mutex<Vec<Arc<Link>>>,
@@ -202,7 +202,7 @@ impl Server {
         transport: Transport,
         timeout: Duration,
     ) -> Self {
-        let proof = Proof {
+        let proof = ForgeryGuard {
             server: address.to_string(),
             require_message_authenticator,
             signs: AtomicBool::new(address.signs),
@@ -284,10 +284,10 @@ impl Server {
             for found in relay::attributes(question.relayed.attributes()) {
                 attributes.push(found.kind, found.value)?;
             }
-            if let Some(place) = question.place
-                && !place.state.is_empty()
+            if let Some(continuation) = question.continuation
+                && !continuation.state.is_empty()
             {
-                attributes.push(AttributeType::STATE, &place.state)?;
+                attributes.push(AttributeType::STATE, &continuation.state)?;
             }
             attributes.push(AttributeType::PROXY_STATE, &relay::mark(question.cluster))?;
             if let Some(password) = question.password {

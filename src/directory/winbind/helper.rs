@@ -98,9 +98,9 @@ impl Drop for Owned {
 }
 
 /// A helper's answer: names and values, in order.
-pub(super) struct Answer(Vec<(String, Zeroizing<String>)>);
+pub(super) struct HelperFields(Vec<(String, Zeroizing<String>)>);
 
-impl Answer {
+impl HelperFields {
     /// The value with this name.
     pub(super) fn get(&self, name: &str) -> Option<&str> {
         self.0.iter().find(|(one, _)| one == name).map(|(_, value)| value.as_str())
@@ -149,13 +149,13 @@ impl Helper {
         mut self,
         question: &str,
         timeout: Duration,
-    ) -> Result<(Self, Answer), HelperError> {
+    ) -> Result<(Self, HelperFields), HelperError> {
         let answered = tokio::time::timeout(timeout, self.exchange(question)).await;
         let answer = answered.map_err(|_| HelperError::Timeout(self.program.clone()))??;
         Ok((self, answer))
     }
 
-    async fn exchange(&mut self, question: &str) -> Result<Answer, HelperError> {
+    async fn exchange(&mut self, question: &str) -> Result<HelperFields, HelperError> {
         let program = &self.program;
         let broken = |source| HelperError::Pipe { program: program.clone(), source };
         let whole = Zeroizing::new(format!("{question}.\n"));
@@ -173,7 +173,7 @@ impl Helper {
                 _ if length == 0 => return Err(broken(io::ErrorKind::UnexpectedEof.into())),
                 // After an error it writes two dots. The second one comes before the next answer.
                 "." if lines.is_empty() => {}
-                "." => return Ok(Answer(lines)),
+                "." => return Ok(HelperFields(lines)),
                 _ => {
                     let (name, value) = text.split_once(": ").ok_or_else(unexpected)?;
                     // It has not understood the question, and the answers may be out of step from

@@ -27,7 +27,7 @@ use zeroize::Zeroizing;
 
 use super::failover::{Blame, Fault, Standing};
 use super::name::without_domain;
-use super::{Answer, DirectoryError, Question, Reply, Said, text};
+use super::{Answer, DirectoryError, Question, RelayedReply, Reply, text};
 use helper::{HelperError, Purpose};
 use pool::Pool;
 use reason::Refusal;
@@ -175,7 +175,7 @@ impl WinbindDirectory {
         Ok(match self.log_in(user, name, sent.login()).await? {
             Verdict::Refused(refusal) => return refuse(refusal, &sent, None),
             Verdict::Right(key) => {
-                let said = Said::new(sent.login().success(name, &key));
+                let said = RelayedReply::new(sent.login().success(name, &key));
                 Reply { said: Some(said), ..Answer::Right.into() }
             }
         })
@@ -266,7 +266,7 @@ fn refuse(refusal: Refusal, sent: &Sent, code: Option<ErrorCode>) -> Result<Repl
         _ => None,
     });
     let said = match code {
-        Some(code) => Some(Said::new(sent.login().error(code, random::bytes()?))),
+        Some(code) => Some(RelayedReply::new(sent.login().error(code, random::bytes()?))),
         None => None,
     };
     Ok(Reply { said, ..answer.into() })

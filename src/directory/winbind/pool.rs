@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::sync::Semaphore;
 
 use super::ServerError;
-use super::helper::{Answer, Helper, HelperError, Purpose};
+use super::helper::{Helper, HelperError, HelperFields, Purpose};
 
 /// The helpers for one purpose.
 pub(super) struct Pool {
@@ -29,7 +29,7 @@ impl Pool {
     ///
     /// # Errors
     /// When no helper is free in time, or the helper fails. That helper ends.
-    pub(super) async fn ask(&self, question: &str) -> Result<Answer, ServerError> {
+    pub(super) async fn ask(&self, question: &str) -> Result<HelperFields, ServerError> {
         let permit = tokio::time::timeout(self.timeout, self.permits.acquire()).await;
         let Ok(Ok(_permit)) = permit else {
             return Err(ServerError::Busy(self.program.to_string()));

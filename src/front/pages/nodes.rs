@@ -115,7 +115,7 @@ impl fmt::Display for Id {
 }
 
 /// Somebody for whom the nodes are asked.
-pub(crate) struct Caller<'a> {
+pub(crate) struct Api<'a> {
     pub(crate) nodes: &'a Nodes,
     /// The secret of the session.
     pub(crate) secret: Option<&'a str>,
@@ -129,7 +129,7 @@ impl Nodes {
     }
 }
 
-impl Caller<'_> {
+impl Api<'_> {
     pub(crate) async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Problem> {
         read(&self.ask(Request::get(path), None).await?)
     }

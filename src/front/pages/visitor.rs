@@ -11,7 +11,7 @@ use data_encoding::BASE64URL_NOPAD;
 use watchword_admin::LoginView;
 
 use super::Site;
-use super::nodes::Caller;
+use super::nodes::Api;
 use super::words::Words;
 
 /// The cookie with the secret of the session. No script can read it.
@@ -103,9 +103,9 @@ fn accepted(headers: &HeaderMap) -> Option<&'static Words> {
 
 impl Visitor {
     /// Asks the nodes in the name of the visitor.
-    pub(crate) fn api(&self) -> Caller<'_> {
+    pub(crate) fn api(&self) -> Api<'_> {
         let secret = self.secret.as_deref();
-        Caller { nodes: &self.site.nodes, secret, from: self.from }
+        Api { nodes: &self.site.nodes, secret, from: self.from }
     }
 
     pub(crate) fn site(&self) -> &Site {

@@ -204,7 +204,7 @@ struct Shard {
     /// One place for each answer, the oldest first. When an entry is removed, its place stays, and
     /// its generation shows that it is outdated. Such places are skipped, and removed when they
     /// outnumber the others.
-    queue: VecDeque<Place>,
+    queue: VecDeque<Expiry>,
     usage: Usage,
     generation: u64,
     now_ms: u64,
@@ -222,7 +222,7 @@ struct Entry {
 }
 
 #[derive(Debug)]
-struct Place {
+struct Expiry {
     slot: Slot,
     generation: u64,
     expires_ms: u64,
@@ -279,7 +279,7 @@ impl Shard {
         self.usage.bytes += reply.len();
         entry.reply = Some(reply);
         entry.expires_ms = expires_ms;
-        self.queue.push_back(Place { slot, generation, expires_ms });
+        self.queue.push_back(Expiry { slot, generation, expires_ms });
         while self.usage.bytes > self.limits.bytes_max && self.evict_oldest() {}
         self.tidy();
         true

@@ -25,7 +25,7 @@ use watchword_core::client::RadiusHabits;
 use super::client::{ClientTable, KnownClient};
 use super::drop_cause::DropCause;
 use super::duplicate::{DuplicateCache, InFlight, Limits, Lookup, RequestKey};
-use super::proof::{Proof, Session, check_authentic};
+use super::proof::{SenderProof, Session, check_authentic};
 use super::refusal::Refusal;
 use super::translate::{BuildReplyError, build_reply, read_request, refuse};
 use crate::RadiusConfig;
@@ -59,12 +59,12 @@ pub struct Exchanges {
 }
 
 /// A request that has passed all checks before the authentication.
-pub struct Pending {
+pub struct Checked {
     client: Arc<KnownClient>,
     datagram: Box<[u8]>,
     source: SocketAddr,
     service: Service,
-    proof: Proof,
+    proof: SenderProof,
     /// `None`: RADIUS/1.1, where clients send no copies.
     token: Option<InFlight>,
     /// On the clock that never jumps.
@@ -74,7 +74,7 @@ pub struct Pending {
 
 /// The socket of the node at which a packet has arrived.
 #[derive(Clone, Copy, Debug)]
-pub struct Place {
+pub struct Endpoint {
     /// Tells the node's sockets apart.
     pub number: u16,
     /// What clients ask there.
@@ -108,7 +108,7 @@ pub enum Received {
     /// Send these octets back.
     Answer(Arc<[u8]>),
     /// Call [`Exchanges::answer`].
-    Pending(Pending),
+    Checked(Checked),
 }
 
 struct Meters {
@@ -150,10 +150,10 @@ impl Exchanges {
         self.in_flight_max.store(most, Ordering::Relaxed);
     }
 
-    /// Takes in one datagram that arrived from `source` at `place`.
-    pub fn receive(&self, datagram: &[u8], source: SocketAddr, place: Place) -> Received {
+    /// Takes in one datagram that arrived from `source` at `endpoint`.
+    pub fn receive(&self, datagram: &[u8], source: SocketAddr, endpoint: Endpoint) -> Received {
         self.meters.requests.increment(1);
-        match self.try_receive(datagram, source, place) {
+        match self.try_receive(datagram, source, endpoint) {
             Ok(received) => received,
             Err(cause) => {
                 self.report_drop(cause, source);
@@ -166,22 +166,22 @@ impl Exchanges {
         &self,
         datagram: &[u8],
         source: SocketAddr,
-        place: Place,
+        endpoint: Endpoint,
     ) -> Result<Received, DropCause> {
         let packet = Packet::parse(datagram)?;
         let client = self.clients().find(source.ip()).ok_or(DropCause::UnknownClient)?;
         let habits = || self.habits(&client, source);
         let proof = check_authentic(&packet, &client, habits)?;
         if packet.code == Code::StatusServer {
-            return self.answer_status(&packet, &proof.secret, place.service);
+            return self.answer_status(&packet, &proof.secret, endpoint.service);
         }
-        if Service::asked_by(packet.code) != Some(place.service) {
+        if Service::asked_by(packet.code) != Some(endpoint.service) {
             return Err(DropCause::UnsupportedCode);
         }
         if self.goes_round(&packet) {
             return Err(DropCause::GoesRound);
         }
-        self.take_up(packet, client, source, proof, Some(place.number))
+        self.take_up(packet, client, source, proof, Some(endpoint.number))
     }
 
     /// Takes in one packet that arrived from `source` by a connection.
@@ -229,7 +229,7 @@ impl Exchanges {
         packet: Packet<'_>,
         client: Arc<KnownClient>,
         source: SocketAddr,
-        proof: Proof,
+        proof: SenderProof,
         listener: Option<u16>,
     ) -> Result<Received, DropCause> {
         let service = Service::asked_by(packet.code).ok_or(DropCause::UnsupportedCode)?;
@@ -263,7 +263,7 @@ impl Exchanges {
         }
         self.meters.in_flight.increment(1);
         let datagram = packet.bytes().into();
-        Ok(Received::Pending(Pending {
+        Ok(Received::Checked(Checked {
             client,
             datagram,
             source,
@@ -318,19 +318,19 @@ impl Exchanges {
     }
 
     /// Processes a request and builds the reply. `None`: the client gets no reply.
-    pub async fn answer(&self, pending: Pending) -> Option<Arc<[u8]>> {
-        let (source, received) = (pending.source, pending.received);
-        let reply = match pending.service {
-            Service::Authentication => self.try_answer(pending).await,
-            Service::Accounting => self.try_account(pending).await,
+    pub async fn answer(&self, checked: Checked) -> Option<Arc<[u8]>> {
+        let (source, received) = (checked.source, checked.received);
+        let reply = match checked.service {
+            Service::Authentication => self.try_answer(checked).await,
+            Service::Accounting => self.try_account(checked).await,
         };
         self.meters.in_flight.decrement(1);
         self.meters.seconds.record(clock::monotonic().saturating_sub(received));
         reply.map_err(|cause| self.report_drop(cause, source)).ok()
     }
 
-    async fn try_answer(&self, pending: Pending) -> Result<Arc<[u8]>, DropCause> {
-        let Pending { client, datagram, source, proof, token, .. } = pending;
+    async fn try_answer(&self, checked: Checked) -> Result<Arc<[u8]>, DropCause> {
+        let Checked { client, datagram, source, proof, token, .. } = checked;
         let packet = Packet::parse(&datagram)?;
         let decided = match read_request(&packet, &client, &proof, source) {
             Some(request) => self.decide(request, &client).await?,
@@ -407,8 +407,8 @@ impl Exchanges {
 
     /// Passes on a client's report about a session. The client gets a reply only when that has
     /// succeeded (RFC 2866 section 2.2).
-    async fn try_account(&self, pending: Pending) -> Result<Arc<[u8]>, DropCause> {
-        let Pending { client, datagram, proof, token, .. } = pending;
+    async fn try_account(&self, checked: Checked) -> Result<Arc<[u8]>, DropCause> {
+        let Checked { client, datagram, proof, token, .. } = checked;
         let packet = Packet::parse(&datagram)?;
         let said = Relayed::of_radius(relay::take_request(&packet));
         let passed = self.logins.account(client.id, &said, client.patience).await;

@@ -30,7 +30,7 @@ pub(super) fn attributes(grant: &Grant) -> Zeroizing<Vec<u8>> {
 
 #[cfg(test)]
 mod tests {
-    use watchword_auth::Said;
+    use watchword_auth::RelayedReply;
     use watchword_core::client::{ClientPolicy, FirstFactor};
     use watchword_core::reply_rule::{AttributeId, ReplyRule};
 
@@ -44,7 +44,7 @@ mod tests {
         };
         let told = |policy: &ClientPolicy, groups: &[&str], said: &[u8]| {
             let groups = groups.iter().map(|&group| group.into()).collect();
-            let said = (!said.is_empty()).then(|| Said::new(Zeroizing::new(said.to_vec())));
+            let said = (!said.is_empty()).then(|| RelayedReply::new(Zeroizing::new(said.to_vec())));
             attributes(&Grant { policy: policy.clone(), groups, said }).to_vec()
         };
         let mut policy = ClientPolicy::new(FirstFactor::local());

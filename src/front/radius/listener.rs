@@ -7,7 +7,7 @@ use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::exchange::{Exchanges, Place, Received};
+use super::exchange::{Endpoint, Exchanges, Received};
 use super::socket::{Buffer, Path, Socket};
 use watchword_base::compiled_here;
 use watchword_base::throttle;
@@ -18,16 +18,16 @@ const BURST: usize = 64;
 /// A bound socket that is not yet served.
 pub struct Listener {
     socket: Arc<Socket>,
-    place: Place,
+    endpoint: Endpoint,
 }
 
 impl Listener {
-    /// Binds `address`. `place` says what clients ask there.
+    /// Binds `address`. `endpoint` says what clients ask there.
     ///
     /// # Errors
     /// When the address cannot be bound.
-    pub fn bind(address: SocketAddr, place: Place) -> io::Result<Self> {
-        Ok(Self { socket: Arc::new(Socket::bind(address)?), place })
+    pub fn bind(address: SocketAddr, endpoint: Endpoint) -> io::Result<Self> {
+        Ok(Self { socket: Arc::new(Socket::bind(address)?), endpoint })
     }
 
     /// The address, with the port that the system chose if none was asked for.
@@ -76,16 +76,16 @@ impl Listener {
     }
 
     fn handle(&self, exchanges: &Arc<Exchanges>, tasks: &TaskTracker, datagram: &[u8], path: Path) {
-        match exchanges.receive(datagram, path.client, self.place) {
+        match exchanges.receive(datagram, path.client, self.endpoint) {
             Received::Dropped => {}
             Received::Answer(reply) => {
                 // If the socket's buffer is full, this reply is lost. The client asks again.
                 send_now(&self.socket, &reply, path);
             }
-            Received::Pending(pending) => {
+            Received::Checked(checked) => {
                 let (exchanges, socket) = (exchanges.clone(), self.socket.clone());
                 tasks.spawn(async move {
-                    if let Some(reply) = exchanges.answer(pending).await
+                    if let Some(reply) = exchanges.answer(checked).await
                         && !send_now(&socket, &reply, path)
                     {
                         report(socket.answer(&reply, path).await, path);

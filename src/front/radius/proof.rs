@@ -20,7 +20,7 @@ use watchword_radius::password;
 use watchword_radius::secret::Secret;
 
 /// The proof that a client has sent a packet.
-pub(super) struct Proof {
+pub(super) struct SenderProof {
     /// The secret with which the packet was hidden and signed. The reply uses the same one.
     pub(super) secret: Arc<Secret>,
     /// Whether the packet proves that its sender knows the secret. Always true in RADIUS/1.1, which
@@ -33,7 +33,7 @@ pub(super) struct Proof {
     pub(super) connection: ConnectionMark,
 }
 
-impl Proof {
+impl SenderProof {
     fn of_datagram(secret: &Arc<Secret>, is_signed: bool) -> Self {
         Self { secret: secret.clone(), is_signed, is_protected: is_signed, connection: [0; 16] }
     }
@@ -56,14 +56,14 @@ pub struct Session {
 impl Session {
     /// Checks a packet of this connection. Historic RADIUS is signed as it is without TLS (RFC 6614
     /// section 2.3).
-    pub(super) fn check(&self, packet: &Packet<'_>) -> Result<Proof, DropCause> {
+    pub(super) fn check(&self, packet: &Packet<'_>) -> Result<SenderProof, DropCause> {
         if !self.secret.is_of_version_1_1() {
             // TLS protects the packet. So the client's habits do not matter.
             let proof = check_authentic(packet, &self.client, RadiusHabits::default)?;
-            return Ok(Proof { is_protected: true, ..proof });
+            return Ok(SenderProof { is_protected: true, ..proof });
         }
         let (secret, connection) = (self.secret.clone(), self.mark);
-        Ok(Proof { secret, is_signed: true, is_protected: true, connection })
+        Ok(SenderProof { secret, is_signed: true, is_protected: true, connection })
     }
 }
 
@@ -105,7 +105,7 @@ pub(super) fn check_authentic(
     packet: &Packet<'_>,
     client: &KnownClient,
     habits: impl FnOnce() -> RadiusHabits,
-) -> Result<Proof, DropCause> {
+) -> Result<SenderProof, DropCause> {
     let now = clock::now();
     if packet.code == Code::AccountingRequest {
         return check_accounting(packet, client, now);
@@ -113,7 +113,7 @@ pub(super) fn check_authentic(
     for secret in client.secrets(now) {
         match packet.message_authenticator(secret) {
             MessageAuthenticator::Valid => {
-                return Ok(Proof::of_datagram(secret, true));
+                return Ok(SenderProof::of_datagram(secret, true));
             }
             MessageAuthenticator::Invalid => {}
             MessageAuthenticator::Absent => return check_unsigned(packet, client, habits(), now),
@@ -128,7 +128,7 @@ fn check_unsigned(
     client: &KnownClient,
     habits: RadiusHabits,
     now: Timestamp,
-) -> Result<Proof, DropCause> {
+) -> Result<SenderProof, DropCause> {
     let demands = client.demands.as_ref();
     let by_client =
         demands.is_some_and(|demands| demands.message_authenticator.in_force(habits.signs));
@@ -145,7 +145,7 @@ fn check_unsigned(
     }
     let hidden = packet.first(AttributeType::USER_PASSWORD).unwrap_or_default();
     if hidden.is_empty() {
-        return Ok(Proof::of_datagram(&client.secret, false));
+        return Ok(SenderProof::of_datagram(&client.secret, false));
     }
     let likelihood = |secret: &Secret| {
         let clear = password::reveal(hidden, secret, &packet.authenticator);
@@ -155,7 +155,7 @@ fn check_unsigned(
     // Among equals, the newest secret wins.
     match secrets.min_by_key(|(likelihood, _)| Reverse(*likelihood)) {
         Some((Likelihood::Typed | Likelihood::Unicode, secret)) => {
-            Ok(Proof::of_datagram(secret, false))
+            Ok(SenderProof::of_datagram(secret, false))
         }
         Some((Likelihood::Random, _)) | None => Err(DropCause::SecretMismatch),
     }
@@ -167,7 +167,7 @@ fn check_accounting(
     packet: &Packet<'_>,
     client: &KnownClient,
     now: Timestamp,
-) -> Result<Proof, DropCause> {
+) -> Result<SenderProof, DropCause> {
     let mut secrets = client.secrets(now);
     let secret = secrets.find(|secret| packet.request_authenticator_is_valid(secret));
     let secret = secret.ok_or(DropCause::BadRequestAuthenticator)?;
@@ -176,7 +176,7 @@ fn check_accounting(
         MessageAuthenticator::Absent => false,
         MessageAuthenticator::Invalid => return Err(DropCause::BadMessageAuthenticator),
     };
-    Ok(Proof::of_datagram(secret, is_signed))
+    Ok(SenderProof::of_datagram(secret, is_signed))
 }
 
 #[cfg(test)]

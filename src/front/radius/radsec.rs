@@ -199,7 +199,7 @@ impl Door {
         let tls = tls.map_err(|_| ConnectionError::TooSlow)?.map_err(ConnectionError::Handshake)?;
         drop(visit);
         let _room = self.room.try_acquire().map_err(|_| ConnectionError::TooMany)?;
-        let caller = Caller::new(&tls, source)?;
+        let caller = Gateway::new(&tls, source)?;
         let (reader, writer) = tokio::io::split(tls);
         let (replies, queue) = mpsc::channel(REPLIES_MAX);
         let gone = CancellationToken::new();
@@ -224,7 +224,7 @@ impl Door {
     /// Answers packets until the client sends no more.
     async fn answer(
         &self,
-        mut caller: Caller,
+        mut caller: Gateway,
         mut reader: BufReader<ReadHalf<TlsStream<TcpStream>>>,
         replies: mpsc::Sender<Arc<[u8]>>,
     ) -> Result<(), ConnectionError> {
@@ -237,10 +237,10 @@ impl Door {
             match received.map_err(|cause| ConnectionError::Packet(cause.name()))? {
                 Received::Dropped => {}
                 Received::Answer(reply) => send(&replies, reply),
-                Received::Pending(pending) => {
+                Received::Checked(checked) => {
                     let (exchanges, replies) = (self.exchanges.clone(), replies.clone());
                     self.tasks.spawn(async move {
-                        if let Some(reply) = exchanges.answer(pending).await {
+                        if let Some(reply) = exchanges.answer(checked).await {
                             send(&replies, reply);
                         }
                     });
@@ -252,7 +252,7 @@ impl Door {
 }
 
 /// The other end of a connection.
-struct Caller {
+struct Gateway {
     shown: Vec<CertificateDer<'static>>,
     secret: Arc<Secret>,
     mark: ConnectionMark,
@@ -261,7 +261,7 @@ struct Caller {
     known: Option<(Option<u64>, Duration, Session)>,
 }
 
-impl Caller {
+impl Gateway {
     fn new(tls: &TlsStream<TcpStream>, source: SocketAddr) -> Result<Self, ConnectionError> {
         let (_, connection) = tls.get_ref();
         let secret = match connection.alpn_protocol() {

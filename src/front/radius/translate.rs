@@ -10,10 +10,10 @@ use watchword_core::id::RequestId;
 use zeroize::Zeroizing;
 
 use super::client::KnownClient;
-use super::proof::Proof;
+use super::proof::SenderProof;
 use super::{grant, station};
 use watchword_auth as auth;
-use watchword_auth::{Credential, Outcome, Relayed, Said, Session};
+use watchword_auth::{Credential, Outcome, Relayed, RelayedReply, Session};
 use watchword_base::random::{self, RandomError};
 use watchword_base::text;
 use watchword_radius::attribute::AttributeType;
@@ -50,7 +50,7 @@ pub(super) enum BuildReplyError {
 pub(super) fn read_request(
     packet: &Packet<'_>,
     client: &KnownClient,
-    proof: &Proof,
+    proof: &SenderProof,
     source: SocketAddr,
 ) -> Option<auth::Request> {
     // No user has an empty name, so such a login is refused.
@@ -93,7 +93,7 @@ pub(super) fn read_request(
 /// What the user shows: a password, or what CHAP, MS-CHAP or EAP have computed from one. In EAP,
 /// the node cannot ask the user anything itself. `None` if there is nothing, and the request is
 /// unsigned.
-fn read_credential(packet: &Packet<'_>, proof: &Proof) -> Option<Credential> {
+fn read_credential(packet: &Packet<'_>, proof: &SenderProof) -> Option<Credential> {
     if packet.first(AttributeType::EAP_MESSAGE).is_some() {
         return Some(Credential::Sent { takes_challenge: false });
     }
@@ -120,7 +120,7 @@ fn read_credential(packet: &Packet<'_>, proof: &Proof) -> Option<Credential> {
 /// The id of a request. All copies of the request have the same id, at all nodes and also after
 /// address translation. All other requests have another id: the NAS's authenticator is 128 random
 /// bits, and the attributes that it protects are hashed with it.
-fn request_id(packet: &Packet<'_>, client: &KnownClient, proof: &Proof) -> RequestId {
+fn request_id(packet: &Packet<'_>, client: &KnownClient, proof: &SenderProof) -> RequestId {
     const IDENTIFYING: [AttributeType; 6] = [
         AttributeType::USER_NAME,
         AttributeType::USER_PASSWORD,
@@ -157,7 +157,7 @@ fn request_id(packet: &Packet<'_>, client: &KnownClient, proof: &Proof) -> Reque
 /// The session that a NAS describes. If the NAS gives up on a request and sends another, it
 /// describes the same session. `None` if the request is not protected, because anybody could have
 /// written the description.
-fn session(packet: &Packet<'_>, proof: &Proof) -> Option<Session> {
+fn session(packet: &Packet<'_>, proof: &SenderProof) -> Option<Session> {
     /// Attributes that are new in each request.
     const FLEETING: [AttributeType; 4] = [
         AttributeType::USER_PASSWORD,
@@ -219,10 +219,10 @@ pub(super) fn build_reply(
         }
         Outcome::Challenge { .. } => (Code::AccessChallenge, &[][..]),
         Outcome::Asks { said, .. } => {
-            (Code::AccessChallenge, said.as_ref().map(Said::as_bytes).unwrap_or_default())
+            (Code::AccessChallenge, said.as_ref().map(RelayedReply::as_bytes).unwrap_or_default())
         }
         Outcome::Reject { said, .. } => {
-            let said = said.as_ref().map(Said::as_bytes).unwrap_or_default();
+            let said = said.as_ref().map(RelayedReply::as_bytes).unwrap_or_default();
             return refuse(buffer, said, packet, secret);
         }
     };

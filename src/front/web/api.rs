@@ -26,7 +26,7 @@ use watchword_admin::{
 /// Largest request body, in bytes: a batch of imported rows.
 const BODY_BYTES_MAX: usize = 8 * 1024 * 1024;
 
-type Answer<T> = Result<Json<T>, ApiError>;
+type JsonResult<T> = Result<Json<T>, ApiError>;
 
 /// All routes.
 pub fn router(admin: Admin) -> Router {
@@ -130,20 +130,20 @@ struct Knowledge {
 async fn members(
     Asked(admin): Asked,
     Query(Knowledge { known }): Query<Knowledge>,
-) -> Answer<Vec<MemberView>> {
+) -> JsonResult<Vec<MemberView>> {
     Ok(Json(if known { admin.known_members()? } else { admin.members().await? }))
 }
 
-async fn tokens(Asked(admin): Asked) -> Answer<Vec<TokenView>> {
+async fn tokens(Asked(admin): Asked) -> JsonResult<Vec<TokenView>> {
     Ok(Json(admin.tokens().await?))
 }
 
-async fn create_token(Asked(admin): Asked, Json(spec): Json<TokenSpec>) -> Answer<NewToken> {
+async fn create_token(Asked(admin): Asked, Json(spec): Json<TokenSpec>) -> JsonResult<NewToken> {
     Ok(Json(admin.create_token(spec).await?))
 }
 
 /// Only the leader does this when it is asked at its own socket.
-async fn transfer(Asked(admin): Asked, Json(to): Json<LeaderView>) -> Answer<LeaderView> {
+async fn transfer(Asked(admin): Asked, Json(to): Json<LeaderView>) -> JsonResult<LeaderView> {
     Ok(Json(admin.transfer(to.leader).await?))
 }
 
@@ -155,15 +155,15 @@ async fn backup(Asked(admin): Asked, Json(spec): Json<BackupSpec>) -> Result<Vec
     Ok(admin.backup(spec).await?)
 }
 
-async fn users(Asked(admin): Asked, Query(page): Query<Page>) -> Answer<UsersPage> {
+async fn users(Asked(admin): Asked, Query(page): Query<Page>) -> JsonResult<UsersPage> {
     Ok(Json(admin.users(page.after.as_deref(), page.limit.unwrap_or(100)).await?))
 }
 
-async fn add_user(Asked(admin): Asked, Json(spec): Json<UserSpec>) -> Answer<UserView> {
+async fn add_user(Asked(admin): Asked, Json(spec): Json<UserSpec>) -> JsonResult<UserView> {
     Ok(Json(admin.add_user(spec).await?))
 }
 
-async fn user(Asked(admin): Asked, Path(name): Path<String>) -> Answer<UserView> {
+async fn user(Asked(admin): Asked, Path(name): Path<String>) -> JsonResult<UserView> {
     Ok(Json(admin.user(&name).await?))
 }
 
@@ -171,7 +171,7 @@ async fn edit_user(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(edit): Json<UserEdit>,
-) -> Answer<UserView> {
+) -> JsonResult<UserView> {
     Ok(Json(admin.edit_user(&name, edit).await?))
 }
 
@@ -187,14 +187,14 @@ async fn import_users(
     Asked(admin): Asked,
     Query(trial): Query<Trial>,
     Json(rows): Json<Vec<ImportRow>>,
-) -> Answer<Vec<RowOutcome>> {
+) -> JsonResult<Vec<RowOutcome>> {
     Ok(Json(admin.import_users(rows, trial.dry_run).await?))
 }
 
 async fn compare_users(
     Asked(admin): Asked,
     Json(comparison): Json<watchword_admin::Comparison>,
-) -> Answer<Vec<Vec<String>>> {
+) -> JsonResult<Vec<Vec<String>>> {
     Ok(Json(admin.compare_users(comparison).await?))
 }
 
@@ -202,7 +202,7 @@ async fn add_device(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(spec): Json<DeviceSpec>,
-) -> Answer<Enrolled> {
+) -> JsonResult<Enrolled> {
     Ok(Json(admin.add_device(&name, spec).await?))
 }
 
@@ -210,7 +210,7 @@ async fn add_phone(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(spec): Json<PhoneSpec>,
-) -> Answer<DeviceView> {
+) -> JsonResult<DeviceView> {
     Ok(Json(admin.add_phone(&name, spec).await?))
 }
 
@@ -218,7 +218,7 @@ async fn add_codes(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(spec): Json<CodesSpec>,
-) -> Answer<Sheet> {
+) -> JsonResult<Sheet> {
     Ok(Json(admin.add_codes(&name, spec).await?))
 }
 
@@ -226,7 +226,7 @@ async fn add_questions(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(spec): Json<QuestionsSpec>,
-) -> Answer<DeviceView> {
+) -> JsonResult<DeviceView> {
     Ok(Json(admin.add_questions(&name, spec).await?))
 }
 
@@ -234,7 +234,7 @@ async fn invite_app(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(spec): Json<InvitationSpec>,
-) -> Answer<Invitation> {
+) -> JsonResult<Invitation> {
     Ok(Json(admin.invite_app(&name, spec).await?))
 }
 
@@ -245,7 +245,7 @@ struct Most {
     limit: Option<usize>,
 }
 
-async fn stock(Asked(admin): Asked, Query(page): Query<Most>) -> Answer<StockPage> {
+async fn stock(Asked(admin): Asked, Query(page): Query<Most>) -> JsonResult<StockPage> {
     Ok(Json(admin.stock(page.limit.unwrap_or(100)).await?))
 }
 
@@ -253,19 +253,19 @@ async fn import_tokens(
     Asked(admin): Asked,
     Query(trial): Query<Trial>,
     Json(rows): Json<Vec<TokenRow>>,
-) -> Answer<Vec<RowOutcome>> {
+) -> JsonResult<Vec<RowOutcome>> {
     Ok(Json(admin.import_tokens(rows, trial.dry_run).await?))
 }
 
-async fn clients(Asked(admin): Asked) -> Answer<Vec<ClientView>> {
+async fn clients(Asked(admin): Asked) -> JsonResult<Vec<ClientView>> {
     Ok(Json(admin.clients().await?))
 }
 
-async fn add_client(Asked(admin): Asked, Json(spec): Json<ClientSpec>) -> Answer<ClientView> {
+async fn add_client(Asked(admin): Asked, Json(spec): Json<ClientSpec>) -> JsonResult<ClientView> {
     Ok(Json(admin.add_client(spec).await?))
 }
 
-async fn client(Asked(admin): Asked, Path(name): Path<String>) -> Answer<ClientView> {
+async fn client(Asked(admin): Asked, Path(name): Path<String>) -> JsonResult<ClientView> {
     Ok(Json(admin.client(&name).await?))
 }
 
@@ -273,22 +273,22 @@ async fn edit_client(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(edit): Json<ClientEdit>,
-) -> Answer<ClientView> {
+) -> JsonResult<ClientView> {
     Ok(Json(admin.edit_client(&name, edit).await?))
 }
 
-async fn directories(Asked(admin): Asked) -> Answer<Vec<DirectoryView>> {
+async fn directories(Asked(admin): Asked) -> JsonResult<Vec<DirectoryView>> {
     Ok(Json(admin.directories().await?))
 }
 
 async fn add_directory(
     Asked(admin): Asked,
     Json(spec): Json<DirectorySpec>,
-) -> Answer<DirectoryView> {
+) -> JsonResult<DirectoryView> {
     Ok(Json(admin.add_directory(spec).await?))
 }
 
-async fn directory(Asked(admin): Asked, Path(name): Path<String>) -> Answer<DirectoryView> {
+async fn directory(Asked(admin): Asked, Path(name): Path<String>) -> JsonResult<DirectoryView> {
     Ok(Json(admin.directory(&name).await?))
 }
 
@@ -296,7 +296,7 @@ async fn edit_directory(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(edit): Json<DirectoryEdit>,
-) -> Answer<DirectoryView> {
+) -> JsonResult<DirectoryView> {
     Ok(Json(admin.edit_directory(&name, edit).await?))
 }
 
@@ -304,57 +304,66 @@ async fn test_directory(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(test): Json<DirectoryTest>,
-) -> Answer<Vec<DirectoryReport>> {
+) -> JsonResult<Vec<DirectoryReport>> {
     Ok(Json(admin.test_directory(&name, test).await?))
 }
 
-async fn directory_advice(Asked(admin): Asked, Path(name): Path<String>) -> Answer<Vec<String>> {
+async fn directory_advice(
+    Asked(admin): Asked,
+    Path(name): Path<String>,
+) -> JsonResult<Vec<String>> {
     Ok(Json(admin.directory_advice(&name).await?))
 }
 
-async fn people(Asked(admin): Asked, Path(name): Path<String>) -> Answer<Vec<Person>> {
+async fn people(Asked(admin): Asked, Path(name): Path<String>) -> JsonResult<Vec<Person>> {
     Ok(Json(admin.people(&name).await?))
 }
 
-async fn dictionaries(Asked(admin): Asked) -> Answer<Vec<DictionaryView>> {
+async fn dictionaries(Asked(admin): Asked) -> JsonResult<Vec<DictionaryView>> {
     Ok(Json(admin.dictionaries().await?))
 }
 
-async fn recordings(Asked(admin): Asked) -> Answer<Vec<RecordingView>> {
+async fn recordings(Asked(admin): Asked) -> JsonResult<Vec<RecordingView>> {
     Ok(Json(admin.recordings().await?))
 }
 
 async fn find_attributes(
     Asked(admin): Asked,
     Path(text): Path<String>,
-) -> Answer<Vec<AttributeView>> {
+) -> JsonResult<Vec<AttributeView>> {
     Ok(Json(admin.find_attributes(&text).await?))
 }
 
-async fn providers(Asked(admin): Asked) -> Answer<Vec<ProviderView>> {
+async fn providers(Asked(admin): Asked) -> JsonResult<Vec<ProviderView>> {
     Ok(Json(admin.providers().await?))
 }
 
-async fn settings_history(Asked(admin): Asked) -> Answer<Vec<SettingsChangeView>> {
+async fn settings_history(Asked(admin): Asked) -> JsonResult<Vec<SettingsChangeView>> {
     Ok(Json(admin.settings_history().await?))
 }
 
-async fn audit(Asked(admin): Asked, Query(query): Query<AuditQuery>) -> Answer<AuditPage> {
+async fn audit(Asked(admin): Asked, Query(query): Query<AuditQuery>) -> JsonResult<AuditPage> {
     Ok(Json(admin.audit(query).await?))
 }
 
-async fn roles(Asked(admin): Asked) -> Answer<Vec<RoleView>> {
+async fn roles(Asked(admin): Asked) -> JsonResult<Vec<RoleView>> {
     Ok(Json(admin.roles().await?))
 }
 
-async fn administrators(Asked(admin): Asked) -> Answer<Vec<AdministratorView>> {
+async fn administrators(Asked(admin): Asked) -> JsonResult<Vec<AdministratorView>> {
     Ok(Json(admin.administrators().await?))
 }
 
-async fn attempts(Asked(admin): Asked, Query(query): Query<AttemptQuery>) -> Answer<AttemptsPage> {
+async fn attempts(
+    Asked(admin): Asked,
+    Query(query): Query<AttemptQuery>,
+) -> JsonResult<AttemptsPage> {
     Ok(Json(admin.attempts(query).await?))
 }
 
-async fn events(Asked(admin): Asked, Query(query): Query<EventQuery>) -> Answer<Vec<EventView>> {
+async fn events(
+    Asked(admin): Asked,
+    Query(query): Query<EventQuery>,
+) -> JsonResult<Vec<EventView>> {
     Ok(Json(admin.events(query).await?))
 }

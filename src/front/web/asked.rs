@@ -16,7 +16,7 @@ use watchword_core::id::{RequestId, UserId};
 use super::error::ApiError;
 use super::route::{BodyDigest, Needs, Reads};
 use super::sdk::Known;
-use super::server::{Caller, Source};
+use super::server::{LocalProcess, Source};
 
 /// The administrator in whose name the request is made.
 const AS: &str = "watchword-as";
@@ -64,7 +64,7 @@ impl FromRequestParts<Admin> for Asked {
             // Names may hold letters of all kinds.
             Some(String::from_utf8_lossy(value.as_bytes()).into_owned())
         };
-        let caller = parts.extensions.get::<ConnectInfo<Caller>>();
+        let caller = parts.extensions.get::<ConnectInfo<LocalProcess>>();
         let name = caller.map_or_else(String::new, |ConnectInfo(caller)| caller.name());
         let known = parts.extensions.get::<Known>().map(|Known(actor)| actor.clone());
         let is_remote = known.is_some();

@@ -20,6 +20,9 @@ pub struct ErrorBody {
     pub message: String,
 }
 
+/// What a handler returns.
+pub(super) type ApiResult<T> = Result<T, ApiError>;
+
 /// An error of a handler.
 pub(super) struct ApiError {
     status: StatusCode,

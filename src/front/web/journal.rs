@@ -11,7 +11,7 @@ use axum::response::Response;
 use serde_json::Value;
 use watchword_core::name::UserName;
 
-use super::server::Caller;
+use super::server::LocalProcess;
 
 /// Requests that look like a change but are none, or that are one step of many and are logged
 /// elsewhere.
@@ -38,7 +38,7 @@ pub(super) async fn tell(
     if parts.method.is_safe() || is_trial || TOLD_NOT.contains(&path.as_str()) {
         return next.run(Request::from_parts(parts, body)).await;
     }
-    let by = parts.extensions.get::<ConnectInfo<Caller>>();
+    let by = parts.extensions.get::<ConnectInfo<LocalProcess>>();
     let by = by.map_or_else(String::new, |ConnectInfo(caller)| caller.name());
     let method = parts.method.clone();
     // The body has arrived completely, and its length was checked.

@@ -126,7 +126,7 @@ impl Sender for Source {
     }
 }
 
-impl Sender for ConnectInfo<Caller> {
+impl Sender for ConnectInfo<LocalProcess> {
     fn address(&self) -> Option<IpAddr> {
         None
     }
@@ -139,14 +139,14 @@ impl Sender for ConnectInfo<Caller> {
 /// The process at the other end of a Unix socket. Each request over such a socket carries it as an
 /// extension.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Caller {
+pub(super) struct LocalProcess {
     uid: Option<u32>,
     /// The user who has logged in to the host, if it is another one. Administrators often become
     /// root with sudo.
     login: Option<u32>,
 }
 
-impl Caller {
+impl LocalProcess {
     fn of(stream: &UnixStream) -> Self {
         let Ok(credentials) = stream.peer_cred() else { return Self { uid: None, login: None } };
         let uid = credentials.uid();
@@ -319,7 +319,7 @@ impl Server {
         let (stream, source) = match arrival {
             Arrival::Tcp(stream, source) => (stream, Source(source)),
             Arrival::Unix(stream) => {
-                let caller = ConnectInfo(Caller::of(&stream));
+                let caller = ConnectInfo(LocalProcess::of(&stream));
                 self.serve_connection(stream, (caller, None), visit, stop).await;
                 return Ok(());
             }

@@ -20,7 +20,7 @@ pub enum Pkcs11Error {
         /// The library.
         path: PathBuf,
         /// Its answer.
-        source: Answer,
+        source: ReturnValue,
     },
     /// No token has the label.
     #[error("PKCS#11 module {module} knows no token {token}")]
@@ -44,7 +44,7 @@ pub enum Pkcs11Error {
         /// Its label.
         token: String,
         /// Its answer.
-        source: Answer,
+        source: ReturnValue,
     },
     /// This program cannot use the token.
     #[error("PKCS#11 token {0} cannot do AES-GCM (CKM_AES_GCM)")]
@@ -68,7 +68,7 @@ pub enum Pkcs11Error {
         /// The file with the PIN.
         pin_file: PathBuf,
         /// Its answer.
-        source: Answer,
+        source: ReturnValue,
     },
     /// The token takes no PIN any more.
     #[error("the PIN of PKCS#11 token {0} is locked; have its security officer set a new one")]
@@ -125,7 +125,7 @@ pub enum Pkcs11Error {
         /// The key's label.
         key: String,
         /// The answer of the token.
-        source: Answer,
+        source: ReturnValue,
     },
     /// The key does not decrypt: it is another key, or the data key is damaged, or the token has a
     /// problem of its own. Not every token says which.
@@ -136,15 +136,15 @@ pub enum Pkcs11Error {
         /// The key's label.
         key: String,
         /// The answer of the token.
-        source: Answer,
+        source: ReturnValue,
     },
 }
 
 /// The answer of a module. The library's own text for it is a paragraph from the standard.
 #[derive(Debug)]
-pub struct Answer(pub(super) Error);
+pub struct ReturnValue(pub(super) Error);
 
-impl fmt::Display for Answer {
+impl fmt::Display for ReturnValue {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.0 {
             Error::Pkcs11(answer, function) => write!(f, "C_{function:?} answers {answer:?}"),
@@ -155,4 +155,4 @@ impl fmt::Display for Answer {
     }
 }
 
-impl std::error::Error for Answer {}
+impl std::error::Error for ReturnValue {}

@@ -21,8 +21,8 @@ use cryptoki::slot::Slot;
 use cryptoki::types::AuthPin;
 use zeroize::Zeroizing;
 
-use error::Answer;
 pub use error::Pkcs11Error;
+use error::ReturnValue;
 
 use super::Owner;
 use super::private_file::read_private;
@@ -50,7 +50,7 @@ pub(super) fn seal(
             let Pkcs11Config { token, key, .. } = config.clone();
             match error {
                 Error::Pkcs11(RvError::MechanismInvalid, _) => Pkcs11Error::NoGcm(token),
-                error => Pkcs11Error::Seal { token, key, source: Answer(error) },
+                error => Pkcs11Error::Seal { token, key, source: ReturnValue(error) },
             }
         })
     })?;
@@ -70,7 +70,7 @@ pub(super) fn open(
         let Pkcs11Config { token, key, .. } = config.clone();
         match error {
             Error::Pkcs11(RvError::MechanismInvalid, _) => Pkcs11Error::NoGcm(token),
-            error => Pkcs11Error::Open { token, key, source: Answer(error) },
+            error => Pkcs11Error::Open { token, key, source: ReturnValue(error) },
         }
     };
     let (iv, text) = sealed.split_first_chunk().ok_or_else(|| failed(Error::InvalidValue))?;
@@ -113,7 +113,8 @@ fn with_key<T>(
 ) -> Result<T, Pkcs11Error> {
     let pin = read_pin(config)?;
     let _alone = IN_USE.lock().unwrap_or_else(PoisonError::into_inner);
-    let failed = |error| Pkcs11Error::Module { path: config.module.clone(), source: Answer(error) };
+    let failed =
+        |error| Pkcs11Error::Module { path: config.module.clone(), source: ReturnValue(error) };
     let module = load(&config.module).map_err(failed)?;
     let done = find_token(&module, config).and_then(|slot| {
         let session = log_in(&module, slot, config, &pin)?;
@@ -122,7 +123,7 @@ fn with_key<T>(
     });
     // Ends the session, too. Nothing depends on its success: the work is done or it is not.
     if let Err(error) = module.finalize() {
-        tracing::debug!(error = %Answer(error), "a PKCS#11 module does not end in order");
+        tracing::debug!(error = %ReturnValue(error), "a PKCS#11 module does not end in order");
     }
     done
 }
@@ -158,7 +159,7 @@ fn find_token(module: &Pkcs11, config: &Pkcs11Config) -> Result<Slot, Pkcs11Erro
     let path = || config.module.clone();
     let slots = module
         .get_slots_with_token()
-        .map_err(|error| Pkcs11Error::Module { path: path(), source: Answer(error) })?;
+        .map_err(|error| Pkcs11Error::Module { path: path(), source: ReturnValue(error) })?;
     // A slot that gives no information may be somebody else's. If it is ours, its token will be
     // reported as missing.
     let about =
@@ -182,7 +183,7 @@ fn find_token(module: &Pkcs11, config: &Pkcs11Config) -> Result<Slot, Pkcs11Erro
     match module.get_mechanism_info(slot, MechanismType::AES_GCM) {
         Ok(about) if about.encrypt() && about.decrypt() => Ok(slot),
         Ok(_) | Err(Error::Pkcs11(RvError::MechanismInvalid, _)) => Err(Pkcs11Error::NoGcm(token)),
-        Err(error) => Err(Pkcs11Error::Token { token, source: Answer(error) }),
+        Err(error) => Err(Pkcs11Error::Token { token, source: ReturnValue(error) }),
     }
 }
 
@@ -195,12 +196,12 @@ fn log_in(
     let Pkcs11Config { token, pin_file, .. } = config.clone();
     let session = match module.open_ro_session(slot) {
         Ok(session) => session,
-        Err(error) => return Err(Pkcs11Error::Token { token, source: Answer(error) }),
+        Err(error) => return Err(Pkcs11Error::Token { token, source: ReturnValue(error) }),
     };
     match session.login(UserType::User, Some(pin)) {
         Ok(()) => Ok(session),
         Err(Error::Pkcs11(RvError::PinLocked, _)) => Err(Pkcs11Error::PinLocked(token)),
-        Err(error) => Err(Pkcs11Error::PinRefused { token, pin_file, source: Answer(error) }),
+        Err(error) => Err(Pkcs11Error::PinRefused { token, pin_file, source: ReturnValue(error) }),
     }
 }
 
@@ -213,7 +214,7 @@ fn find_key(session: &Session, config: &Pkcs11Config) -> Result<ObjectHandle, Pk
         Attribute::Token(true),
         Attribute::Label(key.as_bytes().to_vec()),
     ];
-    let failed = |error| Pkcs11Error::Token { token: token.clone(), source: Answer(error) };
+    let failed = |error| Pkcs11Error::Token { token: token.clone(), source: ReturnValue(error) };
     let found = session.find_objects(&wanted).map_err(failed)?;
     let handle = match *found.as_slice() {
         [only] => only,
@@ -279,6 +280,6 @@ mod tests {
     #[test]
     fn answers_are_short() {
         let answer = Error::Pkcs11(RvError::GeneralError, Function::Decrypt);
-        assert_eq!(Answer(answer).to_string(), "C_Decrypt answers GeneralError");
+        assert_eq!(ReturnValue(answer).to_string(), "C_Decrypt answers GeneralError");
     }
 }

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use super::data_type::DataType;
-use super::problem::Place;
+use super::problem::Location;
 
 /// The number of an attribute, which says where it is in a packet.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -61,7 +61,7 @@ pub struct Definition {
     /// Whether it may have a tag before its value (RFC 2868 section 3).
     pub has_tag: bool,
     /// The numbers of named values, by name in lower case, and the lines that define them.
-    pub(super) values: BTreeMap<String, (u64, Place)>,
+    pub(super) values: BTreeMap<String, (u64, Location)>,
     /// The names of values, by number.
     pub(super) value_names: BTreeMap<u64, String>,
 }

@@ -17,7 +17,7 @@ pub struct DictionaryError {
 
 /// A line in one of the files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Place {
+pub(super) struct Location {
     /// Number of the file; 0 is the built-in table.
     pub(super) file: usize,
     /// The line, from 1.

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use super::data_type::DataType;
 use super::definition::{Definition, Number, VendorFormat};
 use super::line::{AttributeLine, Line};
-use super::problem::{DictionaryError, Note, Place, Problem};
+use super::problem::{DictionaryError, Location, Note, Problem};
 use super::{DICTIONARY_LINES_MAX, Dictionary};
 
 const VALUE_OF_NO_NUMBER: &str = "a VALUE of what is no number is passed over";
@@ -20,12 +20,12 @@ const BUILT_IN: usize = 0;
 
 /// A dictionary under construction.
 pub(super) struct Reader<'a> {
-    files: Vec<(&'a str, Vec<(Place, Line<'a>)>)>,
+    files: Vec<(&'a str, Vec<(Location, Line<'a>)>)>,
     notes: Vec<Note>,
     /// The lines that define vendors and attributes, by names in lower case.
-    vendors: BTreeMap<String, (u32, Place)>,
-    places: BTreeMap<String, Place>,
-    formats: BTreeMap<u32, Place>,
+    vendors: BTreeMap<String, (u32, Location)>,
+    places: BTreeMap<String, Location>,
+    formats: BTreeMap<u32, Location>,
     dictionary: Dictionary,
 }
 
@@ -55,7 +55,7 @@ impl<'a> Reader<'a> {
                 Line::PassedOver(text) => {
                     self.notes.push(Note { file: name.to_owned(), line: number, text });
                 }
-                line => lines.push((Place { file, line: number }, line)),
+                line => lines.push((Location { file, line: number }, line)),
             }
         }
         self.files.push((name, lines));
@@ -65,7 +65,7 @@ impl<'a> Reader<'a> {
     /// Makes the dictionary from all files.
     pub(super) fn finish(mut self) -> Result<(Dictionary, Vec<Note>), DictionaryError> {
         let files = std::mem::take(&mut self.files);
-        let failed = |place: Place, problem| DictionaryError {
+        let failed = |place: Location, problem| DictionaryError {
             file: files.get(place.file).map_or_else(String::new, |(name, _)| (*name).to_owned()),
             line: place.line,
             problem,
@@ -99,7 +99,7 @@ impl<'a> Reader<'a> {
 
     fn vendor(
         &mut self,
-        place: Place,
+        place: Location,
         name: &str,
         number: u32,
         format: VendorFormat,
@@ -127,7 +127,7 @@ impl<'a> Reader<'a> {
 
     fn attribute(
         &mut self,
-        place: Place,
+        place: Location,
         line: &Line<'a>,
         open: &mut Open<'a>,
         files: &[&str],
@@ -170,7 +170,7 @@ impl<'a> Reader<'a> {
 
     fn define(
         &mut self,
-        place: Place,
+        place: Location,
         line: &AttributeLine<'_>,
         open: &Open<'_>,
         files: &[&str],
@@ -244,7 +244,7 @@ impl<'a> Reader<'a> {
 
     fn value(
         &mut self,
-        place: Place,
+        place: Location,
         attribute: &str,
         name: &str,
         number: u64,
@@ -283,14 +283,19 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    fn vendor_called(&self, name: &str) -> Result<(u32, Place), Problem> {
+    fn vendor_called(&self, name: &str) -> Result<(u32, Location), Problem> {
         let found = self.vendors.get(&name.to_ascii_lowercase()).copied();
         found.ok_or_else(|| Problem::VendorUnknown(name.to_owned()))
     }
 }
 
 /// An error, unless a line of an administrator's file contradicts the built-in table.
-fn must_be_built_in(said: Place, place: Place, name: &str, files: &[&str]) -> Result<(), Problem> {
+fn must_be_built_in(
+    said: Location,
+    place: Location,
+    name: &str,
+    files: &[&str],
+) -> Result<(), Problem> {
     if said.file == BUILT_IN && place.file != BUILT_IN {
         return Ok(());
     }

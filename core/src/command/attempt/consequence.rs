@@ -61,7 +61,7 @@ pub(super) fn settle(state: &mut State, at: Moment, command: &Conclude, verdict:
                 let unchanged = subject.fields(state);
                 tell_own(state, at, user, "user.use_bypass", subject, &unchanged);
                 let by = if command.asker == Asker::Console { BY_TEST } else { BY_USER };
-                state.note(at.now, user, &by.into(), Deed::BypassUsed);
+                state.record_event(at.now, user, &by.into(), Deed::BypassUsed);
             }
         }
         Verdict::Refused(Reason::PasswordWrong) => {

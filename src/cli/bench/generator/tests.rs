@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use super::*;
 use crate::cli::bench::lane::{Plan, Radius, Shown};
-use crate::cli::bench::responder::{Answer, Responder};
+use crate::cli::bench::responder::{Reaction, Responder};
 use watchword_radius::attribute::AttributeType;
 use watchword_radius::packet::{Code, Packet};
 use watchword_radius::password;
@@ -14,7 +14,7 @@ use watchword_radius::request::MessageAuthenticatorRule;
 use watchword_radius::secret::Secret;
 
 const SECRET: &[u8] = b"xyzzy5461";
-const ACCEPT: Answer = Answer::Reply(Code::AccessAccept);
+const ACCEPT: Reaction = Reaction::Reply(Code::AccessAccept);
 
 /// User name and counter of every request that the responder saw, in order.
 type Seen = Arc<Mutex<Vec<(String, String)>>>;
@@ -110,7 +110,7 @@ fn a_lost_request_is_sent_again_octet_by_octet() {
         let octets = request.bytes().to_vec();
         let copies: &mut u32 = lost.entry(octets).or_default();
         *copies += 1;
-        if *copies < 3 { Answer::Silence } else { ACCEPT }
+        if *copies < 3 { Reaction::Silence } else { ACCEPT }
     });
     let counts = setup.run(&server, 2, 4).tally.measured;
     assert_eq!((counts.accepts, counts.retransmissions, counts.unknown), (4, 8, 0));
@@ -122,7 +122,7 @@ fn an_unanswered_passcode_is_skipped() {
     let mut first = None;
     let server = Responder::start(SECRET, move |request, _| {
         let (_, passcode) = seen_by(request);
-        if *first.get_or_insert(passcode.clone()) == passcode { Answer::Silence } else { ACCEPT }
+        if *first.get_or_insert(passcode.clone()) == passcode { Reaction::Silence } else { ACCEPT }
     });
     let counts = setup.run(&server, 1, 2).tally.measured;
     assert_eq!((counts.accepts, counts.unknown, counts.retransmissions), (1, 1, 2));
@@ -134,7 +134,7 @@ fn a_forged_reply_is_wrong_and_the_login_goes_on_waiting() {
     let setup = Setup::new("hotp", 2);
     let mut is_first = true;
     let server = Responder::start(SECRET, move |_, _| {
-        if std::mem::take(&mut is_first) { Answer::Forged } else { ACCEPT }
+        if std::mem::take(&mut is_first) { Reaction::Forged } else { ACCEPT }
     });
     let tally = setup.run(&server, 1, 2).tally;
     assert_eq!((tally.measured.accepts, tally.wrong), (2, 1));
@@ -146,7 +146,7 @@ fn a_second_reply_is_extra_unless_it_contradicts_the_first() {
     let replies = |second| {
         let setup = Setup::new("hotp", 50);
         let server =
-            Responder::start(SECRET, move |_, _| Answer::Twice(Code::AccessAccept, second));
+            Responder::start(SECRET, move |_, _| Reaction::Twice(Code::AccessAccept, second));
         let tally = setup.run(&server, 1, 50).tally;
         (tally.measured.accepts, tally.extra > 0, tally.wrong > 0)
     };
@@ -159,8 +159,8 @@ fn a_second_reply_is_extra_unless_it_contradicts_the_first() {
 fn rejects_and_challenges_are_told_apart() {
     let setup = Setup::new("hotp", 2);
     let server = Responder::start(SECRET, |request, _| match seen_by(request).0.as_str() {
-        "u0" => Answer::Reply(Code::AccessReject),
-        _ => Answer::Reply(Code::AccessChallenge),
+        "u0" => Reaction::Reply(Code::AccessReject),
+        _ => Reaction::Reply(Code::AccessChallenge),
     });
     let tally = setup.run(&server, 1, 2).tally;
     assert_eq!((tally.measured.rejects, tally.measured.challenges), (1, 1));
@@ -200,7 +200,7 @@ fn an_interrupt_ends_a_run_without_waiting_for_replies() {
     let raised = interrupt.clone();
     let server = Responder::start(SECRET, move |_, _| {
         raised.raise();
-        Answer::Silence
+        Reaction::Silence
     });
     let hour = Extent::Time(Duration::from_secs(3_600));
     let outcome = setup.measure(&server, 3, hour, &interrupt);

@@ -13,7 +13,7 @@ use watchword_admin::CallerView;
 use super::part::{Action, Actions, Card, Form, Part, Prose, Text, boxed, sentence};
 use super::{Needs, SECTIONS};
 use crate::Site;
-use crate::nodes::{Caller, Problem};
+use crate::nodes::{Api, Problem};
 use crate::page::{Page, Shown, show_as};
 use crate::visitor::Visitor;
 
@@ -93,7 +93,7 @@ impl Desk {
         Ok(Fields(fields))
     }
 
-    pub(super) fn api(&self) -> Caller<'_> {
+    pub(super) fn api(&self) -> Api<'_> {
         self.visitor.api()
     }
 

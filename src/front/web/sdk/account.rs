@@ -9,12 +9,10 @@ use watchword_admin::{
 };
 
 use super::super::asked::{Asked, Stranger};
-use super::super::error::ApiError;
+use super::super::error::ApiResult;
 use super::super::request::{Json, Nothing, Path, Query};
 use super::list::{Created, List};
 use super::operations::Table;
-
-type Answer<T> = Result<T, ApiError>;
 
 /// What needs no session.
 pub(super) fn open(table: Table) -> Table {
@@ -48,7 +46,7 @@ pub(super) fn add(table: Table) -> Table {
         .delete("/account/sessions/{id}", None, "End one of them", end_own_session)
 }
 
-async fn portal(Stranger(admin): Stranger) -> Answer<Json<watchword_admin::PortalView>> {
+async fn portal(Stranger(admin): Stranger) -> ApiResult<Json<watchword_admin::PortalView>> {
     Ok(Json(admin.portal().await?))
 }
 
@@ -63,30 +61,33 @@ struct Objection {
 async fn object(
     Stranger(admin): Stranger,
     Json(Objection { link }): Json<Objection>,
-) -> Answer<StatusCode> {
+) -> ApiResult<StatusCode> {
     admin.object(&link).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-async fn account(Asked(admin): Asked) -> Answer<Json<AccountView>> {
+async fn account(Asked(admin): Asked) -> ApiResult<Json<AccountView>> {
     Ok(Json(admin.account().await?))
 }
 
 async fn edit_account(
     Asked(admin): Asked,
     Json(edit): Json<AccountEdit>,
-) -> Answer<Json<AccountView>> {
+) -> ApiResult<Json<AccountView>> {
     Ok(Json(admin.edit_account(edit).await?))
 }
 
-async fn reassure(Asked(admin): Asked, Json(shown): Json<Reassurance>) -> Answer<Json<LoginView>> {
+async fn reassure(
+    Asked(admin): Asked,
+    Json(shown): Json<Reassurance>,
+) -> ApiResult<Json<LoginView>> {
     Ok(Json(admin.reassure(shown).await?))
 }
 
 async fn enrol(
     Asked(admin): Asked,
     Json(spec): Json<EnrolmentSpec>,
-) -> Answer<Created<EnrolmentView>> {
+) -> ApiResult<Created<EnrolmentView>> {
     Ok(Created(admin.enrol(spec).await?))
 }
 
@@ -103,7 +104,7 @@ async fn enrolment(
     Asked(admin): Asked,
     Path(id): Path<String>,
     Query(Wait { wait }): Query<Wait>,
-) -> Answer<Json<EnrolmentView>> {
+) -> ApiResult<Json<EnrolmentView>> {
     Ok(Json(admin.enrolment(&id, wait).await?))
 }
 
@@ -111,16 +112,16 @@ async fn answer_enrolment(
     Asked(admin): Asked,
     Path(id): Path<String>,
     Json(answer): Json<EnrolmentAnswer>,
-) -> Answer<Json<EnrolmentView>> {
+) -> ApiResult<Json<EnrolmentView>> {
     Ok(Json(admin.answer_enrolment(&id, answer).await?))
 }
 
-async fn cancel_enrolment(Asked(admin): Asked, Path(id): Path<String>) -> Answer<StatusCode> {
+async fn cancel_enrolment(Asked(admin): Asked, Path(id): Path<String>) -> ApiResult<StatusCode> {
     admin.cancel_enrolment(&id).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-async fn passkey(Asked(admin): Asked) -> Answer<Json<PasskeyOptions>> {
+async fn passkey(Asked(admin): Asked) -> ApiResult<Json<PasskeyOptions>> {
     Ok(Json(admin.passkey_options().await?))
 }
 
@@ -137,42 +138,48 @@ async fn remove_own_method(
     Asked(admin): Asked,
     Path(id): Path<String>,
     Query(Removal { lost }): Query<Removal>,
-) -> Answer<StatusCode> {
+) -> ApiResult<StatusCode> {
     admin.remove_own(&id, lost).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-async fn own_codes(Asked(admin): Asked, Nothing: Nothing) -> Answer<Created<Sheet>> {
+async fn own_codes(Asked(admin): Asked, Nothing: Nothing) -> ApiResult<Created<Sheet>> {
     Ok(Created(admin.own_codes().await?))
 }
 
-async fn own_questions(Asked(admin): Asked, Json(spec): Json<QuestionsSpec>) -> Answer<StatusCode> {
+async fn own_questions(
+    Asked(admin): Asked,
+    Json(spec): Json<QuestionsSpec>,
+) -> ApiResult<StatusCode> {
     admin.own_questions(spec).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-async fn own_bypass(Asked(admin): Asked, Json(spec): Json<OwnBypass>) -> Answer<Json<AccountView>> {
+async fn own_bypass(
+    Asked(admin): Asked,
+    Json(spec): Json<OwnBypass>,
+) -> ApiResult<Json<AccountView>> {
     Ok(Json(admin.own_bypass(spec).await?))
 }
 
-async fn end_own_bypass(Asked(admin): Asked) -> Answer<Json<AccountView>> {
+async fn end_own_bypass(Asked(admin): Asked) -> ApiResult<Json<AccountView>> {
     Ok(Json(admin.end_own_bypass().await?))
 }
 
-async fn own_logins(Asked(admin): Asked) -> Answer<List<AttemptView>> {
+async fn own_logins(Asked(admin): Asked) -> ApiResult<List<AttemptView>> {
     Ok(List::whole(admin.own_logins(50).await?))
 }
 
-async fn disown_login(Asked(admin): Asked, Path(number): Path<u64>) -> Answer<StatusCode> {
+async fn disown_login(Asked(admin): Asked, Path(number): Path<u64>) -> ApiResult<StatusCode> {
     admin.disown_login(number).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-async fn own_sessions(Asked(admin): Asked) -> Answer<List<SessionView>> {
+async fn own_sessions(Asked(admin): Asked) -> ApiResult<List<SessionView>> {
     Ok(List::whole(admin.own_sessions().await?))
 }
 
-async fn end_own_session(Asked(admin): Asked, Path(id): Path<String>) -> Answer<StatusCode> {
+async fn end_own_session(Asked(admin): Asked, Path(id): Path<String>) -> ApiResult<StatusCode> {
     admin.end_own_session(&id).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -147,7 +147,7 @@ impl InPath for u64 {
 }
 
 /// What a handler answers.
-pub(crate) trait Answer {
+pub(crate) trait DescribedResponse {
     fn sketch(sketch: &mut Sketch<'_>);
 }
 
@@ -156,45 +156,45 @@ fn answers<T: JsonSchema>(sketch: &mut Sketch<'_>, status: StatusCode) {
     sketch.answer = Some((status, json!({ "application/json": { "schema": schema } })));
 }
 
-impl<T: JsonSchema> Answer for Json<T> {
+impl<T: JsonSchema> DescribedResponse for Json<T> {
     fn sketch(sketch: &mut Sketch<'_>) {
         answers::<T>(sketch, StatusCode::OK);
     }
 }
 
-impl<T: JsonSchema> Answer for List<T> {
+impl<T: JsonSchema> DescribedResponse for List<T> {
     fn sketch(sketch: &mut Sketch<'_>) {
         answers::<List<T>>(sketch, StatusCode::OK);
     }
 }
 
-impl<T: JsonSchema> Answer for Created<T> {
+impl<T: JsonSchema> DescribedResponse for Created<T> {
     fn sketch(sketch: &mut Sketch<'_>) {
         answers::<T>(sketch, StatusCode::CREATED);
     }
 }
 
-impl<T: JsonSchema> Answer for Tagged<T> {
+impl<T: JsonSchema> DescribedResponse for Tagged<T> {
     fn sketch(sketch: &mut Sketch<'_>) {
         answers::<T>(sketch, StatusCode::OK);
         sketch.is_versioned = true;
     }
 }
 
-impl Answer for StatusCode {
+impl DescribedResponse for StatusCode {
     fn sketch(sketch: &mut Sketch<'_>) {
         sketch.answer = Some((Self::NO_CONTENT, Value::Null));
     }
 }
 
-impl Answer for Vec<u8> {
+impl DescribedResponse for Vec<u8> {
     fn sketch(sketch: &mut Sketch<'_>) {
         let octets = json!({ "schema": { "type": "string", "format": "binary" } });
         sketch.answer = Some((StatusCode::OK, json!({ "application/octet-stream": octets })));
     }
 }
 
-impl<T: Answer> Answer for Result<T, ApiError> {
+impl<T: DescribedResponse> DescribedResponse for Result<T, ApiError> {
     fn sketch(sketch: &mut Sketch<'_>) {
         T::sketch(sketch);
     }
@@ -211,7 +211,7 @@ macro_rules! described {
         where
             F: Fn($($argument),*) -> Fut,
             Fut: Future,
-            Fut::Output: Answer,
+            Fut::Output: DescribedResponse,
         {
             fn sketch(sketch: &mut Sketch<'_>) {
                 $($argument::sketch(sketch);)*

@@ -17,13 +17,11 @@ use watchword_core::permission::Permission::{
 };
 
 use super::super::asked::{Asked, Stranger};
-use super::super::error::ApiError;
+use super::super::error::ApiResult;
 use super::super::request::{Json, Path, Query};
 use super::list::{Created, List, Page, Tagged};
 use super::merge::{Patch, Put};
 use super::operations::Table;
-
-type Answer<T> = Result<T, ApiError>;
 
 /// What needs no key.
 pub(super) fn open() -> Table {
@@ -143,14 +141,17 @@ pub(super) fn add(table: Table) -> Table {
         .post("/test", HelpUsers, "Try a login, step by step", test_login)
 }
 
-async fn sign_in(Stranger(admin): Stranger, Json(sign_in): Json<SignIn>) -> Answer<Json<SignedIn>> {
+async fn sign_in(
+    Stranger(admin): Stranger,
+    Json(sign_in): Json<SignIn>,
+) -> ApiResult<Json<SignedIn>> {
     Ok(Json(admin.sign_in(sign_in).await?))
 }
 
 async fn authenticate(
     Asked(admin): Asked,
     Json(login): Json<LoginSpec>,
-) -> Answer<Created<LoginView>> {
+) -> ApiResult<Created<LoginView>> {
     Ok(Created(admin.log_in(login).await?))
 }
 
@@ -167,7 +168,7 @@ async fn authentication(
     Asked(admin): Asked,
     Path(id): Path<String>,
     Query(Wait { wait }): Query<Wait>,
-) -> Answer<Json<LoginView>> {
+) -> ApiResult<Json<LoginView>> {
     Ok(Json(admin.login(&id, wait).await?))
 }
 
@@ -175,21 +176,21 @@ async fn answer_authentication(
     Asked(admin): Asked,
     Path(id): Path<String>,
     Json(answer): Json<LoginAnswer>,
-) -> Answer<Json<LoginView>> {
+) -> ApiResult<Json<LoginView>> {
     Ok(Json(admin.answer_login(&id, answer).await?))
 }
 
 async fn cancel_authentication(
     Asked(admin): Asked,
     Path(id): Path<String>,
-) -> Answer<Json<LoginView>> {
+) -> ApiResult<Json<LoginView>> {
     Ok(Json(admin.cancel_login(&id).await?))
 }
 
 async fn confirm(
     Asked(admin): Asked,
     Json(event): Json<ConfirmationSpec>,
-) -> Answer<Created<ConfirmationView>> {
+) -> ApiResult<Created<ConfirmationView>> {
     Ok(Created(admin.confirm(event).await?))
 }
 
@@ -197,14 +198,14 @@ async fn confirmation(
     Asked(admin): Asked,
     Path(id): Path<String>,
     Query(Wait { wait }): Query<Wait>,
-) -> Answer<Json<ConfirmationView>> {
+) -> ApiResult<Json<ConfirmationView>> {
     Ok(Json(admin.confirmation(&id, wait).await?))
 }
 
 async fn cancel_confirmation(
     Asked(admin): Asked,
     Path(id): Path<String>,
-) -> Answer<Json<ConfirmationView>> {
+) -> ApiResult<Json<ConfirmationView>> {
     Ok(Json(admin.cancel_confirmation(&id).await?))
 }
 
@@ -217,7 +218,7 @@ async fn verify_caller(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(NoFields {}): Json<NoFields>,
-) -> Answer<Created<ConfirmationView>> {
+) -> ApiResult<Created<ConfirmationView>> {
     Ok(Created(admin.verify_caller(&name).await?))
 }
 
@@ -225,7 +226,7 @@ async fn verification(
     Asked(admin): Asked,
     Path((name, id)): Path<(String, String)>,
     Query(Wait { wait }): Query<Wait>,
-) -> Answer<Json<ConfirmationView>> {
+) -> ApiResult<Json<ConfirmationView>> {
     Ok(Json(admin.verification(&name, &id, wait).await?))
 }
 
@@ -233,23 +234,23 @@ async fn test_phone(
     Asked(admin): Asked,
     Path(id): Path<String>,
     Json(NoFields {}): Json<NoFields>,
-) -> Answer<Json<ProviderReport>> {
+) -> ApiResult<Json<ProviderReport>> {
     Ok(Json(admin.test_phone(&id).await?))
 }
 
 async fn list_users(
     Asked(admin): Asked,
     Query(filter): Query<UserFilter>,
-) -> Answer<List<UserView>> {
+) -> ApiResult<List<UserView>> {
     let found = admin.find_users(filter).await?;
     Ok(List::page(found.users, found.next))
 }
 
-async fn add_user(Asked(admin): Asked, Json(spec): Json<UserSpec>) -> Answer<Created<UserView>> {
+async fn add_user(Asked(admin): Asked, Json(spec): Json<UserSpec>) -> ApiResult<Created<UserView>> {
     Ok(Created(admin.add_user(spec).await?))
 }
 
-async fn show_user(Asked(admin): Asked, Path(name): Path<String>) -> Answer<Tagged<UserView>> {
+async fn show_user(Asked(admin): Asked, Path(name): Path<String>) -> ApiResult<Tagged<UserView>> {
     let version = admin.version(Versioned::User(&name)).await?;
     Ok(Tagged(version, admin.user(&name).await?))
 }
@@ -258,7 +259,7 @@ async fn edit_user(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Patch(edit): Patch<UserEdit>,
-) -> Answer<Tagged<UserView>> {
+) -> ApiResult<Tagged<UserView>> {
     // The tag is read before the record, so that nobody overwrites a change that it does not show.
     let name = admin.edit_user(&name, edit).await?.username;
     show_user(Asked(admin), Path(name)).await
@@ -268,7 +269,7 @@ async fn replace_user(
     asked: Asked,
     name: Path<String>,
     Put(edit): Put<UserEdit>,
-) -> Answer<Tagged<UserView>> {
+) -> ApiResult<Tagged<UserView>> {
     edit_user(asked, name, Patch(edit)).await
 }
 
@@ -286,7 +287,7 @@ pub(crate) async fn delete_user(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Query(Deletion { erase }): Query<Deletion>,
-) -> Answer<StatusCode> {
+) -> ApiResult<StatusCode> {
     match erase {
         true => admin.erase_person(&name).await?,
         false => admin.delete_user(&name).await?,
@@ -297,7 +298,7 @@ pub(crate) async fn delete_user(
 pub(crate) async fn personal_data(
     Asked(admin): Asked,
     Path(name): Path<String>,
-) -> Answer<Json<PersonalData>> {
+) -> ApiResult<Json<PersonalData>> {
     Ok(Json(admin.personal_data(&name).await?))
 }
 
@@ -305,7 +306,7 @@ pub(crate) async fn edit_names(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(edit): Json<NamesEdit>,
-) -> Answer<Json<UserView>> {
+) -> ApiResult<Json<UserView>> {
     Ok(Json(admin.edit_names(&name, edit).await?))
 }
 
@@ -313,7 +314,7 @@ pub(crate) async fn block_user(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(spec): Json<BlockSpec>,
-) -> Answer<Json<UserView>> {
+) -> ApiResult<Json<UserView>> {
     Ok(Json(admin.block_user(&name, spec).await?))
 }
 
@@ -331,7 +332,7 @@ pub(crate) async fn unblock_user(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Query(why): Query<Why>,
-) -> Answer<Json<UserView>> {
+) -> ApiResult<Json<UserView>> {
     Ok(Json(admin.unblock_user(&name, &why.reason).await?))
 }
 
@@ -339,14 +340,14 @@ pub(crate) async fn bypass_user(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(spec): Json<BypassSpec>,
-) -> Answer<Json<UserView>> {
+) -> ApiResult<Json<UserView>> {
     Ok(Json(admin.bypass_user(&name, spec).await?))
 }
 
 pub(crate) async fn withdraw_bypass(
     Asked(admin): Asked,
     Path(name): Path<String>,
-) -> Answer<Json<UserView>> {
+) -> ApiResult<Json<UserView>> {
     Ok(Json(admin.withdraw_bypass(&name).await?))
 }
 
@@ -354,18 +355,18 @@ pub(crate) async fn set_pin(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(spec): Json<PinSpec>,
-) -> Answer<Json<PinView>> {
+) -> ApiResult<Json<PinView>> {
     Ok(Json(admin.set_pin(&name, spec).await?))
 }
 
 pub(crate) async fn remove_pin(
     Asked(admin): Asked,
     Path(name): Path<String>,
-) -> Answer<Json<UserView>> {
+) -> ApiResult<Json<UserView>> {
     Ok(Json(admin.remove_pin(&name).await?))
 }
 
-async fn end_sessions(Asked(admin): Asked, Path(name): Path<String>) -> Answer<StatusCode> {
+async fn end_sessions(Asked(admin): Asked, Path(name): Path<String>) -> ApiResult<StatusCode> {
     admin.end_sessions(&name).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -383,18 +384,21 @@ async fn import_users(
     Asked(admin): Asked,
     Query(trial): Query<Trial>,
     Json(rows): Json<Vec<ImportRow>>,
-) -> Answer<List<RowOutcome>> {
+) -> ApiResult<List<RowOutcome>> {
     Ok(List::whole(admin.import_users(rows, trial.dry_run).await?))
 }
 
 async fn compare_users(
     Asked(admin): Asked,
     Json(comparison): Json<Comparison>,
-) -> Answer<List<Vec<String>>> {
+) -> ApiResult<List<Vec<String>>> {
     Ok(List::whole(admin.compare_users(comparison).await?))
 }
 
-async fn list_methods(Asked(admin): Asked, Path(name): Path<String>) -> Answer<List<DeviceView>> {
+async fn list_methods(
+    Asked(admin): Asked,
+    Path(name): Path<String>,
+) -> ApiResult<List<DeviceView>> {
     Ok(List::whole(admin.user(&name).await?.devices))
 }
 
@@ -402,7 +406,7 @@ async fn add_token(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(spec): Json<DeviceSpec>,
-) -> Answer<Created<Enrolled>> {
+) -> ApiResult<Created<Enrolled>> {
     Ok(Created(admin.add_device(&name, spec).await?))
 }
 
@@ -410,7 +414,7 @@ async fn add_phone(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(spec): Json<PhoneSpec>,
-) -> Answer<Created<DeviceView>> {
+) -> ApiResult<Created<DeviceView>> {
     Ok(Created(admin.add_phone(&name, spec).await?))
 }
 
@@ -418,7 +422,7 @@ async fn add_codes(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(spec): Json<CodesSpec>,
-) -> Answer<Created<Sheet>> {
+) -> ApiResult<Created<Sheet>> {
     Ok(Created(admin.add_codes(&name, spec).await?))
 }
 
@@ -426,7 +430,7 @@ async fn add_questions(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(spec): Json<QuestionsSpec>,
-) -> Answer<Created<DeviceView>> {
+) -> ApiResult<Created<DeviceView>> {
     Ok(Created(admin.add_questions(&name, spec).await?))
 }
 
@@ -434,14 +438,14 @@ async fn invite(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(spec): Json<InvitationSpec>,
-) -> Answer<Created<Invitation>> {
+) -> ApiResult<Created<Invitation>> {
     Ok(Created(admin.invite_app(&name, spec).await?))
 }
 
 pub(crate) async fn remove_method(
     Asked(admin): Asked,
     Path(id): Path<String>,
-) -> Answer<StatusCode> {
+) -> ApiResult<StatusCode> {
     admin.revoke_device(&id).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -450,7 +454,7 @@ pub(crate) async fn assign_token(
     Asked(admin): Asked,
     Path(id): Path<String>,
     Json(to): Json<Assignment>,
-) -> Answer<Json<DeviceView>> {
+) -> ApiResult<Json<DeviceView>> {
     Ok(Json(admin.assign_device(&id, to).await?))
 }
 
@@ -458,11 +462,11 @@ pub(crate) async fn resync_token(
     Asked(admin): Asked,
     Path(id): Path<String>,
     Json(spec): Json<ResyncSpec>,
-) -> Answer<Json<DeviceView>> {
+) -> ApiResult<Json<DeviceView>> {
     Ok(Json(admin.resync_device(&id, spec).await?))
 }
 
-async fn list_stock(Asked(admin): Asked, Query(page): Query<Page>) -> Answer<List<DeviceView>> {
+async fn list_stock(Asked(admin): Asked, Query(page): Query<Page>) -> ApiResult<List<DeviceView>> {
     let (tokens, next) =
         admin.stock_after(page.after.as_deref(), page.limit.unwrap_or(100)).await?;
     Ok(List::page(tokens, next))
@@ -472,31 +476,31 @@ async fn import_tokens(
     Asked(admin): Asked,
     Query(trial): Query<Trial>,
     Json(rows): Json<Vec<TokenRow>>,
-) -> Answer<List<RowOutcome>> {
+) -> ApiResult<List<RowOutcome>> {
     Ok(List::whole(admin.import_tokens(rows, trial.dry_run).await?))
 }
 
 pub(crate) async fn export_tokens(
     Asked(admin): Asked,
     Json(spec): Json<ExportSpec>,
-) -> Answer<Json<ExportPage>> {
+) -> ApiResult<Json<ExportPage>> {
     Ok(Json(admin.export_tokens(spec).await?))
 }
 
-async fn list_sessions(Asked(admin): Asked) -> Answer<List<SessionView>> {
+async fn list_sessions(Asked(admin): Asked) -> ApiResult<List<SessionView>> {
     Ok(List::whole(admin.sessions().await?))
 }
 
-async fn show_caller(Asked(admin): Asked) -> Answer<Json<CallerView>> {
+async fn show_caller(Asked(admin): Asked) -> ApiResult<Json<CallerView>> {
     Ok(Json(admin.caller().await?))
 }
 
-async fn sign_out(Asked(admin): Asked) -> Answer<StatusCode> {
+async fn sign_out(Asked(admin): Asked) -> ApiResult<StatusCode> {
     admin.sign_out().await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-async fn end_session(Asked(admin): Asked, Path(id): Path<String>) -> Answer<StatusCode> {
+async fn end_session(Asked(admin): Asked, Path(id): Path<String>) -> ApiResult<StatusCode> {
     admin.end_access(&id).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -504,6 +508,6 @@ async fn end_session(Asked(admin): Asked, Path(id): Path<String>) -> Answer<Stat
 pub(crate) async fn test_login(
     Asked(admin): Asked,
     Json(login): Json<TestLogin>,
-) -> Answer<Json<TestReport>> {
+) -> ApiResult<Json<TestReport>> {
     Ok(Json(admin.test_login(login).await?))
 }

@@ -13,12 +13,10 @@ use watchword_core::permission::Permission::{
 };
 
 use super::super::asked::Asked;
-use super::super::error::ApiError;
+use super::super::error::ApiResult;
 use super::super::request::{Json, Path, Query};
 use super::list::{List, Records};
 use super::operations::Table;
-
-type Answer<T> = Result<T, ApiError>;
 
 pub(super) fn add(table: Table) -> Table {
     table
@@ -53,7 +51,7 @@ pub(super) fn add(table: Table) -> Table {
 async fn list_attempts(
     Asked(admin): Asked,
     Query(query): Query<AttemptQuery>,
-) -> Answer<Json<Records<AttemptView>>> {
+) -> ApiResult<Json<Records<AttemptView>>> {
     let wait_seconds = query.wait_seconds.map(|seconds| seconds.min(WAIT_SECONDS_MAX));
     let query = AttemptQuery { wait_seconds, ..query };
     let page = admin.attempts(query).await?;
@@ -64,7 +62,7 @@ async fn list_attempts(
 async fn list_events(
     Asked(admin): Asked,
     Query(query): Query<AuditQuery>,
-) -> Answer<Json<Records<AuditView>>> {
+) -> ApiResult<Json<Records<AuditView>>> {
     let wait_seconds = query.wait_seconds.map(|seconds| seconds.min(WAIT_SECONDS_MAX));
     let query = AuditQuery { wait_seconds, ..query };
     let page = admin.audit(query).await?;
@@ -76,40 +74,40 @@ fn next(is_full: bool, end: u64) -> Option<u64> {
     is_full.then_some(end)
 }
 
-pub(crate) async fn verify_events(Asked(admin): Asked) -> Answer<Json<IntegrityView>> {
+pub(crate) async fn verify_events(Asked(admin): Asked) -> ApiResult<Json<IntegrityView>> {
     Ok(Json(admin.verify_audit().await?))
 }
 
 async fn list_history(
     Asked(admin): Asked,
     Query(query): Query<EventQuery>,
-) -> Answer<List<EventView>> {
+) -> ApiResult<List<EventView>> {
     Ok(List::whole(admin.events(query).await?))
 }
 
-async fn list_alerts(Asked(admin): Asked) -> Answer<List<AlertView>> {
+async fn list_alerts(Asked(admin): Asked) -> ApiResult<List<AlertView>> {
     Ok(List::whole(admin.alerts().await?))
 }
 
-async fn count_people(Asked(admin): Asked) -> Answer<Json<PeopleReport>> {
+async fn count_people(Asked(admin): Asked) -> ApiResult<Json<PeopleReport>> {
     Ok(Json(admin.count_people().await?))
 }
 
 async fn count_logins(
     Asked(admin): Asked,
     Query(query): Query<UsageQuery>,
-) -> Answer<Json<UsageReport>> {
+) -> ApiResult<Json<UsageReport>> {
     Ok(Json(admin.count_logins(query).await?))
 }
 
-async fn list_roles(Asked(admin): Asked) -> Answer<List<RoleView>> {
+async fn list_roles(Asked(admin): Asked) -> ApiResult<List<RoleView>> {
     Ok(List::whole(admin.roles().await?))
 }
 
 pub(crate) async fn put_role(
     Asked(admin): Asked,
     Json(spec): Json<RoleSpec>,
-) -> Answer<StatusCode> {
+) -> ApiResult<StatusCode> {
     admin.put_role(spec).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -117,12 +115,12 @@ pub(crate) async fn put_role(
 pub(crate) async fn remove_role(
     Asked(admin): Asked,
     Path(name): Path<String>,
-) -> Answer<StatusCode> {
+) -> ApiResult<StatusCode> {
     admin.remove_role(&name).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-async fn list_administrators(Asked(admin): Asked) -> Answer<List<AdministratorView>> {
+async fn list_administrators(Asked(admin): Asked) -> ApiResult<List<AdministratorView>> {
     Ok(List::whole(admin.administrators().await?))
 }
 
@@ -130,7 +128,7 @@ pub(crate) async fn add_administrator(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(grant): Json<GrantView>,
-) -> Answer<Json<AdministratorView>> {
+) -> ApiResult<Json<AdministratorView>> {
     Ok(Json(admin.add_administrator(&name, grant).await?))
 }
 
@@ -146,7 +144,7 @@ pub(crate) async fn remove_administrator(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Query(which): Query<WhichRole>,
-) -> Answer<StatusCode> {
+) -> ApiResult<StatusCode> {
     admin.remove_administrator(&name, which.role.as_deref()).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -17,13 +17,11 @@ use watchword_core::permission::Permission::{
 };
 
 use super::super::asked::Asked;
-use super::super::error::ApiError;
+use super::super::error::ApiResult;
 use super::super::request::{Json, Nothing, Path, Query};
 use super::list::{Created, List, Tagged};
 use super::merge::{Patch, Put};
 use super::operations::Table;
-
-type Answer<T> = Result<T, ApiError>;
 
 pub(super) fn add(table: Table) -> Table {
     table
@@ -109,21 +107,21 @@ pub(super) fn add(table: Table) -> Table {
         .post("/rekey", EditNodes, "Replace the data key, step by step", replace_data_key)
 }
 
-async fn list_applications(Asked(admin): Asked) -> Answer<List<ClientView>> {
+async fn list_applications(Asked(admin): Asked) -> ApiResult<List<ClientView>> {
     Ok(List::whole(admin.clients().await?))
 }
 
 async fn add_application(
     Asked(admin): Asked,
     Json(spec): Json<ClientSpec>,
-) -> Answer<Created<ClientView>> {
+) -> ApiResult<Created<ClientView>> {
     Ok(Created(admin.add_client(spec).await?))
 }
 
 async fn show_application(
     Asked(admin): Asked,
     Path(name): Path<String>,
-) -> Answer<Tagged<ClientView>> {
+) -> ApiResult<Tagged<ClientView>> {
     let version = admin.version(Versioned::Client(&name)).await?;
     Ok(Tagged(version, admin.client(&name).await?))
 }
@@ -132,7 +130,7 @@ async fn edit_application(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Patch(edit): Patch<ClientEdit>,
-) -> Answer<Tagged<ClientView>> {
+) -> ApiResult<Tagged<ClientView>> {
     // The tag is read before the record, so that nobody overwrites a change that it does not show.
     let name = admin.edit_client(&name, edit).await?.name;
     show_application(Asked(admin), Path(name)).await
@@ -142,14 +140,14 @@ async fn replace_application(
     asked: Asked,
     name: Path<String>,
     Put(edit): Put<ClientEdit>,
-) -> Answer<Tagged<ClientView>> {
+) -> ApiResult<Tagged<ClientView>> {
     edit_application(asked, name, Patch(edit)).await
 }
 
 pub(crate) async fn remove_application(
     Asked(admin): Asked,
     Path(name): Path<String>,
-) -> Answer<StatusCode> {
+) -> ApiResult<StatusCode> {
     admin.remove_client(&name).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -158,34 +156,34 @@ async fn add_key(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(spec): Json<KeySpec>,
-) -> Answer<Created<MadeKey>> {
+) -> ApiResult<Created<MadeKey>> {
     Ok(Created(admin.add_key(&name, spec).await?))
 }
 
-async fn list_keys(Asked(admin): Asked) -> Answer<List<KeyView>> {
+async fn list_keys(Asked(admin): Asked) -> ApiResult<List<KeyView>> {
     Ok(List::whole(admin.keys().await?))
 }
 
-async fn remove_key(Asked(admin): Asked, Path(id): Path<String>) -> Answer<StatusCode> {
+async fn remove_key(Asked(admin): Asked, Path(id): Path<String>) -> ApiResult<StatusCode> {
     admin.end_access(&id).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-async fn list_directories(Asked(admin): Asked) -> Answer<List<DirectoryView>> {
+async fn list_directories(Asked(admin): Asked) -> ApiResult<List<DirectoryView>> {
     Ok(List::whole(admin.directories().await?))
 }
 
 async fn add_directory(
     Asked(admin): Asked,
     Json(spec): Json<DirectorySpec>,
-) -> Answer<Created<DirectoryView>> {
+) -> ApiResult<Created<DirectoryView>> {
     Ok(Created(admin.add_directory(spec).await?))
 }
 
 async fn show_directory(
     Asked(admin): Asked,
     Path(name): Path<String>,
-) -> Answer<Tagged<DirectoryView>> {
+) -> ApiResult<Tagged<DirectoryView>> {
     let version = admin.version(Versioned::Directory(&name)).await?;
     Ok(Tagged(version, admin.directory(&name).await?))
 }
@@ -194,7 +192,7 @@ async fn edit_directory(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(edit): Json<DirectoryEdit>,
-) -> Answer<Tagged<DirectoryView>> {
+) -> ApiResult<Tagged<DirectoryView>> {
     // The tag is read before the record, so that nobody overwrites a change that it does not show.
     let name = admin.edit_directory(&name, edit).await?.name;
     show_directory(Asked(admin), Path(name)).await
@@ -203,7 +201,7 @@ async fn edit_directory(
 pub(crate) async fn remove_directory(
     Asked(admin): Asked,
     Path(name): Path<String>,
-) -> Answer<StatusCode> {
+) -> ApiResult<StatusCode> {
     admin.remove_directory(&name).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -212,33 +210,36 @@ async fn test_directory(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(test): Json<DirectoryTest>,
-) -> Answer<List<DirectoryReport>> {
+) -> ApiResult<List<DirectoryReport>> {
     Ok(List::whole(admin.test_directory(&name, test).await?))
 }
 
-async fn advise_directory(Asked(admin): Asked, Path(name): Path<String>) -> Answer<List<String>> {
+async fn advise_directory(
+    Asked(admin): Asked,
+    Path(name): Path<String>,
+) -> ApiResult<List<String>> {
     Ok(List::whole(admin.directory_advice(&name).await?))
 }
 
-async fn list_people(Asked(admin): Asked, Path(name): Path<String>) -> Answer<List<Person>> {
+async fn list_people(Asked(admin): Asked, Path(name): Path<String>) -> ApiResult<List<Person>> {
     Ok(List::whole(admin.people(&name).await?))
 }
 
-async fn list_providers(Asked(admin): Asked) -> Answer<List<ProviderView>> {
+async fn list_providers(Asked(admin): Asked) -> ApiResult<List<ProviderView>> {
     Ok(List::whole(admin.providers().await?))
 }
 
 pub(crate) async fn put_provider(
     Asked(admin): Asked,
     Json(spec): Json<ProviderSpec>,
-) -> Answer<Json<ProviderView>> {
+) -> ApiResult<Json<ProviderView>> {
     Ok(Json(admin.put_provider(spec).await?))
 }
 
 pub(crate) async fn remove_provider(
     Asked(admin): Asked,
     Path(name): Path<String>,
-) -> Answer<StatusCode> {
+) -> ApiResult<StatusCode> {
     admin.remove_provider(&name).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -247,41 +248,41 @@ pub(crate) async fn test_provider(
     Asked(admin): Asked,
     Path(name): Path<String>,
     Json(test): Json<ProviderTest>,
-) -> Answer<Json<ProviderReport>> {
+) -> ApiResult<Json<ProviderReport>> {
     Ok(Json(admin.test_provider(&name, test).await?))
 }
 
-async fn list_recordings(Asked(admin): Asked) -> Answer<List<RecordingView>> {
+async fn list_recordings(Asked(admin): Asked) -> ApiResult<List<RecordingView>> {
     Ok(List::whole(admin.recordings().await?))
 }
 
 pub(crate) async fn put_recording(
     Asked(admin): Asked,
     Json(spec): Json<RecordingSpec>,
-) -> Answer<Json<RecordingView>> {
+) -> ApiResult<Json<RecordingView>> {
     Ok(Json(admin.put_recording(spec).await?))
 }
 
 pub(crate) async fn remove_recording(
     Asked(admin): Asked,
     Path((language, prompt)): Path<(String, String)>,
-) -> Answer<StatusCode> {
+) -> ApiResult<StatusCode> {
     admin.remove_recording(&language, &prompt).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-pub(crate) async fn list_settings(Asked(admin): Asked) -> Answer<Json<SettingsView>> {
+pub(crate) async fn list_settings(Asked(admin): Asked) -> ApiResult<Json<SettingsView>> {
     Ok(Json(admin.settings().await?))
 }
 
 pub(crate) async fn edit_settings(
     Asked(admin): Asked,
     Json(edit): Json<SettingsEdit>,
-) -> Answer<Json<SettingsView>> {
+) -> ApiResult<Json<SettingsView>> {
     Ok(Json(admin.edit_settings(edit).await?))
 }
 
-async fn list_settings_history(Asked(admin): Asked) -> Answer<List<SettingsChangeView>> {
+async fn list_settings_history(Asked(admin): Asked) -> ApiResult<List<SettingsChangeView>> {
     Ok(List::whole(admin.settings_history().await?))
 }
 
@@ -289,32 +290,32 @@ pub(crate) async fn roll_back_settings(
     Asked(admin): Asked,
     Path(revision): Path<u64>,
     Nothing: Nothing,
-) -> Answer<Json<SettingsView>> {
+) -> ApiResult<Json<SettingsView>> {
     Ok(Json(admin.roll_back_settings(revision).await?))
 }
 
-async fn list_dictionaries(Asked(admin): Asked) -> Answer<List<DictionaryView>> {
+async fn list_dictionaries(Asked(admin): Asked) -> ApiResult<List<DictionaryView>> {
     Ok(List::whole(admin.dictionaries().await?))
 }
 
 pub(crate) async fn put_dictionary(
     Asked(admin): Asked,
     Json(spec): Json<DictionarySpec>,
-) -> Answer<Json<DictionaryView>> {
+) -> ApiResult<Json<DictionaryView>> {
     Ok(Json(admin.put_dictionary(spec).await?))
 }
 
 pub(crate) async fn show_dictionary(
     Asked(admin): Asked,
     Path(name): Path<String>,
-) -> Answer<Json<DictionaryView>> {
+) -> ApiResult<Json<DictionaryView>> {
     Ok(Json(admin.dictionary(&name).await?))
 }
 
 pub(crate) async fn remove_dictionary(
     Asked(admin): Asked,
     Path(name): Path<String>,
-) -> Answer<StatusCode> {
+) -> ApiResult<StatusCode> {
     admin.remove_dictionary(&name).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -322,11 +323,11 @@ pub(crate) async fn remove_dictionary(
 async fn find_attributes(
     Asked(admin): Asked,
     Path(text): Path<String>,
-) -> Answer<List<AttributeView>> {
+) -> ApiResult<List<AttributeView>> {
     Ok(List::whole(admin.find_attributes(&text).await?))
 }
 
-async fn show_status(Asked(admin): Asked) -> Answer<Json<StatusView>> {
+async fn show_status(Asked(admin): Asked) -> ApiResult<Json<StatusView>> {
     admin.may_see_nodes()?;
     Ok(Json(admin.status()))
 }
@@ -343,7 +344,7 @@ struct Knowledge {
 async fn list_members(
     Asked(admin): Asked,
     Query(Knowledge { known }): Query<Knowledge>,
-) -> Answer<List<MemberView>> {
+) -> ApiResult<List<MemberView>> {
     Ok(List::whole(if known { admin.known_members()? } else { admin.members().await? }))
 }
 
@@ -351,7 +352,7 @@ pub(crate) async fn edit_member(
     Asked(admin): Asked,
     Path(id): Path<u64>,
     Json(edit): Json<MemberEdit>,
-) -> Answer<StatusCode> {
+) -> ApiResult<StatusCode> {
     admin.edit_node(id, edit).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -359,25 +360,25 @@ pub(crate) async fn edit_member(
 pub(crate) async fn remove_member(
     Asked(admin): Asked,
     Path(id): Path<u64>,
-) -> Answer<Json<RemovalView>> {
+) -> ApiResult<Json<RemovalView>> {
     Ok(Json(admin.remove_node(id).await?))
 }
 
-async fn list_member_tokens(Asked(admin): Asked) -> Answer<List<TokenView>> {
+async fn list_member_tokens(Asked(admin): Asked) -> ApiResult<List<TokenView>> {
     Ok(List::whole(admin.tokens().await?))
 }
 
 async fn add_member_token(
     Asked(admin): Asked,
     Json(spec): Json<TokenSpec>,
-) -> Answer<Created<NewToken>> {
+) -> ApiResult<Created<NewToken>> {
     Ok(Created(admin.create_token(spec).await?))
 }
 
 pub(crate) async fn remove_member_token(
     Asked(admin): Asked,
     Path(id): Path<String>,
-) -> Answer<StatusCode> {
+) -> ApiResult<StatusCode> {
     admin.revoke_token(&id).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -385,14 +386,14 @@ pub(crate) async fn remove_member_token(
 async fn transfer_leadership(
     Asked(admin): Asked,
     Json(to): Json<LeaderView>,
-) -> Answer<Json<LeaderView>> {
+) -> ApiResult<Json<LeaderView>> {
     Ok(Json(admin.transfer_from_leader(to.leader).await?))
 }
 
 pub(crate) async fn show_node(
     Asked(admin): Asked,
     Path(id): Path<u64>,
-) -> Answer<Json<StatusView>> {
+) -> ApiResult<Json<StatusView>> {
     Ok(Json(admin.status_of(id).await?))
 }
 
@@ -400,44 +401,47 @@ pub(crate) async fn drain_one(
     Asked(admin): Asked,
     Path(id): Path<u64>,
     Json(drained): Json<bool>,
-) -> Answer<Json<DrainView>> {
+) -> ApiResult<Json<DrainView>> {
     Ok(Json(admin.drain_node(id, drained).await?))
 }
 
 pub(crate) async fn drain_node(
     Asked(admin): Asked,
     Json(drained): Json<bool>,
-) -> Answer<Json<DrainView>> {
+) -> ApiResult<Json<DrainView>> {
     Ok(Json(admin.drain(drained).await?))
 }
 
-async fn show_clocks(Asked(admin): Asked) -> Answer<Json<ClocksView>> {
+async fn show_clocks(Asked(admin): Asked) -> ApiResult<Json<ClocksView>> {
     admin.may_see_nodes()?;
     Ok(Json(admin.clocks()))
 }
 
-pub(crate) async fn accept_time(Asked(admin): Asked, Nothing: Nothing) -> Answer<Json<ClocksView>> {
+pub(crate) async fn accept_time(
+    Asked(admin): Asked,
+    Nothing: Nothing,
+) -> ApiResult<Json<ClocksView>> {
     Ok(Json(admin.accept_time().await?))
 }
 
-async fn take_backup(Asked(admin): Asked, Json(spec): Json<BackupSpec>) -> Answer<Vec<u8>> {
+async fn take_backup(Asked(admin): Asked, Json(spec): Json<BackupSpec>) -> ApiResult<Vec<u8>> {
     Ok(admin.backup(spec).await?)
 }
 
-pub(crate) async fn show_upgrade(Asked(admin): Asked) -> Answer<Json<UpgradeView>> {
+pub(crate) async fn show_upgrade(Asked(admin): Asked) -> ApiResult<Json<UpgradeView>> {
     Ok(Json(admin.upgrade().await?))
 }
 
 pub(crate) async fn finish_upgrade(
     Asked(admin): Asked,
     Json(UpgradeEnd {}): Json<UpgradeEnd>,
-) -> Answer<Json<UpgradeView>> {
+) -> ApiResult<Json<UpgradeView>> {
     Ok(Json(admin.finish_upgrade().await?))
 }
 
 pub(crate) async fn replace_data_key(
     Asked(admin): Asked,
     Json(spec): Json<RekeySpec>,
-) -> Answer<Json<RekeyView>> {
+) -> ApiResult<Json<RekeyView>> {
     Ok(Json(admin.rekey(spec).await?))
 }
