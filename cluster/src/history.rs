@@ -95,7 +95,7 @@ pub(crate) fn store(archive: &Archive, told: Vec<Told>) -> io::Result<()> {
 pub struct Key(u64);
 
 impl Key {
-    /// Records about a user or a client.
+    /// Records about a user.
     pub fn id(id: [u8; 16]) -> Self {
         // Ids are random, so any part of them is a good hash.
         let [a, b, c, d, e, f, g, h, ..] = id;
@@ -115,18 +115,14 @@ fn about(record: &record::Record) -> Option<UserId> {
 
 /// Lists the keys of a record.
 fn keys(octets: &[u8], keys: &mut Vec<u64>) {
-    if let Some(record::Glance { user, client, .. }) = record::Glance::at(octets) {
-        let parties = [user.map(|user| user.0), client.map(|client| client.0)];
-        return keys.extend(parties.into_iter().flatten().map(|id| Key::id(id).0));
-    }
-    let found = match read_record(octets) {
-        Some(record::Record::Event(event)) => [event.user.map(|user| Key::id(user.0)), None],
-        Some(record::Record::WentOn { user, .. } | record::Record::Explained { user, .. }) => {
-            [user.map(|user| Key::id(user.0)), None]
-        }
-        Some(record::Record::Attempt { .. } | record::Record::Signed(_)) | None => [None, None],
+    let user = match record::Glance::at(octets) {
+        Some(login) => login.user,
+        None => match read_record(octets) {
+            Some(record::Record::WentOn { user, .. }) => user,
+            other => other.as_ref().and_then(about),
+        },
     };
-    keys.extend(found.into_iter().flatten().map(|key| key.0));
+    keys.extend(user.map(|user| Key::id(user.0).0));
 }
 
 /// Asks for records.
@@ -165,7 +161,7 @@ impl Cluster {
         numbers: std::ops::Range<u64>,
         order: Order,
         key: Option<Key>,
-        wanted: impl Fn(&record::Glance) -> bool,
+        wanted: impl Fn(&record::Glance<'_>) -> bool,
         mut see: impl FnMut(u64, record::Record) -> ControlFlow<()>,
     ) -> Result<(), Error> {
         // Nobody sees what is about to be erased.

@@ -40,6 +40,13 @@ pub struct Attempt {
     pub has_reply: bool,
 }
 
+impl Attempt {
+    /// Whether another request has taken its place. Then it is a step of a login, and no refusal.
+    pub fn is_superseded(&self) -> bool {
+        self.verdict == Verdict::Refused(Reason::Superseded)
+    }
+}
+
 /// The sender of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Asker {

@@ -52,27 +52,31 @@ pub enum Record {
 
 /// What can be seen of a login at a glance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Glance {
+pub struct Glance<'a> {
+    /// Its number among the logins.
+    pub number: u64,
     /// When it was decided.
     pub time: Timestamp,
     /// The client, if it was one.
     pub client: Option<ClientId>,
     /// The user, if the name was known.
     pub user: Option<UserId>,
+    /// The name as it was presented.
+    pub username: &'a [u8],
     /// Whether the user got in.
     pub is_accepted: bool,
 }
 
-impl Glance {
+impl<'a> Glance<'a> {
     /// Looks at an encoded record. `None`: it is no login. Nodes look for a few logins among
     /// millions, and reading all of each takes fifty times as long.
-    pub fn at(octets: &[u8]) -> Option<Self> {
+    pub fn at(octets: &'a [u8]) -> Option<Self> {
         let mut rest = Encoded(octets);
         // The format, and the first variant.
         if (rest.octet()?, rest.number()?) != (1, 0) {
             return None;
         }
-        let _number = rest.number()?;
+        let number = rest.number()?;
         let time = Timestamp(rest.number()?);
         let _request = rest.id()?;
         let client = match rest.number()? {
@@ -80,24 +84,25 @@ impl Glance {
             4 => rest.id().map(|_enrolment| PORTAL),
             _ => Some(ClientId(rest.id()?)),
         };
-        rest.skip_text()?;
+        let username = rest.text()?;
         let user = match rest.octet()? {
             0 => None,
             _ => Some(UserId(rest.id()?)),
         };
-        rest.skip_text()?;
-        Some(Self { time, client, user, is_accepted: rest.number()? == 0 })
+        let _remote = rest.text()?;
+        Some(Self { number, time, client, user, username, is_accepted: rest.number()? == 0 })
     }
 }
 
 /// Octets of an encoded record that were not read yet.
 struct Encoded<'a>(&'a [u8]);
 
-impl Encoded<'_> {
-    fn skip_text(&mut self) -> Option<()> {
+impl<'a> Encoded<'a> {
+    fn text(&mut self) -> Option<&'a [u8]> {
         let length = usize::try_from(self.number()?).ok()?;
-        self.0 = self.0.get(length..)?;
-        Some(())
+        let (text, rest) = self.0.split_at_checked(length)?;
+        self.0 = rest;
+        Some(text)
     }
 
     fn octet(&mut self) -> Option<u8> {
@@ -208,8 +213,15 @@ mod tests {
                     has_reply: false,
                 };
                 let octets = codec::encode(&Record::Attempt { number: time, attempt });
-                let client = asker.client();
-                let seen = Glance { time: Timestamp(time), client, user, is_accepted: time == 0 };
+                let (client, username) = (asker.client(), username.as_bytes());
+                let seen = Glance {
+                    number: time,
+                    time: Timestamp(time),
+                    client,
+                    user,
+                    username,
+                    is_accepted: time == 0,
+                };
                 assert_eq!(Glance::at(&octets.expect("encoded")), Some(seen));
             }
         }

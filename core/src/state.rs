@@ -9,7 +9,7 @@ use std::sync::Arc;
 use crate::accepted::AcceptedLogins;
 use crate::access::Accesses;
 use crate::activation::Activations;
-use crate::attempt::{Attempt, Attempts, Reason, Verdict};
+use crate::attempt::{Attempt, Attempts};
 use crate::challenge::AnsweredChallenges;
 use crate::client::{CONSOLE, Client, PORTAL, built_in};
 use crate::command::{Applied, Entry, FIRST_FEATURE_LEVEL, Moment};
@@ -463,8 +463,8 @@ impl State {
     /// Whether the login of attempt `number` went on with another request. The attempt of that
     /// request says how it ended.
     pub fn went_on(&self, number: u64) -> bool {
-        let is_superseded = |one: &Attempt| one.verdict == Verdict::Refused(Reason::Superseded);
-        self.steps.contains_key(&number) || self.attempts.get(number).is_some_and(is_superseded)
+        self.steps.contains_key(&number)
+            || self.attempts.get(number).is_some_and(Attempt::is_superseded)
     }
 
     pub(crate) fn note_step(&mut self, number: u64) {

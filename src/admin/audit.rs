@@ -133,6 +133,7 @@ impl Admin {
         let deadline = tokio::time::Instant::now() + wait;
         loop {
             let state = self.see(Permission::SeeChanges).await?;
+            self.check_whose(&state, Permission::SeeChanges, query.user.as_deref())?;
             let page = self.audit_page(state, query.clone()).await?;
             if !page.changes.is_empty() || query.from.is_none() {
                 return Ok(page);
@@ -277,7 +278,7 @@ fn places(
 /// The latest signatures.
 fn last_signed(cluster: &Cluster, end: u64) -> Result<Option<Box<Signed>>, HistoryError> {
     let mut found = None;
-    let no_login = |_: &Glance| false;
+    let no_login = |_: &Glance<'_>| false;
     cluster.visit_some_history(
         0..end,
         Order::NewestFirst,

@@ -82,6 +82,7 @@ impl Admin {
     /// When nobody is or was called so, or no fresh state can be read.
     pub async fn events(&self, query: EventQuery) -> Result<Vec<EventView>, AdminError> {
         let (one, state) = (self.clone(), self.see(Permission::SeeChanges).await?);
+        self.check_whose(&state, Permission::SeeChanges, query.user.as_deref())?;
         let reading = watchword_cluster::off_thread(move || one.read_events(&state, &query));
         reading.await.map_err(|_| AdminError::UnexpectedResult)?
     }

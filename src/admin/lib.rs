@@ -382,7 +382,10 @@ impl Admin {
         // Somebody who may do it to nobody must not learn who exists.
         let reach = state.reach(&self.by.actor, permission)?;
         let found = find_user(state, name);
-        if let (Covered::Groups(_), Err(AdminError::NotFound { .. })) = (&reach, &found) {
+        // Nor must a role for some groups learn who else has this name.
+        if let (Covered::Groups(_), Err(AdminError::NotFound { .. } | AdminError::Invalid(_))) =
+            (&reach, &found)
+        {
             return Err(Refusal::NotPermitted(permission).into());
         }
         let (id, user) = found?;

@@ -169,7 +169,7 @@ impl Admin {
             return self.device_view(device).await;
         };
         self.change(|state| {
-            let (id, user) = find_user(state, username)?;
+            let (id, user) = self.find_visible(state, Permission::HelpUsers, username)?;
             let token = state.device(device).filter(|token| token.user.is_none());
             if let Some((key, oath)) = token.and_then(|token| token.key().zip(token.oath())) {
                 let key = self.keys.open(Owner::DeviceKey(device), key)?;

@@ -1,19 +1,16 @@
 //! How many logins there were, how they ended, and how often telephones were reached.
 
 use std::collections::BTreeMap;
-use std::ops::{ControlFlow, Range};
+use std::ops::Range;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use watchword_base::{clock, compiled_here};
-use watchword_cluster::Order;
 use watchword_core::attempt::Reason;
 use watchword_core::permission::Permission;
-use watchword_core::record::Glance;
 use watchword_core::role::Reach;
 use watchword_core::time::Timestamp;
 
-use super::audit::first_since;
 use super::phone::country_of;
 use super::search::covered;
 use super::tally::{HOUR_MS, Hours};
@@ -89,26 +86,13 @@ impl Admin {
             });
             return counted.await;
         }
-        // The tally does not say whose logins they were, and people change their groups.
-        let (cluster, index) = (self.cluster.clone(), self.index.of(&state));
+        let (one, index) = (self.clone(), self.index.of(&state));
         let counted = watchword_cluster::off_thread(move || {
             let (users, since) = (covered(&state, index.as_deref(), &reach), hours.start * HOUR_MS);
-            let records = first_since(state.history(), Some(since))..state.history().next();
-            let is_theirs = |login: &Glance| {
-                login.time.0 >= since && login.user.is_some_and(|user| users.contains(&user))
-            };
-            let (mut theirs, is_complete) = (Hours::default(), !cluster.lacks_history(&records));
-            cluster.visit_some_history(
-                records,
-                Order::OldestFirst,
-                None,
-                is_theirs,
-                |_, record| {
-                    theirs.see(&state, &record);
-                    ControlFlow::Continue(())
-                },
-            )?;
-            Ok(if is_complete { report(&theirs, hours, step) } else { UsageReport::default() })
+            let sum_up = |counted: &Hours| report(counted, hours, step);
+            let groups = &one.tallied.of_groups;
+            let report = groups.look((&one.cluster, &state), (&reach, &users), since, sum_up)?;
+            Ok(report.unwrap_or_default())
         });
         counted.await.map_err(|_| AdminError::UnexpectedResult)?
     }

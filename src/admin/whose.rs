@@ -4,9 +4,10 @@
 use watchword_cluster::Key;
 use watchword_core::id::UserId;
 use watchword_core::names::FullName;
+use watchword_core::permission::Permission;
 use watchword_core::state::State;
 
-use super::{AdminError, find_user};
+use super::{Admin, AdminError, find_user};
 
 /// A present or former user, found by name.
 pub(super) struct Whose {
@@ -39,6 +40,11 @@ impl Whose {
         is_gone && FullName::canonical(username).is_ok_and(|name| name.may_be(&self.name))
     }
 
+    /// Whether a record with this name may belong to this user. It is quick, and may be wrong only if it says yes.
+    pub(super) fn may_be(&self, username: &[u8]) -> bool {
+        self.user.is_some() || may_spell(username, self.name.bare().as_str())
+    }
+
     /// By what the archive finds the records. `None`: only by reading all of them, because those of
     /// a deleted user have an id that nobody knows.
     pub(super) fn key(&self) -> Option<Key> {
@@ -51,5 +57,49 @@ impl Whose {
             return Ok(());
         }
         Err(AdminError::NotFound { what: "user", name: self.typed.clone() })
+    }
+}
+
+impl Admin {
+    /// Refuses a role for some groups that asks for the records of somebody else. The refusal is the same
+    /// whether or not there is such a user.
+    pub(super) fn check_whose(
+        &self,
+        state: &State,
+        permission: Permission,
+        name: Option<&str>,
+    ) -> Result<(), AdminError> {
+        match name.filter(|_| !self.sees(state, permission, None)) {
+            Some(name) => self.find_visible(state, permission, name).map(drop),
+            None => Ok(()),
+        }
+    }
+}
+
+/// Whether `presented` may be a spelling of the name `bare`. One with only visible ASCII characters contains it.
+fn may_spell(presented: &[u8], bare: &str) -> bool {
+    let mut parts = presented.windows(bare.len().max(1));
+    !presented.iter().all(u8::is_ascii_graphic)
+        || parts.any(|part| part.eq_ignore_ascii_case(bare.as_bytes()))
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    #[test]
+    fn another_plain_name_is_no_spelling() {
+        assert!(!may_spell(b"CORP\\ann", "jo") && may_spell(b"CORP\\Jo", "jo"));
+    }
+
+    proptest! {
+        #[test]
+        fn no_spelling_is_missed(presented in r"[!-~]{1,12}|[aB@\\./ üＡ\x{200b}]{1,8}") {
+            if let Ok(name) = FullName::canonical(&presented) {
+                prop_assert!(may_spell(presented.as_bytes(), name.bare().as_str()));
+            }
+        }
     }
 }

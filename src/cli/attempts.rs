@@ -115,7 +115,7 @@ impl AttemptsArgs {
 
 /// Requests all pages, and joins them.
 fn all(node: &mut Connection, wanted: &str) -> Result<AttemptsPage, Failure> {
-    let mut whole = AttemptsPage { attempts: Vec::new(), next: 0, is_full: false };
+    let mut whole = AttemptsPage { attempts: Vec::new(), next: 0, is_full: false, missing: 0 };
     loop {
         let next = whole.next;
         let page: AttemptsPage =

@@ -24,6 +24,7 @@ mod client_policy;
 mod entries;
 mod failover;
 mod gateway;
+mod history;
 mod lockout;
 mod meeting;
 mod mschap;

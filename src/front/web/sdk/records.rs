@@ -55,7 +55,7 @@ async fn list_attempts(
     let wait_seconds = query.wait_seconds.map(|seconds| seconds.min(WAIT_SECONDS_MAX));
     let query = AttemptQuery { wait_seconds, ..query };
     let page = admin.attempts(query).await?;
-    let (items, end, missing) = (page.attempts, page.next, 0);
+    let (items, end, missing) = (page.attempts, page.next, page.missing);
     Ok(Json(Records { next: next(page.is_full, end), items, end, missing }))
 }
 
