@@ -8,7 +8,8 @@ const { ask, main, pause, signIn, summary } = require('./pages.js');
 const [key, person, leader] = process.argv.slice(4);
 const TIMES = 40;
 const OF_BOTH = ['', 'people', 'people?status=locked', 'people?status=inactive', `people?q=${person}`, `people/named/${person}`, 'sign-ins',
-  'sign-ins?result=refused', 'reports/enrolment', 'reports/usage?days=90'];
+  'sign-ins?result=refused', 'sign-ins?result=refused&reason=fraud', 'sign-ins?reason=fraud&hours=all', `sign-ins?user=${person}`, 'sign-ins?user=misspelt',
+  'reports/enrolment', 'reports/usage?days=90'];
 const OF_OWNER = ['applications', 'applications/named/bench', 'providers', 'settings', 'nodes', 'administrators', 'audit', 'audit?action=user.block'];
 
 async function open(page, cookie) {
@@ -28,7 +29,7 @@ main(async () => {
     for (const page of pages) {
       const answers = [];
       for (const end = Date.now() + 4000; answers.length < TIMES && Date.now() < end;) answers.push(await open(page, cookie));
-      console.log(`${who.padEnd(6)}/${page.padEnd(32)}${summary(answers)}`);
+      console.log(`${who.padEnd(6)}/${page.padEnd(40)}${summary(answers)}`);
     }
   }
   const answers = [];

@@ -3,17 +3,21 @@
 #
 #   tests/bench/console.sh [PATH/TO/watchword]     otherwise target/dist/watchword
 #
-# The logins are real ones, so all are from the last hour. For pages about the last day that is harder than logins of 90 days.
-# The users are in 20 groups, and the help desk is for one. It needs node.
+# The logins are real ones, and a few of them are refused. The first node decides them alone, while libfaketime moves its clock from
+# 89 days ago to now. Then the others join, and fetch its archive. The users are in 20 groups, and the help desk is for one.
+# It needs node and libfaketime.
 #
 # Environment:
 #   USERS=1000000
 #   LOGINS=10000000
+#   DAYS=89               the nodes keep 90
 #   PORTS=28610           the first of twelve ports on loopback
 set -euo pipefail
 here=$(realpath "$(dirname "$0")")
 watchword=$(realpath "${1:-$here/../../target/dist/watchword}")
 users=${USERS:-1000000}
+logins=${LOGINS:-10000000}
+span=$((${DAYS:-89} * 86400))
 groups=20
 kind=hotp
 nodes=3
@@ -23,8 +27,37 @@ key=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ
 # shellcheck source-path=SCRIPTDIR source=nodes.sh
 source "$here/nodes.sh"
 
+# Sets the first node's clock back by so many seconds.
+set_clock_back() {
+    echo "-$1" > "$dir/clock.new"
+    mv "$dir/clock.new" "$dir/clock"
+}
+
+# Moves that clock up to now, in steps, with as many logins before each as after the last. A node doubts a leap of a whole day.
+follow_logins() {
+    local steps=$((span / (22 * 3600) + 1)) step
+    for step in $(seq "$steps"); do
+        until [ "$(attempts_at 1)" -ge $((logins * step / (steps + 1))) ]; do
+            kill -0 "$1" || { cat "$dir/run.json.log" >&2; exit 1; }
+            sleep 0.3
+        done
+        set_clock_back $((span - span * step / steps))
+        # The node sees each step by itself.
+        sleep 2
+    done
+}
+
+attempts_at() { status "$1" | grep -oP '"attempts":\K\d+'; }
+
+printf '#!/bin/sh\nexec env LD_PRELOAD=%s FAKETIME_TIMESTAMP_FILE=%s FAKETIME_CACHE_DURATION=1 DONT_FAKE_MONOTONIC=1 %s "$@"\n' \
+    "$(echo /usr/lib/*/faketime/libfaketimeMT.so.1)" "$dir/clock" "$watchword" > "$dir/in-the-past"
+chmod +x "$dir/in-the-past"
+set_clock_back "$span"
 with_https
-start_nodes
+configure 1
+watchword=$dir/in-the-past on 1 init > "$dir/init.log"
+watchword=$dir/in-the-past serve 1
+until_ready 1 1
 add_users
 tail -n 1 "$dir/import.log"
 printf 'username,password_hash,hotp_key\nowner,"%s",%s\ndesk,"%s",%s\n' "$usual_hash" "$key" "$usual_hash" "$key" > "$dir/desks.csv"
@@ -33,8 +66,28 @@ printf 'username,password_hash,hotp_key\nowner,"%s",%s\ndesk,"%s",%s\n' "$usual_
     on 1 admin add owner --role owner
     on 1 admin add desk --role helpdesk --group group0
 } > "$dir/desks.log" 2>&1
-(log_in "$dir/run.json" --users-file "$dir/users.csv" --in-flight 256 --requests "${LOGINS:-10000000}")
-echo "$(status 3 | grep -oP '"attempts":\K\d+') logins, $(field per_second) a second"
+
+cp "$dir/users.csv" "$dir/mistaken.csv"
+# After each step the node decides nothing for a moment.
+patiently=(--requests "$logins" --timeout 500ms --retries 20)
+(nodes=1 log_in "$dir/mistaken.json" --users-file "$dir/mistaken.csv" --password wrong --in-flight 32 "${patiently[@]}") &
+pids[nodes + 1]=$!
+(nodes=1 log_in "$dir/run.json" --users-file "$dir/users.csv" --in-flight 256 "${patiently[@]}") &
+pids[nodes + 2]=$!
+follow_logins "${pids[nodes + 2]}"
+wait "${pids[nodes + 2]}" || cat "$dir/run.json.log"
+kill "${pids[nodes + 1]}" "${pids[1]}"
+wait "${pids[1]}"
+
+serve 1
+until_ready 1 1
+token=$(on 1 token create --uses "$((nodes - 1))" | head -n 1)
+for node in $(seq 2 "$nodes"); do
+    configure "$node"
+    join "$node" "127.0.0.1:$(peer_port 1)" "$token"
+done
+until_ready 1 "$nodes"
+echo "$(attempts_at 3) logins, $(field per_second) a second, in $(find "$dir/1/data/archive" -name '*.segment' | wc -l) segments"
 
 leader=$(status 3 | grep -oP '"leader":\K\d+')
 asked=$((leader % nodes + 1))
