@@ -40,22 +40,32 @@ impl Activations {
         self.by_digest.get(digest).filter(|activation| activation.expires > now)
     }
 
+    /// Returns the code of `user`, if one is valid at `now`.
+    pub fn of_user(&self, user: UserId, now: Timestamp) -> Option<&Activation> {
+        self.get(self.by_user.get(&user)?, now)
+    }
+
     /// Whether there is a code for `user`.
     pub fn invites(&self, user: UserId, now: Timestamp) -> bool {
-        self.by_user.get(&user).is_some_and(|digest| self.get(digest, now).is_some())
+        self.of_user(user, now).is_some()
     }
 
     /// Adds a code in place of the user's earlier one. Removes the codes that have expired at
     /// `now`; if there are still too many, also those that expire first.
     pub(crate) fn invite(&mut self, activation: Activation, now: Timestamp) {
-        if let Some(&earlier) = self.by_user.get(&activation.user) {
-            self.forget(&earlier);
-        }
+        self.withdraw(activation.user);
         self.insert(activation);
         while let Some(&(expires, digest)) = self.by_expiry.first().map(|(key, ())| key) {
             if expires > now && self.by_digest.len() <= ACTIVATIONS_MAX {
                 break;
             }
+            self.forget(&digest);
+        }
+    }
+
+    /// Ends the code of `user`.
+    pub(crate) fn withdraw(&mut self, user: UserId) {
+        if let Some(&digest) = self.by_user.get(&user) {
             self.forget(&digest);
         }
     }
@@ -87,7 +97,7 @@ impl Activations {
 
     /// The device that the open invitation of `user` replaces.
     pub(crate) fn replaced_for(&self, user: UserId, now: Timestamp) -> Option<DeviceId> {
-        self.replaced_by(&self.get(self.by_user.get(&user)?, now)?.digest)
+        self.replaced_by(&self.of_user(user, now)?.digest)
     }
 
     pub(crate) fn replaced(&self) -> &OrdMap<CodeDigest, DeviceId> {

@@ -113,6 +113,9 @@ pub struct CallerView {
     pub name: String,
     /// What the caller may do, to some users at least.
     pub permissions: Vec<String>,
+    /// Those of them that are limited to some groups.
+    #[serde(default)]
+    pub limited: Vec<String>,
 }
 
 /// The result of a sign-in.
@@ -307,8 +310,13 @@ impl Admin {
         let state = self.state().await?;
         let allowed = |one: &Permission| state.check_some(&self.by.actor, *one).is_ok();
         let permissions = Permission::ALL.into_iter().filter(allowed);
-        let permissions = permissions.map(|one| one.name().to_owned()).collect();
-        Ok(CallerView { name: self.shown_as(&state).to_string(), permissions })
+        let limited = permissions.clone().filter(|one| !self.sees(&state, *one, None));
+        let name = |one: Permission| one.name().to_owned();
+        Ok(CallerView {
+            name: self.shown_as(&state).to_string(),
+            permissions: permissions.map(name).collect(),
+            limited: limited.map(name).collect(),
+        })
     }
 
     /// Ends the session of whoever asks.

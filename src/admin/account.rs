@@ -145,7 +145,7 @@ pub struct PortalView {
 
 /// The person who calls, with the session.
 #[derive(Clone, Copy)]
-pub(super) struct SignedIn {
+pub(super) struct SessionHolder {
     pub(super) user: UserId,
     pub(super) session: AccessId,
     /// The client at which the person has signed in.
@@ -154,7 +154,7 @@ pub(super) struct SignedIn {
 
 impl Admin {
     /// The person who calls.
-    pub(super) fn signed_in(&self) -> Result<SignedIn, AdminError> {
+    pub(super) fn signed_in(&self) -> Result<SessionHolder, AdminError> {
         let Actor::Session { user, session } = self.by.actor else {
             return Err(AdminError::Invalid(
                 "only somebody who has signed in has an account".into(),
@@ -165,7 +165,7 @@ impl Admin {
             Holder::Application { .. } => None,
         });
         let client = client.ok_or(Refusal::AccessUnknown)?;
-        Ok(SignedIn { user, session, client })
+        Ok(SessionHolder { user, session, client })
     }
 
     /// How the portal looks. An answer also shows that this node reaches the others.
@@ -191,7 +191,7 @@ impl Admin {
     /// When nobody has signed in, or no fresh state can be read.
     #[compiled_here]
     pub async fn account(&self) -> Result<AccountView, AdminError> {
-        let (SignedIn { user, session, .. }, state) = (self.signed_in()?, self.state().await?);
+        let (SessionHolder { user, session, .. }, state) = (self.signed_in()?, self.state().await?);
         let record = state.user(user).ok_or(Refusal::AccessUnknown)?;
         let used = last_uses(&state, user);
         let method = |(id, device): (DeviceId, &std::sync::Arc<Device>)| {
@@ -228,7 +228,7 @@ impl Admin {
     /// When a value is refused, or the second factor must be shown again first.
     #[compiled_here]
     pub async fn edit_account(&self, edit: AccountEdit) -> Result<AccountView, AdminError> {
-        let (SignedIn { user, .. }, state) = (self.signed_in()?, self.state().await?);
+        let (SessionHolder { user, .. }, state) = (self.signed_in()?, self.state().await?);
         let record = state.user(user).ok_or(Refusal::AccessUnknown)?;
         let method = edit.method.as_deref().map(parse_method).transpose()?;
         if let Some(Some(method)) = method {
@@ -260,7 +260,11 @@ impl Admin {
     }
 
     /// Refuses what is not offered to the caller, or needs the second factor first.
-    pub(super) fn check_offer(&self, state: &State, offer: Offer) -> Result<SignedIn, AdminError> {
+    pub(super) fn check_offer(
+        &self,
+        state: &State,
+        offer: Offer,
+    ) -> Result<SessionHolder, AdminError> {
         let caller = self.signed_in()?;
         let record = state.user(caller.user).ok_or(Refusal::AccessUnknown)?;
         if !state.settings().offers(record).contains(&offer) {
@@ -278,7 +282,7 @@ impl Admin {
     /// When nothing could be decided.
     #[compiled_here]
     pub async fn reassure(&self, shown: Reassurance) -> Result<LoginView, AdminError> {
-        let SignedIn { user, session, client } = self.signed_in()?;
+        let SessionHolder { user, session, client } = self.signed_in()?;
         let username = self.cluster.look(|state| state.own_name(user));
         let (asker, id) = (Asker::Again(client), RequestId(self.draw()?));
         let (remote, text) = (self.by.from.clone(), Default::default());
@@ -302,7 +306,7 @@ impl Admin {
     /// # Errors
     /// When there is no such method, or the second factor must be shown again first.
     pub async fn remove_own(&self, id: &str, is_lost: bool) -> Result<(), AdminError> {
-        let (SignedIn { user, .. }, state) = (self.signed_in()?, self.state().await?);
+        let (SessionHolder { user, .. }, state) = (self.signed_in()?, self.state().await?);
         let device = parse_id(id)?;
         let own = state.device(device).filter(|device| device.user == Some(user));
         let own =
@@ -322,7 +326,7 @@ impl Admin {
     #[compiled_here]
     pub async fn own_codes(&self) -> Result<Sheet, AdminError> {
         let state = self.state().await?;
-        let SignedIn { user, .. } = self.check_offer(&state, Offer::Codes)?;
+        let SessionHolder { user, .. } = self.check_offer(&state, Offer::Codes)?;
         self.codes_for(user, CodesSpec { count: CODES }, renewal).await
     }
 
@@ -333,7 +337,7 @@ impl Admin {
     #[compiled_here]
     pub async fn own_questions(&self, spec: QuestionsSpec) -> Result<(), AdminError> {
         let state = self.state().await?;
-        let SignedIn { user, .. } = self.check_offer(&state, Offer::Questions)?;
+        let SessionHolder { user, .. } = self.check_offer(&state, Offer::Questions)?;
         self.questions_for(user, spec, renewal).await.map(drop)
     }
 
@@ -342,7 +346,7 @@ impl Admin {
     /// # Errors
     /// When this is not offered, or the second factor must be shown again first.
     pub async fn own_bypass(&self, spec: OwnBypass) -> Result<AccountView, AdminError> {
-        let (SignedIn { user, .. }, state) = (self.signed_in()?, self.state().await?);
+        let (SessionHolder { user, .. }, state) = (self.signed_in()?, self.state().await?);
         let seconds = spec.seconds.unwrap_or(state.settings().bypass_seconds());
         if !(10..=86_400).contains(&seconds) {
             let reason = "a bypass lasts between 10 and 86400 seconds".to_owned();
@@ -358,7 +362,7 @@ impl Admin {
     /// # Errors
     /// When nobody has signed in.
     pub async fn end_own_bypass(&self) -> Result<AccountView, AdminError> {
-        let SignedIn { user, .. } = self.signed_in()?;
+        let SessionHolder { user, .. } = self.signed_in()?;
         let (reason, by) = ("withdrawn".into(), BY_USER.into());
         self.propose(Command::GrantBypass { user, reason, by, for_ms: 0 }).await?;
         self.account().await
@@ -370,7 +374,7 @@ impl Admin {
     /// When no fresh state can be read.
     #[compiled_here]
     pub async fn own_logins(&self, limit: usize) -> Result<Vec<AttemptView>, AdminError> {
-        let (SignedIn { user, .. }, state) = (self.signed_in()?, self.state().await?);
+        let (SessionHolder { user, .. }, state) = (self.signed_in()?, self.state().await?);
         let (name, limit) = (state.own_name(user).to_string(), Some(limit.clamp(1, 100)));
         let query = AttemptQuery { user: Some(name), limit, ..AttemptQuery::default() };
         let page = self.attempts_page(&state, &query, Readers::Themselves(user)).await?;
@@ -387,7 +391,7 @@ impl Admin {
     /// When there is no such login.
     #[compiled_here]
     pub async fn disown_login(&self, number: u64) -> Result<(), AdminError> {
-        let SignedIn { user, session, .. } = self.signed_in()?;
+        let SessionHolder { user, session, .. } = self.signed_in()?;
         let logins = self.own_logins(100).await?;
         let login = logins
             .iter()
@@ -404,7 +408,7 @@ impl Admin {
     /// # Errors
     /// When no fresh state can be read.
     pub async fn own_sessions(&self) -> Result<Vec<SessionView>, AdminError> {
-        let (SignedIn { user, .. }, state) = (self.signed_in()?, self.state().await?);
+        let (SessionHolder { user, .. }, state) = (self.signed_in()?, self.state().await?);
         Ok(self.sessions_of(&state, user))
     }
 
@@ -414,7 +418,7 @@ impl Admin {
     /// When there is none with this id.
     pub async fn end_own_session(&self, id: &str) -> Result<(), AdminError> {
         let unknown = || AdminError::NotFound { what: "session", name: id.to_owned() };
-        let (SignedIn { user, .. }, access) =
+        let (SessionHolder { user, .. }, access) =
             (self.signed_in()?, id.parse().map_err(|_| unknown())?);
         let state = self.state().await?;
         if !state.accesses().sessions_of(user).any(|session| session == access) {

@@ -18,7 +18,7 @@ use watchword_core::state::State;
 use watchword_core::{Command, Refusal};
 use zeroize::Zeroizing;
 
-use super::account::SignedIn;
+use super::account::SessionHolder;
 use super::device::parse_id;
 use super::invitation::activation_url;
 use super::key::otpauth_uri;
@@ -136,7 +136,7 @@ impl Admin {
     /// When passkeys are not offered, or the nodes have no public address.
     pub async fn passkey_options(&self) -> Result<PasskeyOptions, AdminError> {
         let state = self.state().await?;
-        let SignedIn { user, .. } = self.check_offer(&state, Offer::Passkey)?;
+        let SessionHolder { user, .. } = self.check_offer(&state, Offer::Passkey)?;
         let record = state.user(user).ok_or(Refusal::AccessUnknown)?;
         let passkeys = state.devices_of(record).filter_map(|(_, device)| device.passkey());
         Ok(PasskeyOptions {
@@ -149,7 +149,7 @@ impl Admin {
     }
 
     /// Whoever has the session may make passkeys in it, so they may all repeat the same.
-    fn creation_challenge(&self, caller: &SignedIn) -> Result<String, AdminError> {
+    fn creation_challenge(&self, caller: &SessionHolder) -> Result<String, AdminError> {
         Ok(BASE64URL_NOPAD.encode(&self.keys.digest("new passkey", &[&caller.session.0])?))
     }
 
@@ -163,7 +163,7 @@ impl Admin {
         let caller = self.check_offer(&state, offer(&spec.kind)?)?;
         let (method, secrets) = self.new_method(&state, &caller, &spec)?;
         let replaces = spec.replaces.iter().map(|id| parse_id(id)).collect::<Result<_, _>>()?;
-        let SignedIn { user, session, .. } = caller;
+        let SessionHolder { user, session, .. } = caller;
         let new = NewEnrolment { user, session, method, replaces };
         let id = new.id();
         self.propose(Command::BeginEnrolment(Box::new(new))).await?;
@@ -174,7 +174,7 @@ impl Admin {
     fn new_method(
         &self,
         state: &State,
-        caller: &SignedIn,
+        caller: &SessionHolder,
         spec: &EnrolmentSpec,
     ) -> Result<(NewMethod, Secrets), AdminError> {
         let device = |kind: Kind| -> Result<_, AdminError> {
@@ -291,7 +291,7 @@ impl Admin {
     }
 
     async fn own_enrolment(&self, id: EnrolmentId) -> Result<(UserId, Enrolment), AdminError> {
-        let SignedIn { user, .. } = self.signed_in()?;
+        let SessionHolder { user, .. } = self.signed_in()?;
         let find = |state: &State| {
             let enrolment = state.enrolments().get(id).filter(|one| one.user == user)?;
             (enrolment.until > clock::now()).then(|| Enrolment::clone(enrolment))

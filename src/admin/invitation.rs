@@ -14,7 +14,7 @@ use watchword_core::time::Timestamp;
 use watchword_core::user::User;
 use watchword_core::{Command, Refusal};
 
-use super::{Admin, AdminError, rfc3339};
+use super::{Admin, AdminError, UserView, rfc3339};
 use watchword_auth as auth;
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
@@ -118,6 +118,21 @@ impl Admin {
             None => None,
         };
         Ok(Invitation { code, expires: rfc3339(expires), url, unsent })
+    }
+
+    /// Ends the user's invitation, if there is one: its code and its link no longer work.
+    ///
+    /// # Errors
+    /// When there is no such user, or the cluster still behaves as the first release.
+    pub async fn withdraw_invitation(&self, name: &str) -> Result<UserView, AdminError> {
+        let state = self.state().await?;
+        let (user, _) = self.find_visible(&state, Permission::HelpUsers, name)?;
+        let command = Command::WithdrawInvitation { user };
+        self.check(&state, &command)?;
+        if state.activations().invites(user, state.time()) {
+            self.propose(command).await?;
+        }
+        self.user_by_id(user).await
     }
 
     /// Mails the link of an invitation to its user. The error says why no mail server accepted it.

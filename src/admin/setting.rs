@@ -7,17 +7,22 @@ use hyper::Uri;
 use hyper::http::uri::Authority;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use watchword_base::clock;
 use watchword_core::Command;
+use watchword_core::command::Entry;
 use watchword_core::permission::Permission;
 use watchword_core::settings::{Kind, Setting, Settings, SettingsChange, Value, table};
 
 use super::certificate::parse_digests;
 use super::syslog::SYSLOG_PORT;
-use super::{Admin, AdminError, host_and_port, rfc3339};
+use super::{Admin, AdminError, done, host_and_port, rfc3339};
 use watchword_delivery::is_mail_address;
 
 /// The setting that decides when a node with a wrong clock is taken out of service.
 const CLOCK_LIMIT: &str = "clock.error_seconds_max";
+
+/// New values by their keys. `None` is the default.
+type Changes = Vec<(Arc<str>, Option<Value>)>;
 
 /// Changes to settings: key and text of the new value; `None` goes back to the default.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -138,6 +143,23 @@ fn range(setting: &Setting) -> String {
     }
 }
 
+fn settings_view(settings: &Settings) -> SettingsView {
+    let row = |setting: &Setting| SettingView {
+        key: setting.key.to_owned(),
+        value: settings.value(setting).to_string(),
+        is_default: settings.explicit(setting.key).is_none(),
+        range: range(setting),
+        doc: setting.doc.to_owned(),
+    };
+    let in_one_language = settings.in_particular().filter_map(|(key, value)| {
+        let of_all = row(Setting::find(key).ok()?);
+        let (key, value) = (key.to_string(), value.to_string());
+        Some(SettingView { key, value, is_default: false, ..of_all })
+    });
+    let rows = table().map(row).chain(in_one_language).collect();
+    SettingsView { revision: settings.revision(), settings: rows }
+}
+
 /// A change, as people read it.
 fn change_view(change: &SettingsChange) -> SettingsChangeView {
     let text = |value: &Option<Value>| match value {
@@ -162,22 +184,7 @@ impl Admin {
     /// # Errors
     /// When no fresh state can be read.
     pub async fn settings(&self) -> Result<SettingsView, AdminError> {
-        let state = self.see(Permission::SeeSettings).await?;
-        let settings = state.settings();
-        let row = |setting: &Setting| SettingView {
-            key: setting.key.to_owned(),
-            value: settings.value(setting).to_string(),
-            is_default: settings.explicit(setting.key).is_none(),
-            range: range(setting),
-            doc: setting.doc.to_owned(),
-        };
-        let in_one_language = settings.in_particular().filter_map(|(key, value)| {
-            let of_all = row(Setting::find(key).ok()?);
-            let (key, value) = (key.to_string(), value.to_string());
-            Some(SettingView { key, value, is_default: false, ..of_all })
-        });
-        let rows = table().map(row).chain(in_one_language).collect();
-        Ok(SettingsView { revision: settings.revision(), settings: rows })
+        Ok(settings_view(self.see(Permission::SeeSettings).await?.settings()))
     }
 
     /// Changes settings, all or none.
@@ -185,6 +192,30 @@ impl Admin {
     /// # Errors
     /// Names the limit that a value breaks, or the revision that has passed.
     pub async fn edit_settings(&self, edit: SettingsEdit) -> Result<SettingsView, AdminError> {
+        let Some(changes) = self.checked_changes(&edit).await? else {
+            return self.settings().await;
+        };
+        self.change_settings(changes, edit.if_revision).await
+    }
+
+    /// Returns the settings as they would be after `edit`. Changes nothing.
+    ///
+    /// # Errors
+    /// As [`Admin::edit_settings`].
+    pub async fn try_settings(&self, edit: SettingsEdit) -> Result<SettingsView, AdminError> {
+        let changes = self.checked_changes(&edit).await?;
+        let mut state = self.see(Permission::SeeSettings).await?;
+        let revision = state.settings().revision();
+        if let Some(changes) = changes {
+            let command = self.settings_command(changes, edit.if_revision).await?;
+            self.check(&state, &command)?;
+            done(state.apply(u64::MAX, &Entry { time: clock::now(), command }))?;
+        }
+        Ok(SettingsView { revision, ..settings_view(state.settings()) })
+    }
+
+    /// The values of `edit`. `None`: all settings have them already.
+    async fn checked_changes(&self, edit: &SettingsEdit) -> Result<Option<Changes>, AdminError> {
         let changes = edit
             .changes
             .iter()
@@ -207,14 +238,14 @@ impl Admin {
         };
         let is_expected = edit.if_revision.is_none_or(|revision| revision == settings.revision());
         if is_expected && changes.iter().all(is_so) {
-            return self.settings().await;
+            return Ok(None);
         }
         let rows = changes.iter().filter_map(|(key, _)| Setting::find(key).ok());
         let level = rows.map(Setting::feature_level).max().unwrap_or_default();
         if level > state.feature_level() {
             return Err(watchword_core::Refusal::FeatureDisabled(level).into());
         }
-        self.change_settings(changes, edit.if_revision).await
+        Ok(Some(changes))
     }
 
     /// The latest changes, oldest first.
@@ -267,14 +298,22 @@ impl Admin {
 
     async fn change_settings(
         &self,
-        changes: Vec<(Arc<str>, Option<Value>)>,
+        changes: Changes,
         if_revision: Option<u64>,
     ) -> Result<SettingsView, AdminError> {
+        self.propose(self.settings_command(changes, if_revision).await?).await?;
+        self.settings().await
+    }
+
+    async fn settings_command(
+        &self,
+        changes: Changes,
+        if_revision: Option<u64>,
+    ) -> Result<Command, AdminError> {
         if let Some((_, limit)) = changes.iter().find(|(key, _)| &**key == CLOCK_LIMIT) {
             self.check_clocks(limit.as_ref()).await?;
         }
         let by = self.cluster.look(|state| self.shown_as(state));
-        self.propose(Command::ChangeSettings { by, if_revision, changes }).await?;
-        self.settings().await
+        Ok(Command::ChangeSettings { by, if_revision, changes })
     }
 }

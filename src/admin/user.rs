@@ -197,6 +197,9 @@ pub struct UserView {
     pub bypass_until: Option<String>,
     /// The reason for the bypass, and the administrator who has granted it.
     pub bypass_detail: Option<String>,
+    /// The time at which the code of the user's invitation ends, if there is one.
+    #[serde(default)]
+    pub invited_until: Option<String>,
     /// Wrong passwords that still count.
     pub password_failures: u32,
     /// Wrong passcodes that still count.
@@ -634,6 +637,7 @@ pub(super) fn view(state: &State, id: UserId, user: &User) -> UserView {
         method: user.method,
         bypass_until: user.bypass_at(now).map(|bypass| rfc3339(bypass.until)),
         bypass_detail: user.bypass_at(now).map(|by| format!("{}, by {}", by.reason, by.by)),
+        invited_until: state.activations().of_user(id, now).map(|code| rfc3339(code.expires)),
         password_failures: user.password_lockout.failures(now, settings.password_limits()),
         passcode_failures: user.passcode_lockout.failures(now, settings.passcode_limits()),
         created: rfc3339(user.created),

@@ -215,10 +215,12 @@ enum AlgorithmArg {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword device invite jo\n\n\
+#[command(
+    after_help = "Examples:\n  watchword device invite jo\n  watchword device invite jo --withdraw\n\n\
                   The code is good once, and only until the user is invited again. Phones open the link, or read the QR code;\n\
                   the setting app.url says where they reach the nodes.\n\
-                  The nodes must answer apps: [https] in their files (see docs/app.md).")]
+                  The nodes must answer apps: [https] in their files (see docs/app.md)."
+)]
 pub(super) struct InviteArgs {
     /// The user, in any spelling
     user: String,
@@ -228,6 +230,9 @@ pub(super) struct InviteArgs {
     /// Also send the link to the user's mail address; the code is printed all the same
     #[arg(long)]
     mail: bool,
+    /// Take back the invitation: its code and its link no longer work
+    #[arg(long, conflicts_with_all = ["time", "mail"])]
+    withdraw: bool,
     #[command(flatten)]
     node: NodeArgs,
     #[command(flatten)]
@@ -343,7 +348,14 @@ fn add(args: AddArgs) -> Done {
         KindArg::Questions => return add_questions(args),
         KindArg::App => {
             let AddArgs { user, node, format, .. } = args;
-            return invite(&InviteArgs { user, time: INVITATION, mail: false, node, format });
+            return invite(&InviteArgs {
+                user,
+                time: INVITATION,
+                mail: false,
+                withdraw: false,
+                node,
+                format,
+            });
         }
     };
     let is_shown = args.key.is_some();
@@ -499,8 +511,15 @@ fn add_codes(args: &AddArgs) -> Done {
 fn invite(args: &InviteArgs) -> Done {
     let spec = InvitationSpec { seconds: args.time.as_secs(), mail: args.mail, replaces: None };
     let mut node = Connection::open(&args.node)?;
-    let invitation: Invitation =
-        node.post(&path(&["v1", "users", &args.user, "invitation"]), &spec)?;
+    let path = path(&["v1", "users", &args.user, "invitation"]);
+    if args.withdraw {
+        let user: UserView = node.delete(&path)?;
+        return match args.format.format {
+            Format::Json => print_exactly(&serde_json::to_string_pretty(&user)?),
+            Format::Table => print_line(&format!("{} has no invitation any more", user.username)),
+        };
+    }
+    let invitation: Invitation = node.post(&path, &spec)?;
     match args.format.format {
         Format::Json => print_exactly(&serde_json::to_string_pretty(&invitation)?)?,
         Format::Table => print_line(&invitation_text(&invitation))?,

@@ -83,3 +83,13 @@ fn the_next_leader_says_once_that_a_node_is_down_and_what_fails_at_another() {
     mailbox.line("Subject: Watchword: Node 1 at");
     mailbox.line("Subject: Watchword: The cluster can lose no other node");
 }
+
+#[test]
+fn the_last_node_says_that_it_has_no_leader() {
+    let ([first, second, last], (url, posts)) = (Node::three(), webhook());
+    last.cli(&["settings", "set", "alert.webhook", &url]).done();
+    first.kill();
+    second.kill();
+    let alert = posts.recv_timeout(DEADLINE).expect("an alert");
+    assert_eq!((&alert["kind"], &alert["subject"]), (&"leader".into(), &"3".into()));
+}

@@ -66,6 +66,10 @@ fn a_user_is_invited_by_mail_and_administrators_hear_of_frauds() {
     node.cli(&["user", "edit", "jo", "--mail", "jo@müller.example"]).done();
     node.cli(&invite).done();
     mailbox.line("To: jo@xn--mller-kva.example");
+    assert!(node.user("jo")["invited_until"].is_string());
+    node.cli(&["device", "invite", "jo", "--withdraw"]).done();
+    assert!(node.user("jo")["invited_until"].is_null());
+    assert!(node.cli(&["audit"]).done().contains("user.withdraw_invitation"));
 
     node.cli(&["settings", "set", "notify.mail", "one@example.org, two@example.org"]).done();
     let phone = Phone::new(&node, &certificates, "jo", "phone.json");

@@ -71,6 +71,7 @@ impl Command {
             | Self::UnblockUser { user, .. }
             | Self::GrantBypass { user, .. }
             | Self::InviteInstead { user, .. }
+            | Self::WithdrawInvitation { user }
             | Self::InviteApp { user, .. } => vec![(HelpUsers, Some(*user))],
             Self::AddDevice { user, .. } => vec![(EditUsers, *user)],
             Self::RenewSheet { user, .. } => vec![(EditUsers, Some(*user))],
@@ -203,6 +204,7 @@ impl Command {
             Self::GrantBypass { for_ms: 0, .. } => "user.withdraw_bypass",
             Self::GrantBypass { .. } => "user.bypass",
             Self::InviteApp { .. } | Self::InviteInstead { .. } => "user.invite",
+            Self::WithdrawInvitation { .. } => "user.withdraw_invitation",
             Self::AddDevice { .. } => "device.add",
             Self::AssignDevice { .. } => "device.assign",
             Self::RevokeDevice { .. } => "device.revoke",
@@ -301,6 +303,7 @@ pub(super) fn subject(state: &State, command: &Command) -> Subject {
         | Command::GrantBypass { user, .. }
         | Command::InviteApp { user, .. }
         | Command::InviteInstead { user, .. }
+        | Command::WithdrawInvitation { user }
         | Command::GrantRoles { user, .. } => of_user(*user),
         Command::AddDevice { user: Some(user), device } | Command::RenewSheet { user, device } => {
             Subject::device_of(state, *user, device.id)

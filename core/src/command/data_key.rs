@@ -136,6 +136,7 @@ pub(super) fn permits(state: &State, command: &Command) -> bool {
         | Command::ShowAgain { .. }
         | Command::NoteTold { .. }
         | Command::InviteInstead { .. }
+        | Command::WithdrawInvitation { .. }
         | Command::NoteForwarded { .. }
         | Command::Object { .. }
         | Command::CorrectTime

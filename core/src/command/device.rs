@@ -242,6 +242,13 @@ pub(super) fn invite(
     Ok(())
 }
 
+/// Ends the invitation of `user`, if there is one. The phone that it would have replaced stays.
+pub(super) fn withdraw_invitation(state: &mut State, user: UserId) -> Result<(), Refusal> {
+    state.user(user).ok_or(Refusal::UserUnknown)?;
+    state.activations.withdraw(user);
+    Ok(())
+}
+
 /// An app that shows an activation code.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ActivateApp {

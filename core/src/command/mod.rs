@@ -536,6 +536,11 @@ pub enum Command {
         /// The number of the first record that it lacks.
         next: u64,
     },
+    /// Ends the code of a user's invitation. From feature level 2 on.
+    WithdrawInvitation {
+        /// The user.
+        user: UserId,
+    },
 }
 
 /// The result of an entry.
@@ -1164,6 +1169,7 @@ impl Command {
             | Self::ShowAgain { .. }
             | Self::NoteTold { .. }
             | Self::InviteInstead { .. }
+            | Self::WithdrawInvitation { .. }
             | Self::NoteForwarded { .. }
             | Self::Object { .. }
             | Self::GiveAppKey { .. } => EXACT_FEATURE_LEVEL,
@@ -1273,6 +1279,7 @@ impl Command {
             Self::InviteInstead { digest, user, by, for_ms, old } => {
                 device::invite(state, at, *digest, (*user, by), *for_ms, Some(*old))
             }
+            Self::WithdrawInvitation { user } => device::withdraw_invitation(state, *user),
             Self::NoteForwarded { next } => {
                 // An earlier leader's entry may come late.
                 state.forwarded = state.forwarded.map(|known| known.max(*next));

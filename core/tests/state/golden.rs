@@ -439,15 +439,18 @@ fn exact_commands() -> Vec<(&'static str, Command)> {
     ]
 }
 
-/// Providers that exist since feature level 2. They came after the golden snapshot of that level.
-fn exact_providers() -> Vec<(&'static str, Command)> {
+/// Commands of feature level 2 that came after the golden snapshot of that level.
+fn latest_commands() -> Vec<(&'static str, Command)> {
     let saying = Gateway::HttpSaying {
         url: "https://texts.example.org/send".into(),
         body: Body::Json("{\"to\": \"{to}\", \"text\": \"{text}\"}".into()),
         trust: Trust::System,
         taken: ["\"code\": 0".into()].into(),
     };
-    vec![("add_saying_provider", Command::AddProvider(put_provider(9, "checked", saying)))]
+    vec![
+        ("add_saying_provider", Command::AddProvider(put_provider(9, "checked", saying))),
+        ("withdraw_invitation", Command::WithdrawInvitation { user: user_id(1) }),
+    ]
 }
 
 fn begin_enrolment(device: NewDevice) -> Command {
@@ -544,6 +547,7 @@ fn is_sampled(command: &Command) -> bool {
         | Command::ShowAgain { .. }
         | Command::NoteTold { .. }
         | Command::InviteInstead { .. }
+        | Command::WithdrawInvitation { .. }
         | Command::NoteForwarded { .. }
         | Command::Object { .. }
         | Command::GiveAppKey { .. }
@@ -622,7 +626,7 @@ fn golden(name: &str, bytes: &[u8]) -> Vec<u8> {
 
 #[test]
 fn every_released_entry_still_decodes_and_encodes_to_the_same_bytes() {
-    let later = exact_commands().into_iter().chain(exact_providers());
+    let later = exact_commands().into_iter().chain(latest_commands());
     for (name, command) in commands().into_iter().chain(later) {
         assert!(is_sampled(&command));
         let entry = Entry { time: Timestamp(START), command };

@@ -534,6 +534,21 @@ fn the_old_phone_ends_when_the_invited_one_is_there() {
 }
 
 #[test]
+fn a_withdrawn_invitation_enrols_nothing_and_replaces_nothing() {
+    let (user, by, old) = (user_id(1), "desk".into(), device_id(2));
+    let mut replica = with_session();
+    let instead = Command::InviteInstead { digest: [5; 32], user, by, for_ms: 600_000, old };
+    assert_eq!(replica.apply(instead), Applied::Done);
+    let of_nobody = Command::WithdrawInvitation { user: user_id(9) };
+    assert_eq!(replica.apply(of_nobody), refused(Refusal::UserUnknown));
+    assert_eq!(replica.apply(Command::WithdrawInvitation { user }), Applied::Done);
+    assert_eq!(replica.apply(activate(5, 9)), refused(Refusal::ActivationUnknown));
+    assert_eq!(replica.apply(invite(6)), Applied::Done);
+    assert_eq!(replica.apply(activate(6, 9)), Applied::Done);
+    assert_eq!(devices(&replica), [1, 2, 9]);
+}
+
+#[test]
 fn a_replaced_token_that_is_somebody_elses_by_now_stays() {
     let mut replica = with_session();
     let token = Command::AddDevice { user: Some(user_id(1)), device: numbered(20, "23087") };

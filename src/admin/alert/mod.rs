@@ -69,6 +69,8 @@ pub enum AlertKind {
     Fraud,
     /// Refusals are unusually frequent for this hour of the week.
     Refusals,
+    /// A node reaches no leader. The node itself sends this; no list has it.
+    Leader,
 }
 
 impl AlertKind {
@@ -78,7 +80,7 @@ impl AlertKind {
 
     /// Whether it is about the nodes themselves.
     pub fn is_of_nodes(self) -> bool {
-        matches!(self, Self::Node | Self::Tolerance | Self::Certificate | Self::Disk)
+        matches!(self, Self::Node | Self::Leader | Self::Tolerance | Self::Certificate | Self::Disk)
     }
 
     /// Whether it keeps people from logging in. Help desks need to know that, too.

@@ -1,4 +1,5 @@
-//! Sends alerts by mail and to a webhook. Only the leader does, so that each goes out once.
+//! Sends alerts by mail and to a webhook. Only the leader does, so that each goes out once. A node that reaches
+//! no leader says that itself.
 //!
 //! The log does not record what was sent: an alert must go out also when little else works. So a new
 //! leader repeats those that are still true.
@@ -10,12 +11,13 @@ use serde_json::json;
 use tokio::time::{Instant, MissedTickBehavior};
 use watchword_base::error_chain::chain;
 use watchword_base::{clock, compiled_here};
+use watchword_cluster::ReadError;
 use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_delivery::Message;
 
 use super::{AlertKind, AlertView};
-use crate::{Admin, rfc3339};
+use crate::{Admin, AdminError, rfc3339};
 
 /// Pause between two looks.
 const LOOK: Duration = Duration::from_secs(5);
@@ -61,17 +63,18 @@ impl Admin {
 
     async fn send_due(&self, errands: &mut BTreeMap<(AlertKind, String, Receiver), Errand>) {
         let receivers = self.cluster.look(receivers);
-        if receivers.is_empty() || !self.leads() {
+        if receivers.is_empty() {
             return errands.clear();
         }
-        let now = tokio::time::Instant::now();
-        let alerts = match self.alerts().await {
+        let alerts = match self.alerts_to_send().await {
             Ok(alerts) => alerts,
             Err(error) => return tracing::debug!(error = chain(&error), "no alerts are known"),
         };
+        let now = tokio::time::Instant::now();
         // Anybody can send a packet under a gateway's address, and must not fill a mailbox by that.
         for alert in alerts.iter().filter(|alert| alert.kind != AlertKind::Gateway) {
-            let waits = matches!(alert.kind, AlertKind::Node | AlertKind::Tolerance);
+            let waits =
+                matches!(alert.kind, AlertKind::Node | AlertKind::Leader | AlertKind::Tolerance);
             let due = Some(if waits { now + DOWN_MIN } else { now });
             for receiver in &receivers {
                 let key = (alert.kind, alert.subject.clone(), receiver.clone());
@@ -86,6 +89,21 @@ impl Admin {
             }
         }
         errands.retain(|_, one| one.seen == now || (one.due.is_none() && now - one.seen < QUIET));
+    }
+
+    async fn alerts_to_send(&self) -> Result<Vec<AlertView>, AdminError> {
+        match self.state().await {
+            Ok(_) if self.leads() => self.alerts().await,
+            Ok(_) => Ok(Vec::new()),
+            Err(AdminError::Read(ReadError::NoLeader | ReadError::NoQuorum)) => {
+                let node = self.node();
+                let text = format!(
+                    "Node {node} reaches no leader: nobody can sign in there. It is cut off, or most nodes are down."
+                );
+                Ok(vec![AlertKind::Leader.about(node, text)])
+            }
+            Err(error) => Err(error),
+        }
     }
 
     async fn send(&self, alert: &AlertView, receiver: &Receiver) -> Result<(), String> {

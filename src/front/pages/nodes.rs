@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use axum::body::{Body, Bytes, to_bytes};
-use axum::http::header::{AUTHORIZATION, CONTENT_TYPE};
+use axum::http::header::{AUTHORIZATION, CONTENT_TYPE, ETAG, HeaderMap, HeaderValue, IF_MATCH};
 use axum::http::request::Builder;
 use axum::http::{Request, Response};
 use data_encoding::{DecodeError, HEXLOWER};
@@ -134,6 +134,18 @@ impl Api<'_> {
         read(&self.ask(Request::get(path), None).await?)
     }
 
+    /// Gets a record, and its version for [`Api::patch_version`].
+    pub(crate) async fn get_with_version<T: DeserializeOwned>(
+        &self,
+        path: &str,
+    ) -> Result<(T, HeaderValue), Problem> {
+        let (mut headers, body) = self.exchange(Request::get(path), None).await?;
+        let version = headers
+            .remove(ETAG)
+            .ok_or_else(|| Problem::broken(std::io::Error::other("a record has no version")))?;
+        Ok((read(&body)?, version))
+    }
+
     pub(crate) async fn post<T: DeserializeOwned>(
         &self,
         path: &str,
@@ -149,6 +161,17 @@ impl Api<'_> {
 
     pub(crate) async fn patch(&self, path: &str, body: impl Serialize) -> Result<(), Problem> {
         self.ask(repeatable(Request::patch(path))?, Some(written(body)?)).await.map(drop)
+    }
+
+    /// Changes a record, unless somebody else has done so since it had this version.
+    pub(crate) async fn patch_version(
+        &self,
+        path: &str,
+        version: HeaderValue,
+        body: impl Serialize,
+    ) -> Result<(), Problem> {
+        let request = repeatable(Request::patch(path).header(IF_MATCH, version))?;
+        self.ask(request, Some(written(body)?)).await.map(drop)
     }
 
     pub(crate) async fn delete(&self, path: &str) -> Result<(), Problem> {
@@ -179,7 +202,15 @@ impl Api<'_> {
         }
     }
 
-    async fn ask(&self, mut request: Builder, json: Option<Body>) -> Result<Bytes, Problem> {
+    async fn ask(&self, request: Builder, json: Option<Body>) -> Result<Bytes, Problem> {
+        self.exchange(request, json).await.map(|(_, body)| body)
+    }
+
+    async fn exchange(
+        &self,
+        mut request: Builder,
+        json: Option<Body>,
+    ) -> Result<(HeaderMap, Bytes), Problem> {
         if let Some(secret) = self.secret {
             request = request.header(AUTHORIZATION, format!("Bearer {secret}"));
         }
@@ -187,14 +218,14 @@ impl Api<'_> {
             request = request.header(CONTENT_TYPE, "application/json");
         }
         let request = request.body(json.unwrap_or_default()).map_err(Problem::broken)?;
-        let answer = (self.nodes.0)(request, self.from).await;
-        let status = answer.status();
+        let (head, body) = (self.nodes.0)(request, self.from).await.into_parts();
+        let status = head.status;
         if status.is_server_error() {
             return Err(Problem::Unavailable);
         }
-        let body = to_bytes(answer.into_body(), ANSWER_BYTES_MAX).await.map_err(Problem::broken)?;
+        let body = to_bytes(body, ANSWER_BYTES_MAX).await.map_err(Problem::broken)?;
         if status.is_success() {
-            return Ok(body);
+            return Ok((head.headers, body));
         }
         let Told { kind, detail } = read(&body)?;
         Err(match kind.rsplit('#').next() {

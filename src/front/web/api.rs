@@ -54,7 +54,7 @@ pub fn router(admin: Admin) -> Router {
         .route("/v1/users/{name}/phones", post(add_phone))
         .route("/v1/users/{name}/codes", post(add_codes))
         .route("/v1/users/{name}/questions", post(add_questions))
-        .route("/v1/users/{name}/invitation", post(invite_app))
+        .route("/v1/users/{name}/invitation", post(invite_app).delete(people::withdraw_invitation))
         .route("/v1/users/{name}/pin", post(people::set_pin).delete(people::remove_pin))
         .route("/v1/import", post(import_users))
         .route("/v1/import/differences", post(compare_users))

@@ -29,9 +29,11 @@ function withPolicy(company, policy, act) {
   return result;
 }
 
-/** Sets the app up on a new phone, by the code that the page shows. */
-async function setUp({ me, browser, company }) {
-  const [code] = await me.read('.secret code');
+/** The code of an invitation, which the page shows. */
+const codeOf = async (me) => (await me.read('.secret code'))[0];
+
+/** Sets the app up on a new phone. */
+async function setUp({ browser, company }, code) {
   const phone = await browser.person();
   await phone.open(`${company.url}/MultiFactorAuthMobile/#${code}`);
   await pressUntil(phone, 'Activate', 'This phone is set up');
@@ -97,8 +99,16 @@ module.exports = {
   async 'invite, and verify the caller'(scene) {
     const { me } = scene;
     await find(scene, 'nothing');
+    await go(me, 'Send an invitation', 'read this code aloud');
+    await find(scene, 'nothing');
+    await me.look('invited');
+    await go(me, 'Withdraw the invitation', 'Send an invitation, with which');
     await go(me, 'Send an invitation', 'read this code aloud', 'invitation');
-    scene.phone = await setUp(scene);
+    const code = await codeOf(me);
+    await find(scene, 'nothing');
+    scene.phone = await setUp(scene, code);
+    await me.page.bringToFront();
+    await go(me, 'Withdraw the invitation', 'Nothing was done: the link was used');
     scene.company.run('user', 'block', 'nothing', '--reason', 'who is it?');
     for (const [isRight, verdict] of [[false, 'Not verified'], [true, 'It is them']]) {
       await find(scene, 'nothing');
@@ -126,10 +136,25 @@ module.exports = {
     await go(me, 'Send the link', 'The old phone is switched off when');
     await old.page.reload();
     await old.see('No sign-in waits');
-    await (await setUp(scene)).page.close();
+    await (await setUp(scene, await codeOf(me))).page.close();
     await old.page.reload();
     await old.see('This phone was removed');
     await old.page.close();
+  },
+
+  async 'give a token, and block'(scene) {
+    const { me, company } = scene;
+    company.run('device', 'import', company.write('tokens.csv', `serial,hotp_key\n4711,${KEY}\n`));
+    await find(scene, 'nothing');
+    await go(me, 'Give a token', 'The token must be in stock');
+    await me.type('Serial number', '4711');
+    await go(me, 'Give it', 'Token 4711');
+    assert.ok(atGateway(company, 'nothing', typed(0)));
+    await go(me, 'Block', 'Each sign-in is refused until');
+    await me.type('Reason', 'token left in a train\n');
+    await me.see('The person is blocked');
+    assert.ok(!atGateway(company, 'nothing', typed(1)));
+    await go(me, 'Unblock', 'The person can sign in again');
   },
 
   async 'test a text'(scene) {

@@ -170,11 +170,68 @@ fn a_help_desk_for_one_group_sees_finds_and_counts_nobody_else() {
         );
     }
     assert!(desk.send("/people/bulk", "act=invite&name=theirs").body.contains("Done for 0 people"));
+    for name in ["ours", "theirs"] {
+        node.cli(&["device", "invite", name]).done();
+    }
+    desk.send("/people/bulk", "act=end-invitation&name=ours&name=theirs");
+    let is_invited = |name| node.user(name)["invited_until"].is_string();
+    assert_eq!(["ours", "theirs"].map(is_invited), [false, true]);
     let phone = node.user("theirs")["devices"][0]["id"].as_str().expect("a telephone").to_owned();
     for path in [format!("/methods/{phone}/test"), "/users/theirs/verifications".to_owned()] {
         assert_eq!(desk.api(&path, &["--json", "{}"])["status"], 403, "{path}");
     }
     assert_eq!(node.user("theirs")["state"], "blocked");
+
+    node.import("username,groups\nann@a.example,board\nann@b.example,board\n");
+    for path in ["/users/", "/attempts?user="] {
+        for name in ["theirs", "nobody", "ann"] {
+            let answer = desk.api(&format!("{path}{name}"), &[]);
+            assert_eq!(answer["status"], 403, "{path}{name}: {answer}");
+        }
+    }
+}
+
+#[test]
+fn the_counts_of_a_help_desk_follow_new_logins_and_people_who_change_their_groups() {
+    let certificates = Certificates::new();
+    let node = node(&certificates, &[]);
+    node.import("username,groups\nstays,sales\nmoves,board\n");
+    node.add_client("gateway", "127.0.0.2", &[]);
+    let mut nas = Nas::at("127.0.0.2", node.radius, SECRET);
+    let desk = Desk::new(&node, &certificates, "helpdesk", &["--group", "sales"]);
+    let mut refused_after = |names: &[&str]| -> u64 {
+        names.iter().for_each(|name| drop(nas.ask(&Question::login(name, "wrong"))));
+        let report = desk.api("/reports/logins", &[]);
+        report["reasons"].as_object().expect("reasons").values().filter_map(Value::as_u64).sum()
+    };
+    assert_eq!(refused_after(&["stays", "moves", "moves"]), 1);
+    assert_eq!(refused_after(&["stays", "moves"]), 2);
+    node.cli(&["user", "edit", "moves", "--group", "sales"]).done();
+    assert_eq!(refused_after(&[]), 5);
+    node.cli(&["user", "edit", "stays", "--group", "board"]).done();
+    assert_eq!(refused_after(&["stays"]), 3);
+}
+
+#[test]
+fn a_page_offers_nothing_that_the_nodes_would_refuse() {
+    let certificates = Certificates::new();
+    let node = node(&certificates, &[]);
+    node.import("username,groups\nours,sales\n");
+    let limited = Desk::new(&node, &certificates, "administrator", &["--group", "sales"]);
+    let owner = Desk::new(&node, &certificates, "owner", &[]);
+    let [few, all] = [&limited, &owner].map(|desk| desk.open("/people").body);
+    for offer in ["people/import", "people/add", "Add to the group"] {
+        assert!(all.contains(offer) && !few.contains(offer), "{offer}");
+    }
+    let plan = |value| owner.send("/settings/change", &format!("plan=block.days={value}"));
+    let (bad, good) = (plan("soon"), plan("7"));
+    assert!(bad.status == 422 && !bad.body.contains("Apply"), "{}", bad.body);
+    assert!(good.body.contains("Apply"), "{}", good.body);
+    assert_eq!(owner.api("/settings/history", &[])["items"].to_string().find("block.days"), None);
+    let again =
+        owner.send("/administrators/add", "user=Administrator&role=administrator&groups=board");
+    assert!(again.body.contains("has this role already, for sales"), "{}", again.body);
+    assert!(owner.open("/sign-ins?hours=2h").body.contains("is no whole number"));
 }
 
 #[test]

@@ -5,8 +5,9 @@ use watchword_admin::{AdministratorView, GrantView, KeyView, RoleView, SessionVi
 
 use super::desk::{Desk, View, address, segment};
 use super::part::{Action, Card, Cell, Field, Form, Table, capital};
+use super::person::Person;
 use super::{application, person};
-use crate::nodes::List;
+use crate::nodes::{List, Problem};
 use crate::page::Shown;
 
 /// Sessions that the page lists.
@@ -29,12 +30,10 @@ pub(super) async fn list(desk: Desk) -> Shown {
             address("administrators/remove", [("user", &*one.username), ("role", &grant.role)]),
         );
         let take = take.about(format!("from {}: {}", one.username, grant.role)).when(may_edit);
-        let groups =
-            if grant.groups.is_empty() { "everybody".to_owned() } else { grant.groups.join(", ") };
         vec![
             name(&one.username).note(&one.full_name),
             Cell::text(&grant.role),
-            Cell::text(groups),
+            Cell::text(for_whom(grant)),
             Cell::actions(take),
         ]
     };
@@ -87,6 +86,7 @@ pub(super) async fn add(desk: Desk) -> Shown {
         view.with(Card::of(Form::new(&desk, "Give it", fields).back("administrators"))),
         async {
             let form = desk.form();
+            check_new(&desk, form.get("user"), form.get("role")).await?;
             let grant = json!({"role": form.get("role"), "groups": form.lines("groups")});
             desk.api()
                 .tell(&format!("/administrators/{}", segment(form.get("user"))), grant)
@@ -98,6 +98,28 @@ pub(super) async fn add(desk: Desk) -> Shown {
         },
     )
     .await
+}
+
+/// Refuses a role that the person has already: the nodes would replace its groups.
+async fn check_new(desk: &Desk, name: &str, role: &str) -> Result<(), Problem> {
+    let all: Vec<AdministratorView> = desk.api().list("/administrators").await?;
+    // The nodes know who is meant by another spelling.
+    let name = match desk.may("users.see") {
+        true => Person::called(desk, name).await?.user.username,
+        false => name.to_lowercase(),
+    };
+    let mut theirs = all.iter().filter(|one| one.username == name).flat_map(|one| &one.roles);
+    match theirs.find(|grant| grant.role == role) {
+        Some(grant) => Err(Problem::Refused(format!(
+            "{name} has this role already, for {}. To change that, take the role away first",
+            for_whom(grant)
+        ))),
+        None => Ok(()),
+    }
+}
+
+fn for_whom(grant: &GrantView) -> String {
+    if grant.groups.is_empty() { "everybody".to_owned() } else { grant.groups.join(", ") }
 }
 
 pub(super) async fn remove(desk: Desk) -> Shown {

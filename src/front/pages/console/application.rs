@@ -322,11 +322,7 @@ pub(super) async fn edit(Path(name): Path<String>, desk: Desk) -> Shown {
 pub(super) async fn remove(Path(name): Path<String>, desk: Desk) -> Shown {
     let (page, path) = places(&name);
     let what = "Nobody can sign in there any more, and its keys end. This cannot be undone.";
-    desk.ask(desk.warning(format!("Remove {name}?"), what, "Remove it", &page), async {
-        desk.api().delete(&path).await?;
-        desk.done("applications", &format!("{name} is removed."))
-    })
-    .await
+    desk.remove((&name, &path), what, (&page, "applications")).await
 }
 
 pub(super) async fn add_key(Path(name): Path<String>, desk: Desk) -> Shown {

@@ -85,6 +85,7 @@ async fn piece(desk: &Desk, from: &str) -> Result<Piece, Problem> {
     let more = [("from", if from.is_empty() { "0" } else { from }), ("limit", download::ROWS)];
     let page: Records<AuditView> =
         desk.api().get(&address("/events", desk.query.only(&FILTERS).chain(more))).await?;
+    let page = page.whole()?;
     let row = |one: AuditView| {
         let fields = fields(&one);
         [one.time, one.by, one.from, one.action, one.about, fields].map(Cell::text).into()

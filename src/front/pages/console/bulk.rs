@@ -20,6 +20,7 @@ const AT_ONCE: usize = 8;
 #[derive(Clone, Copy, PartialEq)]
 enum Act {
     Invite,
+    EndInvitation,
     Unlock,
     EndBypass,
     Disable,
@@ -29,8 +30,9 @@ enum Act {
 }
 
 /// Each with its name in forms, its label, and what it needs.
-const ACTS: [(Act, &str, &str, &str); 7] = [
+const ACTS: [(Act, &str, &str, &str); 8] = [
     (Act::Invite, "invite", "Invite by mail", "users.help"),
+    (Act::EndInvitation, "end-invitation", "Withdraw the invitation", "users.help"),
     (Act::Unlock, "unlock", "Unlock", "users.help"),
     (Act::EndBypass, "end-bypass", "Withdraw the bypass", "users.help"),
     (Act::Disable, "disable", "Disable", "users.edit"),
@@ -43,11 +45,11 @@ const ACTS: [(Act, &str, &str, &str); 7] = [
 pub(super) fn form(desk: &Desk) -> Form {
     let acts = ACTS
         .into_iter()
-        .filter(|(.., needs)| desk.may(needs))
+        .filter(|(act, .., needs)| desk.may(needs) && (desk.may_add_people() || !act.regroups()))
         .map(|(_, name, label, _)| (name, label));
     let scopes = [("selected", "The selected people"), ("all", "All whom the filters find")];
     let fields = [Field::choice("scope", "For", scopes), Field::choice("act", "Action", acts)];
-    let group = desk.may("users.edit").then(|| Field::text("group", "Name of the group"));
+    let group = desk.may_add_people().then(|| Field::text("group", "Name of the group"));
     let to = address("people/bulk", desk.query.only(&people::FILTERS));
     Form::new(desk, "Do it", fields.into_iter().chain(group)).bulk().to(to)
 }
@@ -58,7 +60,7 @@ pub(super) async fn act(desk: Desk) -> Shown {
     let chosen = ACTS.into_iter().find(|(_, name, ..)| *name == form.get("act"));
     let (act, _, label, _) = chosen.ok_or_else(|| refused("Choose what to do."))?;
     let group = form.get("group");
-    if matches!(act, Act::Join | Act::Leave) && group.is_empty() {
+    if act.regroups() && group.is_empty() {
         return Err(refused("Name the group."));
     }
     if form.get("scope") == "all" {
@@ -147,21 +149,26 @@ async fn confirm(desk: &Desk, label: &str, list: &str) -> Shown {
 }
 
 impl Act {
-    /// The name of the action that undoes it. A mail cannot be called back, and nobody wants a lock back.
+    fn regroups(self) -> bool {
+        matches!(self, Self::Join | Self::Leave)
+    }
+
+    /// The name of the action that undoes it. A withdrawn code cannot be brought back, and nobody wants a lock back.
     fn undoing(self) -> Option<&'static str> {
         match self {
+            Self::Invite => Some("end-invitation"),
             Self::Disable => Some("enable"),
             Self::Enable => Some("disable"),
             Self::Join => Some("leave"),
             Self::Leave => Some("join"),
-            Self::Invite | Self::Unlock | Self::EndBypass => None,
+            Self::EndInvitation | Self::Unlock | Self::EndBypass => None,
         }
     }
 
     /// Returns whether there was something to do.
     async fn on(self, desk: &Desk, name: &str, group: &str) -> Result<bool, Problem> {
         let (api, path) = (desk.api(), format!("/users/{}", segment(name)));
-        let mut user: UserView = api.get(&path).await?;
+        let (mut user, version) = api.get_with_version::<UserView>(&path).await?;
         let (is_member, is_disabled) =
             (user.groups.iter().any(|one| one == group), user.state == "disabled");
         match self {
@@ -169,10 +176,13 @@ impl Act {
                 let spec = json!({"mail": true, "seconds": INVITATION_SECONDS});
                 let invitation: Invitation = api.post(&format!("{path}/enrolments"), spec).await?;
                 if let Some(why) = invitation.unsent {
-                    // Nobody has this code, and the portal would demand it for a day. The next one ends it.
-                    api.tell(&format!("{path}/enrolments"), json!({"seconds": 60})).await?;
+                    // Nobody has this code, and the portal would demand it for a day.
+                    api.delete(&format!("{path}/enrolments")).await?;
                     return Err(Problem::Refused(why));
                 }
+            }
+            Self::EndInvitation if user.invited_until.is_some() => {
+                api.delete(&format!("{path}/enrolments")).await?
             }
             // A block has a reason that somebody should read first.
             Self::Unlock if user.state == "locked" => api.delete(&format!("{path}/block")).await?,
@@ -185,9 +195,11 @@ impl Act {
             Self::Join | Self::Leave if is_member == (self == Self::Leave) => {
                 user.groups.retain(|one| one != group);
                 user.groups.extend((!is_member).then(|| group.to_owned()));
-                api.patch(&path, json!({"groups": user.groups})).await?;
+                // This names all groups, so it must not undo what somebody has changed just now.
+                api.patch_version(&path, version, json!({"groups": user.groups})).await?;
             }
-            Self::Unlock
+            Self::EndInvitation
+            | Self::Unlock
             | Self::EndBypass
             | Self::Disable
             | Self::Enable

@@ -102,6 +102,11 @@ impl Desk {
         self.caller.permissions.iter().any(|one| one == permission)
     }
 
+    /// Whether the administrator may add people and change their groups. A role for some groups may not.
+    pub(super) fn may_add_people(&self) -> bool {
+        self.may("users.edit") && !self.caller.limited.iter().any(|one| one == "users.edit")
+    }
+
     /// Gets something that not every role may see.
     pub(super) async fn get_if<T: DeserializeOwned>(
         &self,
@@ -161,6 +166,21 @@ impl Desk {
             )),
             done => done,
         }
+    }
+
+    /// Asks, and then removes the record called `name` at `path` of the API. `page` is its own page, and `list`
+    /// the page that lists it.
+    pub(super) async fn remove(
+        &self,
+        (name, path): (&str, &str),
+        what_happens: &str,
+        (page, list): (&str, &str),
+    ) -> Shown {
+        self.ask(self.warning(format!("Remove {name}?"), what_happens, "Remove it", page), async {
+            self.api().delete(path).await?;
+            self.done(list, &format!("{name} is removed."))
+        })
+        .await
     }
 
     /// A page that asks before something is done that cannot be undone.
@@ -237,9 +257,12 @@ impl Fields {
     }
 
     pub(super) fn number(&self, name: &str) -> Result<u64, Problem> {
-        let text = self.get(name);
-        text.parse().map_err(|_| Problem::Refused(format!("{text:?} is no whole number")))
+        whole_number(self.get(name))
     }
+}
+
+pub(super) fn whole_number(text: &str) -> Result<u64, Problem> {
+    text.parse().map_err(|_| Problem::Refused(format!("{text:?} is no whole number")))
 }
 
 /// A name as one part of an address.

@@ -201,9 +201,5 @@ pub(super) async fn edit(Path(name): Path<String>, desk: Desk) -> Shown {
 pub(super) async fn remove(Path(name): Path<String>, desk: Desk) -> Shown {
     let (page, path) = places(&name);
     let what = "The nodes forget its servers and its password. They refuse this while an application asks it.";
-    desk.ask(desk.warning(format!("Remove {name}?"), what, "Remove it", &page), async {
-        desk.api().delete(&path).await?;
-        desk.done("directories", &format!("{name} is removed."))
-    })
-    .await
+    desk.remove((&name, &path), what, (&page, "directories")).await
 }

@@ -43,6 +43,11 @@ pub(super) async fn act(Path(name): Path<String>, desk: Desk) -> Shown {
         }
         "unlock" => ("block", "The person can sign in again."),
         "end-bypass" => ("bypass", "The bypass is withdrawn."),
+        "end-invitation" if person.user.invited_until.is_none() => {
+            let news = "Nothing was done: the link was used, or has expired. Look at the methods.";
+            return desk.done(page, news);
+        }
+        "end-invitation" => ("enrolments", "The invitation is withdrawn."),
         "sign-out" => ("sessions", "The person is signed out of the portal and the console."),
         _ => return Err(Problem::Refused("There is no such action.".to_owned())),
     };

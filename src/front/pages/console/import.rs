@@ -15,7 +15,7 @@ pub(super) const FILE_BYTES_MAX: usize = 256 * 1024;
 const LISTED: usize = 100;
 
 pub(super) async fn import(desk: Desk) -> Shown {
-    let hint = "A CSV file of up to 1,000 rows, with a column username. It may have full_name, mail, groups and phone.";
+    let hint = "A CSV file of up to 1,000 rows and 256 KB, with a column username. It may have full_name, mail, groups and phone.";
     let country = Field::text("country", "Country of the telephone numbers")
         .hint("Two letters, such as GB. Needed for numbers without a country's code.");
     let encoding = Field::text("encoding", "Encoding")

@@ -73,7 +73,7 @@ fn button(label: &str, act: &str) -> Action {
 pub(super) async fn table(desk: &Desk, is_brief: bool) -> Result<Table, Problem> {
     let members: Vec<MemberView> = desk.api().list("/members?known=true").await?;
     let rows = join_all(members.iter().map(async |member| {
-        let mut row = summary(member);
+        let mut row = summary(member, is_brief);
         if !is_brief {
             row.extend(details(desk, member).await);
         }
@@ -83,7 +83,7 @@ pub(super) async fn table(desk: &Desk, is_brief: bool) -> Result<Table, Problem>
     Ok(Table::new(columns.get(..4).filter(|_| is_brief).unwrap_or(&columns), rows.await))
 }
 
-fn summary(member: &MemberView) -> Vec<Cell> {
+fn summary(member: &MemberView, is_brief: bool) -> Vec<Cell> {
     let tone = match &*member.state {
         "ready" | "up" => Tone::Good,
         "down" => Tone::Bad,
@@ -94,8 +94,11 @@ fn summary(member: &MemberView) -> Vec<Cell> {
         "voter" | "down" => String::new(),
         role => format!(", {role}"),
     };
+    let version = member.version.as_ref().filter(|_| !is_brief);
+    let version = version.map(|version| format!(" · version {version}")).unwrap_or_default();
     vec![
-        Cell::text(format!("Node {}{role}", member.node)).note(&member.address),
+        Cell::text(format!("Node {}{role}", member.node))
+            .note(format!("{}{version}", member.address)),
         Cell::pill(tone, &member.state)
             .note(member.problem.as_deref().map(capital).unwrap_or_default()),
         Cell::text(member.lag.map(figure).unwrap_or_default()),

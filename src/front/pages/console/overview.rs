@@ -44,7 +44,8 @@ pub(super) async fn show(desk: Desk) -> Shown {
                 .offering([Action::link("All", "sign-ins").about("sign-ins")])
                 .with(latest),
         );
-        columns.narrow.push(Card::new("Why sign-ins were refused").with(reasons(usage)));
+        let refusals = || Card::new("Why sign-ins were refused").with(reasons(usage));
+        columns.narrow.extend(usage.is_complete.then(refusals));
     }
     let chart = usage.map(|usage| match usage.is_complete {
         true => Card::new("Sign-ins, last 24 hours").with(Chart::new(&usage.periods, false)),
@@ -77,7 +78,7 @@ fn headline(status: Option<&StatusView>, alerts: &[AlertView]) -> View {
 pub(super) fn notices(desk: &Desk, alerts: &[AlertView]) -> Vec<Text> {
     let notice = |alert: &AlertView| {
         let (tone, needs, label, to) = match alert.kind {
-            AlertKind::Node | AlertKind::Disk => {
+            AlertKind::Node | AlertKind::Leader | AlertKind::Disk => {
                 (Tone::Bad, "nodes.see", "See the nodes", "nodes".to_owned())
             }
             AlertKind::Tolerance | AlertKind::Certificate => {

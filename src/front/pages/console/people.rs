@@ -57,7 +57,7 @@ pub(super) async fn list(desk: Desk) -> Shown {
         selected(&desk, &desk.query, desk.query.get("after"), ROWS),
         api.get::<PeopleReport>("/reports/people")
     )?;
-    let (may_help, may_edit) = (desk.may("users.help"), desk.may("users.edit"));
+    let (may_help, may_add) = (desk.may("users.help"), desk.may_add_people());
     let row = |user: &UserView| {
         let methods: Vec<_> = user.devices.iter().map(person::kind_of).collect();
         let name = Cell::text(person::shown_name(user)).to(person::page_of(&user.username));
@@ -91,8 +91,8 @@ pub(super) async fn list(desk: Desk) -> Shown {
         .offering(invite.when(has_rows && needs_invitation));
     let actions = [
         Some(Action::link("Export", address("people/export", desk.query.only(&FILTERS)))),
-        Action::link("Import", "people/import").when(may_edit),
-        Action::link("Add a person", "people/add").when(may_edit),
+        Action::link("Import", "people/import").when(may_add),
+        Action::link("Add a person", "people/add").when(may_add),
     ];
     let view =
         View::new("People").offering(actions.into_iter().flatten()).with(filter(&desk, &report));

@@ -160,6 +160,9 @@ fn findings(user: &UserView, attempts: &[AttemptView]) -> Vec<Text> {
             format!("Locked out {detail}."),
             "There were too many wrong tries. Verify the caller before you unlock.",
         )),
+        _ if !is_enrolled(user) && user.invited_until.is_some() => {
+            Some(("No method yet.".to_owned(), "Ask the person to open the link on the phone."))
+        }
         _ if !is_enrolled(user) => Some((
             "No method yet.".to_owned(),
             "Send an invitation, with which the person sets up the app.",
@@ -188,11 +191,15 @@ fn findings(user: &UserView, attempts: &[AttemptView]) -> Vec<Text> {
             capital(user.bypass_detail.as_deref().unwrap_or_default()),
         )
     });
+    let invitation = user.invited_until.as_ref().map(|until| {
+        Text::notice(Tone::Plain, "Invited.", format!("The link works once, until {until}."))
+    });
     state
         .map(|(what, next)| Text::notice(Tone::Bad, what, next))
         .into_iter()
         .chain(cause)
         .chain(bypass)
+        .chain(invitation)
         .collect()
 }
 
@@ -209,6 +216,9 @@ fn actions(person: &Person) -> Actions {
             .when(user.state == "locked"),
         lift("Unblock").when(user.state == "blocked"),
         Some(if is_enrolled(user) { invite } else { invite.first() }),
+        person
+            .button("Withdraw the invitation", "end-invitation")
+            .when(user.invited_until.is_some()),
         match user.bypass_until {
             Some(_) => Some(person.button("Withdraw the bypass", "end-bypass")),
             None => person.link("One-time bypass", "bypass").when(user.state == "enabled"),

@@ -148,9 +148,6 @@ pub(super) async fn test(Path(name): Path<String>, desk: Desk) -> Shown {
 
 pub(super) async fn remove(Path(name): Path<String>, desk: Desk) -> Shown {
     let what = "The nodes forget it and its password. If no other carries the same, people are not reached in this way any more.";
-    desk.ask(desk.warning(format!("Remove {name}?"), what, "Remove it", "providers"), async {
-        desk.api().delete(&format!("/providers/{}", segment(&name))).await?;
-        desk.done("providers", &format!("{name} is removed."))
-    })
-    .await
+    let path = format!("/providers/{}", segment(&name));
+    desk.remove((&name, &path), what, ("providers", "providers")).await
 }

@@ -80,6 +80,7 @@ pub(super) async fn change(desk: Desk) -> Shown {
                 None => plan(form.get("plan"))?,
             };
             if !form.has("revision") {
+                desk.api().patch("/settings?dry_run=true", json!({"changes": changes})).await?;
                 return difference(&desk, &now, &changes);
             }
             if form.number("revision")? != now.revision {

@@ -5,7 +5,7 @@ use serde::Deserialize;
 use watchword_admin::AttemptView;
 use watchword_base::clock;
 
-use super::desk::{Desk, Fields, View, address};
+use super::desk::{Desk, Fields, View, address, whole_number};
 use super::download::{self, Piece};
 use super::live::WAIT_SECONDS;
 use super::part::{Action, Actions, Card, Cell, Field, Form, Live, Table, Tone};
@@ -34,6 +34,19 @@ pub(super) struct Records<T> {
     pub(super) next: Option<u64>,
     /// Where those begin that are still to come.
     pub(super) end: u64,
+    /// How many records the node is still fetching from others.
+    missing: u64,
+}
+
+impl<T> Records<T> {
+    /// Refuses records that may have gaps: nobody must take a file of them for whole.
+    pub(super) fn whole(self) -> Result<Self, Problem> {
+        if self.missing > 0 {
+            let why = "This node is still fetching the history from the others. Try again later.";
+            return Err(Problem::Refused(why.to_owned()));
+        }
+        Ok(self)
+    }
 }
 
 pub(super) async fn list(desk: Desk) -> Shown {
@@ -87,8 +100,11 @@ fn span(query: &Fields) -> &str {
 }
 
 /// The address in the API of the sign-ins that `query` selects.
-fn selected(query: &Fields, more: &[(&str, &str)]) -> String {
-    let hours = span(query).parse::<u64>().ok();
+fn selected(query: &Fields, more: &[(&str, &str)]) -> Result<String, Problem> {
+    let hours = match span(query) {
+        "all" => None,
+        hours => Some(whole_number(hours)?),
+    };
     let since = hours
         .map(|hours| clock::now().0.saturating_sub(hours.saturating_mul(3_600_000)).to_string());
     let accepted = match query.get("result") {
@@ -104,13 +120,14 @@ fn selected(query: &Fields, more: &[(&str, &str)]) -> String {
         ("accepted", accepted),
         ("since", since.as_deref().unwrap_or_default()),
     ];
-    address("/attempts", query.only(&["user", "client"]).chain(known).chain(more.iter().copied()))
+    let all = query.only(&["user", "client"]).chain(known).chain(more.iter().copied());
+    Ok(address("/attempts", all))
 }
 
 /// The latest sign-ins that `query` selects.
 pub(super) async fn latest(desk: &Desk, query: &Fields) -> Result<Records<AttemptView>, Problem> {
     let limit = if query.has("brief") { BRIEF_ROWS } else { ROWS }.to_string();
-    desk.api().get(&selected(query, &[("limit", &limit), ("before", query.get("before"))])).await
+    desk.api().get(&selected(query, &[("limit", &limit), ("before", query.get("before"))])?).await
 }
 
 /// Waits until the node has applied another sign-in that the page selects.
@@ -118,7 +135,7 @@ pub(super) async fn wait(desk: &Desk, mut from: u64) -> Result<(), Problem> {
     loop {
         let [first, wait] = [from, WAIT_SECONDS].map(|number| number.to_string());
         let path =
-            selected(&desk.query, &[("limit", "1"), ("from", &first), ("wait_seconds", &wait)]);
+            selected(&desk.query, &[("limit", "1"), ("from", &first), ("wait_seconds", &wait)])?;
         let new: Records<AttemptView> = desk.api().get(&path).await?;
         if !new.items.is_empty() {
             return Ok(());
@@ -162,8 +179,9 @@ async fn piece(desk: &Desk, from: &str) -> Result<Piece, Problem> {
     let from = if from.is_empty() { "0" } else { from };
     let page: Records<AttemptView> = desk
         .api()
-        .get(&selected(&desk.query, &[("from", from), ("limit", download::ROWS)]))
+        .get(&selected(&desk.query, &[("from", from), ("limit", download::ROWS)])?)
         .await?;
+    let page = page.whole()?;
     let row = |one: AttemptView| {
         let result = if one.accepted {
             "accepted"

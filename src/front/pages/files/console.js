@@ -50,5 +50,13 @@ document.addEventListener('click', async ({ target }) => {
   }
 });
 
+// A node ends the upload of a long file before a page can say why.
+document.addEventListener('change', ({ target }) => {
+  if (!target.dataset.bytesMax) return;
+  const isLong = target.files[0]?.size > Number(target.dataset.bytesMax);
+  target.setCustomValidity(isLong ? 'This file is too long for the console. Import it by the command: watchword user import' : '');
+  target.reportValidity();
+});
+
 tellTimes(document);
 document.querySelectorAll('[data-live]').forEach(follow);

@@ -120,6 +120,12 @@ pub(super) fn add(table: Table) -> Table {
         .post("/users/{user}/codes", EditUsers, "Make recovery codes", add_codes)
         .post("/users/{user}/questions", EditUsers, "Set security questions", add_questions)
         .post("/users/{user}/enrolments", HelpUsers, "Invite a user to enrol an app", invite)
+        .delete(
+            "/users/{user}/enrolments",
+            HelpUsers,
+            "Withdraw the invitation",
+            withdraw_invitation,
+        )
         .delete("/methods/{id}", HelpUsers, "Remove a method", remove_method)
         .post(
             "/methods/{id}/user",
@@ -344,6 +350,13 @@ pub(crate) async fn bypass_user(
     Ok(Json(admin.bypass_user(&name, spec).await?))
 }
 
+pub(crate) async fn withdraw_invitation(
+    Asked(admin): Asked,
+    Path(name): Path<String>,
+) -> ApiResult<Json<UserView>> {
+    Ok(Json(admin.withdraw_invitation(&name).await?))
+}
+
 pub(crate) async fn withdraw_bypass(
     Asked(admin): Asked,
     Path(name): Path<String>,
@@ -371,13 +384,13 @@ async fn end_sessions(Asked(admin): Asked, Path(name): Path<String>) -> ApiResul
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Whether rows are only checked.
+/// Whether a change is only checked.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Trial {
+pub(super) struct Trial {
     /// Only find out what the result would be.
     #[serde(default)]
-    dry_run: bool,
+    pub(super) dry_run: bool,
 }
 
 async fn import_users(

@@ -22,6 +22,7 @@ use super::super::request::{Json, Nothing, Path, Query};
 use super::list::{Created, List, Tagged};
 use super::merge::{Patch, Put};
 use super::operations::Table;
+use super::people::Trial;
 
 pub(super) fn add(table: Table) -> Table {
     table
@@ -74,7 +75,7 @@ pub(super) fn add(table: Table) -> Table {
         )
         .about("Settings")
         .get("/settings", SeeSettings, "List settings", list_settings)
-        .patch("/settings", EditSettings, "Change settings, all or none", edit_settings)
+        .patch("/settings", EditSettings, "Change settings, all or none", try_or_edit_settings)
         .get("/settings/history", SeeSettings, "List the latest changes", list_settings_history)
         .post(
             "/settings/rollback/{revision}",
@@ -280,6 +281,17 @@ pub(crate) async fn edit_settings(
     Json(edit): Json<SettingsEdit>,
 ) -> ApiResult<Json<SettingsView>> {
     Ok(Json(admin.edit_settings(edit).await?))
+}
+
+async fn try_or_edit_settings(
+    Asked(admin): Asked,
+    Query(trial): Query<Trial>,
+    Json(edit): Json<SettingsEdit>,
+) -> ApiResult<Json<SettingsView>> {
+    Ok(Json(match trial.dry_run {
+        true => admin.try_settings(edit).await?,
+        false => admin.edit_settings(edit).await?,
+    }))
 }
 
 async fn list_settings_history(Asked(admin): Asked) -> ApiResult<List<SettingsChangeView>> {

@@ -6,6 +6,7 @@ use askama::Template;
 use serde_json::{Value, json};
 
 use crate::console::desk::{Desk, Fields};
+use crate::console::import::FILE_BYTES_MAX;
 use crate::nodes::Problem;
 
 /// The field with the values that a form was first shown with.
