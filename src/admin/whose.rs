@@ -3,6 +3,7 @@
 
 use watchword_cluster::Key;
 use watchword_core::id::UserId;
+use watchword_core::name::UserName;
 use watchword_core::names::FullName;
 use watchword_core::permission::Permission;
 use watchword_core::state::State;
@@ -42,7 +43,12 @@ impl Whose {
 
     /// Whether a record with this name may belong to this user. It is quick, and may be wrong only if it says yes.
     pub(super) fn may_be(&self, username: &[u8]) -> bool {
-        self.user.is_some() || may_spell(username, self.name.bare().as_str())
+        self.user.is_some() || may_spell(username, self.bare_name().as_str())
+    }
+
+    /// The name that was asked for, without its domain.
+    pub(super) fn bare_name(&self) -> &UserName {
+        self.name.bare()
     }
 
     /// By what the archive finds the records. `None`: only by reading all of them, because those of

@@ -27,7 +27,8 @@ main(async () => {
   await pause(5000);
   for (const [who, cookie, pages] of [['owner', owner, [...OF_BOTH, ...OF_OWNER]], ['desk', desk, OF_BOTH]]) {
     for (const page of pages) {
-      const answers = [];
+      // The first look may take long, and must not be the only one.
+      const answers = [await open(page, cookie)];
       for (const end = Date.now() + 4000; answers.length < TIMES && Date.now() < end;) answers.push(await open(page, cookie));
       console.log(`${who.padEnd(6)}/${page.padEnd(40)}${summary(answers)}`);
     }

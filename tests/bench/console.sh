@@ -87,10 +87,17 @@ for node in $(seq 2 "$nodes"); do
     join "$node" "127.0.0.1:$(peer_port 1)" "$token"
 done
 until_ready 1 "$nodes"
-echo "$(attempts_at 3) logins, $(field per_second) a second, in $(find "$dir/1/data/archive" -name '*.segment' | wc -l) segments"
+echo "$(attempts_at 3) logins, $(field per_second) a second"
 
 leader=$(status 3 | grep -oP '"leader":\K\d+')
 asked=$((leader % nodes + 1))
+# A new node fetches the archive, and then makes an index of each file but the last.
+files() { find "$dir/$1/data/archive" -name "*.$2" | wc -l; }
+begun=$SECONDS
+for node in $(seq 2 "$nodes"); do
+    until [ "$(files "$node" index)" -ge "$(($(files 1 segment) - 1))" ]; do sleep 1; done
+done
+echo "the new nodes have the archive and its indexes after $((SECONDS - begun)) s"
 node "$here/console.js" "https://127.0.0.1:$(https_port "$asked")" "$dir/server.pem" "$key" \
     "$(sed -n '2s/,.*//p' "$dir/users.csv")" "${pids[leader]}"
 echo "the asked node has $(($(ps -o rss= -p "${pids[asked]}") / 1024)) MiB"

@@ -118,9 +118,10 @@ impl Archived<'_> {
         let since = self.wanted.query.since.map_or(0, |since| first_since(history, Some(since)));
         let behind = history.segments().find(|(_, segment)| segment.attempts >= numbers.end);
         let records = begun.max(since)..behind.map_or(history.next(), |(first, _)| first);
+        let name = self.wanted.whose.as_ref().map(Whose::bare_name);
         // The archive's own index finds the few records of one user sooner.
         match self.tallied.as_it_is().filter(|_| !is_of_user) {
-            Some(tally) => tally.places_of(records, |sample| self.wanted.may_be_like(sample)),
+            Some(tally) => tally.places_of(records, name, |sample| self.wanted.may_be_like(sample)),
             None => vec![records],
         }
     }

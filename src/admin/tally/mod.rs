@@ -8,6 +8,7 @@
 mod blocks;
 mod groups;
 mod hours;
+mod names;
 
 use std::collections::{BTreeMap, HashMap};
 use std::ops::{ControlFlow, Range};
@@ -19,11 +20,13 @@ use blocks::Blocks;
 pub(crate) use blocks::Sample;
 use groups::GroupCounts;
 pub(crate) use hours::{HOUR_MS, Hours};
+use names::Names;
 use smol_str::SmolStr;
 use watchword_base::error_chain::chain;
 use watchword_cluster::{Cluster, HistoryError, Order, off_thread};
 use watchword_core::attempt::{Attempt, Reason, Verdict};
 use watchword_core::id::UserId;
+use watchword_core::name::UserName;
 use watchword_core::record::Record;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -44,6 +47,7 @@ pub(crate) struct Tally {
     next: u64,
     pub(crate) hours: Hours,
     blocks: Blocks,
+    names: Names,
     last_logins: HashMap<UserId, Timestamp>,
     /// The numbers of the records of changes, by their actions.
     changes: BTreeMap<SmolStr, Vec<u64>>,
@@ -85,12 +89,15 @@ impl Tally {
     }
 
     /// The parts of `records` in which there may be attempts like a `wanted` one, the oldest first.
+    /// With a `name`, only attempts under that name are wanted.
     pub(crate) fn places_of(
         &self,
         records: Range<u64>,
+        name: Option<&UserName>,
         wanted: impl Fn(&Sample) -> bool,
     ) -> Vec<Range<u64>> {
-        self.blocks.places_of(records, self.next, wanted)
+        let may_be_there = name.is_none_or(|name| self.names.may_have(name));
+        self.blocks.places_of(records, self.next, |sample| may_be_there && wanted(sample))
     }
 
     /// Reads one step further. Returns whether there is more to read. Blocks.
@@ -114,6 +121,9 @@ impl Tally {
     fn see(&mut self, state: &State, number: u64, record: &Record) {
         self.hours.see(state, record);
         self.blocks.see(number, record);
+        if let Record::Attempt { attempt, .. } = record {
+            self.names.add(&attempt.username);
+        }
         match record {
             Record::Attempt {
                 attempt: Attempt { user: Some(user), time, verdict, asker, .. },
