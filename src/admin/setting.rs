@@ -35,6 +35,31 @@ pub struct SettingsEdit {
     pub if_revision: Option<u64>,
 }
 
+impl SettingsEdit {
+    /// Checks each value by itself, without a node.
+    ///
+    /// # Errors
+    /// Names the limit that a value breaks.
+    pub fn check(&self) -> Result<(), AdminError> {
+        self.values().map(drop)
+    }
+
+    fn values(&self) -> Result<Changes, AdminError> {
+        let value = |key: &str, text: &str| -> Result<Value, AdminError> {
+            let parsed = Setting::parse(key, text);
+            let value = parsed.map_err(|error| AdminError::Invalid(error.to_string()))?;
+            if let Value::Text(text) = &value {
+                check_text(key, text)?;
+            }
+            Ok(value)
+        };
+        let changes = self.changes.iter().map(|(key, text)| {
+            Ok((Arc::from(&**key), text.as_deref().map(|text| value(key, text)).transpose()?))
+        });
+        changes.collect()
+    }
+}
+
 /// All settings.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct SettingsView {
@@ -216,20 +241,7 @@ impl Admin {
 
     /// The values of `edit`. `None`: all settings have them already.
     async fn checked_changes(&self, edit: &SettingsEdit) -> Result<Option<Changes>, AdminError> {
-        let changes = edit
-            .changes
-            .iter()
-            .map(|(key, text)| {
-                let value = text.as_deref().map(|text| Setting::parse(key, text)).transpose()?;
-                Ok((Arc::from(&**key), value))
-            })
-            .collect::<Result<Vec<_>, watchword_core::settings::SettingError>>()
-            .map_err(|error| AdminError::Invalid(error.to_string()))?;
-        for (key, value) in &changes {
-            if let Some(Value::Text(text)) = value {
-                check_text(key, text)?;
-            }
-        }
+        let changes = edit.values()?;
         // The history tells what was changed, and nothing else.
         let state = self.see(Permission::EditSettings).await?;
         let settings = state.settings();

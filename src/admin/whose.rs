@@ -37,8 +37,10 @@ impl Whose {
             return user == self.user;
         }
         // Somebody who is there now has had the name earlier.
-        let is_gone = user.is_none_or(|user| state.user(user).is_none());
-        is_gone && FullName::canonical(username).is_ok_and(|name| name.may_be(&self.name))
+        let is_gone = || user.is_none_or(|user| state.user(user).is_none());
+        self.may_be(username.as_bytes())
+            && is_gone()
+            && FullName::canonical(username).is_ok_and(|name| name.may_be(&self.name))
     }
 
     /// Whether a record with this name may belong to this user. It is quick, and may be wrong only if it says yes.

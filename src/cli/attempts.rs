@@ -13,6 +13,9 @@ use watchword_admin::{AttemptView, AttemptsPage};
 use watchword_base::clock;
 use watchword_delivery::percent_encoded;
 
+/// A node sends at most so many attempts at once.
+const PAGE_MAX: usize = 1_000;
+
 #[derive(Args)]
 #[command(
     after_help = "Examples:\n  watchword attempts --user jo\n  watchword attempts --follow\n  \
@@ -60,7 +63,7 @@ pub(super) fn run(args: &AttemptsArgs) -> Done {
     let wanted = args.wanted();
     let mut page: AttemptsPage = match args.since {
         Some(_) => all(&mut node, &wanted)?,
-        None => node.get(&format!("/v1/attempts?limit={}{wanted}", args.limit))?,
+        None => latest(&mut node, args.limit, &wanted)?,
     };
     if args.csv {
         let inert = |attempt: AttemptView| AttemptView {
@@ -113,13 +116,29 @@ impl AttemptsArgs {
     }
 }
 
+/// Requests pages, the latest first, until there are `limit` attempts.
+fn latest(node: &mut Connection, limit: usize, wanted: &str) -> Result<AttemptsPage, Failure> {
+    let mut whole: AttemptsPage = node.get(&format!("/v1/attempts?limit={limit}{wanted}"))?;
+    let mut was_full = whole.attempts.len() == PAGE_MAX;
+    while let Some(oldest) =
+        whole.attempts.first().filter(|_| was_full && whole.attempts.len() < limit)
+    {
+        let (before, rest) = (oldest.number, limit - whole.attempts.len());
+        let page: AttemptsPage =
+            node.get(&format!("/v1/attempts?limit={rest}&before={before}{wanted}"))?;
+        was_full = page.attempts.len() == PAGE_MAX;
+        whole.attempts.splice(..0, page.attempts);
+    }
+    Ok(whole)
+}
+
 /// Requests all pages, and joins them.
 fn all(node: &mut Connection, wanted: &str) -> Result<AttemptsPage, Failure> {
     let mut whole = AttemptsPage { attempts: Vec::new(), next: 0, is_full: false, missing: 0 };
     loop {
         let next = whole.next;
         let page: AttemptsPage =
-            node.get(&format!("/v1/attempts?from={next}&limit=1000{wanted}"))?;
+            node.get(&format!("/v1/attempts?from={next}&limit={PAGE_MAX}{wanted}"))?;
         if page.attempts.is_empty() {
             return Ok(whole);
         }

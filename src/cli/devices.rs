@@ -513,6 +513,14 @@ fn invite(args: &InviteArgs) -> Done {
     let mut node = Connection::open(&args.node)?;
     let path = path(&["v1", "users", &args.user, "invitation"]);
     if args.withdraw {
+        // Somebody who is too late must learn that the code may have been used.
+        let user: UserView = node.get(&super::users::user_path(&args.user))?;
+        if user.invited_until.is_none() {
+            return Err(Failure::new(format!(
+                "{0} has no invitation; if there was one, it has expired or was used: see watchword audit --user {0}",
+                user.username
+            )));
+        }
         let user: UserView = node.delete(&path)?;
         return match args.format.format {
             Format::Json => print_exactly(&serde_json::to_string_pretty(&user)?),

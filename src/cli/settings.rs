@@ -137,7 +137,10 @@ pub(super) fn run(command: SettingsCommand) -> Done {
         }
         SettingsCommand::Plan(args) => {
             let view = fetch(&mut Connection::open(&args.node)?)?;
-            let lines = describe(&view, &differences(&view, &args.file)?);
+            let edit = SettingsEdit { changes: differences(&view, &args.file)?, if_revision: None };
+            edit.check()
+                .map_err(|error| Failure::new(format!("{}: {error}", args.file.display())))?;
+            let lines = describe(&view, &edit.changes);
             print_line(&format!("{lines}\nrevision {}", view.revision))
         }
         SettingsCommand::Apply(args) => apply(&args),

@@ -325,7 +325,7 @@ pub(super) fn run(command: UserCommand) -> Done {
     }
 }
 
-fn user_path(name: &str) -> String {
+pub(super) fn user_path(name: &str) -> String {
     path(&["v1", "users", name])
 }
 

@@ -171,3 +171,19 @@ fn the_test_command_applies_the_policy_of_a_client_and_says_why_it_refuses() {
         assert!(said.contains(reason), "{said}");
     }
 }
+
+#[test]
+fn lists_that_are_longer_than_a_page_are_whole() {
+    let node = node_for_passcodes();
+    let mut nas = Nas::new(&node);
+    for _ in 0..11 {
+        nas.ask_all(&vec![Question::login("stranger", "000000"); 100]);
+    }
+    for (choice, first) in
+        [(["--limit", "1050"], 50), (["--limit", "5000"], 0), (["--since", "1h"], 0)]
+    {
+        let attempts = node.cli(&[&["attempts", "--format", "json"][..], &choice].concat()).json();
+        let numbers = attempts.as_array().expect("a list").iter().map(|one| one["number"].as_u64());
+        assert!(numbers.eq((first..1_100).map(Some)), "{choice:?}");
+    }
+}

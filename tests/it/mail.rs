@@ -69,6 +69,7 @@ fn a_user_is_invited_by_mail_and_administrators_hear_of_frauds() {
     assert!(node.user("jo")["invited_until"].is_string());
     node.cli(&["device", "invite", "jo", "--withdraw"]).done();
     assert!(node.user("jo")["invited_until"].is_null());
+    assert!(node.cli(&["device", "invite", "jo", "--withdraw"]).refused().contains("or was used"));
     assert!(node.cli(&["audit"]).done().contains("user.withdraw_invitation"));
 
     node.cli(&["settings", "set", "notify.mail", "one@example.org, two@example.org"]).done();

@@ -225,7 +225,7 @@ fn a_page_offers_nothing_that_the_nodes_would_refuse() {
     }
     let plan = |value| owner.send("/settings/change", &format!("plan=block.days={value}"));
     let (bad, good) = (plan("soon"), plan("7"));
-    assert!(bad.status == 422 && !bad.body.contains("Apply"), "{}", bad.body);
+    assert!(bad.body.contains("block.days takes") && !bad.body.contains("Apply"), "{}", bad.body);
     assert!(good.body.contains("Apply"), "{}", good.body);
     assert_eq!(owner.api("/settings/history", &[])["items"].to_string().find("block.days"), None);
     let again =

@@ -111,7 +111,7 @@ async fn check_new(desk: &Desk, name: &str, role: &str) -> Result<(), Problem> {
     let mut theirs = all.iter().filter(|one| one.username == name).flat_map(|one| &one.roles);
     match theirs.find(|grant| grant.role == role) {
         Some(grant) => Err(Problem::Refused(format!(
-            "{name} has this role already, for {}. To change that, take the role away first",
+            "the person has this role already, for {}. To change that, take the role away first",
             for_whom(grant)
         ))),
         None => Ok(()),

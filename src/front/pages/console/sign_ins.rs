@@ -65,9 +65,7 @@ pub(super) async fn list(desk: Desk) -> Shown {
         ],
     );
     let with = |path| address(path, desk.query.only(&FILTERS));
-    let view = View::new("Sign-ins")
-        .offering([Action::link("Export", with("sign-ins/export"))])
-        .with(filter);
+    let view = View::new("Sign-ins").with(filter);
     let attempts = match latest(&desk, &desk.query).await {
         Ok(latest) => latest.items,
         // Nobody has this name, or it is somebody else's.
@@ -91,7 +89,8 @@ pub(super) async fn list(desk: Desk) -> Shown {
             address("sign-ins", desk.query.only(&FILTERS).chain([("before", &*before)])),
         )])
     });
-    desk.show(view.with(card.with_all(older)))
+    let export = Action::link("Export", with("sign-ins/export"));
+    desk.show(view.offering([export]).with(card.with_all(older)))
 }
 
 /// How far back a page looks. One person's sign-ins are found at once, however old they are.

@@ -217,9 +217,13 @@ pub(super) fn capital(text: &str) -> String {
     letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect()
 }
 
-/// What the nodes say, as a sentence.
+/// What the nodes say, as a sentence. A setting at its beginning keeps its spelling.
 pub(crate) fn sentence(text: &str) -> String {
-    format!("{}.", capital(text.trim_end_matches('.')))
+    let text = text.trim_end_matches('.');
+    match text.split(' ').next().is_some_and(|word| word.contains('.')) {
+        true => format!("{text}."),
+        false => format!("{}.", capital(text)),
+    }
 }
 
 #[cfg(test)]
