@@ -5,7 +5,7 @@ use std::ops::{ControlFlow, Range};
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use watchword_cluster::{Cluster, Flaw, FlawKind, HistoryError, Order, statement};
+use watchword_cluster::{Cluster, Flaw, FlawKind, HistoryError, Key, Order, statement};
 use watchword_core::actor::Actor;
 use watchword_core::history::History;
 use watchword_core::node::NodeId;
@@ -167,7 +167,7 @@ impl Admin {
                     && query.until.is_none_or(|until| event.time.0 < until)
                     && one.sees(&state, Permission::SeeChanges, event.user)
             };
-            let mut see = |number, record| {
+            let see = |number, record| {
                 if let Record::Event(event) = record
                     && wanted(&event)
                 {
@@ -186,23 +186,8 @@ impl Admin {
             let action = query.action.as_deref().unwrap_or_default();
             // Changes about people who were erased are left out, so there must be some to spare.
             let known = tally.map(|tally| tally.changes(action, &(first..end), order, 2 * limit));
-            let mut is_full = false;
-            for records in places(first..end, order, known, 2 * limit) {
-                one.cluster.visit_some_history(
-                    records,
-                    order,
-                    key,
-                    |_login| false,
-                    |number, record| {
-                        let flow = see(number, record);
-                        is_full = flow.is_break();
-                        flow
-                    },
-                )?;
-                if is_full {
-                    break;
-                }
-            }
+            let places = places(first..end, order, known, 2 * limit);
+            visit_places(&one.cluster, places, order, key, |_login| false, see)?;
             if order == Order::NewestFirst {
                 found.reverse();
             }
@@ -273,6 +258,28 @@ fn places(
             .chain(last.map(|last| records.start..last))
             .collect(),
     }
+}
+
+/// As [`Cluster::visit_some_history`], for several ranges of records, one after the other.
+pub(super) fn visit_places(
+    cluster: &Cluster,
+    places: Vec<Range<u64>>,
+    order: Order,
+    key: Option<Key>,
+    wanted: impl Fn(&Glance<'_>) -> bool,
+    mut see: impl FnMut(u64, Record) -> ControlFlow<()>,
+) -> Result<(), HistoryError> {
+    let mut flow = ControlFlow::Continue(());
+    for place in places {
+        cluster.visit_some_history(place, order, key, &wanted, |number, record| {
+            flow = see(number, record);
+            flow
+        })?;
+        if flow.is_break() {
+            break;
+        }
+    }
+    Ok(())
 }
 
 /// The latest signatures.

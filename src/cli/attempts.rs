@@ -13,9 +13,6 @@ use watchword_admin::{AttemptView, AttemptsPage};
 use watchword_base::clock;
 use watchword_delivery::percent_encoded;
 
-/// A node sends at most so many attempts at once.
-const PAGE_MAX: usize = 1_000;
-
 #[derive(Args)]
 #[command(
     after_help = "Examples:\n  watchword attempts --user jo\n  watchword attempts --follow\n  \
@@ -119,14 +116,14 @@ impl AttemptsArgs {
 /// Requests pages, the latest first, until there are `limit` attempts.
 fn latest(node: &mut Connection, limit: usize, wanted: &str) -> Result<AttemptsPage, Failure> {
     let mut whole: AttemptsPage = node.get(&format!("/v1/attempts?limit={limit}{wanted}"))?;
-    let mut was_full = whole.attempts.len() == PAGE_MAX;
+    let mut was_full = whole.attempts.len() == AttemptsPage::MAX;
     while let Some(oldest) =
         whole.attempts.first().filter(|_| was_full && whole.attempts.len() < limit)
     {
         let (before, rest) = (oldest.number, limit - whole.attempts.len());
         let page: AttemptsPage =
             node.get(&format!("/v1/attempts?limit={rest}&before={before}{wanted}"))?;
-        was_full = page.attempts.len() == PAGE_MAX;
+        was_full = page.attempts.len() == AttemptsPage::MAX;
         whole.attempts.splice(..0, page.attempts);
     }
     Ok(whole)
@@ -138,7 +135,7 @@ fn all(node: &mut Connection, wanted: &str) -> Result<AttemptsPage, Failure> {
     loop {
         let next = whole.next;
         let page: AttemptsPage =
-            node.get(&format!("/v1/attempts?from={next}&limit={PAGE_MAX}{wanted}"))?;
+            node.get(&format!("/v1/attempts?from={next}&limit={}{wanted}", AttemptsPage::MAX))?;
         if page.attempts.is_empty() {
             return Ok(whole);
         }

@@ -54,10 +54,7 @@ printf '#!/bin/sh\nexec env LD_PRELOAD=%s FAKETIME_TIMESTAMP_FILE=%s FAKETIME_CA
 chmod +x "$dir/in-the-past"
 set_clock_back "$span"
 with_https
-configure 1
-watchword=$dir/in-the-past on 1 init > "$dir/init.log"
-watchword=$dir/in-the-past serve 1
-until_ready 1 1
+watchword=$dir/in-the-past start_first_node
 add_users
 tail -n 1 "$dir/import.log"
 printf 'username,password_hash,hotp_key\nowner,"%s",%s\ndesk,"%s",%s\n' "$usual_hash" "$key" "$usual_hash" "$key" > "$dir/desks.csv"
@@ -81,12 +78,7 @@ wait "${pids[1]}"
 
 serve 1
 until_ready 1 1
-token=$(on 1 token create --uses "$((nodes - 1))" | head -n 1)
-for node in $(seq 2 "$nodes"); do
-    configure "$node"
-    join "$node" "127.0.0.1:$(peer_port 1)" "$token"
-done
-until_ready 1 "$nodes"
+join_other_nodes
 echo "$(attempts_at 3) logins, $(field per_second) a second"
 
 leader=$(status 3 | grep -oP '"leader":\K\d+')

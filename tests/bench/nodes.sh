@@ -87,17 +87,23 @@ until_ready() {
 }
 
 start_nodes() {
+    start_first_node
+    join_other_nodes
+}
+
+start_first_node() {
+    configure 1
+    on 1 init > "$dir/init.log"
+    serve 1
+    until_ready 1 1
+}
+
+join_other_nodes() {
     local node token=
-    for node in $(seq "$nodes"); do
+    [ "$nodes" = 1 ] || token=$(on 1 token create --uses "$((nodes - 1))" | head -n 1)
+    for node in $(seq 2 "$nodes"); do
         configure "$node"
-        if [ "$node" = 1 ]; then
-            on 1 init > "$dir/init.log"
-            serve 1
-            until_ready 1 1
-            [ "$nodes" = 1 ] || token=$(on 1 token create --uses "$((nodes - 1))" | head -n 1)
-        else
-            join "$node" "127.0.0.1:$(peer_port 1)" "$token"
-        fi
+        join "$node" "127.0.0.1:$(peer_port 1)" "$token"
     done
     until_ready 1 "$nodes"
 }

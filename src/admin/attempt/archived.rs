@@ -11,7 +11,7 @@ use watchword_core::record::{Glance, Record};
 use watchword_core::state::State;
 
 use super::{AttemptQuery, AttemptView, Wanted, in_words, view};
-use crate::audit::first_since;
+use crate::audit::{first_since, visit_places};
 use crate::tally::{Sample, Tallied};
 use crate::whose::Whose;
 
@@ -67,7 +67,7 @@ impl Archived<'_> {
     fn read(&self, numbers: Range<u64>, order: Order, limit: usize) -> Result<Found, HistoryError> {
         let Self { cluster, state, wanted, .. } = self;
         let mut found = Found::default();
-        let mut see = |record| {
+        let see = |_, record| {
             match record {
                 Record::Attempt { number, attempt } if found.attempts.len() < limit => {
                     if wanted.takes(state, &attempt, || found.went_on(number, &attempt)) {
@@ -96,16 +96,7 @@ impl Archived<'_> {
         if order == Order::NewestFirst {
             places.reverse();
         }
-        let mut flow = ControlFlow::Continue(());
-        for place in places {
-            cluster.visit_some_history(place, order, key, may_be_wanted, |_, record| {
-                flow = see(record);
-                flow
-            })?;
-            if flow.is_break() {
-                break;
-            }
-        }
+        visit_places(cluster, places, order, key, may_be_wanted, see)?;
         Ok(found)
     }
 

@@ -15,9 +15,6 @@ use super::client::find_client;
 use super::whose::Whose;
 use super::{Admin, AdminError, rfc3339};
 
-/// Attempts on one page at most.
-const PAGE_MAX: usize = 1_000;
-
 /// A selection of attempts.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
@@ -62,6 +59,11 @@ pub struct AttemptsPage {
     /// How many records this node is still fetching from others. Some attempts may be among them.
     #[serde(skip)]
     pub missing: u64,
+}
+
+impl AttemptsPage {
+    /// Attempts on one page at most.
+    pub const MAX: usize = 1_000;
 }
 
 /// An attempt as shown.
@@ -288,7 +290,7 @@ fn page(state: &State, wanted: &Wanted<'_>, from: Option<u64>, limit: usize) -> 
 }
 
 fn limit_of(query: &AttemptQuery) -> usize {
-    query.limit.unwrap_or(100).clamp(1, PAGE_MAX)
+    query.limit.unwrap_or(100).clamp(1, AttemptsPage::MAX)
 }
 
 /// The basis of a decision, in words.

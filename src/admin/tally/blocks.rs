@@ -9,6 +9,8 @@ use std::ops::Range;
 use watchword_core::attempt::{Asker, Verdict};
 use watchword_core::record::Record;
 
+use super::hours::without_device;
+
 /// Attempts in one block. A search that finds one attempt in each block reads 50 blocks for a page.
 const ATTEMPTS: u64 = if cfg!(test) { 4 } else { 2_048 };
 
@@ -22,11 +24,7 @@ pub(crate) struct Sample {
 impl Sample {
     fn is_like(&self, other: &Self) -> bool {
         let asker = |sample: &Self| (sample.asker.client(), discriminant(&sample.asker));
-        let verdict = |sample: &Self| match sample.verdict {
-            Verdict::Accepted(by) => Ok(by.name()),
-            Verdict::Refused(reason) => Err(reason),
-        };
-        asker(self) == asker(other) && verdict(self) == verdict(other)
+        asker(self) == asker(other) && without_device(self.verdict) == without_device(other.verdict)
     }
 }
 

@@ -97,10 +97,15 @@ impl Ending {
             }
             Verdict::Accepted(_) | Verdict::Refused(_) => None,
         };
-        let verdict = match attempt.verdict {
-            Verdict::Accepted(by) => Ok(by.name()),
-            Verdict::Refused(reason) => Err(reason),
-        };
+        let verdict = without_device(attempt.verdict);
         Self { verdict, country: phone.and_then(|phone| calling_code(&phone.number)) }
+    }
+}
+
+/// The name of a verdict's basis, or why it is a refusal.
+pub(super) fn without_device(verdict: Verdict) -> Result<&'static str, Reason> {
+    match verdict {
+        Verdict::Accepted(by) => Ok(by.name()),
+        Verdict::Refused(reason) => Err(reason),
     }
 }
