@@ -13,7 +13,7 @@ use watchword_core::state::State;
 use zeroize::Zeroizing;
 
 use super::client::find_client;
-use super::{Admin, AdminError, find_user};
+use super::{Admin, AdminError};
 use watchword_auth::{Credential, Outcome, Relayed, Request, Trace};
 use watchword_base::random;
 
@@ -53,14 +53,14 @@ impl Admin {
     /// Tries a login.
     ///
     /// # Errors
-    /// When there is no such client, or nothing could be decided.
+    /// When the caller may not help this user, there is no such client, or nothing could be decided.
     pub async fn test_login(&self, login: TestLogin) -> Result<TestReport, AdminError> {
         // Wrong passwords lock the user.
         let state = self.see(Permission::HelpUsers).await?;
-        // If there is no such user, the test tells what is wrong with the name.
-        if let Ok((id, _)) = find_user(&state, &login.username) {
-            state.check_permission(&self.by.actor, Permission::HelpUsers, Some(id))?;
-        }
+        // This is the user whom the login will find, also by a wrong domain. A name that finds nobody
+        // takes a role for everybody: the steps tell what is wrong with it, and so who exists.
+        let user = state.named(&login.username).map(|(id, _)| id);
+        state.check_permission(&self.by.actor, Permission::HelpUsers, user)?;
         let policy = match &login.client {
             Some(name) => find_client(&state, name)?.1.policy.clone(),
             // The administrator can read a number on the screen.

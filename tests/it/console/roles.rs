@@ -189,6 +189,19 @@ fn a_help_desk_for_one_group_sees_finds_and_counts_nobody_else() {
             assert_eq!(answer["status"], 403, "{path}{name}: {answer}");
         }
     }
+
+    // A login finds the only user of a name, whatever the domain.
+    node.import("username,groups\nzoe@a.example,board\n");
+    let test = |name: &str| {
+        desk.api(
+            "/test",
+            &["--json", &json!({"username": name, "credential": "wrong"}).to_string()],
+        )
+    };
+    assert_eq!(test("ours")["outcome"], "reject");
+    for name in ["theirs", "nobody", "ann", "zoe@b.example"] {
+        assert_eq!(test(name)["status"], 403, "{name}");
+    }
 }
 
 #[test]
