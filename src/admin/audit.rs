@@ -16,6 +16,7 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_keys::pki::verify;
 
+use super::tally::Sought;
 use super::whose::Whose;
 use super::{Admin, AdminError, rfc3339};
 
@@ -179,13 +180,18 @@ impl Admin {
                 }
             };
             let key = whose.as_ref().and_then(Whose::key);
-            let is_plain = whose.is_none()
-                && (&query.by, query.since, query.until) == (&None, None, None)
+            // The archive's own index finds the few records of one user sooner.
+            let is_plain = key.is_none()
+                && (query.since, query.until) == (None, None)
                 && state.reach(&one.by.actor, Permission::SeeChanges) == Ok(Reach::Everybody);
             let tally = is_plain.then(|| one.tallied.as_it_is()).flatten();
-            let action = query.action.as_deref().unwrap_or_default();
+            let sought = Sought {
+                action: query.action.as_deref().unwrap_or_default(),
+                by: query.by.as_deref(),
+                about: whose.as_ref().map(Whose::bare_name),
+            };
             // Changes about people who were erased are left out, so there must be some to spare.
-            let known = tally.map(|tally| tally.changes(action, &(first..end), order, 2 * limit));
+            let known = tally.map(|tally| tally.changes(sought, &(first..end), order, 2 * limit));
             let places = places(first..end, order, known, 2 * limit);
             visit_places(&one.cluster, places, order, key, |_login| false, see)?;
             if order == Order::NewestFirst {

@@ -6,11 +6,12 @@
 //! users, and by about a thousandth of the archive.
 
 mod blocks;
+mod changes;
 mod groups;
 mod hours;
 mod names;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::ops::{ControlFlow, Range};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
@@ -18,10 +19,11 @@ use std::time::Duration;
 
 use blocks::Blocks;
 pub(crate) use blocks::Sample;
+use changes::Changes;
+pub(crate) use changes::Sought;
 use groups::GroupCounts;
 pub(crate) use hours::{HOUR_MS, Hours};
 use names::Names;
-use smol_str::SmolStr;
 use watchword_base::error_chain::chain;
 use watchword_cluster::{Cluster, HistoryError, Order, off_thread};
 use watchword_core::attempt::{Attempt, Reason, Verdict};
@@ -49,8 +51,7 @@ pub(crate) struct Tally {
     blocks: Blocks,
     names: Names,
     last_logins: HashMap<UserId, Timestamp>,
-    /// The numbers of the records of changes, by their actions.
-    changes: BTreeMap<SmolStr, Vec<u64>>,
+    changes: Changes,
     /// When users have reported a fraud.
     pub(crate) frauds: Vec<(Timestamp, UserId)>,
 }
@@ -61,31 +62,16 @@ impl Tally {
         self.last_logins.get(&user).copied().unwrap_or(Timestamp(0))
     }
 
-    /// The first `limit` changes among `records`, in this order, whose action begins with `action`.
-    /// Also returns the first record that the tally has not read.
+    /// The first `limit` changes among `records`, in this order, that may be `sought`. Also returns the
+    /// first record that the tally has not read.
     pub(crate) fn changes(
         &self,
-        action: &str,
+        sought: Sought<'_>,
         records: &Range<u64>,
         order: Order,
         limit: usize,
     ) -> (Vec<u64>, u64) {
-        let mut found = Vec::new();
-        for (_, numbers) in self.changes.iter().filter(|(one, _)| one.starts_with(action)) {
-            let [from, to] =
-                [records.start, records.end].map(|end| numbers.partition_point(|one| *one < end));
-            let numbers = numbers.get(from..to).unwrap_or_default().iter();
-            match order {
-                Order::OldestFirst => found.extend(numbers.take(limit)),
-                Order::NewestFirst => found.extend(numbers.rev().take(limit)),
-            }
-        }
-        found.sort_unstable();
-        if order == Order::NewestFirst {
-            found.reverse();
-        }
-        found.truncate(limit);
-        (found, self.next)
+        (self.changes.find(sought, records, order, limit), self.next)
     }
 
     /// The parts of `records` in which there may be attempts like a `wanted` one, the oldest first.
@@ -136,7 +122,7 @@ impl Tally {
                 Verdict::Accepted(_) | Verdict::Refused(_) => {}
             },
             Record::Event(event) => {
-                self.changes.entry(event.action.clone()).or_default().push(number);
+                self.changes.add(number, event);
                 let user = event.user.filter(|_| FRAUDS.contains(&event.action.as_str()));
                 self.frauds.extend(user.map(|user| (event.time, user)));
             }
