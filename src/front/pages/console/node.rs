@@ -95,7 +95,7 @@ fn summary(member: &MemberView, is_brief: bool) -> Vec<Cell> {
         role => format!(", {role}"),
     };
     let version = member.version.as_ref().filter(|_| !is_brief);
-    let version = version.map(|version| format!(" · version {version}")).unwrap_or_default();
+    let version = version.map(|version| format!(" · version\u{a0}{version}")).unwrap_or_default();
     vec![
         Cell::text(format!("Node {}{role}", member.node))
             .note(format!("{}{version}", member.address)),
