@@ -1,8 +1,10 @@
-// An owner, and a help desk for one group, who open the pages of the console.
+// An owner, and a help desk for one group, who open the pages of the console: by plain requests, which show the time of
+// the node, and in a browser.
 //
 //   node console.js URL CA_FILE KEY PERSON LEADER
 //
 // KEY is that of their tokens, PERSON somebody in that group, LEADER the process to kill at the end.
+const { start } = require('./browser.js');
 const { ask, main, pause, signIn, summary } = require('./pages.js');
 
 const [key, person, leader] = process.argv.slice(4);
@@ -10,7 +12,8 @@ const TIMES = 40;
 const OF_BOTH = ['', 'people', 'people?status=locked', 'people?status=inactive', `people?q=${person}`, `people/named/${person}`, 'sign-ins',
   'sign-ins?result=refused', 'sign-ins?result=refused&reason=fraud', 'sign-ins?reason=fraud&hours=all', `sign-ins?user=${person}`, 'sign-ins?user=misspelt',
   'reports/enrolment', 'reports/usage?days=90'];
-const OF_OWNER = ['applications', 'applications/named/bench', 'providers', 'settings', 'nodes', 'administrators', 'audit', 'audit?action=user.block'];
+const OF_OWNER = ['applications', 'applications/named/bench', 'providers', 'settings', 'nodes', 'administrators', 'audit', 'audit?action=user.block',
+  'audit?by=desk', 'audit?user=misspelt'];
 
 async function open(page, cookie) {
   const answer = await ask(`/admin/${page}`, { headers: { cookie } });
@@ -18,26 +21,68 @@ async function open(page, cookie) {
   return answer;
 }
 
+/** Opens a page many times. The first look may take long, and must not be the only one. */
+async function often(look) {
+  const answers = [await look()];
+  for (const end = Date.now() + 4000; answers.length < TIMES && Date.now() < end;) answers.push(await look());
+  return answers;
+}
+
+/** Does what a help desk does all day, and prints the clicks of each task, with the time of the page that each leads to. */
+async function help(browser, tab, owner) {
+  const task = async (name, ...clicks) => {
+    const times = [await tab.find(person)];
+    for (const click of clicks) times.push(await tab.click(...click));
+    console.log(`${name.padEnd(26)}clicks: ${clicks.length}, pages: ${times.map(({ ms }) => ms.toFixed(0)).join(' + ')} ms`);
+  };
+  await task('find the person');
+  await task('let in without the phone', ['One-time bypass'], ['Allow one sign-in', 'The next sign-in needs only the password']);
+  const headers = { authorization: `Bearer ${owner.split('=')[1]}`, 'content-type': 'application/json' };
+  await ask(`/MultiFactorAuthWebServiceSdk/v1/users/${person}/block`, { method: 'POST', headers, body: '{"reason": "who is it?"}' });
+  await task('unblock', ['Unblock', 'The person can sign in again']);
+  await task('invite', ['Send an invitation', 'read this code aloud']);
+  await browser.activate(await tab.page.$eval('.secret code', (code) => code.textContent));
+  await task('new phone', ['Replace phone'], ['Send the link', 'The old phone is switched off when']);
+  await task('make sure it is them', ['Verify caller', 'Read this number to the caller']);
+}
+
+/** Kills the leader while pages are asked for, five a second, and a browser opens one each second. */
+async function killLeader(tab, cookie) {
+  const [answers, loaded] = [[], []];
+  const asking = async () => {
+    for (let page = 0; page < 150; page += 1) {
+      if (page === 25) process.kill(Number(leader), 'SIGKILL');
+      answers.push(open(OF_BOTH[page % OF_BOTH.length], cookie));
+      await pause(200);
+    }
+  };
+  const looking = async () => {
+    for (let page = 0; page < 30; page += 1) loaded.push((await Promise.all([tab.open(OF_BOTH[page % OF_BOTH.length]), pause(1000)]))[0]);
+  };
+  await Promise.all([asking(), looking()]);
+  console.log(`the leader is killed: ${summary(await Promise.all(answers))}; in the browser ${summary(loaded)}`);
+}
+
 main(async () => {
   const [owner, desk] = [await signIn('owner', key, false), await signIn('desk', key, false)];
   const begun = Date.now();
   while ((await open('', owner)).text.includes('still counting')) await pause(1000);
   console.log(`the node has counted after ${((Date.now() - begun) / 1000).toFixed(0)} s`);
-  // Its index of the users is written meanwhile.
-  await pause(5000);
-  for (const [who, cookie, pages] of [['owner', owner, [...OF_BOTH, ...OF_OWNER]], ['desk', desk, OF_BOTH]]) {
-    for (const page of pages) {
-      // The first look may take long, and must not be the only one.
-      const answers = [await open(page, cookie)];
-      for (const end = Date.now() + 4000; answers.length < TIMES && Date.now() < end;) answers.push(await open(page, cookie));
-      console.log(`${who.padEnd(6)}/${page.padEnd(40)}${summary(answers)}`);
+  const browser = await start();
+  try {
+    // The node writes its index of the users meanwhile.
+    await pause(5000);
+    const tab = await browser.tab(owner);
+    for (const [who, cookie, pages] of [['owner', owner, [...OF_BOTH, ...OF_OWNER]], ['desk', desk, OF_BOTH]]) {
+      for (const page of pages) console.log(`${who.padEnd(8)}/${page.padEnd(40)}${summary(await often(() => open(page, cookie)))}`);
     }
+    for (const page of [...OF_BOTH, ...OF_OWNER]) console.log(`browser /${page.padEnd(40)}${summary(await often(() => tab.open(page)))}`);
+    await tab.page.goto('about:blank');
+    const ofDesk = await browser.tab(desk);
+    await help(browser, ofDesk, owner);
+    await ofDesk.page.close();
+    await killLeader(tab, owner);
+  } finally {
+    await browser.close();
   }
-  const answers = [];
-  for (let page = 0; page < 150; page += 1) {
-    if (page === 25) process.kill(Number(leader), 'SIGKILL');
-    answers.push(open(OF_BOTH[page % OF_BOTH.length], owner));
-    await pause(200);
-  }
-  console.log(`the leader is killed: ${summary(await Promise.all(answers))}`);
 });

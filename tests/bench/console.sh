@@ -5,7 +5,7 @@
 #
 # The logins are real ones, and a few of them are refused. The first node decides them alone, while libfaketime moves its clock from
 # 89 days ago to now. Then the others join, and fetch its archive. The users are in 20 groups, and the help desk is for one.
-# It needs node and libfaketime.
+# It needs libfaketime, node, Chromium and Puppeteer, which `tests/run setup` installs.
 #
 # Environment:
 #   USERS=1000000
@@ -90,6 +90,6 @@ for node in $(seq 2 "$nodes"); do
     until [ "$(files "$node" index)" -ge "$(($(files 1 segment) - 1))" ]; do sleep 1; done
 done
 echo "the new nodes have the archive and its indexes after $((SECONDS - begun)) s"
-node "$here/console.js" "https://127.0.0.1:$(https_port "$asked")" "$dir/server.pem" "$key" \
+NODE_PATH=$here/../../target/peers/node/node_modules node "$here/console.js" "https://127.0.0.1:$(https_port "$asked")" "$dir/server.pem" "$key" \
     "$(sed -n '2s/,.*//p' "$dir/users.csv")" "${pids[leader]}"
 echo "the asked node has $(($(ps -o rss= -p "${pids[asked]}") / 1024)) MiB"
