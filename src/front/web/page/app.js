@@ -14,6 +14,7 @@ const element = (id) => document.getElementById(id);
 let account;
 /** The nodes do not know the account any more. */
 let isRevoked = false;
+let isActivating = false;
 /** Logins that are answered: a node that was asked before may still tell of them. */
 const answered = new Set();
 let looking = new AbortController();
@@ -207,13 +208,19 @@ function dropCode() {
 
 document.documentElement.lang = language();
 [document.body, element('login').content].forEach(translate);
-element('activation').addEventListener('submit', (event) => {
+element('activation').addEventListener('submit', async (event) => {
   event.preventDefault();
+  // A second tap would make a second key, for a code that works once.
+  if (isActivating) {
+    return;
+  }
   if (!phone.codeIn(element('code').value)) {
     tell(say('Enter the code that you were given.'), true);
     return;
   }
-  attempt(async () => {
+  isActivating = true;
+  tell(say('One moment…'));
+  await attempt(async () => {
     await phone.activate(element('code').value, element('label').value);
     isRevoked = false;
     element('code').value = '';
@@ -222,6 +229,7 @@ element('activation').addEventListener('submit', (event) => {
     await show();
     look();
   }, say('This phone is set up. Keep the page on your home screen.'));
+  isActivating = false;
 });
 element('keep').addEventListener('click', () => {
   dropCode();

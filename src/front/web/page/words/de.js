@@ -14,6 +14,7 @@ LANGUAGES.de = {
   Activate: 'Aktivieren',
   'Leave it as it is': 'Alles lassen, wie es ist',
   'Enter the code that you were given.': 'Geben Sie den Code ein, den Sie bekommen haben.',
+  'One moment…': 'Einen Moment…',
   'This phone is set up. Keep the page on your home screen.':
     'Dieses Telefon ist eingerichtet. Behalten Sie die Seite auf dem Home-Bildschirm.',
   'No sign-in waits for you.': 'Keine Anmeldung wartet auf Sie.',

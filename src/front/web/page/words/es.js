@@ -14,6 +14,7 @@ LANGUAGES.es = {
   Activate: 'Activar',
   'Leave it as it is': 'Dejarlo como está',
   'Enter the code that you were given.': 'Escriba el código que ha recibido.',
+  'One moment…': 'Un momento…',
   'This phone is set up. Keep the page on your home screen.':
     'Este teléfono está configurado. Conserve la página en su pantalla de inicio.',
   'No sign-in waits for you.': 'No hay ningún inicio de sesión pendiente.',

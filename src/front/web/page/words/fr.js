@@ -14,6 +14,7 @@ LANGUAGES.fr = {
   Activate: 'Activer',
   'Leave it as it is': 'Ne rien changer',
   'Enter the code that you were given.': 'Saisissez le code que vous avez reçu.',
+  'One moment…': 'Un instant…',
   'This phone is set up. Keep the page on your home screen.':
     'Ce téléphone est configuré. Gardez la page sur votre écran d’accueil.',
   'No sign-in waits for you.': 'Aucune demande de connexion en attente.',
