@@ -130,10 +130,11 @@ fn the_app_in_firefox_is_woken_and_approves() {
     node.cli(&["settings", "set", "app.url", &address(&node)]).done();
     let invited = node.cli(&["device", "invite", "jo", "--format", "json"]).json();
     browser.does(&format!("open {}", invited["url"].as_str().expect("a link")));
-    browser.does("click Activate");
+    browser.does("twice Activate");
     browser.does("see jo at Watchword");
     browser.does("click Tell me when a sign-in waits");
     browser.does("see You will be told when a sign-in waits.");
+    browser.does("once v1/activate");
     browser.does("listen");
     let mut nas = Nas::new(&node);
     let challenge = nas.ask(&Question::login("jo", PASSWORD));

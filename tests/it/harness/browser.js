@@ -43,6 +43,16 @@ new WebSocketServer({ server: service }).on('connection', (socket) => {
 const steps = {
   open: (url) => page.goto(url),
   click: (text) => page.locator(`::-p-text(${text})`).click(),
+  // An impatient person: the page has no time between the clicks.
+  twice: async (text) => (await page.locator(`::-p-text(${text})`).waitHandle()).evaluate((button) => {
+    button.click();
+    button.click();
+  }),
+  // The page has asked for that path once.
+  once: async (path) => {
+    const count = await page.evaluate((wanted) => performance.getEntriesByName(new URL(wanted, location).href).length, path);
+    if (count !== 1) throw new Error(`${path} was asked for ${count} times`);
+  },
   // Into the field of that name.
   type: (text) => {
     const [field, ...words] = text.split(' ');
