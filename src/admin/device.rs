@@ -489,12 +489,26 @@ impl Admin {
         Ok((NewDevice { id, serial, label, kind }, key))
     }
 
+    /// A device by its id or serial number. For a role for some groups, those of other users are not there.
+    pub(super) fn find_visible_device(
+        &self,
+        state: &State,
+        name: &str,
+    ) -> Result<DeviceId, AdminError> {
+        let id = find_device(state, name)?;
+        let owner = state.device(id).and_then(|device| state.user(device.user?));
+        match owner.zip(state.reach(&self.by.actor, Permission::HelpUsers).ok()) {
+            Some((owner, reach)) if !reach.covers(Some(owner)) => Err(unknown(name)),
+            Some(_) | None => Ok(id),
+        }
+    }
+
     /// Removes a device.
     ///
     /// # Errors
     /// When there is no such device.
     pub async fn revoke_device(&self, name: &str) -> Result<(), AdminError> {
-        let device = find_device(&self.state().await?, name)?;
+        let device = self.find_visible_device(&self.state().await?, name)?;
         self.propose(Command::RevokeDevice { device }).await
     }
 
@@ -508,7 +522,7 @@ impl Admin {
         spec: ResyncSpec,
     ) -> Result<DeviceView, AdminError> {
         let state = self.state().await?;
-        let device = find_device(&state, name)?;
+        let device = self.find_visible_device(&state, name)?;
         let record = state.device(device).ok_or_else(|| unknown(name))?;
         // Before the answer shows whether the passcodes are right.
         state.check_permission(&self.by.actor, Permission::HelpUsers, record.user)?;

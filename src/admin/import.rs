@@ -50,7 +50,9 @@ impl Admin {
         dry_run: bool,
     ) -> Result<Vec<RowOutcome>, AdminError> {
         check_batch(&rows)?;
-        let state = self.see(Permission::EditUsers).await?;
+        let state = self.state().await?;
+        // A role for some groups adds nobody, and must not learn from the rows who exists.
+        state.check_permission(&self.by.actor, Permission::EditUsers, None)?;
         let bare = |name: &str| FullName::canonical(name).map(|name| name.bare().clone());
         let names: Vec<_> = rows.iter().map(|row| bare(&row.user.username)).collect();
         let mut prepared = Vec::with_capacity(rows.len());

@@ -6,6 +6,7 @@ use watchword_core::id::UserId;
 use watchword_core::name::UserName;
 use watchword_core::names::FullName;
 use watchword_core::permission::Permission;
+use watchword_core::role::Reach;
 use watchword_core::{Command, State};
 
 use super::{Admin, AdminError, UserView};
@@ -79,11 +80,14 @@ pub(super) fn shown_name(state: &State, id: UserId, typed: &str) -> Result<UserN
 }
 
 /// The user name after which a page of users begins: `name` is the last of the page before.
-pub(super) fn first_after(state: &State, name: &str) -> Result<UserName, AdminError> {
-    let shown = state.named(name).map(|(_, user)| user.name.clone());
-    Ok(match shown {
-        Some(shown) => shown,
-        // The user was deleted meanwhile.
+pub(super) fn first_after(
+    state: &State,
+    reach: &Reach,
+    name: &str,
+) -> Result<UserName, AdminError> {
+    Ok(match state.named(name).filter(|(_, user)| reach.covers(Some(user))) {
+        Some((_, user)) => user.name.clone(),
+        // The user was deleted meanwhile, or the caller must not learn whose name this is.
         None => FullName::canonical(name)?.to_user_name(),
     })
 }

@@ -58,12 +58,14 @@ impl Admin {
     pub async fn personal_data(&self, name: &str) -> Result<PersonalData, AdminError> {
         let state = self.see(Permission::EditUsers).await?;
         let id = self.person(&state, name).await?;
-        let (user, namesakes) = match state.user(id) {
-            Some(user) => (
-                Some(self.user(user.name.as_str()).await?),
-                self.former_users(state.clone(), name).await?,
-            ),
-            None => (None, Vec::new()),
+        let user = match state.user(id) {
+            Some(_) => Some(self.user(&state.own_name(id)).await?),
+            None => None,
+        };
+        // Former users are in no group.
+        let namesakes = match user.is_some() && self.sees(&state, Permission::EditUsers, None) {
+            true => self.former_users(state.clone(), name).await?,
+            false => Vec::new(),
         };
         let (sessions, whose) = (self.sessions_of(&state, id), id.to_string());
         Ok(PersonalData {

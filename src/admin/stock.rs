@@ -17,7 +17,7 @@ use super::change::guarded;
 use super::device::{find_device, same_key};
 use super::import::{RowOutcome, check_batch};
 use super::key::parse_key;
-use super::{Admin, AdminError, DeviceKind, DeviceSpec, DeviceView, TokenRow, find_user};
+use super::{Admin, AdminError, DeviceKind, DeviceSpec, DeviceView, TokenRow};
 use watchword_keys::Owner;
 
 /// Tokens in stock.
@@ -102,10 +102,13 @@ impl Admin {
     ) -> Result<Command, AdminError> {
         let spec = row.device.resolved()?;
         let serial = spec.serial.trim();
-        let user = row.username.as_deref().map(|name| find_user(state, name)).transpose()?;
+        let find = |name| self.find_visible(state, Permission::EditUsers, name);
+        let user = row.username.as_deref().map(find).transpose()?;
         // An export gives tokens without a serial number their id instead.
         let there = find_device(state, serial).ok().and_then(|id| Some((id, state.device(id)?)));
         if let Some((id, device)) = there {
+            // Before the answer shows whether the key and the user are right.
+            state.check_permission(&self.by.actor, Permission::EditUsers, device.user)?;
             let key = device.key().map(|key| self.keys.open(Owner::DeviceKey(id), key));
             check_same(&spec, &device.kind, key.transpose()?.as_deref().map(Vec::as_slice))?;
             if let Some((_, user)) = user.filter(|(user, _)| device.user != Some(*user)) {
@@ -163,7 +166,7 @@ impl Admin {
         name: &str,
         to: Assignment,
     ) -> Result<DeviceView, AdminError> {
-        let device = find_device(&self.state().await?, name)?;
+        let device = self.find_visible_device(&self.see(Permission::HelpUsers).await?, name)?;
         let Some(username) = &to.username else {
             self.propose(Command::AssignDevice { device, user: None }).await?;
             return self.device_view(device).await;

@@ -14,6 +14,7 @@ use watchword_core::limits::PIN_DIGITS;
 use watchword_core::lockout::Lockout;
 use watchword_core::name::UserName;
 use watchword_core::permission::Permission;
+use watchword_core::role::Reach;
 use watchword_core::state::State;
 use watchword_core::typed::{composed, plain};
 use watchword_core::user::{Method, Profile, User, UserEntry};
@@ -217,7 +218,7 @@ pub struct UsersPage {
     pub users: Vec<UserView>,
     /// The beginning of the next page, if there is one.
     pub next: Option<String>,
-    /// The number of all users.
+    /// The number of all users whom the caller may see.
     pub total: usize,
 }
 
@@ -351,15 +352,19 @@ impl Admin {
     /// When no fresh state can be read.
     pub async fn users(&self, after: Option<&str>, limit: usize) -> Result<UsersPage, AdminError> {
         let state = self.see(Permission::SeeUsers).await?;
-        let after = after.map(|name| first_after(&state, name)).transpose()?;
+        let reach = state.reach(&self.by.actor, Permission::SeeUsers)?;
+        let after = after.map(|name| first_after(&state, &reach, name)).transpose()?;
         let limit = limit.clamp(1, PAGE_MAX);
-        let is_visible =
-            |(id, _): &UserEntry<'_>| self.sees(&state, Permission::SeeUsers, Some(*id));
+        let is_visible = |(_, user): &UserEntry<'_>| reach.covers(Some(user));
         let mut rest = state.users_after(after.as_ref()).filter(is_visible).peekable();
         let users: Vec<UserView> =
             rest.by_ref().take(limit).map(|(id, user)| view(&state, id, user)).collect();
         let next = rest.peek().and(users.last()).map(|last| last.username.clone());
-        Ok(UsersPage { users, next, total: state.user_count() })
+        let total = match reach {
+            Reach::Everybody => state.user_count(),
+            Reach::Groups(_) => state.users_after(None).filter(is_visible).count(),
+        };
+        Ok(UsersPage { users, next, total })
     }
 
     /// Changes a user and returns it.

@@ -77,7 +77,8 @@ impl Admin {
         permission: Permission,
         name: Option<&str>,
     ) -> Result<(), AdminError> {
-        match name.filter(|_| !self.sees(state, permission, None)) {
+        // The name may be the id of a user whom the role covers.
+        match name.filter(|name| !self.sees(state, permission, name.parse().ok())) {
             Some(name) => self.find_visible(state, permission, name).map(drop),
             None => Ok(()),
         }

@@ -57,16 +57,20 @@ impl Command {
         let owner = |device: &DeviceId| state.device(*device).and_then(|device| device.user);
         Some(match self {
             Self::AddUser(_) | Self::AddNamedUser { .. } => vec![(EditUsers, None)],
-            Self::ChangeUser { user, change } => {
-                // A role for some groups must not put users into other groups, or out of its own.
-                let regroups = change.groups.is_some().then_some((EditUsers, None));
-                [(EditUsers, Some(*user))].into_iter().chain(regroups).collect()
+            // A role for some groups must not put users into other groups, or out of its own. Nor must it
+            // give names: a bare name no longer counts for anybody once two people have it.
+            Self::ChangeUser { user, change }
+                if change.groups.is_some() || change.name.is_some() =>
+            {
+                vec![(EditUsers, Some(*user)), (EditUsers, None)]
             }
-            Self::DeleteUser { user }
-            | Self::ErasePerson { user }
-            | Self::ChangeNames { user, .. } => {
-                vec![(EditUsers, Some(*user))]
+            Self::ChangeNames { user, add, .. } if !add.is_empty() => {
+                vec![(EditUsers, Some(*user)), (EditUsers, None)]
             }
+            Self::ChangeUser { user, .. }
+            | Self::ChangeNames { user, .. }
+            | Self::DeleteUser { user }
+            | Self::ErasePerson { user } => vec![(EditUsers, Some(*user))],
             Self::BlockUser { user, .. }
             | Self::UnblockUser { user, .. }
             | Self::GrantBypass { user, .. }

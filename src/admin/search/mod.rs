@@ -52,7 +52,8 @@ impl Admin {
     pub async fn find_users(&self, filter: UserFilter) -> Result<UsersPage, AdminError> {
         let state = self.see(Permission::SeeUsers).await?;
         let reach = state.reach(&self.by.actor, Permission::SeeUsers)?;
-        let after = filter.after.as_deref().map(|name| first_after(&state, name)).transpose()?;
+        let after =
+            filter.after.as_deref().map(|name| first_after(&state, &reach, name)).transpose()?;
         let UserFilter { q, group, status, .. } = &filter;
         let selects =
             q.is_some() || group.is_some() || status.is_some() || reach != Reach::Everybody;

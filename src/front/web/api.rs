@@ -108,8 +108,9 @@ pub fn router(admin: Admin) -> Router {
     bodies.of(router.with_state(admin)).nest_service(SDK_PATH, sdk)
 }
 
-async fn status(Asked(admin): Asked) -> Json<StatusView> {
-    Json(admin.status())
+async fn status(Asked(admin): Asked) -> JsonResult<StatusView> {
+    admin.may_see_nodes()?;
+    Ok(Json(admin.status()))
 }
 
 #[derive(Deserialize)]

@@ -205,6 +205,57 @@ fn a_help_desk_for_one_group_sees_finds_and_counts_nobody_else() {
 }
 
 #[test]
+fn an_administrator_for_one_group_finds_nobody_else_by_names_imports_or_serial_numbers() {
+    let certificates = Certificates::new();
+    let node = node(&certificates, &[]);
+    node.import(
+        "username,groups\nours,sales\ntheirs,board\nzoe@a.example,board\nleft@a.example,\n",
+    );
+    node.cli(&["user", "delete", "left@a.example", "--yes"]).done();
+    node.import("username,groups\nleft@b.example,sales\n");
+    let boss = Desk::new(&node, &certificates, "administrator", &["--group", "sales"]);
+    let owner = Desk::new(&node, &certificates, "owner", &[]);
+    let send = |desk: &Desk<'_>, method: &str, path: &str, body: Value| {
+        desk.api(path, &["--request", method, "--json", &body.to_string()])
+    };
+    let token = |serial: &str, name: &str| json!([{"username": name, "device": {"kind": "hotp", "serial": serial, "key": KEY.0}}]);
+    send(&owner, "PATCH", "/users/theirs/names", json!({"add": ["alias@a.example"]}));
+    send(&owner, "POST", "/stock", token("T1", "theirs"));
+    assert_eq!(node.user("theirs")["devices"][0]["serial"], "T1");
+
+    // The other Zoe could no longer log in by her bare name.
+    let name = "zoe@b.example";
+    assert_eq!(send(&boss, "PATCH", "/users/ours/names", json!({"add": [name]}))["status"], 403);
+    assert_eq!(send(&boss, "PATCH", "/users/ours", json!({"username": name}))["status"], 403);
+    assert_eq!(send(&boss, "PATCH", "/users/ours", json!({"full_name": "O"}))["full_name"], "O");
+
+    let about = |name: &str| {
+        [
+            send(&boss, "POST", "/import", json!([{"user": {"username": name}}]))["status"].take(),
+            send(&boss, "POST", "/stock", token("T2", name)),
+            boss.api(&format!("/users?after={name}"), &[]),
+        ]
+    };
+    assert_eq!(about("alias"), about("alibi"));
+    assert_eq!(about("alias")[0], 403);
+    let taken = send(&boss, "POST", "/stock", token("T1", "ours")).to_string();
+    assert!(taken.contains("users.edit"), "{taken}");
+    for serial in ["T1", "T9"] {
+        assert_eq!(
+            boss.api(&format!("/methods/{serial}"), &["--request", "DELETE"])["status"],
+            404
+        );
+    }
+    assert!(node.cli(&["status", "--as", "ours"]).refused().contains("nodes.see"));
+
+    let namesakes =
+        |desk: &Desk<'_>| desk.api("/users/left/data", &[])["namesakes"].as_array().map(Vec::len);
+    assert_eq!([&boss, &owner].map(namesakes), [Some(0), Some(1)]);
+    node.import("username\nzoe@b.example\n");
+    assert_eq!(owner.api("/users/zoe@a.example/data", &[])["user"]["groups"], json!(["board"]));
+}
+
+#[test]
 fn the_counts_of_a_help_desk_follow_new_logins_and_people_who_change_their_groups() {
     let certificates = Certificates::new();
     let node = node(&certificates, &[]);
