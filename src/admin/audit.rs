@@ -16,7 +16,7 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_keys::pki::verify;
 
-use super::tally::Sought;
+use super::tally::ChangeFilter;
 use super::whose::Whose;
 use super::{Admin, AdminError, rfc3339};
 
@@ -185,7 +185,7 @@ impl Admin {
                 && (query.since, query.until) == (None, None)
                 && state.reach(&one.by.actor, Permission::SeeChanges) == Ok(Reach::Everybody);
             let tally = is_plain.then(|| one.tallied.as_it_is()).flatten();
-            let sought = Sought {
+            let sought = ChangeFilter {
                 action: query.action.as_deref().unwrap_or_default(),
                 by: query.by.as_deref(),
                 about: whose.as_ref().map(Whose::bare_name),

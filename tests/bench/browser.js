@@ -2,6 +2,7 @@
 const crypto = require('crypto');
 const fs = require('fs');
 const puppeteer = require('puppeteer-core');
+const { CHROMIUM_ARGS } = require('../it/portal/person.js');
 
 const [url, ca] = process.argv.slice(2);
 
@@ -37,7 +38,7 @@ async function start() {
   const browser = await puppeteer.launch({
     executablePath: '/usr/bin/chromium',
     args: [
-      ...process.getuid() ? [] : ['--no-sandbox'], '--disable-background-networking', '--disable-component-update',
+      ...CHROMIUM_ARGS,
       `--ignore-certificate-errors-spki-list=${crypto.createHash('sha256').update(key).digest('base64')}`,
     ],
   });

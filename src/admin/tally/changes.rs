@@ -28,7 +28,7 @@ struct Noted {
 
 /// The changes that somebody looks for.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Sought<'a> {
+pub(crate) struct ChangeFilter<'a> {
     /// How their action begins.
     pub(crate) action: &'a str,
     /// Who has made them.
@@ -48,7 +48,7 @@ impl Changes {
     /// The numbers of the first `limit` changes among `records`, in this order, that may be sought.
     pub(super) fn find(
         &self,
-        sought: Sought<'_>,
+        sought: ChangeFilter<'_>,
         records: &Range<u64>,
         order: Order,
         limit: usize,
@@ -116,11 +116,11 @@ mod tests {
         ];
         (0..).zip(&events).for_each(|(number, event)| changes.add(number, event));
         let find = |sought| changes.find(sought, &(0..9), Order::OldestFirst, 9);
-        let (all, jo) = (Sought::default(), UserName::canonical("JO").expect("a name"));
-        assert_eq!(find(Sought { action: "user", ..all }), [0, 1, 3]);
-        assert_eq!(find(Sought { by: Some("desk"), ..all }), [0, 2, 3]);
-        assert_eq!(find(Sought { about: Some(&jo), ..all }), [0, 1]);
-        assert_eq!(find(Sought { action: "device", by: Some("owner"), ..all }), [0; 0]);
+        let (all, jo) = (ChangeFilter::default(), UserName::canonical("JO").expect("a name"));
+        assert_eq!(find(ChangeFilter { action: "user", ..all }), [0, 1, 3]);
+        assert_eq!(find(ChangeFilter { by: Some("desk"), ..all }), [0, 2, 3]);
+        assert_eq!(find(ChangeFilter { about: Some(&jo), ..all }), [0, 1]);
+        assert_eq!(find(ChangeFilter { action: "device", by: Some("owner"), ..all }), [0; 0]);
         assert_eq!(changes.find(all, &(0..3), Order::NewestFirst, 2), [2, 1]);
     }
 }

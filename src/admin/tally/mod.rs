@@ -19,8 +19,8 @@ use std::time::Duration;
 
 use blocks::Blocks;
 pub(crate) use blocks::Sample;
+pub(crate) use changes::ChangeFilter;
 use changes::Changes;
-pub(crate) use changes::Sought;
 use groups::GroupCounts;
 pub(crate) use hours::{HOUR_MS, Hours};
 use names::Names;
@@ -66,7 +66,7 @@ impl Tally {
     /// first record that the tally has not read.
     pub(crate) fn changes(
         &self,
-        sought: Sought<'_>,
+        sought: ChangeFilter<'_>,
         records: &Range<u64>,
         order: Order,
         limit: usize,

@@ -8,6 +8,7 @@ const PATIENCE_MS = 40_000;
 const PAGE_BYTES_MAX = 60_000;
 const SCHEMES = ['light', 'dark'];
 const WIDTHS = [360, 1280];
+const CHROMIUM_ARGS = [...process.getuid() ? [] : ['--no-sandbox'], '--disable-background-networking', '--disable-component-update'];
 
 const pause = () => new Promise((resolve) => { setTimeout(resolve, 50); });
 
@@ -211,7 +212,7 @@ async function start(kind, folder) {
   const browser = await puppeteer.launch({
     browser: isFirefox ? 'firefox' : 'chrome',
     executablePath: isFirefox ? '/usr/bin/firefox-esr' : '/usr/bin/chromium',
-    args: isFirefox ? ['--marionette'] : [...process.getuid() ? [] : ['--no-sandbox'], '--disable-background-networking', '--disable-component-update'],
+    args: isFirefox ? ['--marionette'] : CHROMIUM_ARGS,
     extraPrefsFirefox: {
       'marionette.port': marionette,
       // What it proposes for a field would take the next key.
@@ -234,4 +235,4 @@ async function start(kind, folder) {
   return { person, weights, close: () => browser.close() };
 }
 
-module.exports = { start, until };
+module.exports = { CHROMIUM_ARGS, start, until };
