@@ -18,13 +18,13 @@ use std::time::Instant;
 use watchword_cluster::{Cluster, Options};
 use watchword_core::Command;
 use watchword_core::command::{NewDevice, NewUser};
-use watchword_core::device::Kind;
 use watchword_core::factor::Algorithm;
 use watchword_core::id::{DeviceId, UserId};
-use watchword_core::name::UserName;
 use watchword_core::sealed::Sealed;
 use watchword_core::time::Timestamp;
 use watchword_core::user::Profile;
+use watchword_core::user::device::Kind;
+use watchword_core::user::name::UserName;
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {

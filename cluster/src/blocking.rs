@@ -9,8 +9,8 @@ use futures::future::Either;
 use openraft::type_config::TypeConfigExt;
 use tokio::runtime::{Handle, RuntimeFlavor};
 
-use crate::contain::message;
-use crate::runtime::TypeConfig;
+use crate::log::catch_panic::message;
+use crate::raft_types::TypeConfig;
 
 /// How long work takes on a runtime that has only one thread, by that runtime's clock.
 const ALONE: Duration = Duration::from_millis(5);

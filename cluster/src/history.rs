@@ -17,21 +17,21 @@ use openraft::async_runtime::watch::WatchReceiver;
 use openraft::type_config::TypeConfigExt;
 use serde::{Deserialize, Serialize};
 use watchword_archive::{Archive, Erased, Error, Files, Flaw, Mark, Order, Record};
-use watchword_core::codec;
+use watchword_core::format::codec;
 use watchword_core::history::Told;
+use watchword_core::history::record;
 use watchword_core::id::UserId;
-use watchword_core::record;
 
 use crate::Cluster;
 use crate::blocking::off_thread;
-use crate::network;
-use crate::runtime::{Instant, NodeId, TypeConfig};
+use crate::peer::client;
+use crate::raft_types::{Instant, NodeId, TypeConfig};
 
 /// Octets that a node asks for at once, and the pause after each answer.
 const PIECE: usize = 512 * 1024;
 const PAUSE: Duration = Duration::from_millis(30);
 /// How long another node may take to answer.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 /// Pause between two looks at an archive that is whole.
 const LOOK: Duration = Duration::from_secs(2);
 /// Pause between two looks for records to erase that are in a file that still grows, and between two
@@ -77,16 +77,15 @@ pub(crate) fn in_memory() -> Archive {
 }
 
 /// Reads a record of the archive.
-pub fn read_record(octets: &[u8]) -> Option<record::Record> {
-    codec::decode::<_, RECORD_MEMORY_MAX>(octets).ok()
+pub fn read_record(bytes: &[u8]) -> Option<record::Record> {
+    codec::decode::<_, RECORD_MEMORY_MAX>(bytes).ok()
 }
 
 /// Puts records into the archive that the state machine has made.
 pub(crate) fn store(archive: &Archive, told: Vec<Told>) -> io::Result<()> {
     let Some(first) = told.first().map(|one| one.number) else { return Ok(()) };
-    let records = told
-        .into_iter()
-        .map(|Told { begins_segment, octets, .. }| Record { begins_segment, octets });
+    let records =
+        told.into_iter().map(|Told { begins_segment, bytes, .. }| Record { begins_segment, bytes });
     archive.append(first, records).map_err(io::Error::other)
 }
 
@@ -114,10 +113,10 @@ fn about(record: &record::Record) -> Option<UserId> {
 }
 
 /// Lists the keys of a record.
-fn keys(octets: &[u8], keys: &mut Vec<u64>) {
-    let user = match record::Glance::at(octets) {
+fn keys(bytes: &[u8], keys: &mut Vec<u64>) {
+    let user = match record::Glance::at(bytes) {
         Some(login) => login.user,
-        None => match read_record(octets) {
+        None => match read_record(bytes) {
             Some(record::Record::WentOn { user, .. }) => user,
             other => other.as_ref().and_then(about),
         },
@@ -170,11 +169,11 @@ impl Cluster {
             let until = about(record).and_then(|user| erased.get(&user));
             until.is_some_and(|until| number < *until)
         };
-        let see = |number, octets: &[u8]| {
-            if record::Glance::at(octets).is_some_and(|login| !wanted(&login)) {
+        let see = |number, bytes: &[u8]| {
+            if record::Glance::at(bytes).is_some_and(|login| !wanted(&login)) {
                 return ControlFlow::Continue(());
             }
-            match read_record(octets) {
+            match read_record(bytes) {
                 Some(record) if !is_gone(number, &record) => see(number, record),
                 // `verify_history` names what is damaged.
                 Some(_) | None => ControlFlow::Continue(()),
@@ -212,7 +211,7 @@ impl Cluster {
         let Some((user, until)) = erased else { return Ok(false) };
         let (archive, segments) = (self.inner.archive.clone(), self.segments());
         let is_about =
-            move |octets: &[u8]| read_record(octets).is_some_and(|one| about(&one) == Some(user));
+            move |bytes: &[u8]| read_record(bytes).is_some_and(|one| about(&one) == Some(user));
         let key = Key::id(user.0).0;
         let erasing = off_thread(move || archive.erase(key, until, &segments, is_about));
         match erasing.await?.map_err(io::Error::other)? {
@@ -246,7 +245,7 @@ impl Cluster {
         let archive = self.inner.archive.clone();
         let read = off_thread(move || archive.read(wanted.from, PIECE)).await?;
         let records = read.map_err(io::Error::other)?.into_iter();
-        Ok(records.map(|record| (record.begins_segment, record.octets)).collect())
+        Ok(records.map(|record| (record.begins_segment, record.bytes)).collect())
     }
 
     /// Does one step of what the archive needs. Returns whether there is more to do.
@@ -264,7 +263,7 @@ impl Cluster {
                 Some(piece) => {
                     let records = piece
                         .into_iter()
-                        .map(|(begins_segment, octets)| Record { begins_segment, octets });
+                        .map(|(begins_segment, bytes)| Record { begins_segment, bytes });
                     let records: Vec<_> = records.collect();
                     // The log may no longer have the entries that made them.
                     let kept = off_thread(move || {
@@ -305,10 +304,10 @@ impl Cluster {
             others.into_iter().partition(|(id, _)| Some(*id) == leader);
         for (id, address) in first.into_iter().chain(last) {
             let Some(mut peer) = self.inner.network.peer(id, &address) else { continue };
-            let Ok(request) = network::frame(&Wanted { from }) else { continue };
-            let answer = TypeConfig::timeout(PATIENCE, peer.history(request)).await;
+            let Ok(request) = client::frame(&Wanted { from }) else { continue };
+            let answer = TypeConfig::timeout(TIMEOUT, peer.history(request)).await;
             if let Ok(Ok(answer)) = answer
-                && let Ok(piece) = network::open::<Piece>(answer.get_ref())
+                && let Ok(piece) = client::open::<Piece>(answer.get_ref())
                 && !piece.is_empty()
             {
                 return Some(piece);

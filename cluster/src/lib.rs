@@ -50,82 +50,49 @@ use arc_swap::ArcSwap;
 use tokio::sync::watch;
 use watchword_core::State;
 
-mod absence;
-mod address;
-mod any_member;
-mod apart;
-mod block;
 mod blocking;
-mod candidacy;
-mod contact;
-mod contain;
-mod correction;
-mod dateless;
-mod disk;
-mod doubt;
-mod dump;
-mod hand_out;
-mod hand_over;
 mod history;
-mod log_store;
-mod logged;
-mod manage;
-mod medium;
-mod membership;
-mod memory;
-mod message;
-pub mod net;
-mod network;
+mod history_signature;
+mod log;
+mod member;
 mod open;
 mod options;
-mod probe;
-mod promise;
+pub mod peer;
 mod propose;
-mod quorum;
+mod raft_types;
 mod read;
-mod reception;
-mod record;
-mod rescue;
-mod runtime;
-mod search;
-mod service;
-mod sidecar;
-mod signing;
-mod snapshot;
 mod state_machine;
 mod status;
 mod storage;
-mod survey;
 #[cfg(test)]
 mod tests;
-mod timekeeper;
-mod transport;
+mod time;
 
-pub use absence::Without;
-pub use address::AddressError;
-pub use apart::{Elsewhere, GoesOn, who_goes_on};
 pub use blocking::off_thread;
-pub use dateless::whatever_the_date;
-pub use dump::{Content, Dump, DumpedEntry, DumpedSnapshot, Members, dump};
-pub use hand_out::HandOutError;
-pub use hand_over::TransferError;
 pub use history::{Key, read_record};
-pub use manage::AskError;
-pub use memory::{Inspected, MemoryDisk};
-pub use message::read_as_every_message;
+pub use history_signature::{Sign, statement};
+pub use log::dump::{Content, Dump, DumpedEntry, DumpedSnapshot, Members, dump};
+pub use log::memory_disk::{Inspected, MemoryDisk};
+pub use member::address_check::AddressError;
+pub use member::health_poll::Peer;
+pub use member::leader_transfer::TransferError;
+pub use member::quorum_check::Without;
+pub use member::recovery::{Remains, create_from, recover, remains};
+pub use member::split_brain::{Elsewhere, GoesOn, who_goes_on};
 pub use open::{NoLeader, ServeError, ShutdownError, SnapshotFailed};
 pub use options::{IsSynchronised, KeepKey, Options, SNAPSHOT_AFTER_ENTRIES, Timing};
-pub use propose::{ProposeError, Proposed};
-pub use read::ReadError;
-pub use rescue::{Remains, create_from, recover, remains};
-pub use runtime::NodeId;
-pub use signing::{Sign, statement};
-pub use status::{Member, Role, Status};
-pub use storage::OpenError;
-pub use survey::Peer;
-pub use transport::{
+pub use peer::cert_verifier::whatever_the_date;
+pub use peer::key_distribution::HandOutError;
+pub use peer::message::read_as_every_message;
+pub use peer::remote_management::AskError;
+pub use peer::transport::{
     Bearer, Caller, ConnectionMark, Credentials, Transport, TransportError, node_name,
 };
+pub use propose::{ProposeError, Proposed};
+pub use raft_types::NodeId;
+pub use read::ReadError;
+pub use status::{Member, Role, Status};
+pub use storage::OpenError;
 pub use watchword_archive::{Error as HistoryError, Flaw, FlawKind, Order};
 
 /// A handle to this node's replica. Clones are cheap and share it.
@@ -135,40 +102,40 @@ pub struct Cluster {
 }
 
 struct Inner {
-    raft: runtime::Raft,
+    raft: raft_types::Raft,
     view: Arc<state_machine::View>,
-    medium: medium::Medium,
+    medium: log::medium::Medium,
     archive: watchword_archive::Archive,
     /// The votes and entries that this replica has acknowledged.
-    given: promise::Given,
+    given: member::rollback_guard::Given,
     clock: options::Clock,
     node_id: NodeId,
     proposer: propose::Proposer,
-    network: network::Network,
-    contact: Arc<contact::Contact>,
+    network: peer::client::Network,
+    contact: Arc<member::leader_contact::Contact>,
     /// Whether an administrator has taken this node out of service.
     drained: AtomicBool,
     /// Whether it is being shut down. Then openraft no longer answers its peers.
     stopping: AtomicBool,
-    candidacy: candidacy::Candidacy,
+    candidacy: member::candidacy::Candidacy,
     /// Held while leadership is handed over.
     hand_over: tokio::sync::Mutex<()>,
-    halt: hand_over::Halt,
+    halt: member::leader_transfer::Halt,
     /// The nodes that `recover` has removed, if this node has continued alone.
-    apart: Option<apart::Apart>,
+    apart: Option<member::split_brain::Apart>,
     /// Notified when this node serves its peers.
     served: tokio::sync::Notify,
     /// Silence after which the leader counts as gone.
-    patience: Duration,
+    leader_timeout: Duration,
     /// Further addresses at which this node looks for silent members.
     searched: ArcSwap<Vec<String>>,
     transport: Option<Transport>,
-    survey: Arc<survey::Survey>,
+    survey: Arc<member::health_poll::Survey>,
     read_rounds: read::Rounds,
     version: &'static str,
     instance: u64,
     keep_key: KeepKey,
-    sign: signing::Sign,
+    sign: history_signature::Sign,
     is_synchronised: IsSynchronised,
 }
 

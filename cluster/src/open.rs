@@ -19,34 +19,39 @@ use watchword_archive::Archive;
 use watchword_base::compiled_here;
 use watchword_proto::peer_server::PeerServer;
 
-use crate::apart::Apart;
-use crate::block::log_id;
 use crate::blocking::off_thread;
-use crate::candidacy::Candidacy;
-use crate::contact::Contact;
-use crate::hand_over::Halt;
 use crate::history;
-use crate::log_store::LogStore;
-use crate::medium::{Medium, Recovered, Request};
-use crate::membership::Pace;
-use crate::memory::MemoryDisk;
-use crate::net::Listener;
-use crate::network::{CONNECTION_WINDOW, KEEP_ALIVE, MESSAGE_BYTES_MAX, Network, STREAM_WINDOW};
+use crate::history_signature;
+use crate::log::block::log_id;
+use crate::log::group_commit;
+use crate::log::medium::{Medium, Recovered, Request};
+use crate::log::memory_disk::MemoryDisk;
+use crate::log::raft_log::LogStore;
+use crate::log::snapshot::Shelf;
+use crate::member::candidacy::Candidacy;
+use crate::member::health_poll::Survey;
+use crate::member::leader_contact::Contact;
+use crate::member::leader_quorum::Quorum;
+use crate::member::leader_transfer::Halt;
+use crate::member::raft_membership::Pace;
+use crate::member::rollback_guard::{Given, Promises};
+use crate::member::split_brain::Apart;
+use crate::member::{discovery, health_poll, raft_membership, split_brain};
 use crate::options::{self, Options};
-use crate::promise::{Given, Promises};
+use crate::peer::client::{
+    CONNECTION_WINDOW, KEEP_ALIVE, MESSAGE_BYTES_MAX, Network, STREAM_WINDOW,
+};
+use crate::peer::listener;
+use crate::peer::service::PeerService;
+use crate::peer::socket::Listener;
+use crate::peer::transport::{Credentials, Transport, TransportError};
 use crate::propose::{Proposer, Route};
-use crate::quorum::Quorum;
+use crate::raft_types::{Membership, NodeId, Raft, RaftEntry, TypeConfig};
 use crate::read::Rounds;
-use crate::runtime::{Membership, NodeId, Raft, RaftEntry, TypeConfig};
-use crate::service::PeerService;
-use crate::signing;
-use crate::snapshot::Shelf;
 use crate::state_machine::StateMachine;
 use crate::status::is_sole_voter;
 use crate::storage::{self, OpenError};
-use crate::survey::Survey;
-use crate::transport::{Credentials, Transport, TransportError};
-use crate::{Cluster, Inner, apart, disk, membership, reception, search, survey};
+use crate::{Cluster, Inner};
 
 /// Entries that are replayed at once.
 const REPLAYED_AT_ONCE: u64 = 4_096;
@@ -147,7 +152,7 @@ impl Cluster {
         stop: impl Future<Output = ()>,
     ) -> Result<(), ServeError> {
         let transport = self.inner.transport.as_ref().ok_or(ServeError::NoTransport)?;
-        let (streams, reception) = reception::receive(transport.clone(), self.clone(), listener);
+        let (streams, reception) = listener::receive(transport.clone(), self.clone(), listener);
         // Fused, because the server of a node that stops by itself asks for another stream after
         // the last one.
         let streams = futures::stream::unfold(streams, async |mut streams| {
@@ -239,9 +244,9 @@ impl Cluster {
         let log = LogStore::new(medium.clone(), &recovered);
         let shelf = Shelf::new(medium.clone(), recovered.snapshot.clone());
         let checkpoints = Arc::default();
-        let patience_entries = options.snapshot_after_entries.saturating_mul(3);
+        let timeout_entries = options.snapshot_after_entries.saturating_mul(3);
         let mut state_machine =
-            StateMachine::new(shelf, archive.clone(), Arc::clone(&checkpoints), patience_entries);
+            StateMachine::new(shelf, archive.clone(), Arc::clone(&checkpoints), timeout_entries);
         bring_up_to_date(&mut state_machine, &log, &medium).await.map_err(failed)?;
         let view = state_machine.view();
         let apart = view.look(|state| Apart::read(&options.data_dir, state));
@@ -254,9 +259,9 @@ impl Cluster {
         let raft = Raft::new(node_id, config, network.clone(), log, state_machine)
             .await
             .map_err(|fatal| OpenError::Raft(fatal.to_string()))?;
-        let patience = options.timing.election_max * 2;
-        let contact = Arc::new(Contact::new(patience));
-        network.watch(Quorum::new(raft.metrics(), patience));
+        let timeout = options.timing.election_max * 2;
+        let contact = Arc::new(Contact::new(timeout));
+        network.watch(Quorum::new(raft.metrics(), timeout));
         let survey = Arc::new(Survey::new(options.clock.clone(), checkpoints));
         let halt = Halt::default();
         let transport = options.transport.clone();
@@ -283,12 +288,12 @@ impl Cluster {
                 contact,
                 drained: AtomicBool::new(false),
                 stopping: AtomicBool::new(false),
-                candidacy: Candidacy::new(patience),
+                candidacy: Candidacy::new(timeout),
                 hand_over: tokio::sync::Mutex::default(),
                 halt,
                 apart,
                 served: tokio::sync::Notify::new(),
-                patience,
+                leader_timeout: timeout,
                 searched: ArcSwap::default(),
                 transport: options.transport,
                 survey,
@@ -304,21 +309,22 @@ impl Cluster {
         // to compare with. It proposes nothing before it has asked the others whether it still
         // belongs to the cluster.
         cluster.inner.raft.runtime_config().elect(sole_voter);
-        drop(TypeConfig::spawn(survey::keep(cluster.clone())));
+        drop(TypeConfig::spawn(health_poll::keep(cluster.clone())));
         drop(TypeConfig::spawn(history::keep(cluster.clone())));
-        drop(TypeConfig::spawn(signing::keep(cluster.clone(), options.checkpoint)));
+        drop(TypeConfig::spawn(history_signature::keep(cluster.clone(), options.checkpoint)));
         if cluster.inner.apart.is_some() {
-            drop(TypeConfig::spawn(apart::keep(cluster.clone())));
+            drop(TypeConfig::spawn(split_brain::keep(cluster.clone())));
         }
         drop(
-            transport.map(|transport| TypeConfig::spawn(search::keep(cluster.clone(), transport))),
+            transport
+                .map(|transport| TypeConfig::spawn(discovery::keep(cluster.clone(), transport))),
         );
         let pace = Pace { settle: options.settle, checkpoint: options.checkpoint };
-        drop(TypeConfig::spawn(membership::keep(cluster.clone(), pace)));
+        drop(TypeConfig::spawn(raft_membership::keep(cluster.clone(), pace)));
         if sole_voter {
             let elected = cluster.inner.raft.trigger().elect(false).await;
             elected.map_err(|fatal| OpenError::Raft(cluster.stop_reason(&fatal)))?;
-            if let Err(error) = cluster.wait_for_leader(patience).await {
+            if let Err(error) = cluster.wait_for_leader(timeout).await {
                 tracing::warn!(%error, "the election of the only voter takes long");
             }
         }
@@ -455,7 +461,7 @@ pub(crate) async fn open_store(
     let dir = data_dir.to_owned();
     let opening = off_thread(move || storage::open(&dir, Some(node_id)));
     let (storage, recovered) = opening.await.map_err(failed(data_dir))??;
-    let medium = disk::start(storage, &recovered).map_err(failed(data_dir))?;
+    let medium = group_commit::start(storage, &recovered).map_err(failed(data_dir))?;
     Ok((medium, recovered))
 }
 

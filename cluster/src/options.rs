@@ -9,10 +9,10 @@ use std::time::Duration;
 use openraft::{Config, SnapshotPolicy};
 use watchword_core::time::Timestamp;
 
-use crate::runtime::NodeId;
-use crate::signing::Sign;
+use crate::history_signature::Sign;
+use crate::peer::transport::Transport;
+use crate::raft_types::NodeId;
 use crate::storage::OpenError;
-use crate::transport::Transport;
 
 /// Entries between two snapshots. The larger the state, the more CPU a snapshot costs; a restart
 /// replays up to this many entries. See DESIGN.md for the figures.

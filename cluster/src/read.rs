@@ -18,13 +18,13 @@ use watchword_core::State;
 use watchword_core::mutant::Mutant;
 
 use crate::Cluster;
-use crate::network;
-use crate::runtime::TypeConfig;
+use crate::peer::client;
+use crate::raft_types::TypeConfig;
 use crate::status;
 
 /// How long a fresh read waits for a leader, for its answer, and until this node has caught up with
 /// it.
-const PATIENCE: Duration = Duration::from_secs(3);
+const TIMEOUT: Duration = Duration::from_secs(3);
 /// Pause before this node looks for the leader again.
 const RETRY: Duration = Duration::from_millis(20);
 
@@ -96,10 +96,10 @@ impl Cluster {
     /// When no leader can prove that it leads, or this node cannot catch up with it.
     #[compiled_here]
     pub async fn catch_up(&self) -> Result<(), ReadError> {
-        if Mutant::ReadLocally.lives() {
+        if Mutant::ReadLocally.is_active() {
             return Ok(());
         }
-        let deadline = TypeConfig::now() + PATIENCE;
+        let deadline = TypeConfig::now() + TIMEOUT;
         let index = TypeConfig::timeout_at(deadline, self.leaders_index()).await;
         let index = index.unwrap_or(Err(ReadError::NoLeader))?;
         let mut changes = self.changes();
@@ -128,7 +128,7 @@ impl Cluster {
 
     /// The index that a fresh read must wait for, if this node leads.
     pub(crate) async fn read_index(&self) -> Result<u64, ReadError> {
-        if Mutant::TrustLeadership.lives() {
+        if Mutant::TrustLeadership.is_active() {
             let leader = status::leader(&self.inner.raft.server_metrics().borrow_watched());
             let leads = leader.is_some_and(|(leader, _)| leader == self.inner.node_id);
             return if leads { Ok(self.inner.view.applied()) } else { Err(ReadError::NoLeader) };
@@ -155,12 +155,12 @@ impl Cluster {
         let (leader, address) = leader.ok_or(ReadError::NoLeader)?;
         let peer = self.inner.network.peer(leader, &address);
         let mut peer = peer.ok_or(ReadError::NoLeader)?;
-        let request = network::frame(&()).map_err(|_| ReadError::NoLeader)?;
+        let request = client::frame(&()).map_err(|_| ReadError::NoLeader)?;
         let answer = tokio::select! {
             answer = peer.read_index(request) => answer,
             () = self.inner.contact.lost(leader) => return Err(ReadError::NoLeader),
         };
-        let answer = answer.and_then(|answer| network::open(&answer.into_inner()));
+        let answer = answer.and_then(|answer| client::open(&answer.into_inner()));
         answer.unwrap_or_else(|status| {
             self.inner.network.note(&status);
             tracing::debug!(leader, %status, "the leader gives no index to read at");

@@ -25,15 +25,15 @@ use watchword_core::{Applied, Command, State};
 
 use crate::blocking::off_thread;
 use crate::history;
-use crate::runtime::{LogId, RaftEntry, Snapshot, SnapshotMeta, StoredMembership, TypeConfig};
-use crate::snapshot::{Shelf, SnapshotData};
-use crate::survey::Checkpoints;
+use crate::log::snapshot::{Shelf, SnapshotData};
+use crate::member::health_poll::Checkpoints;
+use crate::raft_types::{LogId, RaftEntry, Snapshot, SnapshotMeta, StoredMembership, TypeConfig};
 
 /// Entries applied while readers wait: some hundreds of microseconds.
 const CHUNK: usize = 256;
 
 /// How long a snapshot waits at most while peers are being sent the last one.
-const PEER_PATIENCE: Duration = Duration::from_secs(600);
+const PEER_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The state, and the index of the last entry in it.
 pub(crate) struct View {
@@ -87,17 +87,17 @@ pub(crate) struct StateMachine {
     archive: Archive,
     checkpoints: Arc<Checkpoints>,
     /// Entries for which a snapshot waits while peers are being sent the last one.
-    patience: u64,
+    timeout: u64,
 }
 
 impl StateMachine {
-    /// An empty state. A snapshot of it waits for `patience` entries while peers are being sent the
+    /// An empty state. A snapshot of it waits for `timeout` entries while peers are being sent the
     /// last one.
     pub(crate) fn new(
         shelf: Shelf,
         archive: Archive,
         checkpoints: Arc<Checkpoints>,
-        patience: u64,
+        timeout: u64,
     ) -> Self {
         Self {
             view: Arc::new(View::new()),
@@ -106,7 +106,7 @@ impl StateMachine {
             shelf,
             archive,
             checkpoints,
-            patience,
+            timeout,
         }
     }
 
@@ -174,7 +174,7 @@ impl StateMachine {
         let id = entry.log_id();
         let applied = match &entry.payload {
             EntryPayload::Blank => Applied::Nothing,
-            EntryPayload::Normal(logged) if Mutant::TimeAtApply.lives() => {
+            EntryPayload::Normal(logged) if Mutant::TimeAtApply.is_active() => {
                 let now = std::time::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis();
                 let time = watchword_core::time::Timestamp(now as u64);
                 let command = logged.entry().command.clone();
@@ -263,7 +263,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             shelf: self.shelf.clone(),
             archive: self.archive.clone(),
             view: self.view.clone(),
-            latest: self.applied.map_or(0, |applied| applied.index).saturating_add(self.patience),
+            latest: self.applied.map_or(0, |applied| applied.index).saturating_add(self.timeout),
         }
     }
 
@@ -296,7 +296,7 @@ impl SnapshotBuilder {
     /// peer needs next. The wait has an end, because the log grows meanwhile.
     async fn wait_for_peers(&self) {
         let mut changes = self.view.changes();
-        let waited = TypeConfig::timeout(PEER_PATIENCE, async {
+        let waited = TypeConfig::timeout(PEER_TIMEOUT, async {
             tokio::select! {
                 biased;
                 () = self.shelf.until_returned() => {}

@@ -9,10 +9,10 @@ use openraft::{RaftMetrics, ServerState};
 use serde::{Deserialize, Serialize};
 
 use crate::Cluster;
-use crate::quorum;
-use crate::runtime::{Membership, NodeId, TypeConfig};
-use crate::service::REMOVED_FOR_GOOD;
-use crate::survey::Peer;
+use crate::member::health_poll::Peer;
+use crate::member::leader_quorum;
+use crate::peer::service::REMOVED_FOR_GOOD;
+use crate::raft_types::{Membership, NodeId, TypeConfig};
 
 /// The role of a node in the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -221,7 +221,7 @@ impl Cluster {
         match metrics.current_leader {
             None => false,
             Some(leader) if leader != me => self.inner.contact.hears(leader),
-            Some(_) => quorum::is_heard(metrics, self.inner.patience),
+            Some(_) => leader_quorum::is_heard(metrics, self.inner.leader_timeout),
         }
     }
 

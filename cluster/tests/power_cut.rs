@@ -33,8 +33,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use watchword_cluster::{Cluster, Options};
-use watchword_core::name::UserName;
 use watchword_core::time::Timestamp;
+use watchword_core::user::name::UserName;
 
 const CUTS: &str = "WATCHWORD_POWER_CUTS";
 const WRITER_DIR: &str = "WATCHWORD_POWER_CUT_DIR";

@@ -15,9 +15,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use watchword_cluster::{
-    Cluster, Content, MemoryDisk, OpenError, Options, ProposeError, Role, dump,
-};
+use watchword_cluster::dump;
+use watchword_cluster::{Cluster, Content, MemoryDisk, OpenError, Options, ProposeError, Role};
 use watchword_core::id::UserId;
 use watchword_core::limits::ENTRY_BYTES_MAX;
 use watchword_core::time::Timestamp;

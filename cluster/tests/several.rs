@@ -24,7 +24,7 @@ use pki::Pki;
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
-use watchword_base::port::Reserved;
+use watchword_base::port_reservation::Reserved;
 use watchword_cluster::{
     Cluster, Credentials, MemoryDisk, Options, ProposeError, Role, Status, TransferError,
     Transport, Without, node_name,
@@ -34,7 +34,7 @@ use watchword_core::id::ClusterId;
 use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command};
 
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// An address that no other test gets, also while its replica is stopped.
 fn own_address() -> SocketAddr {
@@ -124,7 +124,7 @@ impl Site {
     /// Proposes again while nothing was proposed because no leader was found: where many tests
     /// share few cores, an election may take longer than a proposal waits.
     async fn propose_in_time(&self, command: Command) -> Result<Applied, ProposeError> {
-        let proposed = tokio::time::timeout(PATIENCE, async {
+        let proposed = tokio::time::timeout(TIMEOUT, async {
             loop {
                 match self.cluster.propose(command.clone()).await {
                     Err(ProposeError::NoLeader) => {}
@@ -136,7 +136,7 @@ impl Site {
     }
 
     async fn until(&self, what: &str, mut holds: impl FnMut(&Cluster) -> bool) {
-        let waited = tokio::time::timeout(PATIENCE, async {
+        let waited = tokio::time::timeout(TIMEOUT, async {
             let mut tick = tokio::time::interval(Duration::from_millis(20));
             while !holds(&self.cluster) {
                 tick.tick().await;
@@ -336,7 +336,7 @@ async fn a_leader_that_is_left_alone_under_load_leaves_nobody_waiting() {
         tokio::spawn(async move { cluster.propose(add_user(number)).await })
     });
     let proposals = futures::future::join_all(proposals.collect::<Vec<_>>());
-    let ended = tokio::time::timeout(PATIENCE, proposals).await.expect("all end");
+    let ended = tokio::time::timeout(TIMEOUT, proposals).await.expect("all end");
     for proposed in ended {
         let proposed = proposed.expect("no panic");
         let fair = matches!(proposed, Err(ProposeError::OutcomeUnknown | ProposeError::NoLeader));

@@ -19,15 +19,15 @@
 use std::hint::black_box;
 use std::time::{Duration, Instant};
 
-use watchword_core::attempt::{Asker, Verdict};
 use watchword_core::command::{Conclude, Finding, FirstProof, NewDevice, NewUser, Proof};
-use watchword_core::device::Kind;
 use watchword_core::factor::Algorithm;
 use watchword_core::id::{DeviceId, RequestId, UserId};
-use watchword_core::name::UserName;
+use watchword_core::login::attempt::{Asker, Verdict};
 use watchword_core::sealed::Sealed;
 use watchword_core::time::Timestamp;
 use watchword_core::user::Profile;
+use watchword_core::user::device::Kind;
+use watchword_core::user::name::UserName;
 use watchword_core::{Applied, Command, Entry, State};
 
 const USERS: u64 = 100_000;

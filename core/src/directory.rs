@@ -124,7 +124,7 @@ pub struct LdapServer {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Security {
-    /// TLS from the first octet on: `ldaps://`.
+    /// TLS from the first byte on: `ldaps://`.
     Tls,
     /// TLS after StartTLS (RFC 4511 section 4.14).
     StartTls,

@@ -66,7 +66,7 @@ pub const REMEMBERING_MS: RangeInclusive<u64> = 1_000..=24 * 60 * 60 * 1000;
 /// Logins that are remembered for that; the one that expires first is dropped first.
 pub const RECENT_LOGINS_MAX: usize = 262_144;
 /// How long a client may wait for an answer, in milliseconds.
-pub const CLIENT_PATIENCE_MS: RangeInclusive<u64> = 1_000..=120_000;
+pub const CLIENT_TIMEOUT_MS: RangeInclusive<u64> = 1_000..=120_000;
 /// How long a shared secret stays valid after it was replaced, in milliseconds: up to 90 days.
 pub const PREVIOUS_SECRET_MS_MAX: u64 = 90 * 24 * 60 * 60 * 1000;
 /// Sources of first factors of one client.
@@ -92,7 +92,7 @@ pub const DICTIONARIES_MAX: usize = 32;
 pub const DICTIONARY_BYTES_MAX: usize = 63 * 1024;
 /// Recordings in the cluster: all prompts of calls, in eight languages.
 pub const RECORDINGS_MAX: usize = 80;
-/// Longest recording, in octets: twelve seconds.
+/// Longest recording, in bytes: twelve seconds.
 pub const RECORDING_BYTES_MAX: usize = 12 * 8_000;
 /// Helpers that a node may run for one Windows domain.
 pub const WINBIND_HELPERS: RangeInclusive<u8> = 1..=64;
@@ -134,7 +134,7 @@ pub const SECOND_FACTOR_MS: u64 = 5 * 60 * 1000;
 pub const NOTICE_MS: u64 = 7 * 24 * 60 * 60 * 1000;
 /// Changes of their own accounts to which people can object.
 pub const NOTICES_MAX: usize = 32_768;
-/// Longest id and public key of a passkey, in octets.
+/// Longest id and public key of a passkey, in bytes.
 pub const PASSKEY_BYTES_MAX: usize = 1_024;
 /// Longest reply of a directory that is stored with a verdict, in bytes: a RADIUS packet and its
 /// seal.

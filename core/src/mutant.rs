@@ -14,7 +14,7 @@ use serde::{Deserialize, de::IntoDeserializer, de::value::Error};
 #[cfg(all(feature = "mutants", not(debug_assertions)))]
 compile_error!("a release has no mutants");
 
-/// The rules. The code of each rule asks `lives` whether to break it: `Mutant::AcceptUsed.lives()`.
+/// The rules. The code of each rule asks `lives` whether to break it: `Mutant::AcceptUsed.is_active()`.
 #[derive(Clone, Copy, PartialEq, Eq)]
 #[cfg_attr(feature = "mutants", derive(Deserialize), serde(rename_all = "snake_case"))]
 #[expect(missing_docs, reason = "a name says what is broken")]
@@ -89,13 +89,13 @@ pub enum Mutant {
 impl Mutant {
     /// Whether this process breaks the rule.
     #[cfg(not(feature = "mutants"))]
-    pub const fn lives(self) -> bool {
+    pub const fn is_active(self) -> bool {
         false
     }
 
     /// Whether this process breaks the rule.
     #[cfg(feature = "mutants")]
-    pub fn lives(self) -> bool {
+    pub fn is_active(self) -> bool {
         *CHOSEN == Some(self)
     }
 }

@@ -8,11 +8,11 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::correction::Shift;
 use crate::id::{ClusterId, TokenId};
-use crate::map::OrdMap;
+use crate::persistent_map::OrdMap;
 use crate::sealed::Sealed;
 use crate::time::Timestamp;
+use crate::time_correction::Shift;
 
 /// Identifies a node of the cluster, for ever: a node that is replaced gets a new one.
 pub type NodeId = u64;

@@ -9,11 +9,11 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::command::{EXACT_FEATURE_LEVEL, FIRST_FEATURE_LEVEL};
-use crate::device::Contact;
 use crate::directory::{Security, Trust};
 use crate::id::ProviderId;
 use crate::sealed::Sealed;
 use crate::state::State;
+use crate::user::device::Contact;
 
 /// One provider.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -69,14 +69,14 @@ impl Prompt {
     }
 }
 
-/// The sound of a prompt in one language: G.711 µ-law, 8,000 octets a second.
+/// The sound of a prompt in one language: G.711 µ-law, 8,000 bytes a second.
 #[derive(Clone, PartialEq, Eq, Deserialize)]
 pub struct Recording(Arc<[u8]>);
 
 impl Recording {
-    /// A recording of these octets.
-    pub fn new(octets: impl Into<Arc<[u8]>>) -> Self {
-        Self(octets.into())
+    /// A recording of these bytes.
+    pub fn new(bytes: impl Into<Arc<[u8]>>) -> Self {
+        Self(bytes.into())
     }
 }
 

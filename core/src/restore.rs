@@ -6,18 +6,18 @@
 
 use std::sync::Arc;
 
-use crate::accepted::AcceptedLogins;
-use crate::activation::Activations;
-use crate::challenge::AnsweredChallenges;
 use crate::command::Found;
-use crate::device::{Device, Kind, Oath};
-use crate::enrolment::Enrolments;
 use crate::factor::totp;
+use crate::login::challenge::AnsweredChallenges;
+use crate::login::open_challenge::OpenChallenges;
+use crate::login::recent_accepts::AcceptedLogins;
 use crate::node::{FOUNDER, Node, Nodes};
-use crate::notice::Notices;
-use crate::open_challenge::OpenChallenges;
 use crate::state::State;
 use crate::time::Timestamp;
+use crate::user::activation::Activations;
+use crate::user::device::{Device, Kind, Oath};
+use crate::user::enrolment::Enrolments;
+use crate::user::notice::Notices;
 
 impl State {
     /// This state, as a new cluster starts with it at `now`.

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use std::sync::LazyLock;
 
 use libfuzzer_sys::fuzz_target;
-use watchword_keys::source::KeySource;
+use watchword_keys::config::KeySource;
 use watchword_keys::{DataKey, KeyError, Keyring};
 
 /// What was written, and the key that wraps it.

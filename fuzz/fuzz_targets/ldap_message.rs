@@ -5,9 +5,9 @@
 use libfuzzer_sys::fuzz_target;
 use watchword_directory::message::{MESSAGE_BYTES_MAX, check, length};
 
-fuzz_target!(|octets: &[u8]| {
-    let _ = check(octets);
-    let mut rest = octets;
+fuzz_target!(|bytes: &[u8]| {
+    let _ = check(bytes);
+    let mut rest = bytes;
     while let Ok(Some(length)) = length(rest) {
         assert!((2..=MESSAGE_BYTES_MAX.min(rest.len())).contains(&length));
         let (message, behind) = rest.split_at(length);

@@ -8,7 +8,8 @@
 
 use libfuzzer_sys::fuzz_target;
 use watchword_core::limits::ENTRY_BYTES_MAX;
-use watchword_core::{Entry, State, codec};
+use watchword_core::{Entry, State};
+use watchword_core::format::codec;
 
 fuzz_target!(|bytes: &[u8]| {
     if let Ok(entry) = codec::decode::<Entry, ENTRY_BYTES_MAX>(bytes) {

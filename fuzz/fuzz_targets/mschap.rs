@@ -7,8 +7,8 @@ use watchword_radius::mschap::{ErrorCode, Login, NtHash, Sent};
 use watchword_radius::relay::attributes;
 use watchword_radius::vendor::microsoft_in;
 
-fuzz_target!(|octets: &[u8]| {
-    let Some(sent) = Sent::read(microsoft_in(attributes(octets))) else { return };
+fuzz_target!(|bytes: &[u8]| {
+    let Some(sent) = Sent::read(microsoft_in(attributes(bytes))) else { return };
     let (login, hash) = (sent.login(), NtHash::of("password"));
     let right = Login::respond(login.ident, login.challenge, login.peer_challenge, "nobody", &hash);
     assert_eq!(login.answers("nobody", &hash), *login == right);

@@ -4,8 +4,8 @@
 use libfuzzer_sys::fuzz_target;
 use watchword_admin::{PskcSecret, read_pskc};
 
-fuzz_target!(|octets: &[u8]| {
-    let Ok(text) = std::str::from_utf8(octets) else { return };
+fuzz_target!(|bytes: &[u8]| {
+    let Ok(text) = std::str::from_utf8(bytes) else { return };
     let _ = read_pskc(text, None);
     let _ = read_pskc(text, Some(PskcSecret::Key(&[0x12; 16])));
 });

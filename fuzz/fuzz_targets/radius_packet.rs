@@ -65,7 +65,7 @@ fn check_attribute(packet: &Packet<'_>, attribute: Attribute<'_>, secret: &Secre
 }
 
 /// A fuzzer cannot find an HMAC by chance, so "valid" is only acceptable for the seeds' own packets:
-/// any single changed octet must undo it.
+/// any single changed byte must undo it.
 fn check_signature(packet: &Packet<'_>, secret: &Secret) {
     if packet.message_authenticator(secret) != MessageAuthenticator::Valid {
         return;

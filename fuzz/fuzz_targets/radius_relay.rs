@@ -10,8 +10,8 @@ use watchword_radius::request::Request;
 use watchword_radius::secret::Secret;
 use watchword_radius::vendor_secret::VendorSecrets;
 
-fuzz_target!(|octets: &[u8]| {
-    let Ok(packet) = Packet::parse(octets) else { return };
+fuzz_target!(|bytes: &[u8]| {
+    let Ok(packet) = Packet::parse(bytes) else { return };
     let _ = take_request(&packet);
     let (far, near) = (secret(b"far"), secret(b"near"));
     let Ok(taken) = take_reply(&packet, &far, &[2; 16], &VendorSecrets::default()) else { return };
@@ -24,11 +24,11 @@ fuzz_target!(|octets: &[u8]| {
         // It may be longer than it was by the headers of attributes that were one.
         return;
     }
-    let Ok(octets) = reply.sign(&near) else { return };
-    let Ok(packet) = Packet::parse(octets) else { unreachable!("it was just built") };
+    let Ok(bytes) = reply.sign(&near) else { return };
+    let Ok(packet) = Packet::parse(bytes) else { unreachable!("it was just built") };
     assert_eq!(take_reply(&packet, &near, &[3; 16], &VendorSecrets::default()), Ok(taken));
 });
 
-fn secret(octets: &[u8]) -> Secret {
-    Secret::new(octets).unwrap_or_else(|_| unreachable!("it is not empty"))
+fn secret(bytes: &[u8]) -> Secret {
+    Secret::new(bytes).unwrap_or_else(|_| unreachable!("it is not empty"))
 }

@@ -6,15 +6,15 @@ use libfuzzer_sys::fuzz_target;
 use watchword_radius::packet::Packet;
 use watchword_radius::stream::read_packet;
 
-fuzz_target!(|octets: &[u8]| {
+fuzz_target!(|bytes: &[u8]| {
     let runtime = tokio::runtime::Builder::new_current_thread().build().expect("a runtime");
-    let (mut rest, mut packet, mut read) = (octets, Vec::new(), 0);
+    let (mut rest, mut packet, mut read) = (bytes, Vec::new(), 0);
     while let Ok(true) = runtime.block_on(read_packet(&mut rest, &mut packet)) {
         read += packet.len();
-        assert!(octets[..read].ends_with(&packet), "nothing is left out or made up");
+        assert!(bytes[..read].ends_with(&packet), "nothing is left out or made up");
         if let Ok(parsed) = Packet::parse(&packet) {
             assert_eq!(parsed.bytes(), packet);
         }
     }
-    assert!(read <= octets.len());
+    assert!(read <= bytes.len());
 });

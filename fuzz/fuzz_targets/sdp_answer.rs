@@ -4,6 +4,6 @@
 use libfuzzer_sys::fuzz_target;
 use watchword_delivery::sip::sdp;
 
-fuzz_target!(|octets: &[u8]| {
-    let _ = sdp::answer(octets);
+fuzz_target!(|bytes: &[u8]| {
+    let _ = sdp::answer(bytes);
 });

@@ -27,7 +27,7 @@ pub const PERFORM: &str = "perform";
 /// The output of the harness, in the directory of a run.
 const SAID: &str = "harness.log";
 /// Greatest time for a run besides its planned length: for setup, healing, reads and checks.
-const PATIENCE: Duration = Duration::from_secs(600);
+const TIMEOUT: Duration = Duration::from_secs(600);
 
 /// A run to execute, with its directory.
 pub struct Job {
@@ -146,7 +146,7 @@ fn make(job: &Job, display: &Display) -> Result<Results> {
         .spawn()
         .context("starting the run")?;
     let lines = child.stdout.take();
-    let limit = Duration::from_secs(job.options.seconds + job.options.heal_seconds) + PATIENCE;
+    let limit = Duration::from_secs(job.options.seconds + job.options.heal_seconds) + TIMEOUT;
     let ended = thread::scope(|scope| {
         if let Some(lines) = lines {
             scope.spawn(|| {

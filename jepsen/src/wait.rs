@@ -17,18 +17,18 @@ use rustix::process::{Pid, PidfdFlags, pidfd_open};
 const PAUSE: Duration = Duration::from_millis(20);
 const LOOK_PAUSE: Duration = Duration::from_millis(2);
 
-/// Whether `child` ends within `patience`. The caller must reap it.
+/// Whether `child` ends within `timeout`. The caller must reap it.
 ///
 /// # Errors
 /// When the kernel does not let us watch the process.
-pub fn for_exit(child: &Child, patience: Duration) -> io::Result<bool> {
+pub fn for_exit(child: &Child, limit: Duration) -> io::Result<bool> {
     let begun = Instant::now();
     let Some(pid) = i32::try_from(child.id()).ok().and_then(Pid::from_raw) else {
         return Err(io::Error::other("a process without a number"));
     };
     let end = pidfd_open(pid, PidfdFlags::empty())?;
     loop {
-        let left = patience.saturating_sub(begun.elapsed());
+        let left = limit.saturating_sub(begun.elapsed());
         let timeout = Timespec::try_from(left).map_err(io::Error::other)?;
         match poll(&mut [PollFd::new(&end, PollFlags::IN)], Some(&timeout)) {
             Ok(ended) => return Ok(ended > 0),
@@ -38,28 +38,28 @@ pub fn for_exit(child: &Child, patience: Duration) -> io::Result<bool> {
     }
 }
 
-/// Calls `question` until it succeeds, or `patience` is over. Then it returns the last result.
+/// Calls `question` until it succeeds, or `timeout` is over. Then it returns the last result.
 ///
 /// # Errors
 /// The last error of `question`.
-pub fn until<T, E>(patience: Duration, mut question: impl FnMut() -> Result<T, E>) -> Result<T, E> {
+pub fn until<T, E>(timeout: Duration, mut question: impl FnMut() -> Result<T, E>) -> Result<T, E> {
     let begun = Instant::now();
     loop {
         match question() {
-            Err(_) if begun.elapsed() < patience => pause(PAUSE),
+            Err(_) if begun.elapsed() < timeout => pause(PAUSE),
             answer => return answer,
         }
     }
 }
 
-/// Waits until `is_so` returns `true`, at most for `patience`. Returns whether it did.
-pub fn holds(patience: Duration, mut is_so: impl FnMut() -> bool) -> bool {
+/// Waits until `is_so` returns `true`, at most for `timeout`. Returns whether it did.
+pub fn holds(timeout: Duration, mut is_so: impl FnMut() -> bool) -> bool {
     let begun = Instant::now();
     loop {
         if is_so() {
             return true;
         }
-        if begun.elapsed() >= patience {
+        if begun.elapsed() >= timeout {
             return false;
         }
         pause(LOOK_PAUSE);

@@ -19,7 +19,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use watchword_core::State;
-use watchword_core::snapshot::SnapshotError;
+use watchword_core::format::snapshot::SnapshotError;
 use zeroize::Zeroizing;
 
 use watchword_base::random::{self, RandomError};
@@ -124,7 +124,7 @@ pub enum BackupError {
     Random(#[from] RandomError),
     /// The state cannot be encoded.
     #[error("the state cannot be encoded: {0}")]
-    Encode(#[from] watchword_core::codec::EncodeError),
+    Encode(#[from] watchword_core::format::codec::EncodeError),
     /// The header cannot be encoded.
     #[error("the header cannot be encoded")]
     Header(#[from] serde_json::Error),

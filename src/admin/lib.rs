@@ -6,136 +6,106 @@
 //! answered.
 
 mod access;
-mod account;
-mod advice;
 mod alert;
-mod at_node;
-mod attempt;
-mod audit;
-mod backup;
 pub mod backup_file;
-mod by;
 mod certificate;
-mod change;
 mod client;
-mod clock;
-mod comparison;
-mod confirmation;
-mod device;
-mod dictionary;
+mod cluster;
 mod directory;
-mod enrolment;
-mod event;
-mod export;
-mod findable;
-mod import;
-mod invitation;
-mod key;
+mod history;
+mod json_schema;
 mod login;
-mod member;
-mod name;
-mod notice;
-mod personal;
-mod phone;
 mod provider;
 mod pskc;
+mod read_modify_write;
+mod record_version;
 mod recording;
-mod rekey;
-mod reply;
-mod role;
-mod rule;
-mod schema;
 mod search;
+mod self_service;
 mod setting;
-mod status;
-mod stock;
-mod syslog;
 mod table;
-mod tally;
-mod test_login;
-mod upgrade;
-mod usage;
 mod user;
-mod version;
-mod whose;
+mod validation_hint;
 
 use std::collections::HashSet;
 use std::ops::Deref;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
+pub use access::requester::By;
+pub use access::role::{AdministratorView, GrantView, RoleSpec, RoleView};
 pub use access::{CallerView, KeySpec, KeyView, MadeKey, SessionView, SignedIn};
-pub use account::{AccountEdit, AccountView, MethodView, OwnBypass, PortalView, Reassurance};
 pub use alert::{AlertKind, AlertView};
-pub use attempt::{AttemptQuery, AttemptView, AttemptsPage};
-pub use audit::{AuditPage, AuditQuery, AuditView, FieldView, IntegrityView};
-pub use backup::BackupSpec;
-pub use by::By;
 pub use certificate::parse_authorities;
+pub use client::dictionary::{AttributeView, DictionarySpec, DictionaryView};
 pub use client::{
     ClientEdit, ClientProtocol, ClientSpec, ClientView, PolicyChange, RadiusChange, RadsecChange,
     SdkChange,
 };
-pub use clock::{ClockView, ClocksView};
-pub use comparison::Comparison;
-pub use confirmation::{ConfirmationSpec, ConfirmationView};
-pub use device::{
-    CodesSpec, DeviceKind, DeviceSpec, DeviceView, Enrolled, PhoneSpec, QuestionSpec,
-    QuestionsSpec, ResyncSpec, Sheet,
+pub use cluster::backup::BackupSpec;
+pub use cluster::clock::{ClockView, ClocksView};
+pub use cluster::member::{
+    Admitted, DrainView, JoinSpec, LeaderView, MemberEdit, MemberView, NewToken, RemovalView,
+    TokenSpec, TokenView,
 };
-pub use dictionary::{AttributeView, DictionarySpec, DictionaryView};
+pub use cluster::rekey::{RekeySpec, RekeyView};
+pub use cluster::status::{CertificateView, StatusView};
+pub use cluster::upgrade::{NodeRelease, UpgradeEnd, UpgradeView};
 pub use directory::host_and_port;
 pub use directory::{
     DirectoryEdit, DirectoryFields, DirectoryReport, DirectorySpec, DirectoryTest, DirectoryView,
     LdapEdit, Person, RadiusEdit, WinbindEdit,
 };
-pub use enrolment::{
-    CreatedPasskey, EnrolmentAnswer, EnrolmentSpec, EnrolmentView, PasskeyOptions,
-};
-pub use event::{EventQuery, EventView};
-pub use export::{ExportPage, ExportSpec, ExportedToken, write_pskc};
-pub use import::{BATCH_ROWS_MAX, RowOutcome};
-pub use invitation::{Invitation, InvitationSpec};
-pub use key::parse_key;
+pub use history::attempt::{AttemptQuery, AttemptView, AttemptsPage};
+pub use history::audit::{AuditPage, AuditQuery, AuditView, FieldView, IntegrityView};
+pub use history::event::{EventQuery, EventView};
+pub use history::usage_report::{DeliveryCount, PeriodCount, UsageQuery, UsageReport};
+pub use login::confirmation::{ConfirmationSpec, ConfirmationView};
+pub use login::test_login::{TestLogin, TestReport};
 pub use login::{
     LoginAnswer, LoginSpec, LoginView, PasskeyRequest, PasskeySignature, SignIn, WAIT_SECONDS_MAX,
 };
-pub use member::{
-    Admitted, DrainView, JoinSpec, LeaderView, MemberEdit, MemberView, NewToken, RemovalView,
-    TokenSpec, TokenView,
-};
-pub use name::NamesEdit;
-pub use notice::PORTAL_PAGE;
-pub use personal::PersonalData;
-pub use phone::Country;
 pub use provider::{GatewaySpec, ProviderReport, ProviderSpec, ProviderTest, ProviderView};
 pub use pskc::{PskcError, PskcSecret, PskcToken, read_pskc};
+pub use record_version::Versioned;
 pub use recording::{RecordingSpec, RecordingView};
-pub use rekey::{RekeySpec, RekeyView};
-pub use role::{AdministratorView, GrantView, RoleSpec, RoleView};
 use search::SearchIndex;
 pub use search::{PeopleCount, PeopleReport, UserFilter, UserStatus};
+pub use self_service::account::{
+    AccountEdit, AccountView, MethodView, OwnBypass, PortalView, Reassurance,
+};
+pub use self_service::enrolment::{
+    CreatedPasskey, EnrolmentAnswer, EnrolmentSpec, EnrolmentView, PasskeyOptions,
+};
+pub use self_service::notice::PORTAL_PAGE;
 pub use setting::{SettingView, SettingsChangeView, SettingsEdit, SettingsView};
-pub use status::{CertificateView, StatusView};
-pub use stock::{Assignment, StockPage};
 pub use table::{ImportRow, Reading, RowError, Rows, TokenRow, listed, read_rows, read_tokens};
-pub use test_login::{TestLogin, TestReport};
-pub use upgrade::{NodeRelease, UpgradeEnd, UpgradeView};
-pub use usage::{DeliveryCount, PeriodCount, UsageQuery, UsageReport};
+pub use user::device::{
+    CodesSpec, DeviceKind, DeviceSpec, DeviceView, Enrolled, PhoneSpec, QuestionSpec,
+    QuestionsSpec, ResyncSpec, Sheet,
+};
+pub use user::import::{BATCH_ROWS_MAX, RowOutcome};
+pub use user::import_diff::Comparison;
+pub use user::invitation::{Invitation, InvitationSpec};
+pub use user::name::NamesEdit;
+pub use user::personal_data::PersonalData;
+pub use user::phone_number::Country;
+pub use user::token_export::{ExportPage, ExportSpec, ExportedToken, write_pskc};
+pub use user::token_key::parse_key;
+pub use user::token_stock::{Assignment, StockPage};
 pub use user::{BlockSpec, BypassSpec, PinSpec, PinView, UserEdit, UserSpec, UserView, UsersPage};
-pub use version::Versioned;
 pub use watchword_base::clock::rfc3339;
 pub use watchword_cluster::Caller;
 
 use tokio_util::sync::CancellationToken;
 use watchword_cluster::{Cluster, ProposeError, ReadError};
+use watchword_core::access::permission::Permission;
+use watchword_core::access::role::Reach as Covered;
 use watchword_core::id::{AccessId, UserId};
-use watchword_core::name::NameError;
-use watchword_core::names::FullName;
-use watchword_core::permission::Permission;
-use watchword_core::role::Reach as Covered;
 use watchword_core::state::State;
 use watchword_core::user::UserEntry;
+use watchword_core::user::name::NameError;
+use watchword_core::user::name_index::FullName;
 use watchword_core::{Applied, Command, Refusal};
 
 use watchword_auth::{HashError, Logins, Reach};
@@ -176,8 +146,8 @@ pub struct AdminParts {
     /// By what users are found.
     index: SearchIndex,
     /// What the archive says, in numbers.
-    tallied: Arc<tally::Tallied>,
-    syslog: Arc<syslog::Syslog>,
+    tallied: Arc<history::statistics::Tallied>,
+    syslog: Arc<history::syslog::Syslog>,
     /// Where the node keeps its data, if it has a disk.
     data_dir: Option<PathBuf>,
 }
@@ -312,7 +282,7 @@ impl Admin {
     /// request, and happens once.
     async fn propose(&self, command: Command) -> Result<(), AdminError> {
         let command = match self.by.expected() {
-            Some(version) => version::expecting(command, version)?,
+            Some(version) => record_version::expecting(command, version)?,
             None => command,
         };
         let command = self.by.sign(&self.cluster, command, 0)?;
@@ -339,12 +309,12 @@ impl Admin {
     /// node, and so the same answer.
     fn draw<const N: usize>(&self) -> Result<[u8; N], AdminError> {
         let Some(seed) = self.by.next_seed() else { return Ok(random::bytes()?) };
-        let mut octets = [0; N];
-        for (number, part) in octets.chunks_mut(16).enumerate() {
+        let mut bytes = [0; N];
+        for (number, part) in bytes.chunks_mut(16).enumerate() {
             let drawn = self.keys.short_digest("draw", &[&seed, &number.to_be_bytes()])?;
-            part.iter_mut().zip(drawn).for_each(|(octet, drawn)| *octet = drawn);
+            part.iter_mut().zip(drawn).for_each(|(byte, drawn)| *byte = drawn);
         }
-        Ok(octets)
+        Ok(bytes)
     }
 
     /// A fresh state, for somebody who may see what needs `permission`.

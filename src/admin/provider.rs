@@ -7,23 +7,23 @@ use data_encoding::HEXLOWER;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use watchword_core::Command;
+use watchword_core::access::permission::Permission;
 use watchword_core::command::{PutProvider, Seen};
-use watchword_core::device::{Contact, Phone};
 use watchword_core::directory::{Security, Trust};
 use watchword_core::id::ProviderId;
 use watchword_core::limits::PROVIDER_TIMEOUT_MS;
-use watchword_core::permission::Permission;
 use watchword_core::provider::{Body, Gateway, Medium, Provider, ProviderEntry, ProviderFields};
 use watchword_core::recording::Prompt;
 use watchword_core::sealed::Sealed;
 use watchword_core::state::State;
+use watchword_core::user::device::{Contact, Phone};
 use zeroize::Zeroizing;
 
 use super::certificate::{changed_trust, parse_digests};
-use super::change::guarded;
 use super::directory::host_and_port;
-use super::phone::parse_phone;
-use super::{Admin, AdminError, PhoneSpec, rule};
+use super::read_modify_write::guarded;
+use super::user::phone_number::parse_phone;
+use super::{Admin, AdminError, PhoneSpec, validation_hint};
 use watchword_auth::trial_page;
 use watchword_base::error_chain::chain;
 use watchword_delivery::{
@@ -44,21 +44,21 @@ const TRIAL: &str = "This is a test of Watchword.";
 /// its answer.
 const ONCE: Duration = Duration::ZERO;
 /// How long the person on the telephone may take to press a key in a trial.
-const TRIAL_PATIENCE: Duration = Duration::from_secs(6);
+const TRIAL_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// A provider to add.
 #[derive(Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ProviderSpec {
     /// Unique name.
-    #[schemars(transform = crate::schema::name)]
+    #[schemars(transform = crate::json_schema::name)]
     pub name: String,
     /// Whether it may replace the provider that has this name.
     #[serde(default)]
     pub replace: bool,
     /// The sender or caller that users see.
     #[serde(default)]
-    #[schemars(transform = crate::schema::line)]
+    #[schemars(transform = crate::json_schema::line)]
     pub sender: String,
     /// The name of the account.
     pub account: Option<String>,
@@ -120,7 +120,7 @@ pub enum GatewaySpec {
         /// `HOST[:PORT]`.
         address: String,
         /// Whether the connection uses TLS, and from when on.
-        #[schemars(with = "crate::schema::Security")]
+        #[schemars(with = "crate::json_schema::Security")]
         security: Security,
     },
     /// Web Push. The account is an address for complaints, `mailto:` or `https:`. Watchword makes
@@ -157,7 +157,7 @@ pub struct ProviderView {
     /// Name.
     pub name: String,
     /// `text`, `call`, `push` or `mail`.
-    #[schemars(with = "crate::schema::Medium")]
+    #[schemars(with = "crate::json_schema::Medium")]
     pub carries: Medium,
     /// `smpp`, `http`, `sip`, `voice`, `webpush`, `apns`, `fcm` or `smtp`.
     pub protocol: String,
@@ -249,7 +249,7 @@ impl Admin {
             None => Command::AddProvider(put),
         };
         let proposed = self.propose(guarded(&state, Seen::provider(&state, id), command)).await;
-        proposed.map_err(|error| rule::of_provider(error, &needs))?;
+        proposed.map_err(|error| validation_hint::of_provider(error, &needs))?;
         let state = self.state().await?;
         let (id, provider) = find_provider(&state, &name)?;
         Ok(view(id, &provider))
@@ -315,7 +315,7 @@ impl Admin {
     #[watchword_base::compiled_here]
     pub async fn test_phone(&self, id: &str) -> Result<ProviderReport, AdminError> {
         let state = self.see(Permission::HelpUsers).await?;
-        let device = state.device(super::device::parse_id(id)?);
+        let device = state.device(super::user::device::parse_id(id)?);
         state.check_permission(
             &self.by.actor,
             Permission::HelpUsers,
@@ -384,7 +384,7 @@ impl Admin {
             else {
                 return Ok(None);
             };
-            let heard = call.ask(greeting, TRIAL_PATIENCE).await;
+            let heard = call.ask(greeting, TRIAL_TIMEOUT).await;
             call.finish(thanks).await;
             Ok(Some(heard))
         });

@@ -7,8 +7,8 @@ use hound::{SampleFormat, WavReader, WavSpec};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use watchword_core::Command;
+use watchword_core::access::permission::Permission;
 use watchword_core::limits::RECORDING_BYTES_MAX;
-use watchword_core::permission::Permission;
 use watchword_core::recording::{Prompt, Recording, Spoken};
 
 use super::{Admin, AdminError};

@@ -9,12 +9,12 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use watchword_base::clock;
 use watchword_core::Command;
+use watchword_core::access::permission::Permission;
 use watchword_core::command::Entry;
-use watchword_core::permission::Permission;
 use watchword_core::settings::{Kind, Setting, Settings, SettingsChange, Value, table};
 
 use super::certificate::parse_digests;
-use super::syslog::SYSLOG_PORT;
+use super::history::syslog::SYSLOG_PORT;
 use super::{Admin, AdminError, done, host_and_port, rfc3339};
 use watchword_delivery::is_mail_address;
 
@@ -102,7 +102,7 @@ fn check_text(key: &str, text: &str) -> Result<(), AdminError> {
     let all = |fits: &dyn Fn(&str) -> bool| text.split(',').all(|one| fits(one.trim()));
     let (fits, expected) = match key.split_once(':').map_or(key, |(of_all, _)| of_all) {
         "portal.country" => (
-            text.is_empty() || text.parse::<super::phone::Country>().is_ok(),
+            text.is_empty() || text.parse::<super::user::phone_number::Country>().is_ok(),
             "a country's code in ISO 3166, such as GB",
         ),
         "app.url" => (text.is_empty() || is_server(text), "https://HOST[:PORT]"),

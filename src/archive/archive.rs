@@ -8,18 +8,18 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::erase::{Erased, digest_before, erase};
 use crate::files::{Files, Lock};
+use crate::read_view::View;
 use crate::record::{Record, Records};
+use crate::scan::Wanted;
 use crate::state::State;
 use crate::verify::{Flaw, Mark, verify};
-use crate::view::View;
-use crate::visit::Wanted;
 use crate::{Error, index};
-use watchword_core::erasure::digest_behind;
+use watchword_core::user::erasure::digest_behind;
 
 /// So few records are copied while `append` waits.
 const FEW_RECORDS: u64 = 500;
 /// So much is copied at once otherwise.
-const COPIED_OCTETS: usize = 1 << 20;
+const COPIED_BYTES: usize = 1 << 20;
 
 /// Adds the keys of a record, of which there are at most 6, to a list that is empty.
 pub type Keys = fn(&[u8], &mut Vec<u64>);
@@ -41,7 +41,7 @@ pub struct Segment {
     /// How many records there are.
     pub records: u64,
     /// How long its files are, without indexes.
-    pub octets: u64,
+    pub bytes: u64,
 }
 
 /// The open archive. Clones share it. It is closed when the last one goes; call
@@ -148,7 +148,7 @@ impl Archive {
         while let Some(left) = self.seam() {
             if left.end - left.start > FEW_RECORDS {
                 let view = View::new(self.state().chains(), &left);
-                let copied = self.read_view(&view, left, COPIED_OCTETS);
+                let copied = self.read_view(&view, left, COPIED_BYTES);
                 self.changing()?.copy(files, copied)?;
                 continue;
             }
@@ -172,9 +172,9 @@ impl Archive {
         &self,
         view: &View,
         numbers: Range<u64>,
-        octets_max: usize,
+        bytes_max: usize,
     ) -> Result<Records, Error> {
-        let mut read = Records::new(numbers.start, octets_max);
+        let mut read = Records::new(numbers.start, bytes_max);
         let wanted = Wanted { numbers, order: Order::OldestFirst, key: None, keys: self.0.keys };
         let see = |number, record: Record<&[u8]>| read.add(number, record);
         match wanted.visit(&self.0.files, view, see, |_| Ok(()))? {
@@ -218,10 +218,10 @@ impl Archive {
         self.changing()?.skip_to(&self.0.files, number)
     }
 
-    /// Returns records from `from` on, up to a gap or the end. They have at most `octets_max`
+    /// Returns records from `from` on, up to a gap or the end. They have at most `bytes_max`
     /// together, but the first one is always there.
-    pub fn read(&self, from: u64, octets_max: usize) -> Result<Vec<Record>, Error> {
-        let mut read = Records::new(from, octets_max);
+    pub fn read(&self, from: u64, bytes_max: usize) -> Result<Vec<Record>, Error> {
+        let mut read = Records::new(from, bytes_max);
         let see = |number, record: Record<&[u8]>| read.add(number, record);
         self.visit_records(from..u64::MAX, Order::OldestFirst, None, see)?;
         Ok(read.records)
@@ -236,7 +236,7 @@ impl Archive {
         key: Option<u64>,
         mut see: impl FnMut(u64, &[u8]) -> ControlFlow<()>,
     ) -> Result<(), Error> {
-        self.visit_records(numbers, order, key, |number, record| see(number, record.octets))
+        self.visit_records(numbers, order, key, |number, record| see(number, record.bytes))
     }
 
     fn visit_records(
@@ -305,15 +305,15 @@ impl Archive {
         let view = View::new(self.state().chains(), &(0..u64::MAX));
         let mut segments: Vec<Segment> = Vec::new();
         for part in view.parts(0..u64::MAX) {
-            let octets = u64::from(part.octets(&self.0.files)?);
+            let bytes = u64::from(part.bytes(&self.0.files)?);
             let records = part.numbers.end - part.from;
             let begins_segment = part.piece.begins_segment && part.from == part.piece.first;
             match segments.last_mut() {
                 Some(last) if !begins_segment && last.first + last.records == part.from => {
                     last.records += records;
-                    last.octets += octets;
+                    last.bytes += bytes;
                 }
-                _ => segments.push(Segment { first: part.from, records, octets }),
+                _ => segments.push(Segment { first: part.from, records, bytes }),
             }
         }
         Ok(segments)
@@ -346,8 +346,8 @@ impl Archive {
         is_meant: impl Fn(&[u8]) -> bool,
     ) -> Result<Erased, Error> {
         let mut numbers = Vec::new();
-        self.visit(0..until, Order::OldestFirst, Some(key), |number, octets| {
-            if is_meant(octets) && digest_behind(octets).is_none() {
+        self.visit(0..until, Order::OldestFirst, Some(key), |number, bytes| {
+            if is_meant(bytes) && digest_behind(bytes).is_none() {
                 numbers.push(number);
             }
             ControlFlow::Continue(())

@@ -7,11 +7,11 @@ use std::sync::Arc;
 
 use crate::Error;
 use crate::files::{File, Files};
-use crate::piece::{self, PIECE_OCTETS, Piece, Position};
-use crate::record::{self, RECORD_OCTETS_MAX, Record};
+use crate::piece::{self, PIECE_BYTES, Piece, Position};
+use crate::record::{self, RECORD_BYTES_MAX, Record};
 
 /// So much is written at once.
-const WRITE_OCTETS: usize = 64 << 10;
+const WRITE_BYTES: usize = 64 << 10;
 
 /// A chain. An empty one has no piece, but it knows which record comes first.
 pub(crate) struct Chain {
@@ -53,24 +53,24 @@ impl Chain {
 
     /// Adds a record at the end. If this fails, the chain has not changed.
     pub(crate) fn push(&mut self, files: &Files, record: Record<&[u8]>) -> Result<(), Error> {
-        if record.octets.len() > RECORD_OCTETS_MAX {
-            return Err(Error::TooLong { number: self.end, octets: record.octets.len() });
+        if record.bytes.len() > RECORD_BYTES_MAX {
+            return Err(Error::TooLong { number: self.end, bytes: record.bytes.len() });
         }
         if !self.tail.as_ref().is_some_and(|tail| tail.takes(record)) {
             self.begin_piece(files, record.begins_segment)?;
         }
         let Some(tail) = &mut self.tail else { return Ok(()) };
-        if tail.buffer.len() >= WRITE_OCTETS {
+        if tail.buffer.len() >= WRITE_BYTES {
             tail.write()?;
         }
         piece::note_place(&mut tail.places, tail.end);
         record::encode(self.end, record, &mut tail.buffer);
         tail.end = Position {
             records: tail.end.records.saturating_add(1),
-            octets: tail.written.saturating_add(tail.buffer.len() as u32),
+            bytes: tail.written.saturating_add(tail.buffer.len() as u32),
         };
         self.end = self.end.saturating_add(1);
-        if tail.buffer.len() >= WRITE_OCTETS {
+        if tail.buffer.len() >= WRITE_BYTES {
             // If this fails, the next record finds out.
             let _ = tail.write();
         }
@@ -132,7 +132,7 @@ impl Tail {
     /// Whether the record belongs to this piece.
     fn takes(&self, record: Record<&[u8]>) -> bool {
         let is_new = self.end == Position::FIRST;
-        is_new || (self.end.octets < PIECE_OCTETS && !record.begins_segment)
+        is_new || (self.end.bytes < PIECE_BYTES && !record.begins_segment)
     }
 
     /// Writes what is in the buffer. If this fails, it stays there.
@@ -142,7 +142,7 @@ impl Tail {
             self.written = self.written.saturating_add(self.buffer.len() as u32);
             self.buffer.clear();
             // A long record does not keep its memory.
-            self.buffer.shrink_to(2 * WRITE_OCTETS);
+            self.buffer.shrink_to(2 * WRITE_BYTES);
         }
         Ok(())
     }

@@ -4,15 +4,15 @@
 //! An erased record has the length that it had, so the rest of the file stays where it is. The file is
 //! written anew and gets its name at the end. So a crash leaves the old one or the new one.
 
-use watchword_core::erasure::erased;
 use watchword_core::history::Digest;
+use watchword_core::user::erasure::erased;
 
 use crate::Error;
 use crate::files::Files;
 use crate::piece::{self, Piece};
+use crate::read_view::{Part, View};
 use crate::record::{self, Record};
 use crate::verify::Mark;
-use crate::view::{Part, View};
 
 /// Ends the name of a file that is being written.
 const UNFINISHED: &str = ".unfinished";
@@ -52,7 +52,7 @@ pub(crate) fn digest_before(
         }
         next = pages.end().min(piece.first);
         for number in part.from..next {
-            digest = digest.after(pages.record(number)?.octets);
+            digest = digest.after(pages.record(number)?.bytes);
         }
     }
     Ok((next == piece.first).then_some(digest))
@@ -66,20 +66,20 @@ pub(crate) fn erase(
     numbers: &[u64],
 ) -> Result<(), Error> {
     let (first, name) = (part.piece.first, part.piece.name());
-    let (mut pages, mut octets) = (part.open(files, None)?, piece::beginning(first));
+    let (mut pages, mut bytes) = (part.open(files, None)?, piece::beginning(first));
     for number in first..pages.end() {
         let record = pages.record(number)?;
-        digest = digest.after(record.octets);
+        digest = digest.after(record.bytes);
         let gone = match numbers.binary_search(&number) {
-            Ok(_) => erased(record.octets.len(), digest),
+            Ok(_) => erased(record.bytes.len(), digest),
             Err(_) => None,
         };
-        let kept = Record { octets: gone.as_deref().unwrap_or(record.octets), ..record };
-        record::encode(number, kept, &mut octets);
+        let kept = Record { bytes: gone.as_deref().unwrap_or(record.bytes), ..record };
+        record::encode(number, kept, &mut bytes);
     }
     let unfinished = format!("{name}{UNFINISHED}");
     let file = files.create(&unfinished)?;
-    file.write(&octets, 0)?;
+    file.write(&bytes, 0)?;
     file.sync()?;
     files.rename(&unfinished, &name)?;
     files.sync_names()

@@ -3,7 +3,7 @@
 use std::io;
 use std::path::PathBuf;
 
-use crate::record::RECORD_OCTETS_MAX;
+use crate::record::RECORD_BYTES_MAX;
 
 /// Why the archive cannot do something.
 #[derive(Debug, thiserror::Error)]
@@ -40,12 +40,12 @@ pub enum Error {
     )]
     InUse(PathBuf),
     /// The caller has passed a record that is too long.
-    #[error("record {number} has {octets} octets; at most {RECORD_OCTETS_MAX} are possible")]
+    #[error("record {number} has {bytes} bytes; at most {RECORD_BYTES_MAX} are possible")]
     TooLong {
         /// The number of the record.
         number: u64,
         /// Its length.
-        octets: usize,
+        bytes: usize,
     },
 }
 

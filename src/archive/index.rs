@@ -7,11 +7,11 @@
 //! has the first hash of each block, so that a search reads the foot and one block of each run.
 //!
 //! ```text
-//! blocks      4 octets CRC-32, then up to 511 postings: 4 octets record, 4 octets hash
-//! places      for each: 4 octets records before it, 4 octets octets before it
-//! runs        for each: 4 octets number of postings
-//! hashes      for each block: 4 octets
-//! end         4 octets each: records and octets of the piece; numbers of places, runs and blocks;
+//! blocks      4 bytes CRC-32, then up to 511 postings: 4 bytes record, 4 bytes hash
+//! places      for each: 4 bytes records before it, 4 bytes bytes before it
+//! runs        for each: 4 bytes number of postings
+//! hashes      for each block: 4 bytes
+//! end         4 bytes each: records and bytes of the piece; numbers of places, runs and blocks;
 //!             CRC-32 from the places on
 //! ```
 
@@ -21,17 +21,17 @@ use crate::files::{File, Files};
 use crate::piece::{Pages, Position};
 use crate::{Error, Keys, Order};
 
-const CHECK_OCTETS: usize = 4;
-const POSTING_OCTETS: usize = 8;
+const CHECK_BYTES: usize = 4;
+const POSTING_BYTES: usize = 8;
 const BLOCK_POSTINGS: usize = 511;
-const BLOCK_OCTETS: usize = CHECK_OCTETS + BLOCK_POSTINGS * POSTING_OCTETS;
+const BLOCK_BYTES: usize = CHECK_BYTES + BLOCK_POSTINGS * POSTING_BYTES;
 /// A run with this many postings is full. They take 384 KiB of memory.
 const RUN_POSTINGS: usize = 48 << 10;
-const END_OCTETS: usize = 24;
+const END_BYTES: usize = 24;
 /// Most feet are shorter, so one read is enough.
-const FOOT_READ_OCTETS: usize = 4096;
+const FOOT_READ_BYTES: usize = 4096;
 /// A foot that is longer is damaged.
-const FOOT_OCTETS_MAX: usize = 1 << 20;
+const FOOT_BYTES_MAX: usize = 1 << 20;
 
 /// The name of the index of the piece that begins with this record.
 pub(crate) fn name(first: u64) -> String {
@@ -65,7 +65,7 @@ pub(crate) fn build(files: &Files, first: u64, pages: &mut Pages, keys: Keys) ->
     let mut writer = Writer { file, at: 0, runs: Vec::new(), hashes: Vec::new() };
     let (mut postings, mut found) = (Vec::new(), Vec::new());
     for (record, number) in (0u32..).zip(first..pages.end()) {
-        keys(pages.record(number)?.octets, &mut found);
+        keys(pages.record(number)?.bytes, &mut found);
         found.sort_unstable();
         found.dedup();
         postings.extend(found.drain(..).map(|key| posting(hash(key), record)));
@@ -102,21 +102,21 @@ impl Writer {
     }
 
     fn finish(mut self, places: &[Position], end: Position) -> Result<(), Error> {
-        let places_as_numbers = places.iter().flat_map(|place| [place.records, place.octets]);
+        let places_as_numbers = places.iter().flat_map(|place| [place.records, place.bytes]);
         let counts = [places.len(), self.runs.len(), self.hashes.len()].map(|count| count as u32);
         let numbers = places_as_numbers.chain(self.runs.iter().copied());
         let numbers = numbers
             .chain(self.hashes.iter().copied())
-            .chain([end.records, end.octets])
+            .chain([end.records, end.bytes])
             .chain(counts);
         let mut foot: Vec<u8> = numbers.flat_map(u32::to_le_bytes).collect();
         foot.extend_from_slice(&crc32fast::hash(&foot).to_le_bytes());
         self.write(&foot)
     }
 
-    fn write(&mut self, octets: &[u8]) -> Result<(), Error> {
-        self.file.write(octets, self.at)?;
-        self.at += octets.len() as u64;
+    fn write(&mut self, bytes: &[u8]) -> Result<(), Error> {
+        self.file.write(bytes, self.at)?;
+        self.at += bytes.len() as u64;
         Ok(())
     }
 }
@@ -127,30 +127,30 @@ impl Index {
     pub(crate) fn open(files: &Files, records: Range<u64>) -> Option<Self> {
         let file = files.open(&name(records.start)).ok()?;
         let length = file.length().ok()?;
-        let mut foot = read_end(&file, length, FOOT_READ_OCTETS)?;
-        let counts: Vec<u32> = numbers(foot.last_chunk::<END_OCTETS>()?).collect();
+        let mut foot = read_end(&file, length, FOOT_READ_BYTES)?;
+        let counts: Vec<u32> = numbers(foot.last_chunk::<END_BYTES>()?).collect();
         let mut counts = counts.into_iter();
-        let end = Position { records: counts.next()?, octets: counts.next()? };
+        let end = Position { records: counts.next()?, bytes: counts.next()? };
         if u64::from(end.records) != records.end.checked_sub(records.start)? {
             return None;
         }
         let (places, runs, blocks) = (counts.next()?, counts.next()?, counts.next()?);
         let [places, runs, blocks] = [places, runs, blocks].map(|count| count as usize);
         let whole = places.checked_mul(2)?.checked_add(runs)?.checked_add(blocks)?;
-        let whole = whole.checked_mul(4)?.checked_add(END_OCTETS)?;
-        if whole > FOOT_OCTETS_MAX {
+        let whole = whole.checked_mul(4)?.checked_add(END_BYTES)?;
+        if whole > FOOT_BYTES_MAX {
             return None;
         }
         if whole > foot.len() {
             foot = read_end(&file, length, whole)?;
         }
         let foot = foot.get(foot.len().checked_sub(whole)?..)?;
-        let (content, check) = foot.split_last_chunk::<CHECK_OCTETS>()?;
+        let (content, check) = foot.split_last_chunk::<CHECK_BYTES>()?;
         if crc32fast::hash(content) != u32::from_le_bytes(*check) {
             return None;
         }
         let mut content = numbers(content);
-        let place = |_| Some(Position { records: content.next()?, octets: content.next()? });
+        let place = |_| Some(Position { records: content.next()?, bytes: content.next()? });
         let places = (0..places).map_while(place).collect();
         let runs = content.by_ref().take(runs).collect();
         Some(Self { file, places, end, runs, hashes: content.take(blocks).collect() })
@@ -196,36 +196,36 @@ impl Index {
             let end = own.partition_point(|first| *first <= wanted);
             found.extend((begin..end).map(|block| {
                 let postings = postings - block * BLOCK_POSTINGS;
-                (at + (block * BLOCK_OCTETS) as u64, postings.min(BLOCK_POSTINGS))
+                (at + (block * BLOCK_BYTES) as u64, postings.min(BLOCK_POSTINGS))
             }));
-            at += (blocks * CHECK_OCTETS + postings * POSTING_OCTETS) as u64;
+            at += (blocks * CHECK_BYTES + postings * POSTING_BYTES) as u64;
             hashes = rest;
         }
         found
     }
 
     fn read_block(&self, at: u64, postings: usize) -> Result<Vec<u64>, Damaged> {
-        let mut block = vec![0; CHECK_OCTETS + postings * POSTING_OCTETS];
+        let mut block = vec![0; CHECK_BYTES + postings * POSTING_BYTES];
         self.file.read(&mut block, at).map_err(|_| Damaged)?;
-        let (check, content) = block.split_first_chunk::<CHECK_OCTETS>().ok_or(Damaged)?;
+        let (check, content) = block.split_first_chunk::<CHECK_BYTES>().ok_or(Damaged)?;
         if crc32fast::hash(content) != u32::from_le_bytes(*check) {
             return Err(Damaged);
         }
-        let (postings, _) = content.as_chunks::<POSTING_OCTETS>();
+        let (postings, _) = content.as_chunks::<POSTING_BYTES>();
         Ok(postings.iter().map(|posting| u64::from_le_bytes(*posting)).collect())
     }
 }
 
-/// The last octets of a file.
-fn read_end(file: &File, length: u64, octets: usize) -> Option<Vec<u8>> {
-    let octets = octets.min(usize::try_from(length).ok()?);
-    let mut end = vec![0; octets];
-    let read = file.read(&mut end, length - octets as u64).ok()?;
-    (read == octets).then_some(end)
+/// The last bytes of a file.
+fn read_end(file: &File, length: u64, bytes: usize) -> Option<Vec<u8>> {
+    let bytes = bytes.min(usize::try_from(length).ok()?);
+    let mut end = vec![0; bytes];
+    let read = file.read(&mut end, length - bytes as u64).ok()?;
+    (read == bytes).then_some(end)
 }
 
-fn numbers(octets: &[u8]) -> impl Iterator<Item = u32> {
-    octets.as_chunks::<4>().0.iter().map(|number| u32::from_le_bytes(*number))
+fn numbers(bytes: &[u8]) -> impl Iterator<Item = u32> {
+    bytes.as_chunks::<4>().0.iter().map(|number| u32::from_le_bytes(*number))
 }
 
 fn posting(hash: u32, record: u32) -> u64 {

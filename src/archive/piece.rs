@@ -4,9 +4,9 @@
 //! search never deal with more than one piece at a time. A file begins with:
 //!
 //! ```text
-//! 8 octets    what it is, and in which version
-//! 8 octets    the number of its first record
-//! 4 octets    CRC-32 of the above
+//! 8 bytes    what it is, and in which version
+//! 8 bytes    the number of its first record
+//! 4 bytes    CRC-32 of the above
 //! ```
 //!
 //! The records follow, see [`crate::record`]. All numbers are little-endian. Nothing in it differs
@@ -15,16 +15,16 @@
 use std::ops::Range;
 
 use crate::files::{File, Files};
-use crate::record::{self, HEAD_OCTETS, RECORD_OCTETS_MAX, Record};
+use crate::record::{self, HEAD_BYTES, RECORD_BYTES_MAX, Record};
 use crate::{Error, index};
 
 /// A piece that is longer gets no further record.
-pub(crate) const PIECE_OCTETS: u32 = 16 << 20;
+pub(crate) const PIECE_BYTES: u32 = 16 << 20;
 /// How far known places in a piece are apart.
-const PAGE_OCTETS: u32 = 64 << 10;
+const PAGE_BYTES: u32 = 64 << 10;
 
 const MAGIC: [u8; 8] = *b"wwpiece\x01";
-const BEGINNING_OCTETS: u32 = 20;
+const BEGINNING_BYTES: u32 = 20;
 
 /// A piece, as its name describes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -74,35 +74,34 @@ impl Piece {
 
 /// What a file begins with.
 pub(crate) fn beginning(first: u64) -> Vec<u8> {
-    let mut octets = MAGIC.to_vec();
-    octets.extend_from_slice(&first.to_le_bytes());
-    let check = crc32fast::hash(&octets);
-    octets.extend_from_slice(&check.to_le_bytes());
-    octets
+    let mut bytes = MAGIC.to_vec();
+    bytes.extend_from_slice(&first.to_le_bytes());
+    let check = crc32fast::hash(&bytes);
+    bytes.extend_from_slice(&check.to_le_bytes());
+    bytes
 }
 
-/// A place in a piece where a record begins: how many records and octets are before it.
+/// A place in a piece where a record begins: how many records and bytes are before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Position {
     pub(crate) records: u32,
-    pub(crate) octets: u32,
+    pub(crate) bytes: u32,
 }
 
 impl Position {
-    pub(crate) const FIRST: Self = Self { records: 0, octets: BEGINNING_OCTETS };
+    pub(crate) const FIRST: Self = Self { records: 0, bytes: BEGINNING_BYTES };
 }
 
 /// Adds a place if it is far enough behind the last one.
 pub(crate) fn note_place(places: &mut Vec<Position>, place: Position) {
-    let is_far = |last: &Position| {
-        last.octets.checked_add(PAGE_OCTETS).is_some_and(|far| far <= place.octets)
-    };
+    let is_far =
+        |last: &Position| last.bytes.checked_add(PAGE_BYTES).is_some_and(|far| far <= place.bytes);
     if places.last().is_none_or(is_far) {
         places.push(place);
     }
 }
 
-/// The octets of a piece: in its file, and behind that in a buffer that is not written yet.
+/// The bytes of a piece: in its file, and behind that in a buffer that is not written yet.
 pub(crate) struct Octets {
     pub(crate) file: File,
     pub(crate) written: u32,
@@ -119,16 +118,16 @@ impl Octets {
 
     /// Whether they begin as the file of `piece` does.
     pub(crate) fn belong_to(&self, piece: &Piece) -> Result<bool, Error> {
-        let mut octets = Vec::new();
-        self.read(0..BEGINNING_OCTETS, &mut octets)?;
-        Ok(octets == beginning(piece.first))
+        let mut bytes = Vec::new();
+        self.read(0..BEGINNING_BYTES, &mut bytes)?;
+        Ok(bytes == beginning(piece.first))
     }
 
     pub(crate) fn length(&self) -> u32 {
         self.written.saturating_add(u32::try_from(self.buffer.len()).unwrap_or(u32::MAX))
     }
 
-    /// Replaces the content of `into` by these octets, as far as they are there.
+    /// Replaces the content of `into` by these bytes, as far as they are there.
     fn read(&self, range: Range<u32>, into: &mut Vec<u8>) -> Result<(), Error> {
         let in_file = range.start.min(self.written)..range.end.min(self.written);
         into.resize(in_file.len(), 0);
@@ -146,23 +145,23 @@ impl Octets {
 
 /// Finds the records of a piece by their lengths, without checking them. Returns known places among
 /// them, and the place behind the last one.
-pub(crate) fn survey(octets: &Octets) -> Result<(Vec<Position>, Position), Error> {
+pub(crate) fn survey(bytes: &Octets) -> Result<(Vec<Position>, Position), Error> {
     let (mut places, mut at) = (Vec::new(), Position::FIRST);
-    let (mut window, length) = (Vec::new(), octets.length());
+    let (mut window, length) = (Vec::new(), bytes.length());
     loop {
-        octets.read(at.octets..at.octets.saturating_add(PAGE_OCTETS), &mut window)?;
+        bytes.read(at.bytes..at.bytes.saturating_add(PAGE_BYTES), &mut window)?;
         let mut rest = window.as_slice();
-        let begun = at.octets;
+        let begun = at.bytes;
         while let Ok(whole) = record::length_at(rest) {
-            let end = at.octets.saturating_add(whole as u32);
+            let end = at.bytes.saturating_add(whole as u32);
             if end > length {
                 return Ok((places, at));
             }
             note_place(&mut places, at);
-            at = Position { records: at.records.saturating_add(1), octets: end };
+            at = Position { records: at.records.saturating_add(1), bytes: end };
             rest = rest.get(whole..).unwrap_or_default();
         }
-        if at.octets == begun {
+        if at.bytes == begun {
             return Ok((places, at));
         }
     }
@@ -170,7 +169,7 @@ pub(crate) fn survey(octets: &Octets) -> Result<(Vec<Position>, Position), Error
 
 /// Reads single records of a piece. Keeps one page of them, so that neighbours cost little.
 pub(crate) struct Pages {
-    octets: Octets,
+    bytes: Octets,
     first: u64,
     places: Vec<Position>,
     /// The place behind the last record.
@@ -184,9 +183,9 @@ pub(crate) struct Pages {
 
 impl Pages {
     /// `places` and `end` are what [`survey`] has found.
-    pub(crate) fn new(octets: Octets, first: u64, places: Vec<Position>, end: Position) -> Self {
+    pub(crate) fn new(bytes: Octets, first: u64, places: Vec<Position>, end: Position) -> Self {
         let (page, starts) = (Vec::new(), Vec::new());
-        Self { octets, first, places, end, page, page_first: 0, starts }
+        Self { bytes, first, places, end, page, page_first: 0, starts }
     }
 
     /// The number behind the last record.
@@ -196,7 +195,7 @@ impl Pages {
 
     /// Whether the file begins as that of `piece` does.
     pub(crate) fn belong_to(&self, piece: &Piece) -> Result<bool, Error> {
-        self.octets.belong_to(piece)
+        self.bytes.belong_to(piece)
     }
 
     /// Known places among the records.
@@ -216,9 +215,9 @@ impl Pages {
         }
         let start = self.start(number);
         let record = start.and_then(|start| self.page.get(start as usize..));
-        match record.map(|octets| record::split(octets, number)) {
+        match record.map(|bytes| record::split(bytes, number)) {
             Some(Ok((record, _))) => Ok(record),
-            _ => Err(self.octets.file.damaged(format!("record {number} is not whole"))),
+            _ => Err(self.bytes.file.damaged(format!("record {number} is not whole"))),
         }
     }
 
@@ -226,7 +225,7 @@ impl Pages {
     pub(crate) fn place(&self, number: u64) -> Option<Position> {
         let page = self.places.get(self.page_of(number)?)?;
         let records = u32::try_from(number.checked_sub(self.first)?).ok()?;
-        Some(Position { records, octets: page.octets.checked_add(self.start(number)?)? })
+        Some(Position { records, bytes: page.bytes.checked_add(self.start(number)?)? })
     }
 
     fn start(&self, number: u64) -> Option<u32> {
@@ -246,9 +245,9 @@ impl Pages {
         let begin = self.places.get(page).copied().unwrap_or(Position::FIRST);
         let end = self.places.get(page + 1).copied().unwrap_or(self.end);
         // No page is longer, unless its places are damaged.
-        let longest = PAGE_OCTETS + (HEAD_OCTETS + RECORD_OCTETS_MAX) as u32;
-        let end_octets = end.octets.min(begin.octets.saturating_add(longest));
-        self.octets.read(begin.octets..end_octets, &mut self.page)?;
+        let longest = PAGE_BYTES + (HEAD_BYTES + RECORD_BYTES_MAX) as u32;
+        let end_bytes = end.bytes.min(begin.bytes.saturating_add(longest));
+        self.bytes.read(begin.bytes..end_bytes, &mut self.page)?;
         self.page_first = self.first.saturating_add(u64::from(begin.records));
         let (mut rest, mut start) = (self.page.as_slice(), 0);
         for _ in begin.records..end.records {

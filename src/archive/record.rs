@@ -1,8 +1,8 @@
 //! A record, and how it lies in a file.
 //!
 //! ```text
-//! 4 octets    CRC-32 of what follows; it begins with the number of the record
-//! 4 octets    length + 1; the highest bit is set if the record is the first of its segment
+//! 4 bytes    CRC-32 of what follows; it begins with the number of the record
+//! 4 bytes    length + 1; the highest bit is set if the record is the first of its segment
 //!             the record
 //! ```
 //!
@@ -13,12 +13,12 @@ use std::ops::ControlFlow;
 use crc32fast::Hasher;
 
 /// The longest record.
-pub const RECORD_OCTETS_MAX: usize = 1 << 20;
+pub const RECORD_BYTES_MAX: usize = 1 << 20;
 
 /// Octets before each record.
-pub(crate) const HEAD_OCTETS: usize = 8;
+pub(crate) const HEAD_BYTES: usize = 8;
 
-const CHECK_OCTETS: usize = 4;
+const CHECK_BYTES: usize = 4;
 const BEGINS_SEGMENT: u32 = 1 << 31;
 
 /// A record. The archive does not know what it means.
@@ -26,14 +26,14 @@ const BEGINS_SEGMENT: u32 = 1 << 31;
 pub struct Record<O = Vec<u8>> {
     /// Whether a new segment begins with it.
     pub begins_segment: bool,
-    /// The content, at most [`RECORD_OCTETS_MAX`].
-    pub octets: O,
+    /// The content, at most [`RECORD_BYTES_MAX`].
+    pub bytes: O,
 }
 
 impl<O: AsRef<[u8]>> Record<O> {
     /// The same record, without a copy of its content.
     pub fn borrowed(&self) -> Record<&[u8]> {
-        Record { begins_segment: self.begins_segment, octets: self.octets.as_ref() }
+        Record { begins_segment: self.begins_segment, bytes: self.bytes.as_ref() }
     }
 }
 
@@ -41,25 +41,25 @@ impl<O: AsRef<[u8]>> Record<O> {
 pub(crate) struct Records {
     pub(crate) first: u64,
     pub(crate) records: Vec<Record>,
-    /// How many more octets may come, if there is a record already.
+    /// How many more bytes may come, if there is a record already.
     room: usize,
 }
 
 impl Records {
-    pub(crate) fn new(first: u64, octets_max: usize) -> Self {
-        Self { first, records: Vec::new(), room: octets_max }
+    pub(crate) fn new(first: u64, bytes_max: usize) -> Self {
+        Self { first, records: Vec::new(), room: bytes_max }
     }
 
     /// Adds a record. Says stop if it does not follow the others, or is too long.
     pub(crate) fn add(&mut self, number: u64, record: Record<&[u8]>) -> ControlFlow<()> {
         let is_next = number.checked_sub(self.first) == Some(self.records.len() as u64);
-        let room = self.room.checked_sub(record.octets.len());
+        let room = self.room.checked_sub(record.bytes.len());
         if !is_next || (room.is_none() && !self.records.is_empty()) {
             return ControlFlow::Break(());
         }
         self.room = room.unwrap_or(0);
-        let Record { begins_segment, octets } = record;
-        self.records.push(Record { begins_segment, octets: octets.to_vec() });
+        let Record { begins_segment, bytes } = record;
+        self.records.push(Record { begins_segment, bytes: bytes.to_vec() });
         ControlFlow::Continue(())
     }
 }
@@ -67,30 +67,30 @@ impl Records {
 /// Why there is no record at some place.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Flaw {
-    /// It needs this many octets.
+    /// It needs this many bytes.
     Short(usize),
     /// It was changed, or never was one.
     Damaged,
 }
 
-/// Appends a record to `octets`. Its length must have been checked.
-pub(crate) fn encode(number: u64, record: Record<&[u8]>, octets: &mut Vec<u8>) {
-    let length = u32::try_from(record.octets.len() + 1).unwrap_or(0);
+/// Appends a record to `bytes`. Its length must have been checked.
+pub(crate) fn encode(number: u64, record: Record<&[u8]>, bytes: &mut Vec<u8>) {
+    let length = u32::try_from(record.bytes.len() + 1).unwrap_or(0);
     let mark = if record.begins_segment { BEGINS_SEGMENT } else { 0 };
     let length = (length | mark).to_le_bytes();
     let mut check = hasher(number);
     check.update(&length);
-    check.update(record.octets);
-    octets.extend_from_slice(&check.finalize().to_le_bytes());
-    octets.extend_from_slice(&length);
-    octets.extend_from_slice(record.octets);
+    check.update(record.bytes);
+    bytes.extend_from_slice(&check.finalize().to_le_bytes());
+    bytes.extend_from_slice(&length);
+    bytes.extend_from_slice(record.bytes);
 }
 
-/// The record at the beginning of `octets`, and what follows it.
-pub(crate) fn split(octets: &[u8], number: u64) -> Result<(Record<&[u8]>, &[u8]), Flaw> {
-    let whole = length_at(octets)?;
-    let (frame, rest) = octets.split_at_checked(whole).ok_or(Flaw::Short(whole))?;
-    let (expected, checked) = frame.split_first_chunk::<CHECK_OCTETS>().ok_or(Flaw::Damaged)?;
+/// The record at the beginning of `bytes`, and what follows it.
+pub(crate) fn split(bytes: &[u8], number: u64) -> Result<(Record<&[u8]>, &[u8]), Flaw> {
+    let whole = length_at(bytes)?;
+    let (frame, rest) = bytes.split_at_checked(whole).ok_or(Flaw::Short(whole))?;
+    let (expected, checked) = frame.split_first_chunk::<CHECK_BYTES>().ok_or(Flaw::Damaged)?;
     let (length, content) = checked.split_first_chunk::<4>().ok_or(Flaw::Damaged)?;
     let mut check = hasher(number);
     check.update(checked);
@@ -98,16 +98,16 @@ pub(crate) fn split(octets: &[u8], number: u64) -> Result<(Record<&[u8]>, &[u8])
         return Err(Flaw::Damaged);
     }
     let begins_segment = u32::from_le_bytes(*length) & BEGINS_SEGMENT != 0;
-    Ok((Record { begins_segment, octets: content }, rest))
+    Ok((Record { begins_segment, bytes: content }, rest))
 }
 
-/// How many octets the record at the beginning of `octets` takes. This does not check the record.
-pub(crate) fn length_at(octets: &[u8]) -> Result<usize, Flaw> {
-    let (head, _) = octets.split_first_chunk::<HEAD_OCTETS>().ok_or(Flaw::Short(HEAD_OCTETS))?;
+/// How many bytes the record at the beginning of `bytes` takes. This does not check the record.
+pub(crate) fn length_at(bytes: &[u8]) -> Result<usize, Flaw> {
+    let (head, _) = bytes.split_first_chunk::<HEAD_BYTES>().ok_or(Flaw::Short(HEAD_BYTES))?;
     let [.., a, b, c, d] = *head;
     let length = u32::from_le_bytes([a, b, c, d]) & !BEGINS_SEGMENT;
     match (length as usize).checked_sub(1) {
-        Some(length) if length <= RECORD_OCTETS_MAX => Ok(HEAD_OCTETS + length),
+        Some(length) if length <= RECORD_BYTES_MAX => Ok(HEAD_BYTES + length),
         _ => Err(Flaw::Damaged),
     }
 }
@@ -128,10 +128,10 @@ mod tests {
         fn a_record_is_read_as_it_was_written(
             number: u64,
             begins_segment: bool,
-            octets in prop::collection::vec(any::<u8>(), 0..300),
+            bytes in prop::collection::vec(any::<u8>(), 0..300),
             rest in prop::collection::vec(any::<u8>(), 0..9),
         ) {
-            let record = Record { begins_segment, octets };
+            let record = Record { begins_segment, bytes };
             let mut written = Vec::new();
             encode(number, record.borrowed(), &mut written);
             let whole = written.len();
@@ -139,28 +139,28 @@ mod tests {
             prop_assert_eq!(split(&written, number), Ok((record.borrowed(), rest.as_slice())));
             prop_assert_eq!(split(&written, number ^ 1), Err(Flaw::Damaged));
             for end in 0..whole {
-                let needed = if end < HEAD_OCTETS { HEAD_OCTETS } else { whole };
+                let needed = if end < HEAD_BYTES { HEAD_BYTES } else { whole };
                 prop_assert_eq!(split(&written[..end], number), Err(Flaw::Short(needed)));
             }
         }
 
         #[test]
-        fn a_changed_octet_is_noticed(
+        fn a_changed_byte_is_noticed(
             number: u64,
-            octets in prop::collection::vec(any::<u8>(), 0..300),
+            bytes in prop::collection::vec(any::<u8>(), 0..300),
             at: prop::sample::Index,
             change in 1u8..,
         ) {
             let mut written = Vec::new();
-            encode(number, Record { begins_segment: false, octets: &octets }, &mut written);
+            encode(number, Record { begins_segment: false, bytes: &bytes }, &mut written);
             let at = at.index(written.len());
             written[at] ^= change;
             prop_assert!(split(&written, number).is_err());
         }
 
         #[test]
-        fn no_octets_make_it_panic(number: u64, octets in prop::collection::vec(any::<u8>(), 0..99)) {
-            let _ = split(&octets, number);
+        fn no_bytes_make_it_panic(number: u64, bytes in prop::collection::vec(any::<u8>(), 0..99)) {
+            let _ = split(&bytes, number);
         }
     }
 

@@ -13,7 +13,7 @@ use crate::chain::{Chain, Tail};
 use crate::erase::is_unfinished;
 use crate::files::Files;
 use crate::piece::{Octets, Pages, Piece, survey};
-use crate::synced::Synced;
+use crate::sync_mark::Synced;
 use crate::{Error, index};
 
 /// Opens the chain before the gap, and the one that is kept aside.
@@ -104,13 +104,13 @@ fn end_of(piece: &Piece, tail: &Tail) -> u64 {
 fn cut_off(files: &Files, piece: &Piece) -> Result<Option<Tail>, Error> {
     let file = files.open(&piece.name())?;
     file.settle()?;
-    let octets = Octets::of_file(file)?;
-    if !octets.belong_to(piece)? {
+    let bytes = Octets::of_file(file)?;
+    if !bytes.belong_to(piece)? {
         return Ok(None);
     }
-    let length = octets.length();
-    let (mut places, mut end) = survey(&octets)?;
-    let mut pages = Pages::new(octets, piece.first, places.clone(), end);
+    let length = bytes.length();
+    let (mut places, mut end) = survey(&bytes)?;
+    let mut pages = Pages::new(bytes, piece.first, places.clone(), end);
     for number in piece.first..pages.end() {
         match pages.record(number) {
             Ok(_) => {}
@@ -123,11 +123,11 @@ fn cut_off(files: &Files, piece: &Piece) -> Result<Option<Tail>, Error> {
     }
     places.retain(|place| place.records < end.records);
     let file = files.open(&piece.name())?;
-    if Mutant::KeepTorn.lives() {
-        end.octets = length;
-    } else if end.octets < length {
-        file.cut(u64::from(end.octets))?;
+    if Mutant::KeepTorn.is_active() {
+        end.bytes = length;
+    } else if end.bytes < length {
+        file.cut(u64::from(end.bytes))?;
         file.sync()?;
     }
-    Ok(Some(Tail { file, written: end.octets, buffer: Vec::new(), places, end }))
+    Ok(Some(Tail { file, written: end.bytes, buffer: Vec::new(), places, end }))
 }

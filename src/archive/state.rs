@@ -13,7 +13,7 @@ use crate::files::Files;
 use crate::piece::Piece;
 use crate::record::{Record, Records};
 use crate::recover::{recover, remove_behind};
-use crate::synced::Synced;
+use crate::sync_mark::Synced;
 
 /// The open archive.
 pub(crate) struct State {

@@ -5,13 +5,13 @@
 
 use std::path::PathBuf;
 
-use watchword_core::erasure::digest_behind;
 use watchword_core::history::Digest;
+use watchword_core::user::erasure::digest_behind;
 
 use crate::Error;
 use crate::files::Files;
 use crate::piece::Piece;
-use crate::view::{Part, View};
+use crate::read_view::{Part, View};
 
 /// A place in the history, and the digest of all records before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -109,10 +109,10 @@ fn check(
             if record.begins_segment != should_begin && !(should_begin && begins_archive(&part)) {
                 return found(FlawKind::Changed);
             }
-            if number >= erased_until && digest_behind(record.octets).is_some() {
+            if number >= erased_until && digest_behind(record.bytes).is_some() {
                 return found(FlawKind::Changed);
             }
-            digest = digest.after(record.octets);
+            digest = digest.after(record.bytes);
         }
         next = pages.end().min(end.number);
     }

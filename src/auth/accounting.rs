@@ -11,7 +11,7 @@ use watchword_core::id::ClientId;
 
 use watchword_directory::Relayed;
 
-use super::{Error, Logins, subject};
+use super::{Error, Logins, request_context};
 
 /// What a node has done with a client's report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,24 +26,24 @@ impl Logins {
     /// Passes on what `client` reports about a session.
     ///
     /// # Errors
-    /// When the directory has not taken the report within `patience`.
+    /// When the directory has not taken the report within `timeout`.
     #[compiled_here]
     pub async fn account(
         &self,
         client: ClientId,
         said: &Relayed,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Accounted, Error> {
         let (target, cluster) = self.cluster.look(|state| {
             let sources = state.client(client).map(|client| &client.policy.first_factor);
-            let directories = sources.map(|sources| subject::directories(state, sources));
+            let directories = sources.map(|sources| request_context::directories(state, sources));
             let mut directories = directories.into_iter().flatten();
             let target = directories.find(|(_, directory)| takes_accounting(directory));
             (target, state.nodes().cluster())
         });
         let Some((id, directory)) = target else { return Ok(Accounted::Noted) };
         let told = self.reach.directories.account(id, &directory, said, cluster);
-        tokio::time::timeout(patience, told).await.map_err(|_| Error::TooLate)??;
+        tokio::time::timeout(timeout, told).await.map_err(|_| Error::TooLate)??;
         Ok(Accounted::PassedOn)
     }
 }

@@ -4,32 +4,32 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use smol_str::SmolStr;
-use watchword_core::attempt::Reason;
-use watchword_core::challenge::ChallengeRef;
 use watchword_core::client::{FirstFactor, SecondFactor, Source};
 use watchword_core::command::{Decision, Finding, FirstProof, Proof};
 use watchword_core::directory::Directory;
 use watchword_core::factor::recovery::RecoveryCode;
 use watchword_core::factor::{DIGITS_MIN, digits};
 use watchword_core::id::{DirectoryId, UserId};
+use watchword_core::login::attempt::Reason;
+use watchword_core::login::challenge::ChallengeRef;
+use watchword_core::login::policy;
 use watchword_core::mutant::Mutant;
-use watchword_core::name::{NameError, UserName};
-use watchword_core::policy;
 use watchword_core::state::State;
 use watchword_core::user::Pin;
+use watchword_core::user::name::{NameError, UserName};
 use zeroize::Zeroizing;
 
-use super::app::code_digest;
-use super::elsewhere::AskedElsewhere;
-use super::passkey;
-use super::prompt::passcode_prompt;
-use super::reading::{self, Appended, Reading, Wish, forms, readings};
-use super::rejoin;
-use super::response::compare_response_with_nobody;
-use super::second::{
+use super::factor::credential_split::{self, Appended, Reading, Wish, forms, readings};
+use super::factor::mschap::compare_response_with_nobody;
+use super::factor::passcode::{
     AskedToken, PasscodeMatch, Pending, Prompted, Sought, Token, name_digest, new_challenge,
 };
-use super::subject::{self, Seen, Subject, TypedPin, Way};
+use super::factor::passkey;
+use super::out_of_band::AskedElsewhere;
+use super::out_of_band::app::code_digest;
+use super::prompt::passcode_prompt;
+use super::request_context::{self, Seen, Subject, TypedPin, Way};
+use super::retry::pending_login;
 use super::{Credential, Error, Logins, Outcome, PasskeyAnswer, Request, challenged_client};
 use watchword_base::clock;
 use watchword_directory::{Answer, Continuation, Question, RelayedReply, Reply};
@@ -102,7 +102,7 @@ impl Examined {
 impl Logins {
     /// Examines the request against this node's state.
     pub(super) async fn examine(&self, request: &Request) -> Result<Examined, Error> {
-        let works_once = self.cluster.look(|state| rejoin::works_once(state, request));
+        let works_once = self.cluster.look(|state| pending_login::works_once(state, request));
         if works_once {
             // A copy of the request may have reached another node, which has asked the directory
             // already.
@@ -163,9 +163,9 @@ impl Logins {
                     return Ok(failed(Some(subject.id), Reason::PasswordUncheckable));
                 }
                 let typed = request.credential.typed();
-                let both = reading::static_challenge(typed).and_then(|both| both.passcode);
+                let both = credential_split::static_challenge(typed).and_then(|both| both.passcode);
                 let typed = both.as_deref().map_or(typed, Vec::as_slice);
-                let first = self.cluster.look(|state| subject::vouched(state, request));
+                let first = self.cluster.look(|state| request_context::vouched(state, request));
                 self.examine_passcode(&subject, first, None, typed).await
             }
             FirstFactor::Sources(sources) => self.examine_sources(&subject, sources).await,
@@ -224,7 +224,7 @@ impl Logins {
         request.note(format_args!("the user is unknown"));
         if !request.policy.require_user_match && UserName::may_pass_unknown(&request.username) {
             if request.policy.first_factor == FirstFactor::None {
-                let first = self.cluster.look(|state| subject::vouched(state, request));
+                let first = self.cluster.look(|state| request_context::vouched(state, request));
                 if request.names_for_certain(first) {
                     return Ok(proven(None, None, first, Proof::UnknownUser));
                 }
@@ -246,13 +246,13 @@ impl Logins {
     ) -> Result<Option<Examined>, Error> {
         let (directories, cluster) = self.cluster.look(|state| {
             let sources = &request.policy.first_factor;
-            (subject::directories(state, sources), state.nodes().cluster())
+            (request_context::directories(state, sources), state.nodes().cluster())
         });
         let asked = self.asked(request, name);
         if request.challenge.is_some() && asked.is_none() {
             return Ok(Some(failed(None, Reason::ChallengeUnknown)));
         }
-        let both = reading::static_challenge(request.credential.typed());
+        let both = credential_split::static_challenge(request.credential.typed());
         let password = match (&both, &request.credential) {
             (Some(both), _) => Some(both.password.as_slice()),
             (None, Credential::Typed(typed)) => Some(typed.as_slice()),
@@ -291,8 +291,8 @@ impl Logins {
                 // Otherwise users could avoid their second factor with a name that no user has
                 // here.
                 Answer::Right
-                    if identity.is_some_and(|one| !subject::is_called(name, &one))
-                        && !Mutant::TakeForStranger.lives() =>
+                    if identity.is_some_and(|one| !request_context::is_called(name, &one))
+                        && !Mutant::TakeForStranger.is_active() =>
                 {
                     failed(None, Reason::IdentityDiffers)
                 }
@@ -316,7 +316,7 @@ impl Logins {
             let mut known = names.iter().filter_map(|name| state.named(name));
             known.next().map(|(_, user)| user.name.clone())
         });
-        known.filter(|_| !Mutant::TakeForStranger.lives())
+        known.filter(|_| !Mutant::TakeForStranger.is_active())
     }
 
     /// The user whom `name` means in an answer to a challenge. A directory has said so when the
@@ -373,7 +373,7 @@ impl Logins {
         typed: &Zeroizing<Vec<u8>>,
         compared: usize,
     ) -> Result<(), Error> {
-        let appended = reading::appended(typed, usize::from(DIGITS_MIN));
+        let appended = credential_split::appended(typed, usize::from(DIGITS_MIN));
         let appended = appended.map(|at| Appended { at, is_right: false });
         // As many readings as any user could have.
         let readings = readings(request.policy.passcode_input, typed, appended, true);
@@ -419,7 +419,8 @@ impl Logins {
             Credential::Passkey(signature) => Some(signature),
             _ => None,
         };
-        let guesses = signature.is_some() || !typed.is_empty() && reading::wish(typed).is_none();
+        let guesses =
+            signature.is_some() || !typed.is_empty() && credential_split::wish(typed).is_none();
         let is_answered = |state: &State| state.answered_challenges().contains(challenge);
         // This same login may have answered the challenge: it was accepted, but its client has not
         // got the reply.
@@ -427,7 +428,7 @@ impl Logins {
         if guesses
             && !is_again
             && self.cluster.look(is_answered)
-            && !Mutant::AcceptAnsweredChallenge.lives()
+            && !Mutant::AcceptAnsweredChallenge.is_active()
         {
             return Ok(failed(Some(subject.id), Reason::ChallengeAnswered));
         }
@@ -442,7 +443,7 @@ impl Logins {
         subject.request.note(format_args!("the request answers a challenge"));
         let has_expired = challenge.expires <= subject.now
             && !is_again
-            && !Mutant::AcceptExpiredChallenge.lives();
+            && !Mutant::AcceptExpiredChallenge.is_active();
         let said = match reply {
             Some(request) if !has_expired => self.held(request).await?,
             _ => None,
@@ -506,7 +507,9 @@ impl Logins {
         request.note(format_args!("first factor: directory {} says: {}", directory.name, answer));
         Ok(match answer {
             Answer::Unknown | Answer::Uncheckable => None,
-            Answer::Right if identity.is_some_and(|one| !subject::is_called(&user.name, &one)) => {
+            Answer::Right
+                if identity.is_some_and(|one| !request_context::is_called(&user.name, &one)) =>
+            {
                 Some(failed(Some(subject.id), Reason::IdentityDiffers))
             }
             Answer::Right => {
@@ -550,7 +553,7 @@ impl Logins {
         typed: &Zeroizing<Vec<u8>>,
     ) -> Result<Reading, Error> {
         let Subject { request, user, .. } = subject;
-        if let Some(both) = reading::static_challenge(typed) {
+        if let Some(both) = credential_split::static_challenge(typed) {
             return Ok(both);
         }
         // Without a token, the digits at the end can only belong to the password.
@@ -605,7 +608,7 @@ impl Logins {
                     break;
                 }
             }
-            let right = recognised || Mutant::SkipPassword.lives();
+            let right = recognised || Mutant::SkipPassword.is_active();
             subject.request.note(format_args!(
                 "first factor: the password, read {}, is {}",
                 if reading.passcode.is_some() { "with a passcode behind it" } else { "alone" },
@@ -638,7 +641,7 @@ impl Logins {
             request.note(format_args!("second factor: the client demands none"));
             return stands_in(Proof::NotDemanded);
         }
-        let wish = reading::wish(typed);
+        let wish = credential_split::wish(typed);
         let found = match typed.is_empty() || wish.is_some() {
             true => None,
             false => Some(subject.match_passcode(&self.keys, typed)?),

@@ -5,106 +5,85 @@
 //! that entry has been applied.
 
 mod accounting;
-mod again;
-mod answers;
-mod app;
-mod app_token;
-mod bounds;
-mod call;
-mod dialogue;
-mod elsewhere;
+mod api_login;
+mod backends;
 mod examine;
-mod leisure;
-mod login_name;
+mod factor;
+mod limit;
+mod login_handle;
 pub mod metrics;
-mod news;
-mod notice;
-mod passkey;
-mod pin;
-mod primary;
-mod program;
+mod out_of_band;
 mod prompt;
-mod push;
-mod question;
-mod reach;
-mod reaching;
-mod reading;
-mod refusals;
-mod rejoin;
-mod remembered;
-mod repeats;
+mod recent_errors;
 mod request;
-mod response;
-mod second;
-mod subject;
-mod texts;
-mod trouble;
-mod turn;
-mod voice;
-mod waiting;
+mod request_context;
+mod retry;
 
 use std::net::IpAddr;
 use std::ops::Deref;
 use std::sync::Arc;
 
 pub use accounting::Accounted;
-pub use answers::DirectoryAnswers;
-pub use app::{APP_PAGE, in_groups, new_activation};
-pub use app::{
+pub use api_login::{Asks, OpenLogin, ProgramLogin, Reply, Standing, Typed};
+pub use backends::Reach;
+pub use factor::app_token::app_key_text;
+pub use factor::passcode::generator;
+pub use factor::passkey::domain as passkey_domain;
+pub use factor::passkey::{PasskeyAnswer, PasskeyError, PasskeyQuestion, new_passkey};
+pub use factor::password::{
+    HashError, PASSWORD_BYTES, PasswordVerifierPool, check_hash, hash_password,
+};
+pub use factor::pin::UnfitPin;
+pub use out_of_band::app::{APP_PAGE, in_groups, new_activation};
+pub use out_of_band::app::{
     AppError, EnrolledApp, LoginQuestion, Word, answer_text, question_text, subscription_text,
 };
-pub use app_token::app_key_text;
-pub use news::ProviderNews;
-pub use passkey::domain as passkey_domain;
-pub use passkey::{PasskeyAnswer, PasskeyError, PasskeyQuestion, new_passkey};
-pub use pin::UnfitPin;
-pub use primary::{HashError, PASSWORD_BYTES, PasswordVerifierPool, check_hash, hash_password};
-pub use program::{Asks, OpenLogin, ProgramLogin, Reply, Standing, Typed};
-pub use reach::Reach;
+pub use out_of_band::provider_callback::ProviderNews;
+pub use out_of_band::voice_webhook::trial_page;
+pub use recent_errors::{Trouble, Troubles};
 pub use request::{Credential, Error, Grant, Outcome, Request, Session, Trace};
-pub use second::generator;
-pub use trouble::{Trouble, Troubles};
-pub use voice::trial_page;
+pub use retry::directory_answers::DirectoryAnswers;
 pub use watchword_delivery::{Subscription, SubscriptionKeys};
 pub use watchword_directory::{Relayed, RelayedReply};
 
 use ::metrics::{Counter, counter};
-use bounds::Bounds;
-use call::Calls;
 use examine::Examined;
-use refusals::Refusals;
-use repeats::Repeats;
-use second::{Pending, Sought, Token, name_digest};
+use factor::passcode::{Pending, Sought, Token, name_digest};
+use limit::refusal_batch::Refusals;
+use limit::user_lock::Turns;
+use limit::write_rate::Bounds;
+use out_of_band::call::Calls;
+use out_of_band::sms_reply::Considered;
+use out_of_band::waiting::Waiting;
+use request_context::{Seen, Way};
+use retry::failure_cache::Repeats;
 use smol_str::SmolStr;
-use subject::{Seen, Way};
-use texts::Considered;
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
 use tokio::time::timeout_at;
 use tokio_rustls::server::TlsStream;
 use tokio_util::sync::CancellationToken;
-use turn::Turns;
-use waiting::Waiting;
 use watchword_base::compiled_here;
 use watchword_cluster::{Cluster, ProposeError, ReadError};
-use watchword_core::attempt::{Acceptance, Asker, Reason, Verdict};
-use watchword_core::challenge::ChallengeRef;
 use watchword_core::client::RadiusHabits;
 use watchword_core::command::{Conclude, Decision, Finding};
 use watchword_core::id::{ClientId, DirectoryId, RequestId, UserId};
 use watchword_core::limits::{TEXT_BYTES_MAX, USER_NAME_BYTES_MAX};
+use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
+use watchword_core::login::challenge::ChallengeRef;
+use watchword_core::login::held_reply::HeldReply;
+use watchword_core::login::policy;
 use watchword_core::mutant::Mutant;
-use watchword_core::name::UserName;
 use watchword_core::recording::{Recording, Spoken};
-use watchword_core::reply::HeldReply;
 use watchword_core::state::State;
 use watchword_core::user::User;
-use watchword_core::{Applied, Command, policy};
+use watchword_core::user::name::UserName;
+use watchword_core::{Applied, Command};
 
 use crate::metrics as names;
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
-use watchword_base::throttle;
+use watchword_base::log_throttle;
 use watchword_directory::DirectoryError;
 use watchword_keys::{Keyring, Owner};
 
@@ -223,13 +202,13 @@ impl Logins {
     /// makes the client ask another node.
     #[compiled_here]
     pub async fn authenticate(&self, request: Request) -> Result<Outcome, Error> {
-        let (id, until) = (request.id, tokio::time::Instant::now() + request.patience);
+        let (id, until) = (request.id, tokio::time::Instant::now() + request.timeout);
         let one = self.clone();
         let mut deciding = Box::pin(async move { one.decide(request, until).await });
         let decided = timeout_at(until, &mut deciding).await;
         // The examination goes on without the client. A wrong password must count, even if an
         // attacker makes the examination slow.
-        if decided.is_err() && !Mutant::ForgetLateGuesses.lives() {
+        if decided.is_err() && !Mutant::ForgetLateGuesses.is_active() {
             tokio::spawn(deciding);
         }
         let waits = |state: &State| state.open_challenges().of_request(id).is_some();
@@ -254,7 +233,7 @@ impl Logins {
         let (received, begun) = (clock::now(), clock::monotonic());
         let log_time = self.cluster.look(State::time);
         if let Credential::Typed(typed) = &asked.credential
-            && let Some(typed) = reading::only_field(typed)
+            && let Some(typed) = factor::credential_split::only_field(typed)
         {
             asked.credential = Credential::Typed(typed);
         }
@@ -448,7 +427,7 @@ impl Logins {
                     () = ended => Ok(()),
                 };
                 if let Err(error) = attached {
-                    throttle::once_a_second("relay", |suppressed| {
+                    log_throttle::once_a_second("relay", |suppressed| {
                         let error = chain(&error);
                         tracing::warn!(error, suppressed, "a host that delivers has left");
                     });

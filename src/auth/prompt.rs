@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use smol_str::{SmolStr, format_smolstr};
-use watchword_core::attempt::Asker;
 use watchword_core::language::Language;
+use watchword_core::login::attempt::Asker;
 use watchword_core::settings::Settings;
 use watchword_core::state::State;
 use watchword_core::user::User;
 
-use super::elsewhere::application;
+use super::out_of_band::application;
 
 /// One message of the settings, such as [`Settings::prompt_passcode`].
 pub(super) type Words = fn(&Settings, Language) -> Arc<str>;

@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use smol_str::SmolStr;
 use watchword_cluster::{ProposeError, ReadError};
-use watchword_core::attempt::{Acceptance, Asker, Reason};
 use watchword_core::client::{ClientPolicy, FirstFactor};
 use watchword_core::command::FirstProof;
 use watchword_core::id::RequestId;
-use watchword_core::policy;
+use watchword_core::login::attempt::{Acceptance, Asker, Reason};
+use watchword_core::login::policy;
 use zeroize::Zeroizing;
 
 use super::{DirectoryAnswers, PasskeyAnswer};
@@ -52,7 +52,7 @@ pub struct Request {
     /// changed the name in it.
     pub is_signed: bool,
     /// How long the client waits for the answer.
-    pub patience: Duration,
+    pub timeout: Duration,
     /// Whether the client asks for the result later, in place of waiting for a user who is asked
     /// elsewhere.
     pub comes_back: bool,

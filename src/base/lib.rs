@@ -4,15 +4,15 @@
 //! Only [`clock`] reads the operating system's clocks, and only [`random`] its generator.
 
 pub mod clock;
+pub mod connect;
+pub mod connection_limit;
 pub mod error_chain;
-pub mod health;
-pub mod port;
+pub mod log_throttle;
+pub mod port_reservation;
 pub mod random;
-pub mod rates;
+pub mod rate_limit;
+pub mod server_health;
 pub mod text;
-pub mod throttle;
-pub mod visitors;
-pub mod wire;
 
 /// Compiles an async function in its own crate.
 ///

@@ -13,12 +13,12 @@ use rustls::pki_types::pem::PemObject;
 use serde_json::{Map, Value, json};
 use watchword_core::directory::Trust;
 
-use super::exchange::Session;
+use super::http_client::Session;
 use super::message::Account;
 use super::{ProviderError, jwt, malformed, no_key};
 use watchword_base::clock;
+use watchword_base::connect::Dial;
 use watchword_base::random;
-use watchword_base::wire::Dial;
 
 /// How long a token is used, in seconds. Apple refuses tokens that are older than an hour, and
 /// tokens that are renewed within 20 minutes.

@@ -7,7 +7,7 @@ use rustls::ClientConfig;
 use tokio_rustls::TlsConnector;
 
 use watchword_base::compiled_here;
-use watchword_base::wire::{Dial, Wire};
+use watchword_base::connect::{Dial, Wire};
 use watchword_keys::tls::server_name;
 
 /// Connects to `host`, a name or an address without brackets. The caller must limit the time.

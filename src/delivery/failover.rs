@@ -16,15 +16,15 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep_until};
-use watchword_core::device::Phone;
 use watchword_core::id::ProviderId;
 use watchword_core::provider::Provider;
+use watchword_core::user::device::Phone;
 
 use super::message::{AnyCarrier, Message};
 use super::{CallError, Called, Fault, ProviderError, relay};
 use watchword_base::clock;
-use watchword_base::health::Health;
 use watchword_base::random;
+use watchword_base::server_health::Health;
 
 /// How long a provider is asked last after its first failure, and after many. A user may have
 /// waited for the text in vain.
@@ -134,10 +134,10 @@ pub(super) struct Turn<'a> {
 
 impl<'a> Turns<'a> {
     /// Takes `carriers` in their order, but those that have lately failed last. The login waits for
-    /// `patience`. Retries may use half of that time, because the user needs the rest.
+    /// `timeout`. Retries may use half of that time, because the user needs the rest.
     pub(super) fn new(
         carriers: impl Iterator<Item = (ProviderId, &'a Provider, Arc<Carrier>)>,
-        patience: Duration,
+        timeout: Duration,
     ) -> Self {
         let now = tokio::time::Instant::now();
         let (due, resting): (Vec<_>, Vec<_>) =
@@ -146,7 +146,7 @@ impl<'a> Turns<'a> {
             let was_well = carrier.health.rests().is_none();
             Turn { id, provider, carrier, due: now, tries: 0, was_well }
         });
-        Self { waiting: waiting.collect(), until: now + patience / 2 }
+        Self { waiting: waiting.collect(), until: now + timeout / 2 }
     }
 
     /// Waits until the next provider is due, and returns it.

@@ -19,13 +19,13 @@ use tokio::sync::Mutex;
 use tokio::time::timeout;
 use watchword_core::directory::Trust;
 
-use super::exchange::Exchange;
 use super::http::percent_encoded;
+use super::http_client::Exchange;
 use super::message::Account;
 use super::{ProviderError, jwt, malformed, no_key};
 use watchword_base::clock;
+use watchword_base::connect::Dial;
 use watchword_base::random;
-use watchword_base::wire::Dial;
 
 const SCOPE: &str = "https://www.googleapis.com/auth/firebase.messaging";
 const GRANT: &str = "urn:ietf:params:oauth:grant-type:jwt-bearer";

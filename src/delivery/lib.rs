@@ -11,21 +11,21 @@
 
 mod apns;
 mod connect;
-mod discretion;
-mod exchange;
 mod failover;
-mod fault;
+mod failure_cause;
 mod fcm;
 mod http;
+mod http_client;
 mod jwt;
+mod last_provider;
 mod mail;
 mod message;
-mod news;
+mod redact;
 mod relay;
 pub mod sip;
 mod smpp;
+mod sms_report;
 mod speech;
-mod takers;
 #[cfg(test)]
 mod tests;
 mod voice;
@@ -36,37 +36,37 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 pub use connect::connect;
-pub use exchange::{Exchange, HttpResponse};
 use failover::{Asked, Carrier, Turns};
-pub use fault::{Fault, ProviderError};
+pub use failure_cause::{Fault, ProviderError};
 pub use http::percent_encoded;
+pub use http_client::{Exchange, HttpResponse};
+use last_provider::Takers;
 pub use mail::is_address as is_mail_address;
 use message::{Access, AnyCarrier, Ways};
 pub use message::{Message, Text};
-pub use news::{TextEvent, TextNews};
 use relay::Hosts;
 pub use relay::{PROTOCOL as RELAY_PROTOCOL, RelayError, Relayed, serve as relay};
 pub use sip::g711::mu as in_mu_law;
 pub use sip::{CallError, Heard};
+pub use sms_report::{TextEvent, TextNews};
 pub use speech::{Sound, twiml};
-use takers::Takers;
 use tokio::net::TcpStream;
 use tokio::sync::{Semaphore, mpsc};
 use tokio_rustls::server::TlsStream;
 pub use voice::sign as sign_form;
 use watchword_base::compiled_here;
-use watchword_core::device::Phone;
 use watchword_core::directory::Trust;
 use watchword_core::id::ProviderId;
 use watchword_core::provider::{Gateway, Provider, ProviderEntry, ProviderFields};
 use watchword_core::state::State;
+use watchword_core::user::device::Phone;
 pub use webpush::new_key as new_push_key;
 pub use webpush::{Subscription, SubscriptionKeys};
 use zeroize::Zeroizing;
 
+use watchword_base::connect::{Dial, Wire, over_tcp};
 use watchword_base::error_chain::chain;
-use watchword_base::throttle;
-use watchword_base::wire::{Dial, Wire, over_tcp};
+use watchword_base::log_throttle;
 use watchword_keys::tls::tls_client;
 use watchword_keys::{Keyring, Owner};
 
@@ -77,7 +77,7 @@ const PUSHES_MAX: usize = 256;
 /// How many events about texts may wait.
 const NEWS_MAX: usize = 1_024;
 /// How long a server may take for each step of a post.
-const POST_PATIENCE: Duration = Duration::from_secs(10);
+const POST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The error for a provider that cannot be asked, with the reason.
 fn malformed(reason: &str) -> ProviderError {
@@ -136,10 +136,10 @@ pub enum Call {
 impl Call {
     /// Plays `sound` until the user presses a key, and returns the keys up to `#`.
     #[compiled_here]
-    pub async fn ask(&mut self, sound: Sound, patience: Duration) -> Heard {
+    pub async fn ask(&mut self, sound: Sound, timeout: Duration) -> Heard {
         match self {
-            Self::Here(call) => call.ask(sound, patience).await,
-            Self::There(call) => call.ask(sound, patience).await,
+            Self::Here(call) => call.ask(sound, timeout).await,
+            Self::There(call) => call.ask(sound, timeout).await,
         }
     }
 
@@ -221,7 +221,7 @@ impl Deliveries {
     pub async fn post(&self, url: &str, json: String) -> Result<(), ProviderError> {
         let request = hyper::Request::post(url).header("content-type", "application/json");
         let request = request.body(json.into()).map_err(|_| malformed("it has no address"))?;
-        let exchange = Exchange::new(&self.ways.dial, &Trust::System, POST_PATIENCE)?;
+        let exchange = Exchange::new(&self.ways.dial, &Trust::System, POST_TIMEOUT)?;
         let answer = exchange.ask(request).await?;
         answer
             .status
@@ -254,7 +254,7 @@ impl Deliveries {
     }
 
     /// Sends `message` through the first of `carriers` that accepts it. The login waits for
-    /// `patience`; with zero, each provider is asked once. `Some`: a provider may have accepted it;
+    /// `timeout`; with zero, each provider is asked once. `Some`: a provider may have accepted it;
     /// the text says why that is not certain.
     ///
     /// # Errors
@@ -264,13 +264,13 @@ impl Deliveries {
         &self,
         carriers: &[ProviderEntry],
         message: &Message,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Option<String>, DeliveryError> {
         let mut carriers = carriers.to_vec();
         if let Message::Text(text) = message {
             self.takers.put_last(&text.number, &mut carriers);
         }
-        let (mut turns, mut failure) = self.turns(&carriers, patience);
+        let (mut turns, mut failure) = self.turns(&carriers, timeout);
         while let Some(turn) = turns.next().await {
             let (provider, name) = (turn.provider, &turn.provider.fields.name);
             // Thousands of logins may start at the same time, so pushes wait for a free place.
@@ -309,7 +309,7 @@ impl Deliveries {
 
     /// Calls `phone` through the first of `carriers` that connects the call, and waits until the
     /// user answers. Some providers call by themselves and ask `page` what to say; then this does
-    /// not wait. `patience` is as for [`Deliveries::send`].
+    /// not wait. `timeout` is as for [`Deliveries::send`].
     ///
     /// # Errors
     /// When nobody has answered.
@@ -319,9 +319,9 @@ impl Deliveries {
         carriers: &[ProviderEntry],
         phone: &Phone,
         page: &str,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Called, CallError> {
-        let (mut turns, mut failure) = self.turns(carriers, patience);
+        let (mut turns, mut failure) = self.turns(carriers, timeout);
         while let Some(turn) = turns.next().await {
             let (provider, name) = (turn.provider, &turn.provider.fields.name);
             match turn.carrier.call(name, phone, page).await {
@@ -349,7 +349,7 @@ impl Deliveries {
     fn turns<'a>(
         &self,
         carriers: &'a [ProviderEntry],
-        patience: Duration,
+        timeout: Duration,
     ) -> (Turns<'a>, DeliveryError) {
         let (mut usable, mut failure) = (Vec::new(), DeliveryError::NoProvider);
         for (id, provider) in carriers {
@@ -358,7 +358,7 @@ impl Deliveries {
                 Err(source) => failure = failure.or(not_taken(provider, source)),
             }
         }
-        (Turns::new(usable.into_iter(), patience), failure)
+        (Turns::new(usable.into_iter(), timeout), failure)
     }
 
     /// Connects to those of `carriers` that can report the texts of users.
@@ -376,7 +376,7 @@ impl Deliveries {
                 Err(error) => Err(error),
             };
             if let Err(error) = listening {
-                throttle::once_a_second("listen", |suppressed| {
+                log_throttle::once_a_second("listen", |suppressed| {
                     let (name, error) = (&provider.fields.name, chain(&error));
                     tracing::warn!(provider = %name, error, suppressed, "texts are not heard");
                 });

@@ -5,19 +5,19 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
-use watchword_core::device::Phone;
 use watchword_core::id::ProviderId;
 use watchword_core::provider::Gateway;
+use watchword_core::user::device::Phone;
 use zeroize::Zeroizing;
 
-use super::discretion::discreet;
-use super::exchange::Exchange;
-use super::news::TextNews;
+use super::http_client::Exchange;
+use super::redact::discreet;
+use super::sms_report::TextNews;
 use super::{
     Call, CallError, Called, ProviderError, Subscription, apns, fcm, http, mail, sip, smpp, voice,
     webpush,
 };
-use watchword_base::wire::Dial;
+use watchword_base::connect::Dial;
 
 /// The name and password of an account at a provider.
 pub(super) type Account = (Arc<str>, Zeroizing<String>);

@@ -6,11 +6,11 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 use watchword_core::directory::Trust;
 use watchword_core::provider::Body;
-use watchword_keys::source::KeySource;
+use watchword_keys::config::KeySource;
 
 use super::*;
 
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// An HTTP gateway for texts.
 struct HttpGateway {
@@ -93,7 +93,7 @@ async fn a_provider_that_says_not_now_is_asked_again() {
     let error = once.expect_err("it is busy");
     assert!(!error.is_unreachable(), "whoever keeps it busy would be let in: {error}");
     assert_eq!(gateway.asked(), 1);
-    deliveries.send(&carriers, &message(), PATIENCE).await.expect("it is taken in the end");
+    deliveries.send(&carriers, &message(), TIMEOUT).await.expect("it is taken in the end");
     assert_eq!(gateway.asked(), 3);
 }
 
@@ -101,7 +101,7 @@ async fn a_provider_that_says_not_now_is_asked_again() {
 async fn a_provider_that_is_not_there_for_long_is_left_alone() {
     let gateway = HttpGateway::new(1, &["429 Too Many Requests\r\nRetry-After: 60"]).await;
     let (deliveries, _dir) = deliveries();
-    let sent = deliveries.send(std::slice::from_ref(&gateway.entry), &message(), PATIENCE).await;
+    let sent = deliveries.send(std::slice::from_ref(&gateway.entry), &message(), TIMEOUT).await;
     sent.expect_err("there is no time");
     assert_eq!(gateway.asked(), 1);
 }
@@ -120,7 +120,7 @@ async fn who_is_asked_first_follows_from_whose_doing_a_refusal_was() {
         let (deliveries, _dir) = deliveries();
         let carriers = [first.entry.clone(), second.entry.clone()];
         for _ in 0..2 {
-            deliveries.send(&carriers, &message(), PATIENCE).await.expect("the second takes it");
+            deliveries.send(&carriers, &message(), TIMEOUT).await.expect("the second takes it");
         }
         assert_eq!((first.asked(), second.asked()), (asked, 2), "{answer}");
     }
@@ -134,7 +134,7 @@ async fn what_may_have_been_taken_is_not_sent_again() {
     ];
     let (deliveries, _dir) = deliveries();
     let carriers = [first.entry.clone(), second.entry.clone()];
-    let sent = deliveries.send(&carriers, &message(), PATIENCE).await.expect("perhaps");
+    let sent = deliveries.send(&carriers, &message(), TIMEOUT).await.expect("perhaps");
     assert!(sent.is_some_and(|why| why.contains("500")));
     assert_eq!((first.asked(), second.asked()), (1, 0));
 }
@@ -147,7 +147,7 @@ async fn a_text_that_was_lost_goes_by_another_provider() {
     let sends = async |number: &str| {
         let Message::Text(text) = message() else { panic!("a text") };
         let message = Message::Text(Text { number: number.into(), ..text });
-        deliveries.send(&carriers, &message, PATIENCE).await.expect("it is taken");
+        deliveries.send(&carriers, &message, TIMEOUT).await.expect("it is taken");
         gateways.each_ref().map(HttpGateway::asked)
     };
     let [jo, mo] = ["+493022730000", "+493022730001"];

@@ -10,14 +10,14 @@ use http_body_util::Full;
 use hyper::Request;
 use hyper::body::Bytes;
 use hyper::header::{AUTHORIZATION, CONTENT_TYPE};
-use watchword_core::device::Phone;
 use watchword_core::directory::Trust;
+use watchword_core::user::device::Phone;
 
-use super::exchange::Exchange;
 use super::http::percent_encoded;
+use super::http_client::Exchange;
 use super::message::Account;
 use super::{ProviderError, malformed};
-use watchword_base::wire::Dial;
+use watchword_base::connect::Dial;
 
 /// For how many seconds the phone rings.
 const RINGING_SECONDS: u8 = 30;

@@ -15,17 +15,17 @@ use hyper::header::{AUTHORIZATION, CONTENT_ENCODING, CONTENT_TYPE};
 use hyper::{Request, StatusCode, Uri};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use watchword_core::device::PublicKey;
 use watchword_core::directory::Trust;
 use watchword_core::provider::Gateway;
+use watchword_core::user::device::PublicKey;
 use zeroize::Zeroizing;
 
-use super::exchange::Exchange;
+use super::http_client::Exchange;
 use super::message::Account;
 use super::{ProviderError, is_mail_address, jwt, malformed, no_key};
 use watchword_base::clock;
+use watchword_base::connect::Dial;
 use watchword_base::random;
-use watchword_base::wire::Dial;
 
 const SALT_BYTES: usize = 16;
 const SECRET_BYTES: usize = 16;
@@ -57,25 +57,25 @@ pub struct Subscription {
 pub struct SubscriptionKeys {
     /// The browser's public key on P-256.
     pub p256dh: String,
-    /// A secret of 16 octets that the browser shares with the senders of its pushes.
+    /// A secret of 16 bytes that the browser shares with the senders of its pushes.
     pub auth: String,
 }
 
 impl Subscription {
     /// The browser's public key and the shared secret, if they are well formed.
     pub fn keys(&self) -> Option<(PublicKey, [u8; SECRET_BYTES])> {
-        let octets = |text: &str| {
+        let bytes = |text: &str| {
             BASE64URL_NOPAD.decode(text.trim_end_matches('=').as_bytes()).ok().map(Zeroizing::new)
         };
         let SubscriptionKeys { p256dh, auth } = self.keys.as_ref()?;
-        let secret = octets(auth)?;
-        Some((PublicKey::new(&octets(p256dh)?)?, secret.as_slice().try_into().ok()?))
+        let secret = bytes(auth)?;
+        Some((PublicKey::new(&bytes(p256dh)?)?, secret.as_slice().try_into().ok()?))
     }
 
     /// Returns the device's push token, if `service` is the one that reaches it.
     pub(super) fn device(&self, service: &str) -> Option<&str> {
         let token = self.endpoint.strip_prefix(service)?.strip_prefix(':')?;
-        let fits = |octet: u8| octet.is_ascii_alphanumeric() || matches!(octet, b'-' | b'_' | b':');
+        let fits = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b':');
         (!token.is_empty() && token.bytes().all(fits)).then_some(token)
     }
 
@@ -221,12 +221,12 @@ fn covers(service: &str, origin: &str) -> bool {
     let Some((scheme, below)) = service.split_once('*') else { return service == origin };
     let host = origin.strip_prefix(scheme).and_then(|host| host.strip_suffix(below));
     let is_name = |host: &str| {
-        host.bytes().all(|octet| octet.is_ascii_alphanumeric() || matches!(octet, b'.' | b'-'))
+        host.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'-'))
     };
     host.is_some_and(|host| !host.is_empty() && is_name(host))
 }
 
-/// How many octets to derive.
+/// How many bytes to derive.
 struct Octets(usize);
 
 impl KeyType for Octets {
@@ -236,9 +236,9 @@ impl KeyType for Octets {
 }
 
 fn derived<const LENGTH: usize>(key: &Prk, info: &[&[u8]]) -> Option<[u8; LENGTH]> {
-    let mut octets = [0; LENGTH];
-    key.expand(info, Octets(LENGTH)).ok()?.fill(&mut octets).ok()?;
-    Some(octets)
+    let mut bytes = [0; LENGTH];
+    key.expand(info, Octets(LENGTH)).ok()?.fill(&mut bytes).ok()?;
+    Some(bytes)
 }
 
 /// Encrypts `text`. Only the holder of `receiver`'s private key and `secret` can read it (RFC 8291
@@ -274,7 +274,7 @@ fn encrypted(
 mod tests {
     use super::*;
 
-    fn octets(text: &str) -> Vec<u8> {
+    fn bytes(text: &str) -> Vec<u8> {
         BASE64URL_NOPAD.decode(text.as_bytes()).expect("base64url")
     }
 
@@ -334,9 +334,9 @@ mod tests {
         };
         let subscription = Subscription { endpoint: String::new(), keys: Some(keys) };
         let (receiver, secret) = subscription.keys().expect("well formed");
-        let sender = octets("yfWPiYE-n46HLnH0KqZOF1fJJU3MYrct3AELtAQ-oRw");
+        let sender = bytes("yfWPiYE-n46HLnH0KqZOF1fJJU3MYrct3AELtAQ-oRw");
         let sender = PrivateKey::from_private_key(&ECDH_P256, &sender).expect("a key");
-        let salt = octets("DGv6ra1nlYgDCS1FRnbzlw").try_into().expect("16 octets");
+        let salt = bytes("DGv6ra1nlYgDCS1FRnbzlw").try_into().expect("16 bytes");
         let text = b"When I grow up, I want to be a watermelon";
         let message = encrypted(text, &sender, salt, &receiver, &secret).expect("encrypted");
         assert_eq!(

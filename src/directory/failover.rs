@@ -20,7 +20,7 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 use watchword_base::clock;
-use watchword_base::health::Health;
+use watchword_base::server_health::Health;
 
 /// To check a password, a server may take this many times its usual time-out, but at most
 /// `THOUGHT_MAX`. Many servers delay the answer to a wrong password.
@@ -193,13 +193,13 @@ pub(crate) enum Silence {
     Late,
 }
 
-/// Waits for `answer` for up to `patience`, as long as the server is up; if it is down, for up to
+/// Waits for `answer` for up to `timeout`, as long as the server is up; if it is down, for up to
 /// `timeout`. `is_there` checks that within half of `timeout`. The first check starts when the
 /// other half is over; more follow at growing intervals.
 pub(crate) async fn wait<T, F>(
     answer: impl Future<Output = T>,
     timeout: Duration,
-    patience: Duration,
+    limit: Duration,
     is_there: impl Fn() -> F,
 ) -> Result<T, Silence>
 where
@@ -217,7 +217,7 @@ where
             answer = &mut answer => return Ok(answer),
             is_there = looks => {
                 let waited = started.elapsed();
-                let has_time = if is_there { patience } else { timeout };
+                let has_time = if is_there { limit } else { timeout };
                 if waited >= has_time {
                     return Err(if is_there { Silence::Late } else { Silence::Gone });
                 }

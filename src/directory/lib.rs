@@ -5,13 +5,13 @@
 //! directory's revision. This crate decides nothing and counts nothing. If a directory cannot be
 //! asked, that is neither a yes nor a no.
 
-mod certificate;
+mod certificate_error;
 mod failover;
 mod ldap;
 mod name;
 mod radius;
 mod relayed;
-mod trust;
+mod tls_config;
 mod winbind;
 
 use std::collections::HashMap;
@@ -23,18 +23,18 @@ pub use relayed::{Relayed, RelayedReply};
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 use watchword_base::compiled_here;
-use watchword_core::attempt::Reason;
 use watchword_core::directory::{Directory, DirectoryKind, RadiusTransport};
 use watchword_core::id::{ClusterId, DirectoryId};
+use watchword_core::login::attempt::Reason;
+use watchword_core::normalize::composed;
 use watchword_core::state::State;
-use watchword_core::typed::composed;
 use watchword_keys::tls::TrustError;
 
 use failover::{Blame, Fault};
-use trust::Trusted;
+use tls_config::Trusted;
+use watchword_base::connect::{Dial, over_tcp};
 use watchword_base::error_chain::chain;
 use watchword_base::text::sent;
-use watchword_base::wire::{Dial, over_tcp};
 use watchword_keys::certificate::ShownCertificate;
 use watchword_keys::{KeyError, Keyring, Owner};
 use watchword_radius::dictionary::Dictionary;
@@ -489,7 +489,7 @@ fn dictionaries_of(state: &State) -> Option<u64> {
     state.is_exact().then(|| state.dictionaries_revision())
 }
 
-/// Converts a password for a server that expects UTF-8. RADIUS servers get the octets that the
+/// Converts a password for a server that expects UTF-8. RADIUS servers get the bytes that the
 /// client has sent.
 fn text(password: &[u8]) -> Zeroizing<String> {
     Zeroizing::new(composed(&Zeroizing::new(sent(password).into_owned())))

@@ -5,8 +5,8 @@
 
 use smol_str::SmolStr;
 use unicode_normalization::UnicodeNormalization;
-use watchword_core::name::UserName;
-use watchword_core::typed::plain;
+use watchword_core::normalize::plain;
+use watchword_core::user::name::UserName;
 
 /// The typed name without its domain: `CORP\Müller` and `Müller@corp.example` become `Müller`.
 /// `None`: the text is not a name.

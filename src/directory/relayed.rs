@@ -1,6 +1,6 @@
 //! What Watchword passes on between a client and a directory that speak the same protocol.
 //!
-//! A login carries these octets without reading them, so `auth` does not depend on the client's
+//! A login carries these bytes without reading them, so `auth` does not depend on the client's
 //! protocol. Today the protocol is always RADIUS, and the format is that of
 //! [`watchword_radius::relay`].
 
@@ -31,7 +31,7 @@ impl Relayed {
     }
 
     /// The user's name, exactly as the client has sent it. The user's device has computed its
-    /// responses from these octets.
+    /// responses from these bytes.
     pub fn user_name(&self) -> Option<&[u8]> {
         relay::first(&self.0, AttributeType::USER_NAME)
     }
@@ -93,6 +93,6 @@ impl RelayedReply {
 
 impl fmt::Debug for RelayedReply {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "RelayedReply({} octets)", self.0.len())
+        write!(f, "RelayedReply({} bytes)", self.0.len())
     }
 }

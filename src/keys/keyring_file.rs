@@ -12,7 +12,7 @@ use super::private_file::{read_private, replace_private};
 use super::sealing::KEY_BYTES;
 use super::wrapping::{WrappedBy, unwrap, wrap};
 use super::{KeyError, Keyring};
-use crate::source::KeySource;
+use crate::config::KeySource;
 use watchword_base::random;
 
 /// Its name in the data directory.

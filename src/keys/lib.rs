@@ -6,17 +6,17 @@
 //! two data keys, and each seal names its key.
 
 pub mod certificate;
-mod credential;
+pub mod config;
 mod data_key;
 pub mod identity;
 mod keyring_file;
 mod passphrase;
 mod pkcs11;
 pub mod pki;
-pub mod possession;
 mod private_file;
+pub mod proof_of_possession;
 mod sealing;
-pub mod source;
+mod systemd_credential;
 pub mod tls;
 mod wrapping;
 
@@ -391,7 +391,7 @@ fn is_over(key: &DataKey, in_force: &InForce) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::source::KeySource;
+    use crate::config::KeySource;
 
     /// A keyring with a first key, and its directory.
     fn keyring() -> (Keyring, tempfile::TempDir, KeySource) {

@@ -107,9 +107,9 @@ fn left_of(path: &Path) -> io::Result<Vec<OsString>> {
     };
     for entry in entries {
         let found = entry?.file_name();
-        let octets = found.as_encoded_bytes();
-        let is_unfinished = octets.starts_with(prefix.as_encoded_bytes())
-            && octets.ends_with(UNFINISHED.as_bytes());
+        let bytes = found.as_encoded_bytes();
+        let is_unfinished =
+            bytes.starts_with(prefix.as_encoded_bytes()) && bytes.ends_with(UNFINISHED.as_bytes());
         if found == name || found == before || is_unfinished {
             left.push(found);
         }

@@ -9,11 +9,11 @@ use data_encoding::{BASE64, HEXLOWER_PERMISSIVE};
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
-use super::credential::read_credential;
 use super::private_file::read_private;
 use super::sealing::SealingKey;
+use super::systemd_credential::read_credential;
 use super::{KeyError, Owner, PassphraseKey, pkcs11};
-use crate::source::KeySource;
+use crate::config::KeySource;
 use watchword_base::random;
 
 const SALT_BYTES: usize = 16;

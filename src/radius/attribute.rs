@@ -1,6 +1,6 @@
-//! RADIUS attributes: their types, their names, and the values in their octets.
+//! RADIUS attributes: their types, their names, and the values in their bytes.
 //!
-//! An attribute whose type is not in the table is kept as opaque octets, because a proxy must pass
+//! An attribute whose type is not in the table is kept as opaque bytes, because a proxy must pass
 //! on attributes that it does not know. This module does not decide which attributes a packet may
 //! or must contain.
 
@@ -9,10 +9,10 @@ use std::net::{Ipv4Addr, Ipv6Addr};
 
 /// Octets before each value: type and length (RFC 2865 section 5).
 pub const ATTRIBUTE_HEADER_BYTES: usize = 2;
-/// Longest value of one attribute, in octets (RFC 2865 section 5).
+/// Longest value of one attribute, in bytes (RFC 2865 section 5).
 pub const ATTRIBUTE_VALUE_BYTES_MAX: usize = 253;
 
-/// The type of an attribute: any octet, known by name or not.
+/// The type of an attribute: any byte, known by name or not.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct AttributeType(pub u8);
 
@@ -149,7 +149,7 @@ impl fmt::Display for AttributeType {
 pub struct Attribute<'a> {
     /// Its type.
     pub kind: AttributeType,
-    /// Its value, 0 to 253 octets.
+    /// Its value, 0 to 253 bytes.
     pub value: &'a [u8],
 }
 
@@ -178,11 +178,11 @@ impl<'a> Attribute<'a> {
 impl fmt::Debug for Attribute<'_> {
     /// Type and length only: a value may be a password.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{}({} octets)", self.kind, self.value.len())
+        write!(formatter, "{}({} bytes)", self.kind, self.value.len())
     }
 }
 
-/// Why octets are not a sequence of attributes.
+/// Why bytes are not a sequence of attributes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Malformed {
     /// A length below 2 leaves no room for the attribute's own header.
@@ -191,7 +191,7 @@ pub enum Malformed {
     Overrun,
 }
 
-/// The attributes in `octets` one by one, in order. Ends at the first malformed one, which it
+/// The attributes in `bytes` one by one, in order. Ends at the first malformed one, which it
 /// yields as an error; sub-attributes in the usual format of RFC 2865 section 5.26 look the same.
 #[derive(Clone, Debug)]
 pub(super) struct Walk<'a>(pub(super) &'a [u8]);
@@ -209,14 +209,14 @@ impl<'a> Iterator for Walk<'a> {
     }
 }
 
-fn split_attribute(octets: &[u8]) -> Result<(Attribute<'_>, &[u8]), Malformed> {
+fn split_attribute(bytes: &[u8]) -> Result<(Attribute<'_>, &[u8]), Malformed> {
     let (&[kind, length], _) =
-        octets.split_first_chunk::<ATTRIBUTE_HEADER_BYTES>().ok_or(Malformed::Overrun)?;
+        bytes.split_first_chunk::<ATTRIBUTE_HEADER_BYTES>().ok_or(Malformed::Overrun)?;
     let length = usize::from(length);
     if length < ATTRIBUTE_HEADER_BYTES {
         return Err(Malformed::TooShort);
     }
-    let (whole, rest) = octets.split_at_checked(length).ok_or(Malformed::Overrun)?;
+    let (whole, rest) = bytes.split_at_checked(length).ok_or(Malformed::Overrun)?;
     let value = whole.get(ATTRIBUTE_HEADER_BYTES..).unwrap_or_default();
     Ok((Attribute { kind: AttributeType(kind), value }, rest))
 }
@@ -257,12 +257,12 @@ mod tests {
     #[test]
     fn debug_output_holds_no_value() {
         let attribute = Attribute { kind: AttributeType::USER_PASSWORD, value: b"hunter2" };
-        assert_eq!(format!("{attribute:?}"), "User-Password(7 octets)");
+        assert_eq!(format!("{attribute:?}"), "User-Password(7 bytes)");
     }
 
     #[test]
     fn a_walk_ends_at_the_first_malformed_attribute() {
-        let walk = |octets| Walk(octets).map(|item| item.map(|a| a.value)).collect::<Vec<_>>();
+        let walk = |bytes| Walk(bytes).map(|item| item.map(|a| a.value)).collect::<Vec<_>>();
         assert_eq!(walk(&[]), []);
         assert_eq!(walk(&[1, 2, 2, 3, 9]), [Ok(&[][..]), Ok(&[9][..])]);
         assert_eq!(walk(&[1, 1, 2, 3, 9]), [Err(Malformed::TooShort)]);

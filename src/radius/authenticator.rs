@@ -1,8 +1,8 @@
 //! Checks whether a RADIUS packet is authentic, by its Message-Authenticator and its authenticator
 //! field.
 //!
-//! Both are digests of the octets as they arrived, so the check uses the raw packet. A packet that
-//! was built again from its parts might have other octets. Comparisons take the same time wherever
+//! Both are digests of the bytes as they arrived, so the check uses the raw packet. A packet that
+//! was built again from its parts might have other bytes. Comparisons take the same time wherever
 //! the difference is. This module does not decide whether a packet may come without a
 //! Message-Authenticator (CVE-2024-3596).
 
@@ -24,14 +24,14 @@ pub enum MessageAuthenticator {
     Absent,
     /// There is exactly one, and it was made by somebody who knows the secret.
     Valid,
-    /// There is one that does not match or does not have 16 octets, or there are several. Such a
+    /// There is one that does not match or does not have 16 bytes, or there are several. Such a
     /// packet is silently discarded.
     Invalid,
 }
 
 impl Packet<'_> {
-    /// Checks the Message-Authenticator of a *request* on its raw octets: HMAC-MD5 over the packet
-    /// with the attribute's own 16 octets taken as zero (RFC 2869 section 5.14).
+    /// Checks the Message-Authenticator of a *request* on its raw bytes: HMAC-MD5 over the packet
+    /// with the attribute's own 16 bytes taken as zero (RFC 2869 section 5.14).
     ///
     /// The digest includes the authenticator field as it is. But in requests whose authenticator is
     /// computed afterwards (accounting, disconnect, CoA), the field counts as zeros (RFC 5176
@@ -83,7 +83,7 @@ pub(super) fn check_message_authenticator(
     }
 }
 
-/// Whether the 16 octets at `offset` after the header are the digest of everything else.
+/// Whether the 16 bytes at `offset` after the header are the digest of everything else.
 fn matches(bytes: &[u8], offset: usize, authenticator: &Authenticator, key: &Key) -> Option<bool> {
     let (prefix, attributes) = split_header(bytes)?;
     let (before, rest) = attributes.split_at_checked(offset)?;
@@ -139,7 +139,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_request_with_one_octet_changed_is_not_valid(
+        fn a_request_with_one_byte_changed_is_not_valid(
             name in "[a-zä-ö]{1,60}",
             index in any::<prop::sample::Index>(),
             change in 1..=255u8,
@@ -152,7 +152,7 @@ mod tests {
         }
 
         #[test]
-        fn a_reply_with_one_octet_changed_is_not_valid(
+        fn a_reply_with_one_byte_changed_is_not_valid(
             code in prop::sample::select(vec![
                 Code::AccessAccept,
                 Code::AccessReject,
@@ -177,7 +177,7 @@ mod tests {
         }
 
         #[test]
-        fn an_accounting_request_with_one_octet_changed_is_not_valid(
+        fn an_accounting_request_with_one_byte_changed_is_not_valid(
             index in any::<prop::sample::Index>(),
             change in 1..=255u8,
         ) {
@@ -195,7 +195,7 @@ mod tests {
         }
     }
 
-    /// A careless verifier: compares only the first `count` octets of the digest.
+    /// A careless verifier: compares only the first `count` bytes of the digest.
     fn accepts_prefix(bytes: &[u8], count: usize) -> bool {
         let mut unsigned = bytes.to_vec();
         unsigned[22..38].fill(0);

@@ -1,4 +1,4 @@
-//! A received RADIUS packet as a view of the octets that arrived (RFC 2865 section 3).
+//! A received RADIUS packet as a view of the bytes that arrived (RFC 2865 section 3).
 //!
 //! Parsing checks the outer form once and copies nothing, so a flood of malformed packets costs
 //! little. Order and unknown attributes stay as they are, so that a proxy can pass them on. A
@@ -9,7 +9,7 @@ use super::attribute::{Attribute, AttributeType, Malformed, Walk};
 
 /// Octets of code, identifier, length and authenticator; the shortest packet.
 pub const HEADER_BYTES: usize = 20;
-/// The longest packet, in octets.
+/// The longest packet, in bytes.
 pub const PACKET_BYTES_MAX: usize = 4096;
 /// Octets of a Request or Response Authenticator.
 pub const AUTHENTICATOR_BYTES: usize = 16;
@@ -52,13 +52,13 @@ pub enum Code {
     CoaAck,
     /// 45: it was not changed.
     CoaNak,
-    /// Any other octet. The octets above never appear here when the code came from [`Code::from`].
+    /// Any other byte. The bytes above never appear here when the code came from [`Code::from`].
     Other(u8),
 }
 
 impl From<u8> for Code {
-    fn from(octet: u8) -> Self {
-        match octet {
+    fn from(byte: u8) -> Self {
+        match byte {
             1 => Self::AccessRequest,
             2 => Self::AccessAccept,
             3 => Self::AccessReject,
@@ -95,7 +95,7 @@ impl From<Code> for u8 {
             Code::CoaRequest => 43,
             Code::CoaAck => 44,
             Code::CoaNak => 45,
-            Code::Other(octet) => octet,
+            Code::Other(byte) => byte,
         }
     }
 }
@@ -127,7 +127,7 @@ impl Code {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum PacketError {
     /// The datagram is shorter than a header.
-    #[error("the datagram is shorter than 20 octets")]
+    #[error("the datagram is shorter than 20 bytes")]
     HeaderTruncated,
     /// The length field is below 20 or above 4096.
     #[error("the packet's length is not between 20 and 4096")]
@@ -165,7 +165,7 @@ impl From<Malformed> for PacketError {
     }
 }
 
-/// The length in octets of the packet that begins with `start`. A stream needs it to know how much
+/// The length in bytes of the packet that begins with `start`. A stream needs it to know how much
 /// to read.
 ///
 /// # Errors
@@ -177,7 +177,7 @@ pub fn length(start: &[u8; 4]) -> Result<usize, PacketError> {
     is_possible.then_some(length).ok_or(PacketError::LengthOutOfRange)
 }
 
-/// A well-formed packet: a view of the octets it was parsed from. Cheap to copy.
+/// A well-formed packet: a view of the bytes it was parsed from. Cheap to copy.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Packet<'a> {
     /// What it is.
@@ -217,7 +217,7 @@ impl<'a> Packet<'a> {
         [first, second, third, fourth]
     }
 
-    /// The packet's octets, exactly as many as its length field says.
+    /// The packet's bytes, exactly as many as its length field says.
     pub fn bytes(&self) -> &'a [u8] {
         self.bytes
     }
@@ -243,7 +243,7 @@ impl<'a> Packet<'a> {
         self.first(kind).and_then(|value| Attribute { kind, value }.text())
     }
 
-    /// The first attribute of type `kind` as an integer; `None` also when it has not four octets.
+    /// The first attribute of type `kind` as an integer; `None` also when it has not four bytes.
     pub fn first_u32(&self, kind: AttributeType) -> Option<u32> {
         self.first(kind).and_then(|value| Attribute { kind, value }.u32())
     }
@@ -310,7 +310,7 @@ mod tests {
             }
         }
 
-        /// Random octets seldom contain a plausible length, so the test sets a right one.
+        /// Random bytes seldom contain a plausible length, so the test sets a right one.
         #[test]
         fn parsing_never_panics_behind_a_good_header(
             mut bytes in prop::collection::vec(any::<u8>(), 20..200),
@@ -318,7 +318,7 @@ mod tests {
         ) {
             let length = (bytes.len() as u16).to_be_bytes();
             bytes[2..4].copy_from_slice(&length);
-            bytes[20..].iter_mut().for_each(|octet| *octet &= mask);
+            bytes[20..].iter_mut().for_each(|byte| *byte &= mask);
             if let Ok(packet) = Packet::parse(&bytes) {
                 read_everything(&packet);
             }
@@ -355,9 +355,9 @@ mod tests {
 
     #[test]
     fn every_code_survives_the_way_there_and_back() {
-        for octet in 0..=255u8 {
-            let code = Code::from(octet);
-            assert_eq!(u8::from(code), octet);
+        for byte in 0..=255u8 {
+            let code = Code::from(byte);
+            assert_eq!(u8::from(code), byte);
             assert_eq!(code.name() == "Other", matches!(code, Code::Other(_)));
         }
     }
@@ -391,6 +391,6 @@ mod tests {
     fn debug_output_holds_no_value() {
         let bytes = packet(1, &[(2, b"hunter2".to_vec())]);
         let packet = Packet::parse(&bytes).expect("well formed");
-        assert_eq!(format!("{packet:?}"), "Access-Request 7 [User-Password(7 octets)]");
+        assert_eq!(format!("{packet:?}"), "Access-Request 7 [User-Password(7 raw)]");
     }
 }

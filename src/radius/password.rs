@@ -1,7 +1,7 @@
 //! User-Password: hides and reveals the password of an Access-Request (RFC 2865 section 5.2).
 //!
 //! The password is hidden with a stream of MD5 digests of the shared secret. Everybody who knows
-//! the secret can reveal it. A wrong secret is not noticed: it yields random octets. In RADIUS/1.1,
+//! the secret can reveal it. A wrong secret is not noticed: it yields random bytes. In RADIUS/1.1,
 //! nothing is hidden (RFC 9765 section 5.1.1). The buffer of a clear password is wiped when it is
 //! dropped, and is never printed.
 
@@ -12,21 +12,21 @@ use zeroize::Zeroizing;
 use super::packet::Authenticator;
 use super::secret::{DIGEST_BYTES, Secret};
 
-/// Longest password, and longest hidden password, in octets. Some clients send longer ones all the
+/// Longest password, and longest hidden password, in bytes. Some clients send longer ones all the
 /// same.
 pub const PASSWORD_BYTES_MAX: usize = 128;
 
 /// Why a password cannot be hidden or revealed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PasswordError {
-    /// A hidden password without octets.
+    /// A hidden password without bytes.
     #[error("the hidden password is empty")]
     Empty,
     /// A hidden password whose length is no multiple of 16.
     #[error("the hidden password's length is not a multiple of 16")]
     PartialBlock,
-    /// More than 128 octets.
-    #[error("the password is longer than 128 octets")]
+    /// More than 128 bytes.
+    #[error("the password is longer than 128 bytes")]
     TooLong,
 }
 
@@ -35,7 +35,7 @@ pub enum PasswordError {
 pub struct Password(Zeroizing<Vec<u8>>);
 
 impl Password {
-    /// The octets.
+    /// The bytes.
     pub fn as_bytes(&self) -> &[u8] {
         &self.0
     }
@@ -51,7 +51,7 @@ impl fmt::Debug for Password {
 /// a password cannot end in one); a NUL within the password stays.
 ///
 /// # Errors
-/// When `hidden` is empty or, except in RADIUS/1.1, does not consist of whole blocks of 16 octets.
+/// When `hidden` is empty or, except in RADIUS/1.1, does not consist of whole blocks of 16 bytes.
 pub fn reveal(
     hidden: &[u8],
     secret: &Secret,
@@ -76,16 +76,16 @@ pub fn reveal(
             }
         }
     }
-    let end = clear.iter().rposition(|&octet| octet != 0).map_or(0, |last| last + 1);
+    let end = clear.iter().rposition(|&byte| byte != 0).map_or(0, |last| last + 1);
     clear.truncate(end);
     Ok(Password(clear))
 }
 
-/// Hides `password` and appends the result, 1 to 8 blocks of 16 octets, to `hidden`. An empty
+/// Hides `password` and appends the result, 1 to 8 blocks of 16 bytes, to `hidden`. An empty
 /// password becomes one block.
 ///
 /// # Errors
-/// [`PasswordError::TooLong`] above 128 octets; then nothing is appended.
+/// [`PasswordError::TooLong`] above 128 bytes; then nothing is appended.
 pub fn hide_into(
     hidden: &mut Vec<u8>,
     password: &[u8],
@@ -96,7 +96,7 @@ pub fn hide_into(
         return Err(PasswordError::TooLong);
     }
     let Some(key) = secret.key() else {
-        // The value needs at least one octet. A NUL at the end is padding.
+        // The value needs at least one byte. A NUL at the end is padding.
         hidden.extend_from_slice(if password.is_empty() { &[0] } else { password });
         return Ok(());
     };
@@ -105,8 +105,8 @@ pub fn hide_into(
     let mut previous = *request_authenticator;
     for _ in 0..block_count {
         let mut block = key.md5_prefixed(&previous);
-        for (octet, clear) in block.iter_mut().zip(padded.by_ref()) {
-            *octet ^= clear;
+        for (byte, clear) in block.iter_mut().zip(padded.by_ref()) {
+            *byte ^= clear;
         }
         hidden.extend_from_slice(&block);
         previous = block;
@@ -148,7 +148,7 @@ mod tests {
             hide_into(&mut hidden, &password, &secret, &authenticator).expect("not too long");
             prop_assert!(hidden.len() % 16 == 0 && (16..=128).contains(&hidden.len()));
             let clear = reveal(&hidden, &secret, &authenticator).expect("whole blocks");
-            let end = password.iter().rposition(|&octet| octet != 0).map_or(0, |last| last + 1);
+            let end = password.iter().rposition(|&byte| byte != 0).map_or(0, |last| last + 1);
             prop_assert_eq!(clear.as_bytes(), &password[..end]);
         }
 

@@ -15,9 +15,9 @@ use watchword_core::id::ClusterId;
 use zeroize::Zeroizing;
 
 use super::attribute::{ATTRIBUTE_HEADER_BYTES, Attribute, AttributeType, Walk};
-use super::hidden::{self, HiddenError, SALT_BYTES};
 use super::packet::{Authenticator, Packet};
 use super::password;
+use super::salt_encryption::{self, HiddenError, SALT_BYTES};
 use super::secret::Secret;
 use super::vendor::{VENDOR_MICROSOFT, VENDOR_NUMBER_MAX, VendorSpecific};
 use super::vendor_secret::{self, VendorSecrets};
@@ -92,14 +92,14 @@ pub fn take_reply(
             | AttributeType::STATE => {}
             AttributeType::TUNNEL_PASSWORD => {
                 let (tag, hidden) = value.split_first().ok_or(failed(HiddenError::Malformed))?;
-                let clear =
-                    hidden::reveal(hidden, secret, request_authenticator).map_err(failed)?;
+                let clear = salt_encryption::reveal(hidden, secret, request_authenticator)
+                    .map_err(failed)?;
                 push_parts(&mut taken, kind, &[&[*tag], &clear]);
             }
             AttributeType::VENDOR_SPECIFIC => {
                 let specific = VendorSpecific::parse(value);
                 match hiding_sub_attributes(value) {
-                    // No vendor has such a number. The highest octet would be read as a mark of
+                    // No vendor has such a number. The highest byte would be read as a mark of
                     // `vendor_secret`.
                     None if specific.is_some_and(|one| one.vendor > VENDOR_NUMBER_MAX) => {}
                     None if specific.is_some_and(|one| {
@@ -145,7 +145,8 @@ pub fn put_reply(
         let failed = |error| RelayError::Hidden(kind, error);
         match (kind, value.split_first()) {
             (AttributeType::TUNNEL_PASSWORD, Some((tag, clear))) => {
-                let hidden = hidden::hide(clear, salts.next(), secret, request_authenticator);
+                let hidden =
+                    salt_encryption::hide(clear, salts.next(), secret, request_authenticator);
                 writer.push_any(kind, &[&[*tag], &hidden.map_err(failed)?])?;
             }
             (AttributeType::VENDOR_SPECIFIC, _) => match hiding_sub_attributes(value) {
@@ -181,7 +182,7 @@ pub fn put_reply(
 
 /// The attributes in `taken`, one by one.
 pub fn attributes(taken: &[u8]) -> impl Iterator<Item = Attribute<'_>> + Clone {
-    // This would end at a damaged attribute. There is none, because the seal protects the octets.
+    // This would end at a damaged attribute. There is none, because the seal protects the bytes.
     Walk(taken).map_while(Result::ok)
 }
 
@@ -225,7 +226,9 @@ fn reveal_microsoft(
     request_authenticator: &Authenticator,
 ) -> Result<Zeroizing<Vec<u8>>, HiddenError> {
     match kind {
-        MS_MPPE_SEND_KEY | MS_MPPE_RECV_KEY => hidden::reveal(value, secret, request_authenticator),
+        MS_MPPE_SEND_KEY | MS_MPPE_RECV_KEY => {
+            salt_encryption::reveal(value, secret, request_authenticator)
+        }
         MS_CHAP_MPPE_KEYS => {
             let clear = password::reveal(value, secret, request_authenticator);
             let clear = clear.map_err(|_| HiddenError::Malformed)?;
@@ -247,7 +250,7 @@ fn hide_microsoft(
 ) -> Result<Vec<u8>, HiddenError> {
     match kind {
         MS_MPPE_SEND_KEY | MS_MPPE_RECV_KEY => {
-            hidden::hide(clear, salt, secret, request_authenticator)
+            salt_encryption::hide(clear, salt, secret, request_authenticator)
         }
         MS_CHAP_MPPE_KEYS => {
             let mut hidden = Vec::with_capacity(MPPE_KEYS_BYTES);
@@ -259,7 +262,7 @@ fn hide_microsoft(
     }
 }
 
-/// Appends one of Microsoft's attributes. Its value may have 247 octets at most, so that it fits.
+/// Appends one of Microsoft's attributes. Its value may have 247 bytes at most, so that it fits.
 /// Clear values from a packet always fit, because they are shorter than the hidden ones.
 pub(super) fn push_microsoft(taken: &mut Vec<u8>, kind: u8, value: &[u8]) {
     push_vendor(taken, VENDOR_MICROSOFT, kind, value);
@@ -323,12 +326,15 @@ mod tests {
     fn keys_and_tunnel_passwords_are_hidden_anew_on_each_hop() {
         let (near, far) = (secret("near"), secret("far"));
         let (near_authenticator, far_authenticator) = ([1; 16], [2; 16]);
-        let key = |salt| hidden::hide(&[7; 32], [salt, 1], &far, &far_authenticator).expect("fits");
+        let key = |salt| {
+            salt_encryption::hide(&[7; 32], [salt, 1], &far, &far_authenticator).expect("fits")
+        };
         let mut keys = vec![9; MPPE_KEYS_BYTES];
         keys[20..].fill(0);
         let mut old_keys = Vec::new();
         password::hide_into(&mut old_keys, &keys, &far, &far_authenticator).expect("fits");
-        let password = hidden::hide(b"tunnel", [3, 3], &far, &far_authenticator).expect("fits");
+        let password =
+            salt_encryption::hide(b"tunnel", [3, 3], &far, &far_authenticator).expect("fits");
         let from_target = reply_with(far_authenticator, &far, |writer| {
             writer.push_text(AttributeType::FILTER_ID, "staff").expect("fits");
             writer.push_any(AttributeType::TUNNEL_PASSWORD, &[&[1], &password]).expect("fits");
@@ -360,7 +366,8 @@ mod tests {
                           ATTRIBUTE LCS-IKEv2-Local-Password 19 string has_tag,encrypt=2\nEND-VENDOR LCS\n";
         let (dictionary, _) = Dictionary::read([("lancom", dictionary)]).expect("reads");
         let secrets = dictionary.vendor_secrets();
-        let hide = |clear: &[u8]| hidden::hide(clear, [9, 9], &far, &[2; 16]).expect("fits");
+        let hide =
+            |clear: &[u8]| salt_encryption::hide(clear, [9, 9], &far, &[2; 16]).expect("fits");
         let from_target = reply_with([2; 16], &far, |writer| {
             writer.push_vendor(14823, 44, &hide(b"passphrase")).expect("fits");
             writer.push_vendor(14823, 1, b"staff").expect("fits");
@@ -381,7 +388,8 @@ mod tests {
             .collect();
         let kinds: Vec<_> = told.iter().map(|(vendor, one)| (*vendor, one.kind)).collect();
         assert_eq!(kinds, [(14823, 44), (14823, 1), (2356, 19), (14823, 44)]);
-        let reveal = |hidden: &[u8]| hidden::reveal(hidden, &near, &[1; 16]).expect("opens");
+        let reveal =
+            |hidden: &[u8]| salt_encryption::reveal(hidden, &near, &[1; 16]).expect("opens");
         assert_eq!(*reveal(told[0].1.value), b"passphrase");
         assert_eq!(told[1].1.value, b"staff");
         assert_eq!((told[2].1.value[0], &**reveal(&told[2].1.value[1..])), (1, &b"local"[..]));

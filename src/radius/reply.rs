@@ -38,7 +38,7 @@ impl<'b, 'r> Reply<'b, 'r> {
 
     /// Echoes the request's Proxy-State in order (RFC 2865 section 5.33), signs the reply with
     /// Message-Authenticator (RFC 3579 section 3.2) and Response Authenticator (RFC 2865 section
-    /// 3), and returns its octets.
+    /// 3), and returns its bytes.
     ///
     /// # Errors
     /// [`BuildError::PacketTooLong`] when Proxy-State does not fit any more. A reply without it

@@ -1,10 +1,10 @@
 //! Removes attributes of a server's reply that a client must not get. The attributes have the form
 //! of [`super::relay`].
 //!
-//! The client's record has the filter. This module applies it to the octets, also to the attributes
+//! The client's record has the filter. This module applies it to the bytes, also to the attributes
 //! within Vendor-Specific.
 
-use watchword_core::reply_rule::{AttributeId, ReplyFilter};
+use watchword_core::client::reply_rule::{AttributeId, ReplyFilter};
 use zeroize::Zeroizing;
 
 use super::attribute::{ATTRIBUTE_HEADER_BYTES, Attribute, AttributeType};
@@ -54,10 +54,10 @@ fn push_specific(
 }
 
 /// Appends an attribute. It is not longer than the one from which it was made, so its length fits.
-fn push(octets: &mut Vec<u8>, kind: u8, parts: &[&[u8]]) {
+fn push(bytes: &mut Vec<u8>, kind: u8, parts: &[&[u8]]) {
     let length = parts.iter().map(|part| part.len()).sum::<usize>() + ATTRIBUTE_HEADER_BYTES;
-    octets.extend([kind, length as u8]);
-    parts.iter().for_each(|part| octets.extend(*part));
+    bytes.extend([kind, length as u8]);
+    parts.iter().for_each(|part| bytes.extend(*part));
 }
 
 #[cfg(test)]

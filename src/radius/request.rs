@@ -63,7 +63,7 @@ impl<'b> Request<'b> {
         Self { attributes, code, identifier, authenticator }
     }
 
-    /// Appends `password`, 0 to 128 octets, as a hidden User-Password (RFC 2865 section 5.2).
+    /// Appends `password`, 0 to 128 bytes, as a hidden User-Password (RFC 2865 section 5.2).
     ///
     /// # Errors
     /// When the password or the packet gets too long.
@@ -74,13 +74,13 @@ impl<'b> Request<'b> {
         self.attributes.push(AttributeType::USER_PASSWORD, &hidden)
     }
 
-    /// Signs the request. Returns its octets, and what the client needs to recognise the reply.
+    /// Signs the request. Returns its bytes, and what the client needs to recognise the reply.
     pub fn sign(self, secret: &Secret) -> (&'b [u8], SentRequest) {
         let Self { attributes, code, identifier, authenticator } = self;
         let is_digested = code == Code::AccountingRequest;
         let bytes = attributes.finish(secret, is_digested);
         // The signature has changed the authenticator field, and in RADIUS/1.1 also the identifier.
-        // The reply depends on the octets that are sent, so they are read again.
+        // The reply depends on the bytes that are sent, so they are read again.
         let (identifier, authenticator) = Packet::parse(bytes)
             .map_or((identifier, authenticator), |sent| (sent.identifier, sent.authenticator));
         (bytes, SentRequest { code, identifier, authenticator })
@@ -108,7 +108,7 @@ pub enum MessageAuthenticatorRule {
     Optional,
 }
 
-/// Why octets are not the reply to a request. The client continues to wait (RFC 2865 section 3).
+/// Why bytes are not the reply to a request. The client continues to wait (RFC 2865 section 3).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum ReplyError {
     /// Not a RADIUS packet.
@@ -208,7 +208,7 @@ mod tests {
         Secret::new(b"xyzzy5461").expect("not empty")
     }
 
-    /// RFC 2865 section 7.1, octet by octet.
+    /// RFC 2865 section 7.1, byte by byte.
     #[test]
     fn the_request_of_the_rfc_is_built() {
         let authenticator = 0x0f40_3f94_7397_8057_bd83_d5cb_98f4_227a_u128.to_be_bytes();
@@ -220,7 +220,7 @@ mod tests {
         request.attributes.push_ipv4(AttributeType::NAS_IP_ADDRESS, address).expect("fits");
         request.attributes.push_u32(AttributeType::NAS_PORT, 3).expect("fits");
         let (bytes, sent) = request.sign(&secret());
-        let hex: String = bytes.iter().map(|octet| format!("{octet:02x}")).collect();
+        let hex: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
         assert!(include_str!("testdata/rfc.txt").contains(&hex));
         let code = Code::AccessRequest;
         assert_eq!(sent, SentRequest { code, identifier: 0, authenticator });
@@ -247,7 +247,7 @@ mod tests {
         let sent = |code| SentRequest { code, identifier: 0, authenticator: [0; 16] };
         let answers = |request| {
             let sent = sent(request);
-            (0..=255u8).filter(|&octet| sent.is_answered_by(octet.into())).collect::<Vec<_>>()
+            (0..=255u8).filter(|&byte| sent.is_answered_by(byte.into())).collect::<Vec<_>>()
         };
         assert_eq!(answers(Code::AccessRequest), [2, 3, 11]);
         assert_eq!(answers(Code::StatusServer), [2, 5]);

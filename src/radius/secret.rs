@@ -2,7 +2,7 @@
 //!
 //! RADIUS signs and hides with the shared secret. The first two blocks of an HMAC depend only on
 //! the key, so they are computed once here, and not for each packet. The secret is never printed,
-//! and its octets are wiped when it is dropped.
+//! and its bytes are wiped when it is dropped.
 //!
 //! RADIUS/1.1 (RFC 9765) has no secret. It signs and hides nothing, because TLS protects the whole
 //! connection. The codec always takes a [`Secret`], which says whether there is one.
@@ -16,49 +16,49 @@ use zeroize::Zeroizing;
 /// Octets of an MD5 digest: of an authenticator, of a Message-Authenticator, of a password block.
 pub const DIGEST_BYTES: usize = 16;
 
-/// A shared secret of at least one octet (RFC 2865 section 3), or the statement that there is none,
+/// A shared secret of at least one byte (RFC 2865 section 3), or the statement that there is none,
 /// as in RADIUS/1.1.
 #[derive(Clone)]
 pub struct Secret(Option<Key>);
 
-/// The octets of a shared secret, for code that signs and hides.
+/// The bytes of a shared secret, for code that signs and hides.
 #[derive(Clone)]
 pub(super) struct Key {
-    octets: Zeroizing<Box<[u8]>>,
+    bytes: Zeroizing<Box<[u8]>>,
     keyed: Hmac<Md5>,
 }
 
 /// An empty secret would let anybody sign; RFC 2865 section 3 forbids it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SecretError {
-    /// There are no octets.
+    /// There are no bytes.
     #[error("the shared secret is empty")]
     Empty,
 }
 
 impl Secret {
-    /// Prepares `octets` as a shared secret.
+    /// Prepares `bytes` as a shared secret.
     ///
     /// # Errors
     /// [`SecretError::Empty`] when there are none.
-    pub fn new(octets: &[u8]) -> Result<Self, SecretError> {
-        if octets.is_empty() {
+    pub fn new(bytes: &[u8]) -> Result<Self, SecretError> {
+        if bytes.is_empty() {
             return Err(SecretError::Empty);
         }
         // An HMAC key may have any length, so this cannot fail. The type allows an error all the
         // same, and the code must not panic.
-        let keyed = Hmac::new_from_slice(octets).map_err(|_| SecretError::Empty)?;
-        Ok(Self(Some(Key { octets: Zeroizing::new(octets.into()), keyed })))
+        let keyed = Hmac::new_from_slice(bytes).map_err(|_| SecretError::Empty)?;
+        Ok(Self(Some(Key { bytes: Zeroizing::new(bytes.into()), keyed })))
     }
 
     /// The secret of historic RADIUS over TLS, which is the same for all (RFC 6614 section 2.3).
     pub fn of_radsec() -> Self {
-        const OCTETS: &[u8; 6] = b"radsec";
+        const BYTES: &[u8; 6] = b"radsec";
         // An HMAC pads its key with zeros to the length of a block (RFC 2104 section 2).
         let mut block = [0; 64];
-        block.iter_mut().zip(OCTETS).for_each(|(to, from)| *to = *from);
-        let octets = Zeroizing::new(OCTETS.as_slice().into());
-        Self(Some(Key { octets, keyed: Hmac::new(&block.into()) }))
+        block.iter_mut().zip(BYTES).for_each(|(to, from)| *to = *from);
+        let bytes = Zeroizing::new(BYTES.as_slice().into());
+        Self(Some(Key { bytes, keyed: Hmac::new(&block.into()) }))
     }
 
     /// The statement that there is no secret. Only for connections whose TLS handshake has chosen
@@ -94,14 +94,14 @@ impl Key {
         for part in parts {
             md5.update(part);
         }
-        md5.update(&self.octets[..]);
+        md5.update(&self.bytes[..]);
         md5.finalize().into()
     }
 
     /// MD5 of the secret, followed by `part` (RFC 2865 section 5.2).
     pub(super) fn md5_prefixed(&self, part: &[u8]) -> [u8; DIGEST_BYTES] {
         let mut md5 = Md5::new();
-        md5.update(&self.octets[..]);
+        md5.update(&self.bytes[..]);
         md5.update(part);
         md5.finalize().into()
     }
@@ -141,7 +141,7 @@ mod tests {
     /// RFC 2202 section 2, cases 2 and 6: a short key, and a key longer than a block.
     #[test]
     fn hmac_md5_matches_rfc_2202() {
-        let key = |octets: &[u8]| Secret::new(octets).expect("not empty").0.expect("a key");
+        let key = |bytes: &[u8]| Secret::new(bytes).expect("not empty").0.expect("a key");
         let short = key(b"Jefe");
         assert_eq!(
             short.hmac_md5(&[b"what do ya want ", b"for nothing?"]),

@@ -15,7 +15,7 @@ pub const PROTOCOLS: [&[u8]; 2] = [VERSION_1_1, b"radius/1.0"];
 /// RADIUS/1.1.
 pub const VERSION_1_1: &[u8] = b"radius/1.1";
 
-/// When many packets wait, about this many octets are written at once.
+/// When many packets wait, about this many bytes are written at once.
 const WRITE_BYTES: usize = 32 * 1024;
 
 /// Why no more packets can be read from a connection.
@@ -57,29 +57,29 @@ pub async fn read_packet(
 /// packets wait, it writes several at once.
 ///
 /// # Errors
-/// When the other end has closed the connection, or does not read for `patience`. The packets that
+/// When the other end has closed the connection, or does not read for `timeout`. The packets that
 /// still wait are lost.
 pub async fn write_packets<P: AsRef<[u8]>>(
     mut stream: impl AsyncWrite + Unpin,
     mut packets: mpsc::Receiver<P>,
-    patience: Duration,
+    timeout: Duration,
 ) -> io::Result<()> {
-    let mut octets = Vec::new();
+    let mut bytes = Vec::new();
     while let Some(packet) = packets.recv().await {
-        octets.clear();
-        octets.extend_from_slice(packet.as_ref());
-        while octets.len() < WRITE_BYTES
+        bytes.clear();
+        bytes.extend_from_slice(packet.as_ref());
+        while bytes.len() < WRITE_BYTES
             && let Ok(packet) = packets.try_recv()
         {
-            octets.extend_from_slice(packet.as_ref());
+            bytes.extend_from_slice(packet.as_ref());
         }
         let write = async {
-            stream.write_all(&octets).await?;
+            stream.write_all(&bytes).await?;
             stream.flush().await
         };
-        tokio::time::timeout(patience, write).await??;
+        tokio::time::timeout(timeout, write).await??;
     }
-    tokio::time::timeout(patience, stream.shutdown()).await?
+    tokio::time::timeout(timeout, stream.shutdown()).await?
 }
 
 #[cfg(test)]
@@ -90,11 +90,11 @@ mod tests {
     use crate::packet::Packet;
 
     /// All packets of a stream, and how it has ended.
-    fn read(mut octets: &[u8]) -> (Vec<Vec<u8>>, Result<(), StreamError>) {
+    fn read(mut bytes: &[u8]) -> (Vec<Vec<u8>>, Result<(), StreamError>) {
         let runtime = tokio::runtime::Builder::new_current_thread().build().expect("a runtime");
         let (mut packets, mut packet) = (Vec::new(), Vec::new());
         loop {
-            match runtime.block_on(read_packet(&mut octets, &mut packet)) {
+            match runtime.block_on(read_packet(&mut bytes, &mut packet)) {
                 Ok(true) => packets.push(packet.clone()),
                 Ok(false) => return (packets, Ok(())),
                 Err(error) => return (packets, Err(error)),
@@ -102,9 +102,9 @@ mod tests {
         }
     }
 
-    fn packet(octets: &[u8]) -> Vec<u8> {
-        let length = (octets.len() + 20) as u16;
-        [&[1, 7], &length.to_be_bytes()[..], &[3; 16], octets].concat()
+    fn packet(bytes: &[u8]) -> Vec<u8> {
+        let length = (bytes.len() + 20) as u16;
+        [&[1, 7], &length.to_be_bytes()[..], &[3; 16], bytes].concat()
     }
 
     proptest! {
@@ -123,10 +123,10 @@ mod tests {
 
         #[test]
         fn rubbish_ends_a_stream_and_nothing_else(
-            octets in prop::collection::vec(any::<u8>(), 0..9000),
+            bytes in prop::collection::vec(any::<u8>(), 0..9000),
         ) {
-            let (found, _) = read(&octets);
-            prop_assert!(found.concat().len() <= octets.len());
+            let (found, _) = read(&bytes);
+            prop_assert!(found.concat().len() <= bytes.len());
             for one in found {
                 let _ = Packet::parse(&one);
             }

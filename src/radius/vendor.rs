@@ -8,7 +8,7 @@ use super::packet::Packet;
 
 /// Octets before the vendor's own data.
 pub const VENDOR_ID_BYTES: usize = 4;
-/// Longest value of a single sub-attribute, in octets: 253 without the vendor's number and the
+/// Longest value of a single sub-attribute, in bytes: 253 without the vendor's number and the
 /// sub-attribute's own header.
 pub const VENDOR_VALUE_BYTES_MAX: usize = 247;
 /// Largest number of a vendor: it has 24 bits.
@@ -21,7 +21,7 @@ pub const VENDOR_MICROSOFT: u32 = 311;
 pub struct VendorSpecific<'a> {
     /// The vendor's SMI private enterprise number.
     pub vendor: u32,
-    /// The rest of the value, in the vendor's own format. At most 249 octets in a packet.
+    /// The rest of the value, in the vendor's own format. At most 249 bytes in a packet.
     pub data: &'a [u8],
 }
 
@@ -32,7 +32,7 @@ impl<'a> VendorSpecific<'a> {
         Some(Self { vendor: u32::from_be_bytes(*vendor), data })
     }
 
-    /// The sub-attributes, each with the vendor's own type and 0 to 247 octets of value. `None` if
+    /// The sub-attributes, each with the vendor's own type and 0 to 247 bytes of value. `None` if
     /// the data do not consist of sub-attributes from end to end. Vendors may use another format.
     pub fn sub_attributes(self) -> Option<impl Iterator<Item = SubAttribute<'a>> + Clone> {
         Walk(self.data)
@@ -64,7 +64,7 @@ pub fn microsoft_in<'a>(
 impl std::fmt::Debug for VendorSpecific<'_> {
     /// Vendor and length only: the data may be a key.
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(formatter, "vendor {} ({} octets)", self.vendor, self.data.len())
+        write!(formatter, "vendor {} ({} bytes)", self.vendor, self.data.len())
     }
 }
 
@@ -86,7 +86,7 @@ impl<'a> From<Attribute<'a>> for SubAttribute<'a> {
 impl std::fmt::Debug for SubAttribute<'_> {
     /// Type and length only: the value may be a key.
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(formatter, "{}({} octets)", self.kind, self.value.len())
+        write!(formatter, "{}({} bytes)", self.kind, self.value.len())
     }
 }
 
@@ -124,6 +124,6 @@ mod tests {
     fn debug_output_holds_no_value() {
         let vendor = VendorSpecific { vendor: 311, data: b"\x01\x04ky" };
         let sub = SubAttribute { kind: 1, value: b"ky" };
-        assert_eq!(format!("{vendor:?} {sub:?}"), "vendor 311 (4 octets) 1(2 octets)");
+        assert_eq!(format!("{vendor:?} {sub:?}"), "vendor 311 (4 bytes) 1(2 bytes)");
     }
 }

@@ -2,16 +2,16 @@
 //! mark them with `encrypt=2`.
 //!
 //! A proxy must hide them anew for its client. Between the two hops, [`super::relay`] keeps each of
-//! them in the clear, in an attribute of its own. Marks in the highest octet of the vendor's number
-//! say that it must be hidden. In packets, this octet is zero (RFC 2865 section 5.26).
+//! them in the clear, in an attribute of its own. Marks in the highest byte of the vendor's number
+//! say that it must be hidden. In packets, this byte is zero (RFC 2865 section 5.26).
 
 use std::collections::BTreeMap;
 
 use zeroize::Zeroizing;
 
-use super::hidden::{self, HiddenError, SALT_BYTES};
 use super::packet::Authenticator;
 use super::relay::push_vendor;
+use super::salt_encryption::{self, HiddenError, SALT_BYTES};
 use super::secret::Secret;
 use super::vendor::{VENDOR_NUMBER_MAX, VendorSpecific};
 
@@ -51,8 +51,8 @@ impl VendorSecrets {
                 Some(true) => one.value.split_at_checked(1).unwrap_or_default(),
                 Some(false) | None => (&[][..], one.value),
             };
-            let revealed =
-                has_tag(one.kind).map(|_| hidden::reveal(hidden, secret, request_authenticator));
+            let revealed = has_tag(one.kind)
+                .map(|_| salt_encryption::reveal(hidden, secret, request_authenticator));
             match revealed {
                 Some(Ok(clear)) => {
                     let mark = if tag.is_empty() { HIDDEN } else { HIDDEN | TAGGED };
@@ -85,9 +85,9 @@ pub(super) fn hide(
         return None;
     }
     let one = specific.sub_attributes()?.next()?;
-    let tag_octets = usize::from(specific.vendor & TAGGED != 0);
-    let (tag, clear) = one.value.split_at_checked(tag_octets)?;
-    let hidden = hidden::hide(clear, salt(), secret, request_authenticator);
+    let tag_bytes = usize::from(specific.vendor & TAGGED != 0);
+    let (tag, clear) = one.value.split_at_checked(tag_bytes)?;
+    let hidden = salt_encryption::hide(clear, salt(), secret, request_authenticator);
     Some(hidden.map(|hidden| HiddenAnew {
         vendor: specific.vendor & VENDOR_NUMBER_MAX,
         kind: one.kind,

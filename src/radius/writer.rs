@@ -17,23 +17,23 @@ use super::vendor::VENDOR_VALUE_BYTES_MAX;
 const IDENTIFIER_OFFSET: usize = 1;
 const LENGTH_OFFSET: usize = 2;
 const AUTHENTICATOR_OFFSET: usize = 4;
-/// Message-Authenticator is always the first attribute. So the digest covers octets that depend on
-/// the secret before any octet that an attacker may choose (the countermeasure to CVE-2024-3596).
+/// Message-Authenticator is always the first attribute. So the digest covers bytes that depend on
+/// the secret before any byte that an attacker may choose (the countermeasure to CVE-2024-3596).
 const MESSAGE_AUTHENTICATOR_OFFSET: usize = HEADER_BYTES + ATTRIBUTE_HEADER_BYTES;
 
 /// Why a packet cannot be built.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BuildError {
     /// A value does not fit into one attribute.
-    #[error("{length} octets do not fit into one {kind}")]
+    #[error("{length} bytes do not fit into one {kind}")]
     AttributeTooLong {
         /// The attribute.
         kind: AttributeType,
         /// Octets of the value.
         length: usize,
     },
-    /// The packet would exceed 4096 octets.
-    #[error("the packet would be longer than 4096 octets")]
+    /// The packet would exceed 4096 bytes.
+    #[error("the packet would be longer than 4096 bytes")]
     PacketTooLong,
     /// An attribute that the builder itself writes: Message-Authenticator, and in a reply
     /// Proxy-State.
@@ -75,7 +75,7 @@ impl<'b> AttributeWriter<'b> {
         Self { buffer, is_reply, is_signed }
     }
 
-    /// Appends one attribute with 0 to 253 octets of value.
+    /// Appends one attribute with 0 to 253 bytes of value.
     ///
     /// # Errors
     /// When the value or the packet gets too long, or the builder writes this type itself; then
@@ -105,7 +105,7 @@ impl<'b> AttributeWriter<'b> {
         self.push(kind, &value.octets())
     }
 
-    /// Appends text as one attribute or, when it is longer than 253 octets, as several that are
+    /// Appends text as one attribute or, when it is longer than 253 bytes, as several that are
     /// each whole UTF-8 (Reply-Message, RFC 2865 section 5.18). Empty text is left out, because an
     /// empty attribute of type text must not be sent (RFC 2865 section 5).
     ///
@@ -121,7 +121,7 @@ impl<'b> AttributeWriter<'b> {
         Ok(())
     }
 
-    /// Appends a value as one attribute or, if it is longer than 253 octets, as several
+    /// Appends a value as one attribute or, if it is longer than 253 bytes, as several
     /// (EAP-Message, RFC 3579 section 3.1).
     ///
     /// # Errors
@@ -133,7 +133,7 @@ impl<'b> AttributeWriter<'b> {
         value.chunks(ATTRIBUTE_VALUE_BYTES_MAX).try_for_each(|part| self.push(kind, part))
     }
 
-    /// Appends one Vendor-Specific attribute with one sub-attribute of 0 to 247 octets (RFC 2865
+    /// Appends one Vendor-Specific attribute with one sub-attribute of 0 to 247 bytes (RFC 2865
     /// section 5.26).
     ///
     /// # Errors
@@ -157,19 +157,19 @@ impl<'b> AttributeWriter<'b> {
         parts: &[&[u8]],
     ) -> Result<(), BuildError> {
         let length = parts.iter().map(|part| part.len()).sum::<usize>();
-        let octet = u8::try_from(length + ATTRIBUTE_HEADER_BYTES)
+        let byte = u8::try_from(length + ATTRIBUTE_HEADER_BYTES)
             .map_err(|_| BuildError::AttributeTooLong { kind, length })?;
-        if self.buffer.len() + usize::from(octet) > PACKET_BYTES_MAX {
+        if self.buffer.len() + usize::from(byte) > PACKET_BYTES_MAX {
             return Err(BuildError::PacketTooLong);
         }
-        self.buffer.extend_from_slice(&[kind.0, octet]);
+        self.buffer.extend_from_slice(&[kind.0, byte]);
         for part in parts {
             self.buffer.extend_from_slice(part);
         }
         Ok(())
     }
 
-    /// Completes the packet and returns its octets. In RADIUS/1.1, the place for the
+    /// Completes the packet and returns its bytes. In RADIUS/1.1, the place for the
     /// Message-Authenticator is removed again.
     ///
     /// First it computes the Message-Authenticator, with the authenticator field as [`Self::start`]
@@ -181,11 +181,11 @@ impl<'b> AttributeWriter<'b> {
         if is_signed && secret.is_of_version_1_1() {
             buffer.drain(HEADER_BYTES..MESSAGE_AUTHENTICATOR_OFFSET + DIGEST_BYTES);
         }
-        // `push_any` keeps the packet at 4096 octets, so the length fits.
+        // `push_any` keeps the packet at 4096 bytes, so the length fits.
         let length = buffer.len() as u16;
         patch(buffer, LENGTH_OFFSET, &length.to_be_bytes());
         let Some(key) = secret.key() else {
-            // The token stays. The identifier and the octets after the token must be zero (RFC 9765
+            // The token stays. The identifier and the bytes after the token must be zero (RFC 9765
             // section 4.1).
             patch(buffer, IDENTIFIER_OFFSET, &[0]);
             patch(
@@ -210,7 +210,7 @@ impl<'b> AttributeWriter<'b> {
     }
 }
 
-/// Replaces the octets at `offset`, which [`AttributeWriter::start`] has laid out.
+/// Replaces the bytes at `offset`, which [`AttributeWriter::start`] has laid out.
 fn patch<const N: usize>(buffer: &mut [u8], offset: usize, value: &[u8; N]) {
     let place = buffer.get_mut(offset..).and_then(|rest| rest.first_chunk_mut::<N>());
     debug_assert!(place.is_some(), "the field lies within the packet");
@@ -246,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn a_value_has_at_most_253_octets() {
+    fn a_value_has_at_most_253_bytes() {
         let (bytes, outcome) = written(|writer| writer.push(KIND, &[1; 253]));
         assert_eq!((outcome, values(&bytes)), (Ok(()), vec![vec![1; 253]]));
         let (bytes, outcome) = written(|writer| writer.push(KIND, &[1; 254]));
@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn a_packet_has_at_most_4096_octets() {
+    fn a_packet_has_at_most_4096_bytes() {
         // 20 of header, 18 of Message-Authenticator, 15 times 255 leave 233.
         let fill = |writer: &mut AttributeWriter<'_>, last: usize| {
             for _ in 0..15 {
@@ -300,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn a_vendor_value_has_at_most_247_octets() {
+    fn a_vendor_value_has_at_most_247_bytes() {
         let (bytes, outcome) = written(|writer| writer.push_vendor(311, 26, &[5; 247]));
         outcome.expect("fits");
         let value = values(&bytes).concat();

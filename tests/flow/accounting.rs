@@ -10,26 +10,26 @@ use watchword_radius::request::{MessageAuthenticatorRule, Request, SentRequest};
 use crate::harness::{Nas, Outcome as _, Question, Scene, flow, text, texts};
 
 /// How long a client waits for an answer.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 /// Values of Acct-Status-Type (RFC 2866 section 5.1).
 const START: u32 = 1;
 const STOP: u32 = 2;
 
 /// A report of `vpn` about a session.
 fn about_session(vpn: &Nas, status: u32) -> (Vec<u8>, SentRequest) {
-    let mut octets = Vec::new();
-    let mut request = Request::accounting(&mut octets, vpn.next_identifier(), [0; 16]);
+    let mut bytes = Vec::new();
+    let mut request = Request::accounting(&mut bytes, vpn.next_identifier(), [0; 16]);
     let attributes = &mut request.attributes;
     attributes.push_u32(AttributeType::ACCT_STATUS_TYPE, status).expect("fits");
     attributes.push_text(AttributeType::ACCT_SESSION_ID, "0002").expect("fits");
     let (_, sent) = request.sign(vpn.secret());
-    (octets, sent)
+    (bytes, sent)
 }
 
 /// Waits until the node acknowledges the report.
-async fn acknowledged(vpn: &Nas, (octets, sent): &(Vec<u8>, SentRequest)) {
-    vpn.send_octets(octets);
-    let reply = vpn.receive_octets(PATIENCE, sent.identifier).await.expect("an answer comes");
+async fn acknowledged(vpn: &Nas, (bytes, sent): &(Vec<u8>, SentRequest)) {
+    vpn.send_bytes(bytes);
+    let reply = vpn.receive_bytes(TIMEOUT, sent.identifier).await.expect("an answer comes");
     let reply = sent.verify_reply(&reply, vpn.secret(), MessageAuthenticatorRule::Optional);
     assert_eq!(reply.expect("it is authentic").code, Code::AccountingResponse);
 }
@@ -91,8 +91,8 @@ fn what_nobody_has_taken_is_not_acknowledged_and_the_next_server_is_told() {
         assert_eq!(counted(&at, "passed_on", "start"), 1);
         at.cut("corp");
         let (stop, _) = about_session(&vpn, STOP);
-        vpn.send_octets(&stop);
-        at.wait(PATIENCE).await;
+        vpn.send_bytes(&stop);
+        at.wait(TIMEOUT).await;
         vpn.assert_silence("nobody's taking it").await;
         assert_eq!(at.dropped("not_passed_on"), 1);
         assert_eq!(counted(&at, "passed_on", "stop"), 0);

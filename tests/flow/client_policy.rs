@@ -6,7 +6,7 @@ use watchword_admin::{
     RadiusChange,
 };
 use watchword_core::client::Requirement;
-use watchword_core::device::Contact;
+use watchword_core::user::device::Contact;
 use watchword_radius::attribute::AttributeType;
 use watchword_radius::packet::Code;
 

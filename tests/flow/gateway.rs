@@ -27,7 +27,7 @@ fn arabic(digits: &str) -> String {
 fn names_and_passwords_are_the_same_in_every_encoding() {
     flow(async |at| {
         let vpn = at.client_with("vpn", |it| it.second_factor = text("none")).await;
-        // These hashes are of the exact octets that were typed, like those of the first release.
+        // These hashes are of the exact bytes that were typed, like those of the first release.
         at.user("Müller").with_password("grün").await;
         at.user("mac").with_password("gru\u{308}n").await;
         let ask = async |name: &[u8], password: &[u8], is_signed: bool| {

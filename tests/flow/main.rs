@@ -18,21 +18,21 @@
 mod harness;
 
 mod accounting;
-mod again;
 mod challenge;
 mod client_policy;
-mod entries;
+mod combined_features;
 mod failover;
 mod gateway;
 mod history;
 mod lockout;
-mod meeting;
+mod log_flooding;
 mod mschap;
 mod phone;
 mod pin;
 mod portal;
-mod question;
 mod radius_reply;
-mod same_person;
+mod retry;
+mod security_question;
 mod tokens;
+mod user_names;
 mod users;

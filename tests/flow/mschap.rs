@@ -41,7 +41,7 @@ fn the_answer_to_a_response_comes_to_any_node_and_again() {
         let sent = vpn.sealed(&Question::login("alice", &alice.passcode(0)).answering(&asked));
         for node in [1, 2] {
             let vpn = vpn.at(node);
-            vpn.send_octets(&sent.bytes);
+            vpn.send_bytes(&sent.bytes);
             let accept = vpn.receive(&sent).await;
             assert_eq!(accept.code, Accepted);
             assert!(value(&said_here(&accept, &sent), MS_CHAP2_SUCCESS).is_some());

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use watchword_auth::Word;
-use watchword_core::device::Contact;
+use watchword_core::user::device::Contact;
 use watchword_radius::attribute::AttributeType;
 
 use crate::harness::{

@@ -3,7 +3,7 @@
 use watchword_admin::PinSpec;
 use watchword_auth::LoginQuestion;
 use watchword_core::client::PasscodeInput;
-use watchword_core::device::Contact;
+use watchword_core::user::device::Contact;
 
 use crate::harness::{
     Accepted, Nas, Outcome as _, Question, Rejected, Scene, User, approval, flow, flow_of_three,

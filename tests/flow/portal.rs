@@ -3,8 +3,8 @@
 use watchword_admin::{
     AccountEdit, Admin, AdminError, By, EnrolmentAnswer, EnrolmentSpec, InvitationSpec, SignIn,
 };
-use watchword_core::device::Contact;
-use watchword_sim::carrier::CARRIER;
+use watchword_core::user::device::Contact;
+use watchword_sim::provider::CARRIER;
 
 use crate::harness::{Outcome as _, flow, minutes, text};
 

@@ -74,7 +74,7 @@ fn what_a_directory_says_is_filtered_and_rules_follow_it() {
         let sent = vpn.sealed(&Question::login("alice", &typed(1)));
         for node in at.nodes() {
             let vpn = vpn.at(node.number());
-            vpn.send_octets(&sent.bytes);
+            vpn.send_bytes(&sent.bytes);
             let accept = vpn.receive(&sent).await;
             assert_eq!(told(&accept, AttributeType::CLASS), [&[1, 2, 3][..], &[9]]);
             assert_eq!(told(&accept, AttributeType::FILTER_ID), [b""; 0]);
@@ -94,7 +94,7 @@ fn what_cannot_be_said_or_filtered_is_refused() {
             (&["Attr-26.311.16=0x01"], "none that the protocol itself writes"),
             (&["User-Password=x"], "hidden under the shared secret in a way"),
             (&["Attr-11=0x"], "whole attributes that have a value"),
-            (&[&*long; 9], "no more than 2048 octets in all reply rules of one client"),
+            (&[&*long; 9], "no more than 2048 bytes in all reply rules of one client"),
         ] {
             let said = at.edit_client("vpn", |it| it.reply = texts(rules)).await.refused();
             assert!(said.contains(reason), "{said}");

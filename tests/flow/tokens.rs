@@ -5,7 +5,7 @@ use watchword_admin::{
     DeviceKind, DeviceSpec, ExportSpec, PhoneSpec, PskcSecret, RowOutcome, TokenRow, read_pskc,
     write_pskc,
 };
-use watchword_core::device::Contact;
+use watchword_core::user::device::Contact;
 
 use crate::harness::{Outcome as _, Scene, flow};
 

@@ -13,8 +13,8 @@ use serde_json::{Value, json};
 use watchword_base::clock;
 use watchword_radius::packet::Code;
 
+use crate::cluster::time::set_clock;
 use crate::harness::{Directory, Nas, Node, SECRET, in_namespaces, oathtool, run, watchword};
-use crate::time::set_clock;
 
 /// The lists that a node is asked for. `holds.json` has the answers of the release, in this order.
 const LISTINGS: [&[&str]; 7] = [
@@ -76,7 +76,7 @@ impl Release {
     /// nothing has expired yet, and the node trusts the clock.
     fn clock(&self) -> String {
         let backup = fs::read(self.path("backup")).expect("a backup");
-        let header = backup.split(|octet| *octet == b'\n').nth(1).expect("a header");
+        let header = backup.split(|byte| *byte == b'\n').nth(1).expect("a header");
         let header: Value = serde_json::from_slice(header).expect("JSON");
         let made = humantime::parse_rfc3339(header["created"].as_str().expect("a time"));
         let made = made.expect("a time").duration_since(UNIX_EPOCH).expect("after 1970");
@@ -172,8 +172,7 @@ fn log_in_with_the_old_token(node: &Node) {
 
 #[test]
 fn what_a_release_has_stored_is_there_and_stays_after_an_upgrade() {
-    let name = "released::what_a_release_has_stored_is_there_and_stays_after_an_upgrade";
-    in_namespaces(name, || {
+    in_namespaces(|| {
         for release in releases() {
             let clock = release.clock();
             let node = release.directory().serve_by(|command| set_clock(command, &clock));
@@ -192,7 +191,7 @@ fn what_a_release_has_stored_is_there_and_stays_after_an_upgrade() {
 
 #[test]
 fn what_a_release_has_backed_up_is_restored() {
-    in_namespaces("released::what_a_release_has_backed_up_is_restored", || {
+    in_namespaces(|| {
         for release in releases() {
             let (clock, directory) = (release.clock(), Directory::for_peers());
             let passphrase = release.text("backup.passphrase");

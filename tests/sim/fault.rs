@@ -7,10 +7,10 @@ use std::time::Duration;
 use fastrand::Rng;
 use turmoil::Sim;
 
-use crate::engineer::{Desk, Task};
 use crate::entropy;
 use crate::host::{Host, all_vote};
 use crate::link::{Harm, Links, Way, between, towards};
+use crate::membership_changes::{Desk, Task};
 use crate::scenario::{Fault, Scenario};
 use watchword_cluster::Role;
 

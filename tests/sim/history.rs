@@ -191,7 +191,7 @@ pub(crate) enum Typed {
     Nothing,
 }
 
-/// One request. All its copies have the same octets.
+/// One request. All its copies have the same bytes.
 #[derive(Clone, Debug)]
 pub(crate) struct Login {
     /// Number of the user.

@@ -27,14 +27,14 @@ use watchword_core::id::ClusterId;
 use watchword_delivery::Deliveries;
 use watchword_directory::Directories;
 use watchword_front_radius::RadiusConfig;
-use watchword_front_radius::exchange::{Endpoint, Exchanges, Received, Service};
+use watchword_front_radius::handler::{Endpoint, Exchanges, Received, Service};
 use watchword_keys::Keyring;
+use watchword_keys::config::KeySource;
 use watchword_keys::pki::{Authority, PrivateKey};
-use watchword_keys::source::KeySource;
 
+use crate::cluster_setup::cheap_hash;
 use crate::entropy;
 use crate::net::{SimulatedListener, SimulatedNet, dial};
-use crate::office::cheap_hash;
 
 /// The cluster's id.
 pub const CLUSTER: ClusterId = ClusterId([7; 16]);

@@ -20,25 +20,25 @@
 //!
 //! The modules with a link are public, because the tests in `tests/flow` use them, too.
 
-pub mod carrier;
-pub mod corp;
-mod deputy;
-mod engineer;
+mod administrator;
+mod app_users;
+mod archive_check;
+pub mod cluster_setup;
+pub mod directory;
 pub mod entropy;
 mod fault;
 mod history;
 pub mod host;
 mod invariant;
 mod link;
+mod membership_changes;
 mod nas;
 pub mod net;
 mod observe;
-pub mod office;
-mod operator;
 pub mod panics;
-mod people;
 pub mod phone;
-mod record;
+pub mod provider;
+mod role_changes;
 mod scenario;
 pub mod seeds;
 mod world;

@@ -15,7 +15,7 @@ use watchword_radius::packet::Code;
 use watchword_radius::request::{MessageAuthenticatorRule, Request, SentRequest};
 use watchword_radius::secret::Secret;
 
-use crate::corp;
+use crate::directory;
 use crate::history::{Class, Event, Login, Person, SharedHistory, Typed};
 use crate::host::{Host, RADIUS};
 use crate::scenario::{CHALLENGE_SECONDS, CLOCK_ERROR_SECONDS_MAX};
@@ -303,7 +303,7 @@ impl Nas {
             let mut history = self.history.borrow_mut();
             let one = &mut history.people[choice.person];
             let (number, password) = one.password_once();
-            let name = self.random.borrow_mut().choice(corp::spellings(&one.name));
+            let name = self.random.borrow_mut().choice(directory::spellings(&one.name));
             (number, password, name.unwrap_or_default())
         };
         let Some(mut sent) = self.prepare(login(Typed::Nothing), &name, &password, None) else {

@@ -8,8 +8,8 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use turmoil::Builder;
 use turmoil::net::{TcpListener, TcpStream};
-use watchword_base::wire::{Dial, Wire};
-use watchword_cluster::net::{BoxedStream, Listener, Net};
+use watchword_base::connect::{Dial, Wire};
+use watchword_cluster::peer::socket::{BoxedStream, Listener, Net};
 
 /// Builds a network in which a message takes up to `latency`, and which moves on by `tick` at a
 /// time.

@@ -18,11 +18,11 @@ use watchword_auth::{
 use watchword_base::clock;
 use watchword_core::id::{ChallengeId, DeviceId};
 
-use crate::carrier::{APP_URL, APPS, CARRIER, PASSWORD};
 use crate::host::{Handles, Host};
+use crate::provider::{APP_URL, APPS, CARRIER, PASSWORD};
 
 /// How long a phone waits for an answer.
-const PATIENCE: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The login that a call is about, as in the provider's address: a challenge and a telephone.
 pub type Call = (ChallengeId, DeviceId);
@@ -122,7 +122,7 @@ impl Phone {
             let asked = node.logins.login_questions(device, time, &signature, Duration::ZERO);
             asked.await
         });
-        timeout(PATIENCE, asked).await.ok().flatten().and_then(Result::ok).unwrap_or_default()
+        timeout(TIMEOUT, asked).await.ok().flatten().and_then(Result::ok).unwrap_or_default()
     }
 
     /// Answers a login at `host`. `None`: the node does not reply.
@@ -142,7 +142,7 @@ impl Phone {
                 node.logins.answer_login(device, challenge, word, number, pin, &signature);
             answered.await
         });
-        timeout(PATIENCE, answered).await.ok().flatten()
+        timeout(TIMEOUT, answered).await.ok().flatten()
     }
 }
 
@@ -163,7 +163,7 @@ pub async fn hear(
         let news = ProviderNews { path: &path, fields: &fields, signature: &signature };
         node.logins.next_voice(challenge, device, turn, &news).await
     });
-    timeout(PATIENCE, said).await.ok().flatten()?.ok()
+    timeout(TIMEOUT, said).await.ok().flatten()?.ok()
 }
 
 /// Reports to `host`, as the provider, how a call ended. `None`: the node does not reply.
@@ -179,7 +179,7 @@ pub async fn tell_of_call(
         let news = ProviderNews { path: &path, fields: &fields, signature: &signature };
         node.logins.end_call(challenge, device, &news).await
     });
-    timeout(PATIENCE, told).await.ok().flatten()
+    timeout(TIMEOUT, told).await.ok().flatten()
 }
 
 /// Returns the turn that the provider must send back with the next keys. `None`: the call ends.
@@ -200,7 +200,7 @@ pub async fn tell_of_text(
         let news = ProviderNews { path, fields: &fields, signature: &signature };
         node.logins.take_text(&news).await
     });
-    timeout(PATIENCE, told).await.ok().flatten()
+    timeout(TIMEOUT, told).await.ok().flatten()
 }
 
 /// Signs a report as the provider does: over the address and all fields, sorted.

@@ -16,7 +16,7 @@ use crate::scenario::{Fault, Scenario};
 use crate::world;
 
 /// The longest time for a seed, by a real clock. Usually it takes some seconds.
-const PATIENCE: Duration = Duration::from_secs(300);
+const TIMEOUT: Duration = Duration::from_secs(300);
 /// The beginning of the line with the counts that can be added up.
 const COUNTS: &str = "counts ";
 /// In a run of at least this many seeds, each fault must occur.
@@ -34,7 +34,7 @@ pub fn one(seed: u64, ticks: u64, log: &str, trace: Option<&Path>) -> anyhow::Re
     let (_running, ended) = mpsc::channel::<()>();
     thread::spawn(move || {
         // A tick that never ends is a defect, too.
-        if ended.recv_timeout(PATIENCE) == Err(RecvTimeoutError::Timeout) {
+        if ended.recv_timeout(TIMEOUT) == Err(RecvTimeoutError::Timeout) {
             eprintln!("sim: seed {seed} does not end; to see it again: {}", again(seed, ticks));
             exit(1);
         }

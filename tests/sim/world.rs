@@ -17,23 +17,23 @@ use watchword_cluster::Role;
 use watchword_core::node::FOUNDER;
 use watchword_radius::packet::Code;
 
-use crate::carrier::{self, CARRIER};
-use crate::corp::{self, CORP};
-use crate::deputy;
-use crate::engineer::{self, Desk, Hand, Task};
+use crate::administrator::{OPERATORS, Operator, populate};
+use crate::app_users;
+use crate::archive_check;
+use crate::cluster_setup::Office;
+use crate::directory::{self, CORP};
 use crate::entropy;
 use crate::fault::Nemesis;
 use crate::history::{Class, End, Event, Login, SharedHistory};
 use crate::host::{Host, all_vote, software};
 use crate::invariant::{self, Invariant, Moment};
+use crate::membership_changes::{self, Desk, Hand, Task};
 use crate::nas::{Manner, Nas, Orders};
 use crate::net::network;
 use crate::observe::{Observer, Seen};
-use crate::office::Office;
-use crate::operator::{OPERATORS, Operator, populate};
 use crate::panics;
-use crate::people;
-use crate::record;
+use crate::provider::{self, CARRIER};
+use crate::role_changes;
 use crate::scenario::{Fault, Scenario, TICK};
 
 /// The longest time for creating the cluster.
@@ -231,20 +231,20 @@ impl World<'_> {
         let seed = scenario.seed ^ 0x7068;
         sim.host("phones", move || {
             let (hosts, history, orders) = shared.clone();
-            people::run(hosts, history, orders, seed)
+            app_users::run(hosts, history, orders, seed)
         });
         let shared = (hosts.clone(), orders.clone());
         let seed = scenario.seed ^ 0x6465;
         sim.host("deputy", move || {
             let (hosts, orders) = shared.clone();
-            deputy::run(hosts, orders, seed)
+            role_changes::run(hosts, orders, seed)
         });
         let (reached, badge) = (history.clone(), office.badge()?);
         let (shown, same) = (history.clone(), badge.clone());
-        sim.host(CORP, move || corp::run(same.clone(), corp::takes_once(shown.clone())));
+        sim.host(CORP, move || directory::run(same.clone(), directory::takes_once(shown.clone())));
         let seed = scenario.seed ^ 0x7478;
         sim.host(CARRIER, move || {
-            carrier::run(badge.clone(), people::porter(reached.clone(), seed))
+            provider::run(badge.clone(), app_users::porter(reached.clone(), seed))
         });
         let (shared, done) = ((hosts.clone(), history.clone(), desk.clone()), is_set_up.clone());
         let scenario = scenario.clone();
@@ -261,7 +261,7 @@ impl World<'_> {
                     populate(&scenario, founder, &addresses, (&history, badge)).await?;
                     desk.tasks.borrow_mut().extend((1..scenario.nodes).map(Task::Add));
                     done.set(true);
-                    engineer::work(&desk, &office, &hosts, scenario.seed).await
+                    membership_changes::work(&desk, &office, &hosts, scenario.seed).await
                 }
             }
         });
@@ -432,7 +432,7 @@ impl World<'_> {
         }
         for host in self.hosts.iter() {
             let running = host.running.borrow().as_ref().map(|node| node.cluster.clone());
-            running.as_ref().map_or(Ok(()), record::check)?;
+            running.as_ref().map_or(Ok(()), archive_check::check)?;
         }
         self.check(|invariant, moment| invariant.finish(moment))
     }

@@ -27,7 +27,7 @@ const CLOCK_READERS: &[(&str, &str)] = &[
     ("src/base/random.rs", "this is the one place"),
     ("cluster/src/tests/catch_up.rs", "it waits for other processes"),
     ("src/archive/examples/", "a benchmark measures"),
-    ("src/cli/bench/", "a load generator measures; nothing is decided by it"),
+    ("src/program/cli/bench/", "a load generator measures; nothing is decided by it"),
 ];
 
 #[test]
@@ -54,7 +54,7 @@ fn core_names_nothing_of_the_outside_world_and_nothing_that_differs_between_node
         let code = match file.name() {
             name if name == "core/src/mutant.rs" => file.code().replace("std::env::var(", ""),
             // serde has methods for floats, and asks for all of them. No record holds one.
-            name if name == "core/src/describe.rs" => {
+            name if name == "core/src/history/field_values.rs" => {
                 file.code().replace("serialize_f32: f32, serialize_f64: f64", "")
             }
             _ => file.code(),

@@ -32,7 +32,7 @@ use openraft::raft::WriteResult;
 use openraft::type_config::TypeConfigExt;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, oneshot};
-use watchword_core::codec::EncodeError;
+use watchword_core::format::codec::EncodeError;
 use watchword_core::limits::ENTRY_BYTES_MAX;
 use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command, Entry};
@@ -41,16 +41,16 @@ use route::BATCH_MAX;
 pub(crate) use route::Route;
 
 use crate::Cluster;
-use crate::logged::Logged;
-use crate::medium::Medium;
-use crate::runtime::{Instant, TypeConfig};
+use crate::log::encoded_command::Logged;
+use crate::log::medium::Medium;
+use crate::raft_types::{Instant, TypeConfig};
 
 /// Greatest size of all proposals under way, in bytes: some 27,000 logins.
 const IN_FLIGHT_MAX: usize = 32 * 1024 * 1024;
 /// Memory for a proposal besides its bytes.
 const PROPOSAL_OVERHEAD: usize = 1024;
 /// How long a proposal waits for a leader: a few elections.
-const LEADER_PATIENCE: Duration = Duration::from_secs(5);
+const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Why a proposal was not answered by `apply`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
@@ -160,7 +160,7 @@ impl Proposer {
     ) -> Result<oneshot::Receiver<Result<Proposed, ProposeError>>, ProposeError> {
         let ticket = self.enter(weight(&logged))?;
         let (answer, outcome) = oneshot::channel();
-        let deadline = TypeConfig::now() + LEADER_PATIENCE;
+        let deadline = TypeConfig::now() + LEADER_TIMEOUT;
         let waiting = Waiting { logged, deadline, answer, ticket };
         let stopped = || ProposeError::Stopped { reason: "it was shut down".to_owned() };
         self.queue.send(waiting).map_err(|_| stopped())?;
@@ -259,7 +259,7 @@ impl Cluster {
     /// clocks is wrong, and the survey finds out which.
     fn agrees(&self, sent: Timestamp, now: Timestamp) -> bool {
         let limit = u64::try_from(self.inner.survey.time.limit_ms()).unwrap_or(u64::MAX);
-        let waited = LEADER_PATIENCE.as_millis() as u64;
+        let waited = LEADER_TIMEOUT.as_millis() as u64;
         sent.ms_since(now) <= limit && now.ms_since(sent) <= limit.saturating_add(waited)
     }
 

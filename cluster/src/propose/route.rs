@@ -14,15 +14,15 @@ use watchword_core::time::Timestamp;
 use super::{
     BatchResult, Forwarded, ProposeError, Proposed, Waiting, checked, outcome, stop_reason,
 };
-use crate::contact::Contact;
-use crate::hand_over::Halt;
-use crate::logged::Logged;
-use crate::medium::Medium;
-use crate::network::{self, Network};
-use crate::runtime::{Instant, NodeId, Raft, TypeConfig};
+use crate::log::encoded_command::Logged;
+use crate::log::medium::Medium;
+use crate::member::health_poll::Survey;
+use crate::member::leader_contact::Contact;
+use crate::member::leader_transfer::Halt;
+use crate::peer::client::{self, Network};
+use crate::raft_types::{Instant, NodeId, Raft, TypeConfig};
 use crate::state_machine::View;
 use crate::status;
-use crate::survey::Survey;
 
 /// The next batch is sent while fewer proposals than this are under way. With few callers, nobody
 /// waits for two rounds. With many, a batch gathers while the one before is under way. For three
@@ -37,7 +37,7 @@ pub(super) const BATCH_MAX: usize = 1024;
 const BATCH_WEIGHT_MAX: usize = 2 * 1024 * 1024;
 
 /// How long a batch waits for its outcomes, and then for this node's own state to reach them.
-const ANSWER_PATIENCE: Duration = Duration::from_millis(2_500);
+const ANSWER_TIMEOUT: Duration = Duration::from_millis(2_500);
 /// Pause before a batch is routed again.
 const RETRY: Duration = Duration::from_millis(20);
 /// If a proposal was stamped longer ago than this, it gets a new stamp, in milliseconds. It has
@@ -171,7 +171,7 @@ impl Route {
         let reached = outcomes.iter().flatten().map(|proposed| proposed.index).max();
         let mut changes = self.view.changes();
         let caught_up = changes.wait_for(|applied| Some(*applied) >= reached);
-        if !matches!(TypeConfig::timeout(ANSWER_PATIENCE, caught_up).await, Ok(Ok(_))) {
+        if !matches!(TypeConfig::timeout(ANSWER_TIMEOUT, caught_up).await, Ok(Ok(_))) {
             // The outcome is known, but this node's own state does not show it yet.
             for outcome in outcomes.iter_mut().filter(|outcome| outcome.is_ok()) {
                 *outcome = Err(ProposeError::OutcomeUnknown);
@@ -187,11 +187,11 @@ impl Route {
         address: &str,
     ) -> Result<Vec<Result<Proposed, ProposeError>>, Unanswered> {
         let mut peer = self.network.peer(leader, address).ok_or(Unanswered::Unsent)?;
-        let request = network::frame(&entries).map_err(|_| Unanswered::Unsent)?;
-        let answer = TypeConfig::timeout(ANSWER_PATIENCE, peer.propose(request)).await;
+        let request = client::frame(&entries).map_err(|_| Unanswered::Unsent)?;
+        let answer = TypeConfig::timeout(ANSWER_TIMEOUT, peer.propose(request)).await;
         let answer = answer.map_err(|_| Unanswered::Unknown)?;
         let answer = answer.map_err(|status| unanswered(&status))?;
-        network::open(&answer.into_inner()).map_err(|_| Unanswered::Unknown)
+        client::open(&answer.into_inner()).map_err(|_| Unanswered::Unknown)
     }
 }
 
@@ -209,7 +209,7 @@ fn unanswered(status: &Status) -> Unanswered {
         status.code(),
         Code::PermissionDenied | Code::InvalidArgument | Code::FailedPrecondition
     );
-    if refused || network::is_unsent(status) { Unanswered::Unsent } else { Unanswered::Unknown }
+    if refused || client::is_unsent(status) { Unanswered::Unsent } else { Unanswered::Unknown }
 }
 
 /// Proposals that travel together. They hold the permit until they are answered.
@@ -322,7 +322,7 @@ fn stamped<'a>(
     let stamped = |logged: &Logged| {
         let time = logged.entry().time;
         let is_fresh = time.ms_since(now).max(now.ms_since(time)) <= STAMP_AGE_MS_MAX;
-        if is_fresh || Mutant::StampAtArrival.lives() {
+        if is_fresh || Mutant::StampAtArrival.is_active() {
             return Ok(logged.clone());
         }
         checked(logged.clone().restamped(now))
@@ -346,7 +346,7 @@ async fn outcomes(
         }
     };
     // Results that have not come by then are missing at the end.
-    drop(TypeConfig::timeout(ANSWER_PATIENCE, all).await);
+    drop(TypeConfig::timeout(ANSWER_TIMEOUT, all).await);
     outcomes
 }
 

@@ -9,10 +9,10 @@ use watchword_core::mutant::Mutant;
 use super::OpenError;
 use super::error::damaged;
 use super::records::Records;
-use crate::block::{self, Frame};
-use crate::medium::{Recovered, up_to_end};
-use crate::runtime::Vote;
-use crate::sidecar::Marks;
+use crate::log::block::{self, Frame};
+use crate::log::medium::{Recovered, up_to_end};
+use crate::log::sidecar::Marks;
+use crate::raft_types::Vote;
 
 /// Walks over the whole log: every block whole, no gap, terms that never go back.
 pub(super) fn scan_log(records: &Records, recovered: &mut Recovered) -> Result<(), OpenError> {
@@ -94,7 +94,7 @@ pub(super) fn scan_snapshot(records: &Records, recovered: &Recovered) -> Result<
 
 /// Compares the store with what this node has promised.
 pub(super) fn check_age(found: Marks, promised: Marks) -> Result<(), OpenError> {
-    if Mutant::AcceptRolledBack.lives() {
+    if Mutant::AcceptRolledBack.is_active() {
         return Ok(());
     }
     let text = |record: Option<String>| record.unwrap_or_else(|| "none".to_owned());

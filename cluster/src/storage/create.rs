@@ -12,10 +12,10 @@ use super::drive::Drive;
 use super::records::Records;
 use super::trees::Trees;
 use super::{DATABASE, Identity, OpenError, SIDECAR, STORE, lock};
-use crate::block::BlockWriter;
-use crate::contain::contain;
-use crate::runtime::{NodeId, RaftEntry};
-use crate::sidecar::{Marks, Sidecar};
+use crate::log::block::BlockWriter;
+use crate::log::catch_panic::contain;
+use crate::log::sidecar::{Marks, Sidecar};
+use crate::raft_types::{NodeId, RaftEntry};
 
 const UNFINISHED: &str = "raft.new";
 const ASIDE: &str = "raft.restore";

@@ -3,7 +3,7 @@
 use std::io;
 use std::path::PathBuf;
 
-use crate::runtime::NodeId;
+use crate::raft_types::NodeId;
 
 /// Why a store cannot be created or opened.
 #[derive(Debug, thiserror::Error)]

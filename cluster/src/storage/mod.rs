@@ -1,6 +1,6 @@
 //! The durable store: log, vote and snapshot in sled, the sidecar beside it.
 //!
-//! It does one thing at a time and knows no threads or futures; [`crate::disk`] decides what is
+//! It does one thing at a time and knows no threads or futures; [`crate::log::group_commit`] decides what is
 //! written together. DESIGN.md says what we rely on sled for, and what not. The rules kept here
 //! are:
 //!
@@ -36,7 +36,7 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use crate::runtime::{NodeId, Vote};
+use crate::raft_types::{NodeId, Vote};
 
 mod check;
 mod create;

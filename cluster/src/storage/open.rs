@@ -16,11 +16,11 @@ use super::{
     DATABASE, Identity, OpenError, SIDECAR, STORE, Storage, check, lock, outdated_marker,
     removed_marker,
 };
-use crate::contain::contain;
-use crate::medium::Recovered;
-use crate::probe::Probe;
-use crate::runtime::NodeId;
-use crate::sidecar::{Marks, Sidecar, SidecarError};
+use crate::log::catch_panic::contain;
+use crate::log::medium::Recovered;
+use crate::log::sidecar::{Marks, Sidecar, SidecarError};
+use crate::log::write_hook::Probe;
+use crate::raft_types::NodeId;
 
 /// Opens the store and checks every record in it.
 pub(crate) fn open(

@@ -4,9 +4,9 @@ use std::io;
 use std::sync::{Arc, PoisonError, RwLock};
 
 use super::records::Records;
-use crate::contain::contain;
-use crate::medium::SnapshotRecord;
-use crate::runtime::RaftEntry;
+use crate::log::catch_panic::contain;
+use crate::log::medium::SnapshotRecord;
+use crate::raft_types::RaftEntry;
 
 /// Reads the store while it is open. Clones share it.
 #[derive(Clone)]

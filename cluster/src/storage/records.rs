@@ -6,16 +6,16 @@ use std::io;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use watchword_core::codec;
+use watchword_core::format::codec;
 
 use super::OpenError;
 use super::database::Octets;
 use super::error::damaged;
 use super::trees::{Batch, Pair, Tree, Trees};
-use crate::block::{self, BlockWriter};
-use crate::medium::SnapshotRecord;
-use crate::record;
-use crate::runtime::RaftEntry;
+use crate::log::block::{self, BlockWriter};
+use crate::log::checksum;
+use crate::log::medium::SnapshotRecord;
+use crate::raft_types::RaftEntry;
 
 /// Memory that decoding a small record may claim.
 const RECORD_MEMORY_MAX: usize = 1024 * 1024;
@@ -45,7 +45,7 @@ impl Records {
     /// Replaces the record of this name.
     pub(super) fn put_record<T: Serialize>(&self, name: &str, value: &T) -> io::Result<()> {
         let bytes = codec::encode(value).map_err(io::Error::other)?;
-        self.0.put(Tree::Meta, name.as_bytes(), record::seal(&bytes))
+        self.0.put(Tree::Meta, name.as_bytes(), checksum::seal(&bytes))
     }
 
     /// Reads the record of this name.
@@ -139,14 +139,14 @@ impl Records {
 
     /// Files one piece of a snapshot.
     pub(super) fn put_chunk(&self, generation: u64, number: u32, chunk: &[u8]) -> io::Result<()> {
-        self.0.put(Tree::Snapshots, &chunk_key(generation, number), record::seal(chunk))
+        self.0.put(Tree::Snapshots, &chunk_key(generation, number), checksum::seal(chunk))
     }
 
     /// Reads one piece of a snapshot.
     pub(super) fn read_chunk(&self, generation: u64, number: u32) -> io::Result<Vec<u8>> {
         let stored = self.0.get(Tree::Snapshots, &chunk_key(generation, number))?;
         let stored = stored.ok_or_else(|| io::Error::other("it is missing"))?;
-        let chunk = record::open(&stored);
+        let chunk = checksum::open(&stored);
         chunk.map(<[u8]>::to_vec).ok_or_else(|| io::Error::other("its checksum does not match"))
     }
 
@@ -195,7 +195,7 @@ impl Records {
 /// Opens what [`Records::put_record`] has filed under `name`.
 pub(super) fn read_record<T: DeserializeOwned>(name: &str, stored: &[u8]) -> Result<T, OpenError> {
     let record = format!("record {name:?}");
-    let bytes = record::open(stored).ok_or_else(|| damaged(&record, "its checksum is wrong"))?;
+    let bytes = checksum::open(stored).ok_or_else(|| damaged(&record, "its checksum is wrong"))?;
     codec::decode::<T, RECORD_MEMORY_MAX>(bytes).map_err(|error| damaged(&record, error))
 }
 

@@ -11,11 +11,11 @@ use openraft::entry::RaftEntry as _;
 
 use super::reader::Reader;
 use super::records::Records;
-use crate::block::{self, BlockWriter};
-use crate::medium::{SnapshotRecord, up_to_end};
-use crate::probe::{Probe, Step};
-use crate::runtime::{LogId, NodeId, RaftEntry, Vote};
-use crate::sidecar::{Marks, Sidecar};
+use crate::log::block::{self, BlockWriter};
+use crate::log::medium::{SnapshotRecord, up_to_end};
+use crate::log::sidecar::{Marks, Sidecar};
+use crate::log::write_hook::{Probe, Step};
+use crate::raft_types::{LogId, NodeId, RaftEntry, Vote};
 
 /// The open store.
 pub(crate) struct Storage {

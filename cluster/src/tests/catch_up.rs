@@ -14,13 +14,13 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
-use watchword_base::port::Reserved;
+use watchword_base::port_reservation::Reserved;
 use watchword_core::Applied;
 
 use super::members::{CLUSTER, admission, founding, token};
 use super::pki::Pki;
 use super::*;
-use crate::probe::Step;
+use crate::log::write_hook::Step;
 
 const KILLS: &str = "WATCHWORD_KILLS";
 const DIR: &str = "WATCHWORD_FOLLOWER_DIR";
@@ -29,7 +29,7 @@ const TIME: &str = "WATCHWORD_FOLLOWER_TIME";
 
 /// The follower.
 const NODE: u64 = 3;
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// Proposals that are always under way.
 const LOAD: u64 = 48;
 
@@ -81,7 +81,7 @@ async fn kill_and_start(sync: Duration) {
     running.wait_for("ready").await;
     load.shutdown().await;
     let last = first.cluster.status().applied;
-    let equal = tokio::time::timeout(PATIENCE, async {
+    let equal = tokio::time::timeout(TIMEOUT, async {
         let mut tick = tokio::time::interval(Duration::from_millis(20));
         while first.cluster.status().equal_at < last {
             tick.tick().await;
@@ -210,11 +210,11 @@ struct Running {
 
 impl Running {
     async fn wait_for(&mut self, word: &str) {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         tokio::task::block_in_place(|| {
             loop {
-                let patience = deadline.saturating_duration_since(Instant::now());
-                let line = self.lines.recv_timeout(patience);
+                let timeout = deadline.saturating_duration_since(Instant::now());
+                let line = self.lines.recv_timeout(timeout);
                 let line = line.unwrap_or_else(|error| panic!("it never says {word:?}: {error}"));
                 if line.ends_with(word) {
                     return;

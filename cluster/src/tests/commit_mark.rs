@@ -5,7 +5,7 @@
 //! store again.
 
 use super::*;
-use crate::medium::Recovered;
+use crate::log::medium::Recovered;
 
 /// A store whose node was killed after one group of entries was written, while it knew `committed`
 /// to be committed.
@@ -13,7 +13,7 @@ async fn killed(dir: &Path, entries: u64, committed: u64) -> PathBuf {
     let (live, left) = (dir.join("live"), dir.join("left"));
     storage::create(&live, 1, None).expect("created");
     let (storage, recovered) = storage::open(&live, Some(1)).expect("opens");
-    let disk = disk::start(storage, &recovered).expect("a thread");
+    let disk = group_commit::start(storage, &recovered).expect("a thread");
     disk.progress().set_committed(Some(log_id(1, 1, committed)));
     disk.append((0..entries).map(|index| entry(1, index)).collect()).await.expect("written");
     copy_dir(&live, &left);

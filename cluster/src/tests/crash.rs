@@ -10,9 +10,9 @@ use std::sync::{Arc, Mutex};
 use openraft::entry::RaftEntry as _;
 
 use super::*;
-use crate::medium::{Recovered, SnapshotRecord};
-use crate::probe::Step;
-use crate::runtime::{LogId, SnapshotMeta, StoredMembership, Vote};
+use crate::log::medium::{Recovered, SnapshotRecord};
+use crate::log::write_hook::Step;
+use crate::raft_types::{LogId, SnapshotMeta, StoredMembership, Vote};
 use crate::storage::Storage;
 
 /// A copy of the store, with what was acknowledged at that moment.

@@ -6,7 +6,7 @@ use openraft::entry::RaftEntry as _;
 use proptest::prelude::*;
 
 use super::*;
-use crate::runtime::Vote;
+use crate::raft_types::Vote;
 
 /// The content of a store, for comparisons.
 #[derive(PartialEq)]

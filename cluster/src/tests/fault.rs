@@ -4,7 +4,7 @@ use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::*;
-use crate::probe::Step;
+use crate::log::write_hook::Step;
 use crate::{ProposeError, Role};
 
 #[tokio::test(flavor = "multi_thread")]

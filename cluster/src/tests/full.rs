@@ -9,7 +9,7 @@ use std::io::{self, Write as _};
 use std::process::Command as Process;
 
 use super::*;
-use crate::runtime::Vote;
+use crate::raft_types::Vote;
 
 const DISK: &str = "WATCHWORD_FULL_DISK";
 const DISK_BYTES: usize = 64 << 20;

@@ -7,7 +7,7 @@ use openraft::BasicNode;
 use openraft::async_runtime::watch::WatchReceiver;
 
 use super::*;
-use crate::runtime::Membership;
+use crate::raft_types::Membership;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_membership_of_two_halves_becomes_one() {

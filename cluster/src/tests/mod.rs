@@ -30,12 +30,13 @@ use watchword_core::{Command, Entry};
 
 use common::add_user;
 
-use crate::block::log_id;
-use crate::logged::Logged;
-use crate::probe::Probe;
-use crate::runtime::RaftEntry;
+use crate::log::block::log_id;
+use crate::log::encoded_command::Logged;
+use crate::log::group_commit;
+use crate::log::write_hook::Probe;
+use crate::raft_types::RaftEntry;
 use crate::storage::{self, OpenError};
-use crate::{Cluster, Credentials, Options, Transport, disk, node_name};
+use crate::{Cluster, Credentials, Options, Transport, node_name};
 
 /// A log entry that adds the user whose number is its index.
 fn entry(term: u64, index: u64) -> RaftEntry {
@@ -54,7 +55,7 @@ fn options(dir: &Path) -> Options {
 async fn open_probed(options: Options, probe: Probe) -> Result<Cluster, OpenError> {
     let (mut storage, recovered) = storage::open(&options.data_dir, Some(options.node_id))?;
     storage.set_probe(probe);
-    let medium = disk::start(storage, &recovered).expect("a thread");
+    let medium = group_commit::start(storage, &recovered).expect("a thread");
     let archive = crate::history::open_in(&options.data_dir).expect("an archive");
     Cluster::start(options, medium, archive, recovered).await
 }

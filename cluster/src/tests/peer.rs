@@ -13,9 +13,9 @@ use watchword_proto::peer_server::Peer;
 
 use super::members::{admission, founding, token};
 use super::*;
-use crate::network::{self, MESSAGE_BYTES_MAX, frame};
-use crate::service::PeerService;
-use crate::transport::{Bearer, Caller, ConnectionMark};
+use crate::peer::client::{self, MESSAGE_BYTES_MAX, frame};
+use crate::peer::service::PeerService;
+use crate::peer::transport::{Bearer, Caller, ConnectionMark};
 
 fn bearer() -> Caller {
     let (token, connection) = (TokenId([1; 16]), ConnectionMark([2; 32]));
@@ -92,7 +92,7 @@ async fn only_members_of_this_epoch_are_served() {
     let left_behind = call(frame(&()).expect("encodes").data.to_vec(), Caller::Node(3), Some(0));
     let refused = service.read_index(left_behind).await.expect_err("it serves nobody");
     assert_eq!(
-        (refused.code(), network::epoch_of(refused.metadata())),
+        (refused.code(), client::epoch_of(refused.metadata())),
         (Code::PermissionDenied, Some(1))
     );
     let mut running = cluster.inner.raft.metrics();

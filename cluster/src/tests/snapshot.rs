@@ -10,10 +10,10 @@ use watchword_core::State;
 
 use super::*;
 use crate::history;
-use crate::memory::MemoryDisk;
-use crate::probe::Step;
-use crate::runtime::{SnapshotMeta, StoredMembership};
-use crate::snapshot::{Shelf, SnapshotData};
+use crate::log::memory_disk::MemoryDisk;
+use crate::log::snapshot::{Shelf, SnapshotData};
+use crate::log::write_hook::Step;
+use crate::raft_types::{SnapshotMeta, StoredMembership};
 use crate::state_machine::StateMachine;
 
 /// A leader's disk is always busy, and what it sends to a peer that catches up must not wait for
@@ -37,7 +37,7 @@ async fn nobody_who_reads_waits_for_a_sync() {
         }
         Ok(())
     }));
-    let medium = disk::start(storage, &recovered).expect("a thread");
+    let medium = group_commit::start(storage, &recovered).expect("a thread");
     medium.append((0..20).map(|index| entry(1, index)).collect()).await.expect("written");
     let bytes = vec![7; 50 * storage::CHUNK_BYTES];
     let meta = SnapshotMeta {
@@ -51,10 +51,10 @@ async fn nobody_who_reads_waits_for_a_sync() {
     let writer = medium.clone();
     let written = tokio::spawn(async move { writer.append(vec![entry(1, 20)]).await });
     tokio::task::block_in_place(|| synced.recv()).expect("it syncs");
-    let patience = Duration::from_secs(10);
-    let read = tokio::time::timeout(patience, kept.snapshot.read()).await;
+    let timeout = Duration::from_secs(10);
+    let read = tokio::time::timeout(timeout, kept.snapshot.read()).await;
     assert!(*read.expect("it is read meanwhile").expect("whole") == bytes);
-    let entries = tokio::time::timeout(patience, medium.read(3, 20)).await;
+    let entries = tokio::time::timeout(timeout, medium.read(3, 20)).await;
     assert_eq!(entries.expect("they are read meanwhile").expect("whole").len(), 17);
     drop(goes_on);
     written.await.expect("no panic").expect("written");

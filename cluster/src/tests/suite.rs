@@ -10,14 +10,15 @@ use openraft::{RaftLogReader as _, StorageError};
 use tempfile::TempDir;
 
 use super::entry;
-use crate::block::log_id;
-use crate::log_store::LogStore;
-use crate::medium::{Medium, Recovered};
-use crate::memory::MemoryDisk;
-use crate::runtime::TypeConfig;
-use crate::snapshot::Shelf;
+use crate::log::block::log_id;
+use crate::log::group_commit;
+use crate::log::medium::{Medium, Recovered};
+use crate::log::memory_disk::MemoryDisk;
+use crate::log::raft_log::LogStore;
+use crate::log::snapshot::Shelf;
+use crate::raft_types::TypeConfig;
 use crate::state_machine::StateMachine;
-use crate::{disk, storage};
+use crate::storage;
 
 struct OnDisk;
 struct InMemory;
@@ -40,7 +41,7 @@ impl StoreBuilder<TypeConfig, LogStore, StateMachine, TempDir> for OnDisk {
         let dir = tempfile::tempdir().expect("a directory");
         storage::create(dir.path(), 0, None).expect("created");
         let (storage, recovered) = storage::open(dir.path(), Some(0)).expect("opened");
-        let medium = disk::start(storage, &recovered).expect("a thread");
+        let medium = group_commit::start(storage, &recovered).expect("a thread");
         let (log, state_machine) = stores(medium, &recovered);
         Ok((dir, log, state_machine))
     }

@@ -3,8 +3,8 @@
 use watchword_core::Command;
 use watchword_core::command::NewUser;
 use watchword_core::id::UserId;
-use watchword_core::name::UserName;
 use watchword_core::user::Profile;
+use watchword_core::user::name::UserName;
 
 /// Adds the user with this number.
 pub(crate) fn add_user(number: u64) -> Command {

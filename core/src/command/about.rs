@@ -7,12 +7,12 @@ use smol_str::SmolStr;
 
 use super::{Command, PutClient, UserChange};
 use crate::access::Holder;
-use crate::actor::Actor;
+use crate::access::actor::Actor;
+use crate::access::permission::Permission;
 use crate::client::{CONSOLE, PORTAL};
-use crate::describe::Fields;
+use crate::history::field_values::Fields;
 use crate::id::{AccessId, ClientId, DeviceId, DirectoryId, ProviderId, TokenId, UserId};
 use crate::node::NodeId;
-use crate::permission::Permission;
 use crate::recording::Spoken;
 use crate::settings::Value;
 use crate::state::State;

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{Command, Countable, Moment, Refusal, Text, check_count, check_text};
+use crate::access::permission::Permission;
 use crate::access::{Access, Holder};
-use crate::attempt::{Acceptance, Asker, Verdict};
 use crate::client::{ClientKind, PORTAL, built_in};
 use crate::id::{AccessId, ClientId, UserId};
 use crate::limits::{DECISION_MS, KEY_MS, KEYS_MAX, SESSION_MS_MAX, USER_GROUPS_MAX};
+use crate::login::attempt::{Acceptance, Asker, Verdict};
 use crate::mutant::Mutant;
-use crate::permission::Permission;
 use crate::state::State;
 use crate::time::Timestamp;
 
@@ -111,7 +111,8 @@ pub(super) fn open_session(state: &mut State, at: Moment, new: &NewSession) -> R
         .filter(|(_, session)| session.holder == holder)
         .map(|(id, session)| (id, session.is_open(at.now)))
         .collect();
-    let has_ended = earlier.iter().any(|(_, is_open)| !is_open) && !Mutant::ReopenSession.lives();
+    let has_ended =
+        earlier.iter().any(|(_, is_open)| !is_open) && !Mutant::ReopenSession.is_active();
     let Some((by, time)) =
         accepted.filter(|_| !has_ended && state.check_admitted(new.user).is_ok())
     else {
@@ -187,7 +188,7 @@ pub(super) fn reset_by(state: &State, command: &Command) -> Option<UserId> {
 /// A password or a device of `user` has ended. The sessions that it may have opened end, too: a thief
 /// could add another method there. Only the session that made the change stays.
 pub(super) fn reset(state: &mut State, at: Moment, user: UserId, by: Option<AccessId>) {
-    if !Mutant::KeepSessions.lives() {
+    if !Mutant::KeepSessions.is_active() {
         state.accesses.end_others_of(user, by, at.now);
     }
 }

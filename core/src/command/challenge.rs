@@ -13,19 +13,19 @@ use super::{
     Applied, Conclude, Decision, Finding, FirstProof, Moment, Proof, Refusal, Text, check_text,
 };
 use super::{EXACT_FEATURE_LEVEL, FIRST_FEATURE_LEVEL};
-use crate::attempt::{Asker, Decided, Exemption, Reason};
-use crate::challenge::ChallengeRef;
 use crate::client::ClientKind;
-use crate::event::{BY_USER, Deed};
+use crate::history::event::{BY_USER, Deed};
 use crate::id::{ChallengeId, DeviceId, UserId};
 use crate::limits::{
     CHALLENGE_MS_MAX, DECISION_MS, OPEN_CHALLENGES_MAX, TEXT_AGAIN_MS, USER_OPEN_CHALLENGES_MAX,
 };
+use crate::login::attempt::{Asker, Decided, Exemption, Reason};
+use crate::login::challenge::ChallengeRef;
+use crate::login::open_challenge::{Approval, Asked, LoginMark, OpenChallenge};
+use crate::login::unfinished::{SoFar, TextBefore, Unfinished, texts_of};
 use crate::mutant::Mutant;
-use crate::open_challenge::{Approval, Asked, LoginMark, OpenChallenge};
 use crate::state::State;
 use crate::time::Timestamp;
-use crate::unfinished::{SoFar, TextBefore, Unfinished, texts_of};
 use crate::user::Block;
 
 /// A login whose first factor was right. Its user must now be asked for the second one.
@@ -413,7 +413,7 @@ pub(super) fn end_given_up(state: &mut State, at: Moment, accepted: &Conclude) {
         (asker, remote) == (&accepted.asker, &accepted.remote)
             && open.is_waited_for()
             && !is_awaited(state, at, open)
-            && !Mutant::KeepGivenUp.lives()
+            && !Mutant::KeepGivenUp.is_active()
     };
     let given_up: Vec<_> =
         state.open_challenges.of_user(user).filter(is_given_up).cloned().collect();
@@ -536,7 +536,7 @@ fn settle(state: &mut State, at: Moment, open: &OpenChallenge, answer: Report) -
 }
 
 fn settle_alone(state: &mut State, at: Moment, open: &OpenChallenge, answer: Report) -> Applied {
-    if !Mutant::KeepAnswered.lives() {
+    if !Mutant::KeepAnswered.is_active() {
         state.open_challenges.take(open.id);
     }
     let &OpenChallenge { id, expires, first, .. } = open;

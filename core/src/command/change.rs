@@ -11,12 +11,12 @@ use smol_str::SmolStr;
 
 use super::about::{self, Subject};
 use super::{Applied, Command, Moment, Refusal, access, notice};
-use crate::actor::Actor;
-use crate::describe::Fields;
+use crate::access::actor::Actor;
+use crate::access::idempotency::Fate;
+use crate::history::field_values::Fields;
+use crate::history::record::{self, Event, Record};
 use crate::id::{RequestId, UserId};
 use crate::mutant::Mutant;
-use crate::record::{self, Event, Record};
-use crate::requests::Fate;
 use crate::state::State;
 
 /// A change, and who makes it.
@@ -68,12 +68,12 @@ impl State {
 pub(super) fn apply(state: &mut State, at: Moment, change: &Change) -> Applied {
     let Change { request, since, actor, from, command } = change;
     match state.requests.fate(*request, *since) {
-        Fate::Made if !Mutant::ChangeAgain.lives() => return Applied::Done,
+        Fate::Made if !Mutant::ChangeAgain.is_active() => return Applied::Done,
         Fate::Forgotten => return Applied::Refused(Refusal::RequestForgotten),
         Fate::Made | Fate::New => {}
     }
     match state.check_change(actor, command) {
-        Err(refusal) if refusal == Refusal::NoChange || !Mutant::TrustRights.lives() => {
+        Err(refusal) if refusal == Refusal::NoChange || !Mutant::TrustRights.is_active() => {
             return Applied::Refused(refusal);
         }
         Ok(()) | Err(_) => {}

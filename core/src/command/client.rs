@@ -10,19 +10,19 @@ use super::{
     Countable, EXACT_FEATURE_LEVEL, FIRST_FEATURE_LEVEL, Moment, Refusal, Text, check_count,
     check_text,
 };
+use crate::client::capabilities::AddressHabits;
+use crate::client::reply_rule::is_sayable;
 use crate::client::{
     CONSOLE, Client, ClientCertificate, ClientKind, ClientPolicy, Exemptions, FirstFactor, PORTAL,
     Pace, PreviousSecret, RadiusClient, RadiusHabits, Requirement, SecondFactor, Source,
 };
 use crate::factor::Factor;
-use crate::habits::AddressHabits;
 use crate::id::ClientId;
 use crate::limits::{
-    CLIENT_ADDRESSES_MAX, CLIENT_PATIENCE_MS, CLIENT_SOURCES_MAX, CLIENTS_MAX, FACTOR_GROUPS_MAX,
+    CLIENT_ADDRESSES_MAX, CLIENT_SOURCES_MAX, CLIENT_TIMEOUT_MS, CLIENTS_MAX, FACTOR_GROUPS_MAX,
     KEY_BYTES_MAX, PREVIOUS_SECRET_MS_MAX, REMEMBERING_MS, REPLY_FILTER_MAX, REPLY_RULES_BYTES_MAX,
     REPLY_RULES_MAX, SEALED_BYTES_MAX, TRUSTED_MAX, TRUSTED_NETWORKS_MAX,
 };
-use crate::reply_rule::is_sayable;
 use crate::sealed::Sealed;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -183,7 +183,7 @@ fn replace(
         return Err(Refusal::PortalNeedsPassword);
     }
     check_policy(&put.policy)?;
-    if !CLIENT_PATIENCE_MS.contains(&put.pace.patience_ms) || put.pace.rate_per_second == Some(0) {
+    if !CLIENT_TIMEOUT_MS.contains(&put.pace.patience_ms) || put.pace.rate_per_second == Some(0) {
         return Err(Refusal::ClientPace);
     }
     let kind = match &put.fields {
@@ -218,8 +218,8 @@ fn shows_both(policy: &ClientPolicy) -> bool {
 /// Checks the reply rules and the reply filter.
 fn check_reply(policy: &ClientPolicy) -> Result<(), Refusal> {
     check_count(policy.reply_rules.len(), REPLY_RULES_MAX, Countable::ReplyRules)?;
-    let octets = policy.reply_rules.iter().map(|rule| rule.attributes.len()).sum();
-    check_count(octets, REPLY_RULES_BYTES_MAX, Countable::ReplyOctets)?;
+    let bytes = policy.reply_rules.iter().map(|rule| rule.attributes.len()).sum();
+    check_count(bytes, REPLY_RULES_BYTES_MAX, Countable::ReplyBytes)?;
     for rule in policy.reply_rules.iter() {
         rule.group.as_ref().map_or(Ok(()), |group| check_text(group, true, Text::Profile))?;
         if !is_sayable(&rule.attributes) {

@@ -10,13 +10,13 @@ use super::{
     Refusal, check_count,
 };
 use crate::data_key::{DataKeys, Secret};
-use crate::device::Kind;
-use crate::enrolment::Enrolments;
 use crate::limits::{RESEALED_MAX, SEALED_BYTES_MAX};
 use crate::mutant::Mutant;
 use crate::node::NodeId;
 use crate::sealed::{KeyId, Sealed};
 use crate::state::State;
+use crate::user::device::Kind;
+use crate::user::enrolment::Enrolments;
 
 /// A secret that is sealed under another key. Its content is the same.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -175,7 +175,7 @@ pub(super) fn use_key(
     let present: BTreeSet<NodeId> = state.nodes.present().map(|(id, _)| id).collect();
     let holders = holders.iter().copied().collect();
     let mut differing = present.symmetric_difference(&holders);
-    if let Some(&node) = differing.next().filter(|_| !Mutant::UseUnheldKey.lives()) {
+    if let Some(&node) = differing.next().filter(|_| !Mutant::UseUnheldKey.is_active()) {
         return Err(Refusal::NodesChanged(node));
     }
     // Nobody seals these again. Their users begin anew.
@@ -193,7 +193,7 @@ pub(super) fn reseal(state: &mut State, at: Moment, items: &[Resealed]) -> Resul
         return Err(Refusal::KeyMalformed);
     }
     for Resealed { secret, old, new } in items {
-        if (state.secret(*secret) == Some(old) || Mutant::ResealWhatChanged.lives())
+        if (state.secret(*secret) == Some(old) || Mutant::ResealWhatChanged.is_active())
             && let Some(held) = secret_mut(state, *secret)
         {
             *held = new.clone();

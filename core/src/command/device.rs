@@ -7,11 +7,9 @@ use serde::{Deserialize, Serialize};
 use super::about::Subject;
 use super::change::tell_own;
 use super::{Countable, Moment, Refusal, Text, check_count, check_text, enrolment};
-use crate::activation::{Activation, CodeDigest};
-use crate::describe::Fields;
-use crate::device::{Device, Export, Kind, Oath, PublicKey, Question};
-use crate::event::{BY_USER, Deed};
 use crate::factor::{DIGITS_MAX, DIGITS_MIN, totp};
+use crate::history::event::{BY_USER, Deed};
+use crate::history::field_values::Fields;
 use crate::id::{AccessId, DeviceId, UserId};
 use crate::limits::{
     ACTIVATION_MS, QUESTIONS_MAX, RECOVERY_CODES_MAX, SEALED_BYTES_MAX, USER_DEVICES_MAX,
@@ -20,6 +18,8 @@ use crate::sealed::Sealed;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::User;
+use crate::user::activation::{Activation, CodeDigest};
+use crate::user::device::{Device, Export, Kind, Oath, PublicKey, Question};
 
 /// A device to enrol.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{Countable, Moment, Refusal, Text, check_count, check_text};
-use crate::dictionary::Dictionary;
+use crate::client::dictionary::Dictionary;
 use crate::limits::{DICTIONARIES_MAX, DICTIONARY_BYTES_MAX};
 use crate::state::State;
 

@@ -1,4 +1,4 @@
-//! Commands about methods that users add themselves; see [`crate::enrolment`].
+//! Commands about methods that users add themselves; see [`crate::user::enrolment`].
 
 use std::sync::Arc;
 
@@ -7,15 +7,15 @@ use serde::{Deserialize, Serialize};
 use super::about::Subject;
 use super::change::tell_own;
 use super::{Moment, NewDevice, Refusal, device};
-use crate::activation::CodeDigest;
-use crate::describe::Fields;
-use crate::device::Device;
-use crate::enrolment::Enrolment;
+use crate::history::field_values::Fields;
 use crate::id::{AccessId, DeviceId, EnrolmentId, UserId};
 use crate::limits::{ENROLMENT_FAILURES_MAX, ENROLMENT_MS};
 use crate::mutant::Mutant;
-use crate::notice::News;
 use crate::state::State;
+use crate::user::activation::CodeDigest;
+use crate::user::device::Device;
+use crate::user::enrolment::Enrolment;
+use crate::user::notice::News;
 
 /// A method that a user wants to add.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -84,7 +84,7 @@ pub(super) fn begin(state: &mut State, at: Moment, new: &NewEnrolment) -> Result
         until,
     };
     state.enrolments.begin(new.id(), enrolment, at.now);
-    if Mutant::CountUntried.lives() {
+    if Mutant::CountUntried.is_active() {
         complete(state, at, new.id());
     }
     Ok(())

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use super::{Applied, Command, Moment, Refusal};
-use crate::codec;
+use crate::format::codec;
 use crate::id::{ClientId, DeviceId, DirectoryId, ProviderId, UserId};
 use crate::mutant::Mutant;
 use crate::state::State;
@@ -107,7 +107,7 @@ fn digest<T: Serialize>(record: &T) -> RecordDigest {
 
 pub(super) fn apply(state: &mut State, at: Moment, guarded: &Guarded) -> Applied {
     let is_so = guarded.seen == guarded.seen.anew(state);
-    if !is_so && !Mutant::OverwriteOthers.lives() {
+    if !is_so && !Mutant::OverwriteOthers.is_active() {
         return Applied::Refused(Refusal::ChangedMeanwhile);
     }
     // One inside another would let an entry nest without end.

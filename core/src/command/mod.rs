@@ -49,28 +49,28 @@ pub use node::{Admit, Found, NodeChange};
 pub use provider::PutProvider;
 pub use user::{NewPassword, NewPin, NewUser, ShownBy, UserChange};
 
-use crate::activation::CodeDigest;
-use crate::app_token;
-use crate::attempt::{Attempt, Verdict};
+use crate::access::permission::Permission;
+use crate::access::role::Grant;
 use crate::client::RadiusHabits;
+use crate::history::record::Signed;
 use crate::id::{
     AccessId, ChallengeId, ClientId, DeviceId, DirectoryId, EnrolmentId, ProviderId, TokenId,
     UserId,
 };
 use crate::limits::{DICTIONARY_BYTES_MAX, NODES_MAX};
+use crate::login::attempt::{Attempt, Verdict};
+use crate::login::held_reply::HeldReply;
+use crate::login::open_challenge::{LoginMark, TextDigest};
 use crate::mutant::Mutant;
-use crate::names::FullName;
 use crate::node::NodeId;
-use crate::open_challenge::{LoginMark, TextDigest};
-use crate::permission::Permission;
-use crate::record::Signed;
 use crate::recording::{Recording, Spoken};
-use crate::reply::HeldReply;
-use crate::role::Grant;
 use crate::sealed::{KeyId, Sealed};
 use crate::settings::{SettingError, Value};
 use crate::state::State;
 use crate::time::Timestamp;
+use crate::user::activation::CodeDigest;
+use crate::user::app_token;
+use crate::user::name_index::FullName;
 
 /// One log entry: what to do, and when the leader proposed it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -574,7 +574,7 @@ pub struct Decision {
     pub attempt: u64,
     /// True when an earlier entry decided it and this one changed nothing.
     pub repeated: bool,
-    /// Whether a directory's reply is held for it; see [`crate::reply`].
+    /// Whether a directory's reply is held for it; see [`crate::login::held_reply`].
     pub has_reply: bool,
 }
 
@@ -1024,7 +1024,7 @@ pub enum Countable {
     /// Reply rules of one client.
     ReplyRules,
     /// Octets of all reply rules of one client.
-    ReplyOctets,
+    ReplyBytes,
     /// Attributes that one client's reply filter names.
     FilteredAttributes,
     /// Providers of the cluster.
@@ -1063,7 +1063,7 @@ impl fmt::Display for Countable {
             Self::Dictionaries => "dictionaries",
             Self::FactorGroups => "groups with second factors of their own at one client",
             Self::ReplyRules => "reply rules of one client",
-            Self::ReplyOctets => "octets in all reply rules of one client",
+            Self::ReplyBytes => "bytes in all reply rules of one client",
             Self::FilteredAttributes => "attributes in one reply filter",
             Self::Providers => "providers",
             Self::Recordings => "recordings",
@@ -1199,7 +1199,7 @@ impl Command {
         if self.feature_level() > state.feature_level {
             return Applied::Refused(Refusal::FeatureDisabled(self.feature_level()));
         }
-        if !data_key::permits(state, self) && !Mutant::AdmitOtherKeys.lives() {
+        if !data_key::permits(state, self) && !Mutant::AdmitOtherKeys.is_active() {
             return Applied::Refused(Refusal::DataKeyReplaced);
         }
         let done = match self {
@@ -1294,7 +1294,7 @@ impl Command {
                 return challenge::answer(state, at, *challenge, *answer);
             }
             Self::AnswerByText { challenge, answer, text } => {
-                let is_new = state.heard_texts.hear(*text, at.now) || Mutant::HearAgain.lives();
+                let is_new = state.heard_texts.hear(*text, at.now) || Mutant::HearAgain.is_active();
                 return match is_new {
                     true => challenge::answer(state, at, *challenge, *answer),
                     false => Applied::Done,

@@ -1,9 +1,9 @@
-//! Commands about the names of people; see [`crate::names`].
+//! Commands about the names of people; see [`crate::user::name_index`].
 
 use super::{Moment, NewUser, Refusal, user};
 use crate::id::UserId;
-use crate::names::FullName;
 use crate::state::State;
+use crate::user::name_index::FullName;
 
 /// Adds a user who has further names.
 pub(super) fn add_user(

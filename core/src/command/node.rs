@@ -6,11 +6,11 @@ use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 use super::{Applied, Countable, Moment, Refusal, Text, check_count, check_text};
-use crate::actor::Actor;
+use crate::access::actor::Actor;
+use crate::history::record::{Event, Record};
 use crate::id::TokenId;
 use crate::limits::{KEY_BYTES_MAX, NODES_MAX, SEALED_BYTES_MAX, TOKEN_MS_MAX, TOKENS_MAX};
 use crate::node::{Authority, FOUNDER, JoinToken, Node, NodeId};
-use crate::record::{Event, Record};
 use crate::state::State;
 
 /// The first entry of a cluster, from its founder.

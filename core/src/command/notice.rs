@@ -1,4 +1,4 @@
-//! Commands about what people are told of their own accounts; see [`crate::notice`].
+//! Commands about what people are told of their own accounts; see [`crate::user::notice`].
 
 use std::sync::Arc;
 
@@ -6,13 +6,13 @@ use super::about::Subject;
 use super::challenge::block_for_fraud;
 use super::change::tell_own;
 use super::{Command, Moment, Refusal, device};
-use crate::actor::Actor;
-use crate::event::{BY_USER, Deed};
+use crate::access::actor::Actor;
+use crate::history::event::{BY_USER, Deed};
 use crate::id::{AccessId, UserId};
 use crate::limits::NOTICE_MS;
-use crate::notice::{News, Notice};
 use crate::state::State;
 use crate::user::Block;
+use crate::user::notice::{News, Notice};
 
 /// What the person hears of this change of the own account, at the addresses that are known before it.
 pub(super) fn before(

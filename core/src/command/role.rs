@@ -1,12 +1,12 @@
-//! Commands about roles and administrators; see [`crate::role`].
+//! Commands about roles and administrators; see [`crate::access::role`].
 
 use std::sync::Arc;
 
 use super::{Countable, Refusal, Text, check_count, check_text};
+use crate::access::permission::Permission;
+use crate::access::role::{Grant, OWNER, Role, is_built_in, is_owner};
 use crate::id::UserId;
 use crate::limits::{ADMINISTRATORS_MAX, GRANTS_MAX, ROLES_MAX, USER_GROUPS_MAX};
-use crate::permission::Permission;
-use crate::role::{Grant, OWNER, Role, is_built_in, is_owner};
 use crate::state::State;
 
 /// Adds or replaces a role.

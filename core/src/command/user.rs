@@ -11,18 +11,18 @@ use super::{
     Applied, Countable, Moment, NewDevice, Refusal, Report, Text, challenge, check_count,
     check_text, device,
 };
-use crate::challenge::ChallengeRef;
-use crate::device::Device;
-use crate::event::Deed;
+use crate::history::event::Deed;
 use crate::id::{ChallengeId, DeviceId, UserId};
 use crate::language::Language;
 use crate::limits::{PIN_DIGITS, PINS_REMEMBERED, USER_DEVICES_MAX, USER_GROUPS_MAX, USERS_MAX};
-use crate::lockout::Lockout;
-use crate::name::UserName;
-use crate::names::FullName;
-use crate::open_challenge::Approval;
+use crate::login::challenge::ChallengeRef;
+use crate::login::lockout::Lockout;
+use crate::login::open_challenge::Approval;
 use crate::sealed::Sealed;
 use crate::state::State;
+use crate::user::device::Device;
+use crate::user::name::UserName;
+use crate::user::name_index::FullName;
 use crate::user::{Block, Bypass, Method, Password, Pin, Profile, User};
 
 /// A user to add.

@@ -24,7 +24,7 @@ pub fn without(typed: &str) -> &str {
 /// none.
 pub fn at_end_of(typed: &[u8]) -> usize {
     let begins = typed.len().checked_sub(LENGTH).filter(|&at| {
-        let identifier = typed.get(at..).and_then(|octets| std::str::from_utf8(octets).ok());
+        let identifier = typed.get(at..).and_then(|bytes| std::str::from_utf8(bytes).ok());
         identifier.is_some_and(is_identifier)
     });
     begins.unwrap_or(typed.len())

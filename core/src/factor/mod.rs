@@ -23,7 +23,7 @@ use subtle::ConstantTimeEq;
 use unicode_normalization::UnicodeNormalization;
 
 use crate::limits::PIN_DIGITS;
-use crate::typed::{digit, is_mark};
+use crate::normalize::{digit, is_mark};
 
 /// A kind of second factor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

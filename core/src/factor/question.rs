@@ -2,7 +2,7 @@
 
 use unicode_normalization::UnicodeNormalization;
 
-use crate::typed::digit;
+use crate::normalize::digit;
 
 /// The letters and digits of an answer, in lower case. People do not remember how they spelt it.
 pub fn normal(answer: &str) -> String {

@@ -6,7 +6,7 @@
 use sha2::{Digest, Sha256};
 
 use crate::id::DeviceId;
-use crate::typed::plain;
+use crate::normalize::plain;
 
 /// The digest of a code.
 pub type RecoveryDigest = [u8; 32];

@@ -12,12 +12,12 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use sha2::Digest;
 
-use crate::correction::Shift;
 use crate::language::Language;
 use crate::limits::{CHALLENGE_MS_MAX, PICTURE_BYTES_MAX, SETTING_HISTORY_MAX, TEXT_BYTES_MAX};
-use crate::lockout::Limits;
-use crate::map::OrdMap;
+use crate::login::lockout::Limits;
+use crate::persistent_map::OrdMap;
 use crate::time::Timestamp;
+use crate::time_correction::Shift;
 use crate::user::{Method, User};
 pub use message::Words;
 
@@ -405,7 +405,7 @@ fn is_text(text: &str) -> bool {
 /// Whether `text` is empty, or a `data:` URI of a kind of picture that pages show.
 fn is_picture(text: &str) -> bool {
     let content = PICTURES.iter().find_map(|kind| text.strip_prefix(kind));
-    let is_base64 = |octet: u8| octet.is_ascii_alphanumeric() || b"+/=".contains(&octet);
+    let is_base64 = |byte: u8| byte.is_ascii_alphanumeric() || b"+/=".contains(&byte);
     let fits = |content: &str| {
         (1..=PICTURE_BYTES_MAX.div_ceil(3) * 4).contains(&content.len())
             && content.bytes().all(is_base64)

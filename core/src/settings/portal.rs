@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use super::{Kind, Setting, Settings, Value};
 use crate::limits::{ENROLMENT_MS, SESSION_MS_MAX, USER_DEVICES_MAX};
-use crate::own::Offer;
 use crate::user::User;
+use crate::user::self_service::Offer;
 
 const MINUTE_MS: u64 = 60_000;
 

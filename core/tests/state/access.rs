@@ -1,7 +1,8 @@
 //! Keys of programs and sessions of people.
 
-use watchword_core::actor::Actor;
-use watchword_core::attempt::{Asker, Verdict};
+use watchword_core::access::actor::Actor;
+use watchword_core::access::permission::Permission;
+use watchword_core::access::role::Grant;
 use watchword_core::client::{
     CONSOLE, CONSOLE_NAME, ClientPolicy, FirstFactor, Remembering, Scope, SecondFactor,
 };
@@ -9,8 +10,7 @@ use watchword_core::command::{
     Change, ClientFields, Conclude, Finding, FirstProof, NewKey, NewPassword, NewSession,
     PutClient, UserChange,
 };
-use watchword_core::permission::Permission;
-use watchword_core::role::Grant;
+use watchword_core::login::attempt::{Asker, Verdict};
 use watchword_core::sealed::Sealed;
 use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command, Refusal};

@@ -1,17 +1,17 @@
 //! Logins that wait until their user has answered elsewhere.
 
-use watchword_core::attempt::{Acceptance, Asker, Decided, Reason, Verdict};
-use watchword_core::challenge::ChallengeRef;
 use watchword_core::client::FirstFactor;
 use watchword_core::command::{
     ActivateApp, Conclude, Decision, FEATURE_LEVEL, Finding, FirstProof, NewPassword, NewPin, Open,
     Opened, Proof, Report, ShownBy, Unreached, UserChange,
 };
-use watchword_core::device::{Contact, PublicKey};
 use watchword_core::id::{ChallengeId, DeviceId};
-use watchword_core::open_challenge::{Approval, Asked};
+use watchword_core::login::attempt::{Acceptance, Asker, Decided, Reason, Verdict};
+use watchword_core::login::challenge::ChallengeRef;
+use watchword_core::login::open_challenge::{Approval, Asked};
 use watchword_core::sealed::Sealed;
 use watchword_core::time::Timestamp;
+use watchword_core::user::device::{Contact, PublicKey};
 use watchword_core::{Applied, Command, Refusal};
 
 use crate::common::*;

@@ -2,24 +2,25 @@
 
 use watchword_core::client::{FirstFactor, RadiusHabits, Source};
 use watchword_core::command::{Guarded, NewDevice, NewPassword, PutClient, Seen, UserChange};
-use watchword_core::device::{Contact, Export, Kind, Oath, Phone};
 use watchword_core::directory::{
     Bind, DirectoryKind, Ldap, RadiusTarget, RadiusTransport, Search, Trust, Winbind,
 };
 use watchword_core::factor::Algorithm;
+use watchword_core::format::codec;
 use watchword_core::id::ProviderId;
 use watchword_core::language::Language;
 use watchword_core::limits::{
     DICTIONARIES_MAX, DICTIONARY_BYTES_MAX, ENTRY_BYTES_MAX, RECORDING_BYTES_MAX, RECORDINGS_MAX,
     RECOVERY_CODES_MAX, SEALED_BYTES_MAX,
 };
-use watchword_core::name::UserName;
 use watchword_core::provider::{Body, Gateway, Medium};
 use watchword_core::recording::{Prompt, Recording};
 use watchword_core::sealed::Sealed;
 use watchword_core::settings::{SettingError, Value};
 use watchword_core::time::Timestamp;
-use watchword_core::{Applied, Command, Entry, Refusal, State, codec};
+use watchword_core::user::device::{Contact, Export, Kind, Oath, Phone};
+use watchword_core::user::name::UserName;
+use watchword_core::{Applied, Command, Entry, Refusal, State};
 
 use crate::common::*;
 
@@ -309,9 +310,9 @@ fn the_longest_texts_and_recordings_fit_into_an_entry() {
     }
 }
 
-fn put_recording(language: &str, prompt: Prompt, octets: usize) -> Command {
+fn put_recording(language: &str, prompt: Prompt, bytes: usize) -> Command {
     let language = language.parse().expect("a language");
-    Command::PutRecording { spoken: (language, prompt), sound: Recording::new(vec![0xff; octets]) }
+    Command::PutRecording { spoken: (language, prompt), sound: Recording::new(vec![0xff; bytes]) }
 }
 
 #[test]
@@ -320,12 +321,12 @@ fn a_recording_is_replaced_and_removed_and_there_are_not_too_many() {
     let german = (Language::GERMAN, Prompt::Again);
     let length =
         |replica: &Replica| replica.state.recording(german).map(|sound| sound.as_ref().len());
-    for octets in [0, RECORDING_BYTES_MAX + 1] {
-        refuses(&mut replica, put_recording("de", Prompt::Again, octets), Refusal::RecordingLength);
+    for bytes in [0, RECORDING_BYTES_MAX + 1] {
+        refuses(&mut replica, put_recording("de", Prompt::Again, bytes), Refusal::RecordingLength);
     }
-    for octets in [8, 16] {
-        assert_eq!(replica.apply(put_recording("de", Prompt::Again, octets)), Applied::Done);
-        assert_eq!(length(&replica), Some(octets));
+    for bytes in [8, 16] {
+        assert_eq!(replica.apply(put_recording("de", Prompt::Again, bytes)), Applied::Done);
+        assert_eq!(length(&replica), Some(bytes));
     }
     for language in ["fr", "es", "it", "pl", "nl", "da", "cs", "pt"] {
         for prompt in Prompt::ALL {
@@ -504,12 +505,15 @@ fn a_token_with_a_serial_number_goes_from_hand_to_hand_and_is_never_twice() {
     refuses(&mut replica, assign(Some(2)), Refusal::DeviceTaken);
     assert!(matches!(
         replica.verdict(conclude(1, passcode(5, 3))),
-        watchword_core::attempt::Verdict::Accepted(_)
+        watchword_core::login::attempt::Verdict::Accepted(_)
     ));
     assert_eq!(replica.apply(assign(None)), Applied::Done);
     assert_eq!((owner(&replica), replica.state.stock().count()), (None, 1));
     let refused = replica.verdict(conclude(2, passcode(5, 4)));
-    assert!(matches!(refused, watchword_core::attempt::Verdict::Refused(_)), "it is nobody's");
+    assert!(
+        matches!(refused, watchword_core::login::attempt::Verdict::Refused(_)),
+        "it is nobody's"
+    );
     // The token remembers its used passcodes, even if it gets another owner.
     assert_eq!(replica.apply(assign(Some(2))), Applied::Done);
     let token = replica.state.device(device_id(5)).and_then(|token| token.oath()).cloned();
@@ -528,8 +532,8 @@ fn a_token_with_a_serial_number_goes_from_hand_to_hand_and_is_never_twice() {
 fn users_get_the_names_that_directories_know_them_by() {
     let name = |text: &str| {
         // The name as the first release folded it.
-        let bytes = watchword_core::codec::encode(&text).expect("encodes");
-        watchword_core::codec::decode::<UserName, 64>(&bytes).expect("decodes")
+        let bytes = watchword_core::format::codec::encode(&text).expect("encodes");
+        watchword_core::format::codec::decode::<UserName, 64>(&bytes).expect("decodes")
     };
     let add = |replica: &mut Replica, n: u8, text: &str| {
         let Command::AddUser(mut new) = new_user(n, "somebody", Vec::new()) else { panic!("adds") };

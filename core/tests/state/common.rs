@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use watchword_core::attempt::{Asker, Verdict};
-use watchword_core::challenge::ChallengeRef;
+use watchword_core::access::permission::Permission;
 use watchword_core::client::{ClientCertificate, ClientPolicy, FirstFactor, Pace, Requirement};
 use watchword_core::command::{
     Admit, ClientFields, Conclude, Decision, FEATURE_LEVEL, Finding, FirstProof, Found, NewDevice,
@@ -11,7 +10,6 @@ use watchword_core::command::{
     PutProvider, RadiusFields, Resealed,
 };
 use watchword_core::data_key::Secret;
-use watchword_core::device::{Contact, Kind, Phone, Question};
 use watchword_core::directory::{
     Bind, DirectoryKind, Ldap, LdapServer, Probe, RadiusServer, RadiusTarget, RadiusTransport,
     Search, Security, Trust, Winbind,
@@ -21,14 +19,16 @@ use watchword_core::id::{
     AccessId, ChallengeId, ClientId, ClusterId, DeviceId, DirectoryId, ProviderId, RequestId,
     TokenId, UserId,
 };
-use watchword_core::name::UserName;
+use watchword_core::login::attempt::{Asker, Verdict};
+use watchword_core::login::challenge::ChallengeRef;
+use watchword_core::login::held_reply::HeldReply;
 use watchword_core::node::Authority;
-use watchword_core::permission::Permission;
 use watchword_core::provider::{Gateway, ProviderFields};
-use watchword_core::reply::HeldReply;
 use watchword_core::sealed::{KeyId, Sealed};
 use watchword_core::time::Timestamp;
 use watchword_core::user::Profile;
+use watchword_core::user::device::{Contact, Kind, Phone, Question};
+use watchword_core::user::name::UserName;
 use watchword_core::{Applied, Command, Entry, State};
 
 pub(crate) const START: u64 = 1_800_000_000_000;

@@ -1,11 +1,11 @@
 //! Events that programs have their users confirm.
 
 use watchword_core::access::Holder;
-use watchword_core::attempt::{Acceptance, Asker, Reason, Verdict};
 use watchword_core::client::CONSOLE;
 use watchword_core::command::{Conclude, Finding, FirstProof, NewSession, Open, Proof, Report};
 use watchword_core::id::ChallengeId;
-use watchword_core::open_challenge::Approval;
+use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
+use watchword_core::login::open_challenge::Approval;
 use watchword_core::{Applied, Command, Refusal, State};
 
 use crate::challenge::{open, with_app};

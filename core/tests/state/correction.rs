@@ -1,8 +1,8 @@
 //! Puts the state's time back after a clock ran ahead. Whatever that clock has granted or taken
 //! away ends at the right time.
 
-use watchword_core::attempt::{Acceptance, Reason, Verdict};
 use watchword_core::command::Finding;
+use watchword_core::login::attempt::{Acceptance, Reason, Verdict};
 use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command, State};
 

@@ -3,10 +3,10 @@
 use watchword_core::client::FirstFactor;
 use watchword_core::command::{Finding, FirstProof, NewDevice, NewPassword, Proof, UserChange};
 use watchword_core::data_key::Secret;
-use watchword_core::device::Kind;
 use watchword_core::factor::Algorithm;
 use watchword_core::limits::{RESEALED_MAX, SEALED_BYTES_MAX};
 use watchword_core::sealed::{KeyId, Sealed};
+use watchword_core::user::device::Kind;
 use watchword_core::{Applied, Command, Refusal, State};
 
 use crate::change::refuses;
@@ -203,10 +203,10 @@ fn a_login_under_way_is_not_disturbed_and_no_table_of_clients_is_rebuilt() {
             Proof::Passcode { device: device_id(1), moving_factor: 0 },
         ),
     );
-    login.asker = watchword_core::attempt::Asker::Client(client_id(7));
+    login.asker = watchword_core::login::attempt::Asker::Client(client_id(7));
     login.client_revision = before.1;
     let verdict = replica.verdict(login);
-    assert!(matches!(verdict, watchword_core::attempt::Verdict::Accepted(_)), "{verdict:?}");
+    assert!(matches!(verdict, watchword_core::login::attempt::Verdict::Accepted(_)), "{verdict:?}");
 }
 
 #[test]

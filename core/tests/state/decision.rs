@@ -3,16 +3,16 @@
 
 use crate::challenge::with_app;
 use crate::common::*;
-use watchword_core::attempt::{Acceptance, Asker, Reason, Verdict};
 use watchword_core::client::{FirstFactor, PreviousSecret, Source};
 use watchword_core::command::{
     Conclude, Finding, FirstProof, NewPassword, Proof, PutClient, UserChange,
 };
-use watchword_core::device::Oath;
 use watchword_core::limits::{CHALLENGE_MS_MAX, HELD_REPLY_BYTES_MAX};
+use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
 use watchword_core::sealed::Sealed;
 use watchword_core::settings::Value;
 use watchword_core::time::Timestamp;
+use watchword_core::user::device::Oath;
 use watchword_core::{Applied, Command, Refusal, State};
 
 const BY_HOTP: Verdict =

@@ -1,14 +1,14 @@
 //! The record of events about users.
 
-use watchword_core::attempt::{Acceptance, Asker, Verdict};
 use watchword_core::client::FirstFactor;
 use watchword_core::command::{Conclude, Finding, FirstProof, Proof, Report, UserChange};
-use watchword_core::event::{BY_TEST, BY_USER, Deed};
+use watchword_core::history::event::{BY_TEST, BY_USER, Deed};
 use watchword_core::id::ChallengeId;
 use watchword_core::limits::EVENTS_MAX;
-use watchword_core::name::UserName;
+use watchword_core::login::attempt::{Acceptance, Asker, Verdict};
 use watchword_core::settings::Value;
 use watchword_core::time::Timestamp;
+use watchword_core::user::name::UserName;
 use watchword_core::{Applied, Command, State};
 
 use crate::challenge::{activate, invite, open};

@@ -7,8 +7,10 @@
 
 use std::path::PathBuf;
 
-use watchword_core::actor::Actor;
-use watchword_core::attempt::{Acceptance, Asker, Reason, Verdict};
+use watchword_core::access::actor::Actor;
+use watchword_core::access::permission::Permission;
+use watchword_core::access::role::Grant;
+use watchword_core::client::reply_rule::{AttributeId, ReplyFilter, ReplyRule};
 use watchword_core::client::{
     CONSOLE, ClientPolicy, Exemptions, FirstFactor, Pace, PreviousSecret, RadiusHabits,
     Remembering, Scope, SecondFactor,
@@ -19,27 +21,26 @@ use watchword_core::command::{
     Unreached, UserChange,
 };
 use watchword_core::data_key::Secret;
-use watchword_core::device::{Contact, Kind, Passkey};
 use watchword_core::directory::Trust;
 use watchword_core::factor::Factor;
+use watchword_core::format::codec;
 use watchword_core::history::Digest;
+use watchword_core::history::record::Signed;
 use watchword_core::id::{ChallengeId, EnrolmentId, ProviderId};
 use watchword_core::language::Language;
 use watchword_core::limits::ENTRY_BYTES_MAX;
-use watchword_core::name::UserName;
-use watchword_core::names::FullName;
-use watchword_core::open_challenge::{Approval, Asked};
-use watchword_core::permission::Permission;
+use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
+use watchword_core::login::open_challenge::{Approval, Asked};
 use watchword_core::provider::{Body, Gateway};
-use watchword_core::record::Signed;
 use watchword_core::recording::{Prompt, Recording, Spoken};
-use watchword_core::reply_rule::{AttributeId, ReplyFilter, ReplyRule};
-use watchword_core::role::Grant;
 use watchword_core::sealed::Sealed;
 use watchword_core::settings::Value;
 use watchword_core::time::Timestamp;
 use watchword_core::user::Method;
-use watchword_core::{Applied, Command, Entry, Refusal, State, codec};
+use watchword_core::user::device::{Contact, Kind, Passkey};
+use watchword_core::user::name::UserName;
+use watchword_core::user::name_index::FullName;
+use watchword_core::{Applied, Command, Entry, Refusal, State};
 
 use crate::common::*;
 

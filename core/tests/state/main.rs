@@ -8,23 +8,23 @@
 )]
 
 mod access;
-mod again;
-mod cells;
 mod challenge;
 mod change;
+mod client_capabilities;
 mod common;
 mod confirmation;
 mod correction;
 mod data_key;
 mod decision;
+mod decision_table;
 mod event;
 mod golden;
-mod habits;
 mod names;
 mod node;
 mod oathtool;
-mod own;
 mod policy;
 mod replication;
 mod resynchronisation;
+mod retry;
 mod role;
+mod self_service;

@@ -1,11 +1,11 @@
 //! People with several names, and people with one name in two domains.
 
-use watchword_core::attempt::{Acceptance, Reason, Verdict};
 use watchword_core::command::{Finding, NewUser, UserChange};
 use watchword_core::id::UserId;
 use watchword_core::limits::USER_NAMES_MAX;
-use watchword_core::name::{NameError, UserName};
-use watchword_core::names::FullName;
+use watchword_core::login::attempt::{Acceptance, Reason, Verdict};
+use watchword_core::user::name::{NameError, UserName};
+use watchword_core::user::name_index::FullName;
 use watchword_core::{Applied, Command, Refusal, State};
 
 use crate::change::refuses;

@@ -1,6 +1,6 @@
 //! The second factor that a client demands, and everything that can replace it.
 
-use watchword_core::attempt::{Acceptance, Asker, Exemption, Reason, Verdict};
+use watchword_core::client::reply_rule::{AttributeId, ReplyFilter, ReplyRule};
 use watchword_core::client::{
     ClientCertificate, ClientPolicy, Exemptions, FirstFactor, PreviousSecret, RadiusHabits,
     Remembering, Scope, SecondFactor,
@@ -10,12 +10,12 @@ use watchword_core::command::{
     Report, Text, Unreached, UserChange,
 };
 use watchword_core::data_key::Secret;
-use watchword_core::device::Contact;
 use watchword_core::factor::Factor;
 use watchword_core::limits::{REPLY_FILTER_MAX, REPLY_RULES_BYTES_MAX, REPLY_RULES_MAX};
-use watchword_core::reply_rule::{AttributeId, ReplyFilter, ReplyRule};
+use watchword_core::login::attempt::{Acceptance, Asker, Exemption, Reason, Verdict};
 use watchword_core::sealed::Sealed;
 use watchword_core::time::Timestamp;
+use watchword_core::user::device::Contact;
 use watchword_core::{Applied, Command};
 
 use crate::challenge::{CALL, activate, invite, open};
@@ -510,7 +510,7 @@ fn reply_rules_and_filters_are_bounded_and_say_what_may_be_said() {
         ),
         (
             rules(vec![rule(None, &long); REPLY_RULES_BYTES_MAX / 255 + 1]),
-            too_many(Countable::ReplyOctets, REPLY_RULES_BYTES_MAX),
+            too_many(Countable::ReplyBytes, REPLY_RULES_BYTES_MAX),
         ),
         (filter(REPLY_FILTER_MAX + 1), too_many(Countable::FilteredAttributes, REPLY_FILTER_MAX)),
     ] {

@@ -4,16 +4,17 @@ use std::sync::Arc;
 
 use crate::common::*;
 use proptest::prelude::*;
-use watchword_core::attempt::{Asker, Reason};
 use watchword_core::client::{FirstFactor, RadiusHabits};
 use watchword_core::command::{Finding, FirstProof, NewPassword, Proof, UserChange};
 use watchword_core::data_key::Secret;
-use watchword_core::device::Contact;
-use watchword_core::name::UserName;
+use watchword_core::format::codec;
+use watchword_core::login::attempt::{Asker, Reason};
 use watchword_core::sealed::Sealed;
 use watchword_core::settings::Value;
 use watchword_core::time::Timestamp;
-use watchword_core::{Applied, Command, Entry, State, codec, limits};
+use watchword_core::user::device::Contact;
+use watchword_core::user::name::UserName;
+use watchword_core::{Applied, Command, Entry, State, limits};
 
 /// A small range of ids, so that commands often meet records that others have made.
 fn small() -> impl Strategy<Value = u8> {

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use crate::common::*;
 use proptest::prelude::*;
 use proptest::sample::Index;
-use watchword_core::attempt::Verdict;
-use watchword_core::device::Oath;
+use watchword_core::login::attempt::Verdict;
+use watchword_core::user::device::Oath;
 use watchword_core::{Applied, Command};
 
 /// Counters or time steps of alice's two tokens, each with the token's number.

@@ -1,13 +1,13 @@
 //! Who may change what, and what the history says of it.
 
-use watchword_core::actor::Actor;
-use watchword_core::attempt::{Reason, Verdict};
-use watchword_core::codec;
+use watchword_core::access::actor::Actor;
+use watchword_core::access::permission::Permission;
+use watchword_core::access::role::Grant;
 use watchword_core::command::{Change, Finding, NewPassword, UserChange};
+use watchword_core::format::codec;
+use watchword_core::history::record::{Event, Record};
 use watchword_core::id::UserId;
-use watchword_core::permission::Permission;
-use watchword_core::record::{Event, Record};
-use watchword_core::role::Grant;
+use watchword_core::login::attempt::{Reason, Verdict};
 use watchword_core::sealed::Sealed;
 use watchword_core::{Applied, Command, Refusal, State};
 
@@ -56,7 +56,7 @@ fn office() -> Replica {
 /// The events that were told since the last call.
 fn events(state: &mut State) -> Vec<Event> {
     let told = state.take_told().into_iter();
-    let records = told.map(|one| codec::decode::<Record, 65_536>(&one.octets).expect("a record"));
+    let records = told.map(|one| codec::decode::<Record, 65_536>(&one.bytes).expect("a record"));
     records
         .filter_map(|record| match record {
             Record::Event(event) => Some(*event),
@@ -200,7 +200,7 @@ fn equal_states_have_equal_histories_and_a_snapshot_goes_on_with_them() {
     let mut copy = State::decode(&replica.state.encode().expect("encodes")).expect("decodes");
     let digest =
         told.iter().fold(Default::default(), |digest: watchword_core::history::Digest, one| {
-            digest.then(&one.octets)
+            digest.then(&one.bytes)
         });
     assert_eq!((copy.history().digest(), copy.history().next()), (digest, told.len() as u64));
     assert_eq!(copy.take_told(), []);

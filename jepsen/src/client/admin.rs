@@ -21,7 +21,7 @@ use crate::history::Kind;
 use crate::wait;
 
 /// How long the harness waits for a command before the outcome is unknown.
-pub(super) const PATIENCE: Duration = Duration::from_secs(8);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(8);
 
 /// Beginnings of messages that say that the node has proposed nothing.
 const UNDONE: [&str; 6] = [
@@ -45,11 +45,11 @@ pub struct Answer {
 }
 
 impl Answer {
-    /// Runs a command to its end, or until `patience` is over.
+    /// Runs a command to its end, or until `timeout` is over.
     ///
     /// # Errors
     /// When it cannot be started. That is a problem of the harness, not an outcome.
-    pub(super) fn of(command: &mut Command, input: &str, patience: Duration) -> Result<Self> {
+    pub(super) fn of(command: &mut Command, input: &str, timeout: Duration) -> Result<Self> {
         // Files, not pipes: the command never blocks on a full pipe.
         let (mut stdin, mut stdout, mut stderr) = (scratch()?, scratch()?, scratch()?);
         stdin.write_all(input.as_bytes())?;
@@ -60,7 +60,7 @@ impl Answer {
             .stderr(Stdio::from(stderr.try_clone()?))
             .spawn()
             .with_context(|| format!("cannot start {}", command.get_program().display()))?;
-        let status = wait(&mut child, patience)?;
+        let status = wait(&mut child, timeout)?;
         Ok(Self { stdout: content(&mut stdout)?, stderr: content(&mut stderr)?, status })
     }
 
@@ -119,7 +119,7 @@ impl Admin {
     /// # Errors
     /// When it cannot be started.
     pub fn run(&self, arguments: &[&str]) -> Result<Answer> {
-        self.run_for(arguments, "", PATIENCE)
+        self.run_for(arguments, "", TIMEOUT)
     }
 
     /// Runs a command with JSON output.
@@ -135,16 +135,16 @@ impl Admin {
     ///
     /// # Errors
     /// As [`Admin::run`].
-    pub fn run_for(&self, arguments: &[&str], input: &str, patience: Duration) -> Result<Answer> {
+    pub fn run_for(&self, arguments: &[&str], input: &str, timeout: Duration) -> Result<Answer> {
         let mut command = Command::new(&self.program);
         command.args(arguments).arg("--config").arg(&self.config).env_remove("WATCHWORD_CONFIG");
-        Answer::of(&mut command, input, patience)
+        Answer::of(&mut command, input, timeout)
     }
 }
 
 /// Waits for the exit status. `None` if the command had to be killed.
-fn wait(child: &mut Child, patience: Duration) -> Result<Option<i32>> {
-    if !wait::for_exit(child, patience)? {
+fn wait(child: &mut Child, timeout: Duration) -> Result<Option<i32>> {
+    if !wait::for_exit(child, timeout)? {
         child.kill()?;
     }
     // After a signal, also after ours, there is no exit status.
@@ -212,7 +212,7 @@ mod tests {
             admin.run_for(&["-c", "echo begun; exec sleep 1000"], "", Duration::from_millis(200));
         let hanging = hanging.expect("started");
         assert_eq!((hanging.status, &*hanging.stdout), (None, "begun\n"));
-        let reading = admin.run_for(&["-c", "cat >&2; exit 1"], "input", PATIENCE);
+        let reading = admin.run_for(&["-c", "cat >&2; exit 1"], "input", TIMEOUT);
         assert_eq!(reading.expect("started"), answer(Some(1), "input"));
     }
 }

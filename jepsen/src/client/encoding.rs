@@ -4,21 +4,21 @@ const BASE32: &[u8] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 const BASE64: &[u8] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 /// Section 6, without padding.
-pub(super) fn base32(octets: &[u8]) -> String {
-    digits(octets, 5, BASE32)
+pub(super) fn base32(bytes: &[u8]) -> String {
+    digits(bytes, 5, BASE32)
 }
 
 /// Section 4.
-pub(super) fn base64(octets: &[u8]) -> String {
-    let digits = digits(octets, 6, BASE64);
+pub(super) fn base64(bytes: &[u8]) -> String {
+    let digits = digits(bytes, 6, BASE64);
     let width = digits.len().next_multiple_of(4);
     format!("{digits:=<width$}")
 }
 
 /// A digit for each `width` bits.
-fn digits(octets: &[u8], width: usize, alphabet: &[u8]) -> String {
+fn digits(bytes: &[u8], width: usize, alphabet: &[u8]) -> String {
     let bits: Vec<u8> =
-        octets.iter().flat_map(|octet| (0..8).rev().map(move |bit| octet >> bit & 1)).collect();
+        bytes.iter().flat_map(|byte| (0..8).rev().map(move |bit| byte >> bit & 1)).collect();
     let digit = |bits: &[u8]| {
         let value = (0..width).fold(0_usize, |value, place| {
             value << 1 | usize::from(bits.get(place).copied().unwrap_or(0))

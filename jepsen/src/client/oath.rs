@@ -17,9 +17,9 @@ const DIGITS: u32 = 8;
 pub struct Key(Vec<u8>);
 
 impl Key {
-    /// Makes a key from these octets.
-    pub fn new(octets: impl Into<Vec<u8>>) -> Self {
-        Self(octets.into())
+    /// Makes a key from these bytes.
+    pub fn new(bytes: impl Into<Vec<u8>>) -> Self {
+        Self(bytes.into())
     }
 
     /// The passcode for `counter`.
@@ -44,7 +44,7 @@ impl Key {
         let hash = mac.finalize().into_bytes();
         let offset = usize::from(hash.last().copied().unwrap_or(0) & 0xf);
         let taken = hash.iter().skip(offset).take(4);
-        taken.fold(0_u32, |value, &octet| value << 8 | u32::from(octet)) & 0x7fff_ffff
+        taken.fold(0_u32, |value, &byte| value << 8 | u32::from(byte)) & 0x7fff_ffff
     }
 }
 

@@ -9,7 +9,7 @@ use anyhow::{Context, Result};
 use serde::Deserialize;
 use serde_json::json;
 
-use super::admin::{Answer, PATIENCE};
+use super::admin::{Answer, TIMEOUT};
 use super::{curl, encoding};
 
 /// The key and the secret for the encryption of pushes, from the example in RFC 8291 section 5.
@@ -45,7 +45,7 @@ impl Phone {
     pub fn run(&self, url: &str, arguments: &[&str]) -> Result<Answer> {
         let mut command = Command::new(&self.program);
         command.arg("phone").args(arguments).args(["--server", url]).arg("--file").arg(&self.file);
-        Answer::of(&mut command, "", PATIENCE)
+        Answer::of(&mut command, "", TIMEOUT)
     }
 
     /// Registers `endpoint` for pushes, as the app in a browser does; the command line has no
@@ -55,7 +55,7 @@ impl Phone {
     /// When there is no key yet, or `curl` cannot be started.
     pub fn subscribe(&self, url: &str, certificate: &Path, endpoint: &str) -> Result<Answer> {
         let Held { device, key } = serde_json::from_slice(&fs::read(&self.file)?)?;
-        let device = device.map(|octet| format!("{octet:02x}")).concat();
+        let device = device.map(|byte| format!("{byte:02x}")).concat();
         let (time, [p256dh, auth]) = (UNIX_EPOCH.elapsed()?.as_millis(), BROWSER);
         let text = format!("watchword app 1\nwake\n{device}\n{time}\n{endpoint}\n{p256dh}\n{auth}");
         let body = json!({
@@ -65,7 +65,7 @@ impl Phone {
             "signature": encoding::base64(&self.sign(&key, &text)?),
         });
         let url = format!("{url}/MultiFactorAuthMobile/v1/push");
-        Answer::of(curl(certificate).args(["--json", &body.to_string(), &url]), "", PATIENCE)
+        Answer::of(curl(certificate).args(["--json", &body.to_string(), &url]), "", TIMEOUT)
     }
 
     /// Signs with ECDSA on P-256. `key` is PKCS#8 in base64.
@@ -82,7 +82,7 @@ impl Phone {
     }
 }
 
-/// Returns both numbers of a DER signature (RFC 3279 section 2.2.3) with 32 octets each.
+/// Returns both numbers of a DER signature (RFC 3279 section 2.2.3) with 32 bytes each.
 fn r_and_s(der: &[u8]) -> Option<Vec<u8>> {
     // Before the sequence and before each number there are its type and its length.
     let &[_, _, _, length, ref rest @ ..] = der else { return None };

@@ -11,7 +11,7 @@ use super::admin::Answer;
 use super::curl;
 
 /// How long the program waits for a node, besides the time that it asks the node to wait.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 /// Refusals of a node that is too busy. They say nothing about the login.
 const BUSY: [&str; 2] = ["408", "429"];
 
@@ -39,7 +39,7 @@ impl Program {
         let mut curl = self.curl();
         let body = json!({ "username": user, "passcode": typed }).to_string();
         curl.args(["--header", &format!("Idempotency-Key: {request}"), "--json", &body, &self.url]);
-        Ok(said(&Answer::of(&mut curl, "", PATIENCE)?))
+        Ok(said(&Answer::of(&mut curl, "", TIMEOUT)?))
     }
 
     /// Asks how the login `id` stands. The node waits for its user for at most `wait`, in whole
@@ -50,7 +50,7 @@ impl Program {
     pub fn read(&self, id: &str, wait: Duration) -> Result<Said> {
         let mut curl = self.curl();
         curl.arg(format!("{}/{id}?wait={}", self.url, wait.as_secs()));
-        Ok(said(&Answer::of(&mut curl, "", PATIENCE + wait)?))
+        Ok(said(&Answer::of(&mut curl, "", TIMEOUT + wait)?))
     }
 
     fn curl(&self) -> Command {

@@ -2,7 +2,7 @@
 //! verifies the replies.
 //!
 //! Each client thread has one socket, with as many open requests as a race needs. If a request gets
-//! no reply, the client sends the same octets to the next node of its route, as a NAS does. It
+//! no reply, the client sends the same bytes to the next node of its route, as a NAS does. It
 //! accepts a reply only if it comes from a node that was asked, has the identifier of this request,
 //! and both signatures are right. The client does not interpret a verdict.
 
@@ -85,10 +85,10 @@ impl<'a> Question<'a> {
     }
 }
 
-/// One signed request. All its copies have the same octets.
+/// One signed request. All its copies have the same bytes.
 #[derive(Clone, Debug)]
 pub struct Request {
-    octets: Vec<u8>,
+    bytes: Vec<u8>,
     authenticator: [u8; 16],
 }
 
@@ -220,7 +220,7 @@ impl Radius {
     fn send(&self, one: &mut Open<'_>, now: Instant) -> io::Result<bool> {
         let Some(&node) = one.flight.route.get(one.asked) else { return Ok(false) };
         let Some(&address) = self.nodes.get(node) else { return Ok(false) };
-        match self.socket.send_to(&one.flight.request.octets, address) {
+        match self.socket.send_to(&one.flight.request.bytes, address) {
             Ok(_) => {}
             Err(error) if is_passing(&error) => {}
             Err(error) => return Err(error),
@@ -249,7 +249,7 @@ impl Request {
     fn new(identifier: u8, authenticator: [u8; 16], asked: &Question<'_>, secret: &[u8]) -> Self {
         let mut attributes = Vec::with_capacity(128);
         let mut push = |kind: u8, value: &[u8]| {
-            // Every value here is much shorter than the 253 octets of an attribute.
+            // Every value here is much shorter than the 253 bytes of an attribute.
             let length = u8::try_from(value.len() + 2).unwrap_or(u8::MAX);
             attributes.extend([kind, length]);
             attributes.extend(value.iter().take(253));
@@ -267,15 +267,15 @@ impl Request {
             push(ACCT_SESSION_ID, session.as_bytes());
         }
         let length = u16::try_from(HEADER + attributes.len()).unwrap_or(u16::MAX);
-        let mut octets = vec![ACCESS_REQUEST, identifier];
-        octets.extend(length.to_be_bytes());
-        octets.extend(authenticator);
-        octets.extend(attributes);
-        let signature = hmac_md5(&octets, secret);
-        if let Some(place) = octets.get_mut(HEADER + 2..HEADER + 18) {
+        let mut bytes = vec![ACCESS_REQUEST, identifier];
+        bytes.extend(length.to_be_bytes());
+        bytes.extend(authenticator);
+        bytes.extend(attributes);
+        let signature = hmac_md5(&bytes, secret);
+        if let Some(place) = bytes.get_mut(HEADER + 2..HEADER + 18) {
             place.copy_from_slice(&signature);
         }
-        Self { octets, authenticator }
+        Self { bytes, authenticator }
     }
 
     /// Returns the reply in `datagram` if it answers this request and its sender knows the secret.
@@ -283,7 +283,7 @@ impl Request {
         let &[code, identifier, high, low, ..] = datagram else { return None };
         let length = usize::from(u16::from_be_bytes([high, low]));
         let packet = datagram.get(..length).filter(|packet| packet.len() >= HEADER)?;
-        if self.octets.get(1) != Some(&identifier) {
+        if self.bytes.get(1) != Some(&identifier) {
             return None;
         }
         let attributes = packet.get(HEADER..)?;
@@ -331,7 +331,7 @@ fn find(attributes: &[u8], kind: u8) -> Option<(usize, &[u8])> {
     }
 }
 
-/// RFC 2865 section 5.2: a hash of the secret and the block before hides each block of 16 octets.
+/// RFC 2865 section 5.2: a hash of the secret and the block before hides each block of 16 bytes.
 fn hidden(password: &[u8], authenticator: &[u8; 16], secret: &[u8]) -> Vec<u8> {
     let mut padded = password.to_vec();
     padded.resize(password.len().div_ceil(16).max(1) * 16, 0);
@@ -340,18 +340,18 @@ fn hidden(password: &[u8], authenticator: &[u8; 16], secret: &[u8]) -> Vec<u8> {
         let mut hash = Md5::new();
         hash.update(secret);
         hash.update(&before);
-        block.iter_mut().zip(hash.finalize()).for_each(|(octet, mask)| *octet ^= mask);
+        block.iter_mut().zip(hash.finalize()).for_each(|(byte, mask)| *byte ^= mask);
         before = block.to_vec();
     }
     padded
 }
 
-fn hmac_md5(octets: &[u8], secret: &[u8]) -> [u8; 16] {
+fn hmac_md5(bytes: &[u8], secret: &[u8]) -> [u8; 16] {
     let Ok(mut mac) = Hmac::<Md5>::new_from_slice(secret) else {
         // HMAC takes a key of any length.
         return [0; 16];
     };
-    mac.update(octets);
+    mac.update(bytes);
     mac.finalize().into_bytes().into()
 }
 
@@ -404,21 +404,21 @@ mod tests {
     #[test]
     fn a_reply_counts_only_when_both_signatures_hold() {
         let request = request("123456");
-        let good = reply_to(&request.octets, ACCESS_CHALLENGE, Some(b"token"), b"secret");
+        let good = reply_to(&request.bytes, ACCESS_CHALLENGE, Some(b"token"), b"secret");
         let challenge = Challenge { state: b"token".to_vec(), prompt: String::new() };
         assert_eq!(request.verified(&good, b"secret"), Some(Reply::Challenge(challenge)));
         assert_eq!(request.verified(&good, b"other"), None);
         for at in 0..good.len() {
             let mut bad = good.clone();
             bad[at] ^= 1;
-            assert_eq!(request.verified(&bad, b"secret"), None, "octet {at}");
+            assert_eq!(request.verified(&bad, b"secret"), None, "byte {at}");
         }
         let other = Request::new(7, [8; 16], &Question::default(), b"secret");
         assert_eq!(other.verified(&good, b"secret"), None, "the reply to another request");
     }
 
     #[test]
-    fn a_request_that_one_node_ignores_reaches_the_next_octet_for_octet() {
+    fn a_request_that_one_node_ignores_reaches_the_next_byte_for_byte() {
         let silent = UdpSocket::bind("127.0.0.1:0").expect("a socket");
         let speaks = UdpSocket::bind("127.0.0.1:0").expect("a socket");
         let nodes = [&silent, &speaks].map(|node| node.local_addr().expect("bound")).to_vec();

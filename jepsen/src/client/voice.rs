@@ -11,7 +11,7 @@ use super::admin::Answer;
 use super::{curl, encoding};
 
 /// How long the harness waits for a node.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Reports the progress of a call with these fields, and returns what the node wants the provider
 /// to say next. `signed` is the address that the provider got with the call; `url` is the same path
@@ -32,7 +32,7 @@ pub fn tell(
     for (name, value) in fields {
         curl.args(["--data-urlencode", &format!("{name}={value}")]);
     }
-    Answer::of(&mut curl, "", PATIENCE)
+    Answer::of(&mut curl, "", TIMEOUT)
 }
 
 /// Returns the address for the next report, with the keys that the user presses.

@@ -51,7 +51,7 @@ impl Db {
         };
         let at = |field: &str| after.get(field).and_then(Value::as_u64);
         let (equal_at, differs_at) = (at("states_equal_at"), at("states_differ_at"));
-        let hash = hash.finalize().iter().map(|octet| format!("{octet:02x}")).collect();
+        let hash = hash.finalize().iter().map(|byte| format!("{byte:02x}")).collect();
         Ok(Digest { index, hash, equal_at, differs_at })
     }
 }

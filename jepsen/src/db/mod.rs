@@ -44,7 +44,7 @@ pub const LOCKOUT_LIMIT: u64 = 5;
 /// How far a token's counter may be ahead of the last one that a node has accepted.
 pub const HOTP_LOOK_AHEAD: u64 = 50;
 /// How long the cluster may take until it is ready.
-const FORM_PATIENCE: Duration = Duration::from_secs(60);
+const FORM_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Settings that differ from the defaults, with the reasons.
 const SETTINGS: [(&str, &str); 9] = [
@@ -98,7 +98,7 @@ impl Db {
         let uses = others.len().to_string();
         if !others.is_empty() {
             let ready = || metrics::ready(first.metrics()).map_err(|why| anyhow!(why));
-            wait::until(FORM_PATIENCE, ready).context("n1 is not ready")?;
+            wait::until(FORM_TIMEOUT, ready).context("n1 is not ready")?;
             let token = first.admin().json(&["token", "create", "--uses", &uses])?;
             let token = text(&token, "token")?;
             for node in others {
@@ -110,7 +110,7 @@ impl Db {
             })?;
         }
         let voters = self.nodes.len();
-        wait::until(FORM_PATIENCE, || self.has_voters(voters))
+        wait::until(FORM_TIMEOUT, || self.has_voters(voters))
             .context("the cluster did not form")?;
         self.add_client(first)?;
         self.add_program(first)?;
@@ -223,7 +223,7 @@ impl Db {
     /// When a row is refused.
     pub fn import(&self, rows: &str) -> Result<()> {
         let admin = self.admin(0)?;
-        let added = admin.run_for(&["user", "import", "-"], rows, FORM_PATIENCE)?;
+        let added = admin.run_for(&["user", "import", "-"], rows, FORM_TIMEOUT)?;
         added.error().map_or(Ok(()), |error| Err(anyhow!("user import: {error}")))
     }
 

@@ -20,12 +20,12 @@ use crate::lab::{Lab, Process};
 use crate::wait;
 
 /// How long a node may take until its socket answers: a debug build replays a log slowly.
-const START_PATIENCE: Duration = Duration::from_secs(30);
+const START_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long an administrator's command may take: a change of the members waits until it is
 /// complete.
-pub(super) const ORDER_PATIENCE: Duration = Duration::from_secs(30);
+pub(super) const ORDER_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long an orderly stop may take.
-const STOP_PATIENCE: Duration = Duration::from_secs(15);
+const STOP_TIMEOUT: Duration = Duration::from_secs(15);
 /// Number of entries after which a node takes a snapshot. It keeps half as many entries before it.
 pub(super) const SNAPSHOT_AFTER: u64 = 300;
 const RADIUS_PORT: u16 = 1812;
@@ -180,7 +180,7 @@ impl Node {
 
     /// Makes it the first node of a new cluster.
     pub(super) fn init(&self) -> Result<()> {
-        let made = self.admin().run_for(&["init"], "", START_PATIENCE)?;
+        let made = self.admin().run_for(&["init"], "", START_TIMEOUT)?;
         made.error().map_or(Ok(()), |error| bail!("init: {error}"))
     }
 
@@ -294,7 +294,7 @@ impl Node {
     /// Waits until it answers. Returns `false` if it has ended.
     fn wait_until_it_answers(&self) -> Result<bool> {
         let socket = self.data().join("admin.sock");
-        let answers = wait::until(START_PATIENCE, || {
+        let answers = wait::until(START_TIMEOUT, || {
             // A node that has ended will not answer any more.
             if self.pid().is_none() {
                 return Ok(false);
@@ -319,7 +319,7 @@ impl Node {
 
     /// Runs a command that must succeed.
     pub(super) fn order(&self, arguments: &[&str]) -> Result<()> {
-        let said = self.admin().run_for(arguments, "", ORDER_PATIENCE)?;
+        let said = self.admin().run_for(arguments, "", ORDER_TIMEOUT)?;
         match said.error() {
             None => Ok(()),
             Some(error) => bail!("{} on {}: {error}", arguments.join(" "), self.name),
@@ -339,12 +339,12 @@ impl Node {
         inner.note_end();
         let Some(mut process) = inner.process.take() else { return Ok(()) };
         drop(inner);
-        let surprise = match process.terminate(STOP_PATIENCE)? {
+        let surprise = match process.terminate(STOP_TIMEOUT)? {
             Some(status) if status.success() => return Ok(()),
             Some(status) => format!("was stopped by SIGTERM and ended with {status}"),
             None => {
                 process.kill()?;
-                format!("did not stop within {STOP_PATIENCE:?} of SIGTERM, and was killed")
+                format!("did not stop within {STOP_TIMEOUT:?} of SIGTERM, and was killed")
             }
         };
         self.inner().surprises.push(surprise.clone());

@@ -6,13 +6,13 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow, bail};
 use serde_json::Value;
 
-use super::node::{ORDER_PATIENCE, SNAPSHOT_AFTER};
+use super::node::{ORDER_TIMEOUT, SNAPSHOT_AFTER};
 use super::{Db, text};
 use crate::nemesis::System;
 use crate::wait;
 
 /// How long a new node may take until it votes.
-const VOTE_PATIENCE: Duration = Duration::from_secs(45);
+const VOTE_TIMEOUT: Duration = Duration::from_secs(45);
 
 impl System for Db {
     fn leader(&self) -> Option<usize> {
@@ -119,7 +119,7 @@ impl System for Db {
         self.kill(host)?;
         let (id, other) = (self.id(host)?.to_string(), self.other(host)?);
         self.node(host)?.forfeit();
-        let said = self.admin(other)?.run_for(&["replace", &id, "--yes"], "", ORDER_PATIENCE)?;
+        let said = self.admin(other)?.run_for(&["replace", &id, "--yes"], "", ORDER_TIMEOUT)?;
         if let Some(error) = said.error() {
             bail!("replace {id} on {}: {error}", self.name(other));
         }
@@ -141,7 +141,7 @@ impl Db {
     fn come_in(&self, host: usize) -> Result<()> {
         let node = self.node(host)?;
         node.start(&self.lab)?;
-        wait::until(VOTE_PATIENCE, || match self.members()?.contains(&host) {
+        wait::until(VOTE_TIMEOUT, || match self.members()?.contains(&host) {
             true => Ok(()),
             false => Err(anyhow!("{} does not vote", self.name(host))),
         })

@@ -106,7 +106,7 @@ impl<'a> Field<'a> {
         let is_large = matches!(target, Target::Majority | Target::All);
         let _gathering = is_large.then(|| locked(&self.gathering));
         let mut claimed = Vec::new();
-        wait::holds(target.patience(), || {
+        wait::holds(target.timeout(), || {
             let mut running: Vec<_> =
                 (0..self.lab.hosts()).filter(|host| self.runs(*host)).collect();
             rng.shuffle(&mut running);
@@ -249,7 +249,7 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 impl Target {
     /// How long to wait for a claim. Faults last some seconds.
-    fn patience(self) -> Duration {
+    fn timeout(self) -> Duration {
         match self {
             Self::Leader | Self::One | Self::Minority => Duration::from_secs(5),
             Self::Majority | Self::All => Duration::from_secs(15),

@@ -34,19 +34,19 @@ pub(super) fn heal(
     stage: &Stage<'_>,
     field: &Field<'_>,
     begun: Instant,
-    patience: Duration,
+    timeout: Duration,
 ) -> Finding {
-    let finding = recovered("healed", stage, make_right(field), begun, patience);
+    let finding = recovered("healed", stage, make_right(field), begun, timeout);
     stage.phase.wait(CALM);
     finding
 }
 
 /// Does the same after all nodes lost their power.
-pub(super) fn come_back(stage: &Stage<'_>, field: &Field<'_>, patience: Duration) -> Finding {
+pub(super) fn come_back(stage: &Stage<'_>, field: &Field<'_>, timeout: Duration) -> Finding {
     // No client asks any more. So there is no first answer to wait for, and no `heal` from which to
     // count.
     let begun = Instant::now();
-    recovered("came back", stage, make_right(field), begun, patience)
+    recovered("came back", stage, make_right(field), begun, timeout)
 }
 
 /// Repairs everything. If a node does not start, this tries again a few times, as a service manager
@@ -67,10 +67,10 @@ fn recovered(
     stage: &Stage<'_>,
     made_right: Result<()>,
     begun: Instant,
-    patience: Duration,
+    timeout: Duration,
 ) -> Finding {
     // One time limit for everything.
-    let left = || patience.saturating_sub(begun.elapsed());
+    let left = || timeout.saturating_sub(begun.elapsed());
     let right = made_right.and_then(|()| wait::until(left(), || is_right(stage)));
     let right = right.and_then(|()| fresh_writes(name, stage, &left));
     let seconds = begun.elapsed().as_secs_f64();
@@ -127,9 +127,9 @@ pub(super) fn undisturbed(db: &Db) -> Finding {
 ///
 /// # Errors
 /// When the harness fails.
-pub(super) fn compare(stage: &Stage<'_>, patience: Duration) -> Result<Finding> {
+pub(super) fn compare(stage: &Stage<'_>, timeout: Duration) -> Result<Finding> {
     let mut digests: Vec<Option<Digest>> = Vec::new();
-    let equal = wait::until(patience, || {
+    let equal = wait::until(timeout, || {
         let read: Vec<Result<Digest>> =
             (0..stage.db.size()).map(|host| stage.db.digest(host)).collect();
         let result = all_equal(&read);

@@ -187,8 +187,8 @@ fn go_through(
         // Here the repair begins. Its time counts, too.
         let begun = liveness::begin_healing(&stage);
         let undone = broke.and_then(|faults| faults.undo());
-        let patience = Duration::from_secs(options.heal_seconds);
-        let healed = liveness::heal(&stage, &field, begun, patience);
+        let timeout = Duration::from_secs(options.heal_seconds);
+        let healed = liveness::heal(&stage, &field, begun, timeout);
         phase.end();
         (undone, healed)
     });
@@ -200,8 +200,8 @@ fn go_through(
     if has_ending(options) {
         progress("cutting the power of all nodes");
         end(&field, recorder, rng)?;
-        let patience = Duration::from_secs(options.heal_seconds);
-        own.push(liveness::come_back(&stage, &field, patience));
+        let timeout = Duration::from_secs(options.heal_seconds);
+        own.push(liveness::come_back(&stage, &field, timeout));
     }
     progress("reading everything once more");
     own.push(liveness::compare(&stage, Duration::from_secs(options.heal_seconds))?);

@@ -17,7 +17,7 @@ use crate::history::Kind;
 use crate::wait;
 
 /// How long to wait for something that a node must send. The node may be dead.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 /// How long the first client tries to add the provider to the cluster.
 const ADDING: Duration = Duration::from_secs(30);
 
@@ -89,7 +89,7 @@ impl Provider {
             let sent = self.sent.lock().unwrap_or_else(PoisonError::into_inner);
             sent.get(&number(user))?.last().cloned()
         };
-        wait::until(PATIENCE, || last().ok_or(())).ok()
+        wait::until(TIMEOUT, || last().ok_or(())).ok()
     }
 
     /// Records everything that was sent. Each login may cause only one text, call or push.
@@ -129,7 +129,7 @@ fn number(user: &User) -> String {
 
 /// Answers one request.
 fn take(mut stream: &TcpStream, field: Option<&str>, sent: &Sent) -> Result<()> {
-    stream.set_read_timeout(Some(PATIENCE))?;
+    stream.set_read_timeout(Some(TIMEOUT))?;
     let mut reader = BufReader::new(stream);
     let mut first = String::new();
     reader.read_line(&mut first)?;
@@ -163,13 +163,13 @@ fn value(form: &str, field: &str) -> Option<String> {
     let mut fields = form.split('&').filter_map(|pair| pair.split_once('='));
     let (_, value) = fields.find(|(name, _)| *name == field)?;
     let mut parts = value.split('%');
-    let mut octets = parts.next()?.as_bytes().to_vec();
+    let mut bytes = parts.next()?.as_bytes().to_vec();
     for part in parts {
         let (escaped, plain) = part.split_at_checked(2)?;
-        octets.push(u8::from_str_radix(escaped, 16).ok()?);
-        octets.extend(plain.as_bytes());
+        bytes.push(u8::from_str_radix(escaped, 16).ok()?);
+        bytes.extend(plain.as_bytes());
     }
-    String::from_utf8(octets).ok()
+    String::from_utf8(bytes).ok()
 }
 
 #[cfg(test)]

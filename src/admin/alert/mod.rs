@@ -12,16 +12,16 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use watchword_auth::Trouble;
 use watchword_base::{clock, compiled_here};
-use watchword_core::permission::Permission;
-use watchword_core::role::Reach;
+use watchword_core::access::permission::Permission;
+use watchword_core::access::role::Reach;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
-use super::tally::{HOUR_MS, Hours};
+use super::history::statistics::{HOUR_MS, Hours};
 use super::{Admin, AdminError, By, StatusView, rfc3339};
 
 /// How long another node may take to say how it is.
-const PATIENCE: Duration = Duration::from_millis(500);
+const TIMEOUT: Duration = Duration::from_millis(500);
 /// For how long a fraud is an alert.
 const FRAUD_MS: u64 = HOUR_MS;
 const WEEK_HOURS: u64 = 7 * 24;
@@ -141,7 +141,7 @@ impl Admin {
             let text = "The cluster can lose no other node: if one more fails, nobody can sign in.";
             alerts.push(AlertKind::Tolerance.about("", text.to_owned()));
         }
-        let asked = up.iter().map(|(id, _)| tokio::time::timeout(PATIENCE, node.status_of(*id)));
+        let asked = up.iter().map(|(id, _)| tokio::time::timeout(TIMEOUT, node.status_of(*id)));
         // A node that says nothing now counts as down in a moment.
         let statuses = join_all(asked).await.into_iter().flatten().flatten();
         alerts.extend(statuses.flat_map(of_status));
@@ -214,10 +214,10 @@ fn unusual_refusals(hours: &Hours, now: Timestamp) -> Option<AlertView> {
 
 #[cfg(test)]
 mod tests {
-    use watchword_core::attempt::{Asker, Reason, Verdict};
+    use watchword_core::login::attempt::{Asker, Reason, Verdict};
 
     use super::*;
-    use crate::tally::tests::login;
+    use crate::history::statistics::tests::login;
 
     #[test]
     fn refusals_are_unusual_by_what_this_hour_of_the_week_has_seen() {

@@ -28,7 +28,7 @@ const RETRY: Duration = Duration::from_secs(60);
 /// An alert that comes back sooner than this is not sent again.
 const QUIET: Duration = Duration::from_secs(10 * 60);
 /// How long a mail server may take.
-const MAIL_PATIENCE: Duration = Duration::from_secs(20);
+const MAIL_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Somebody who gets alerts.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -120,7 +120,7 @@ impl Admin {
                 );
                 let mail = Message::Mail { to: to.as_str().into(), subject, text };
                 deliveries
-                    .send(&carriers, &mail, MAIL_PATIENCE)
+                    .send(&carriers, &mail, MAIL_TIMEOUT)
                     .await
                     .map(drop)
                     .map_err(|error| chain(&error))

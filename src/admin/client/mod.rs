@@ -1,8 +1,10 @@
 //! Clients: the systems that may ask for a decision.
 
-mod advice;
+pub(crate) mod dictionary;
 mod policy;
 mod protocol;
+pub(crate) mod reply_rule;
+mod timeout_advice;
 
 use std::sync::Arc;
 
@@ -12,16 +14,16 @@ pub use protocol::{ClientProtocol, RadiusChange, RadsecChange, SdkChange};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use watchword_core::Command;
+use watchword_core::access::permission::Permission;
 use watchword_core::client::{
     CONSOLE, Client, ClientKind, ClientPolicy, FirstFactor, PORTAL, Pace, PasscodeInput,
     Requirement, Scope,
 };
 use watchword_core::command::{PutClient, Seen};
 use watchword_core::id::ClientId;
-use watchword_core::permission::Permission;
 use watchword_core::state::State;
 
-use super::dictionary::names;
+use super::client::dictionary::names;
 use super::{Admin, AdminError};
 use watchword_radius::dictionary::Dictionary;
 
@@ -30,7 +32,7 @@ use watchword_radius::dictionary::Dictionary;
 #[serde(deny_unknown_fields)]
 pub struct ClientSpec {
     /// Unique name.
-    #[schemars(transform = crate::schema::name)]
+    #[schemars(transform = crate::json_schema::name)]
     pub name: String,
     /// The protocol that it speaks, and how nodes recognise it.
     pub protocol: ClientProtocol,
@@ -53,7 +55,7 @@ impl ClientSpec {
 #[serde(deny_unknown_fields, default)]
 pub struct ClientEdit {
     /// A new name.
-    #[schemars(transform = crate::schema::name)]
+    #[schemars(transform = crate::json_schema::name)]
     pub name: Option<String>,
     /// How nodes recognise it; the protocol stays the same.
     pub protocol: Option<ClientProtocol>,
@@ -86,14 +88,14 @@ pub struct ClientView {
     /// Whether unknown users are refused.
     pub require_user_match: bool,
     /// How password and passcode share one field.
-    #[schemars(with = "Option<crate::schema::PasscodeInput>")]
+    #[schemars(with = "Option<crate::json_schema::PasscodeInput>")]
     pub passcode_input: Option<PasscodeInput>,
     /// Whether Message-Authenticator is demanded. This field and the next six are for RADIUS over
     /// UDP only.
-    #[schemars(with = "Option<crate::schema::Requirement>")]
+    #[schemars(with = "Option<crate::json_schema::Requirement>")]
     pub require_message_authenticator: Option<Requirement>,
     /// Whether Proxy-State without Message-Authenticator is refused.
-    #[schemars(with = "Option<crate::schema::Requirement>")]
+    #[schemars(with = "Option<crate::json_schema::Requirement>")]
     pub limit_proxy_state: Option<Requirement>,
     /// Whether an accepted login has shown that it signs its requests.
     pub seen_signing: bool,
@@ -121,7 +123,7 @@ pub struct ClientView {
     /// For how many seconds a login with both factors is remembered; zero: not at all.
     pub remember_seconds: u64,
     /// The clients at which a login is remembered, if it is.
-    #[schemars(with = "Option<crate::schema::Scope>")]
+    #[schemars(with = "Option<crate::json_schema::Scope>")]
     pub remember_scope: Option<Scope>,
     /// Milliseconds that the client waits for an answer.
     pub timeout_ms: u64,
@@ -265,7 +267,7 @@ fn view(state: &State, names: &Dictionary, id: ClientId, client: &Client) -> Cli
         name: client.name.to_string(),
         timeout_ms: client.pace.patience_ms,
         rate: client.pace.rate_per_second.unwrap_or(0),
-        advice: advice::advice(state, client),
+        advice: timeout_advice::advice(state, client),
         ..policy::view(state, names, &client.policy)
     };
     match &client.kind {

@@ -10,14 +10,14 @@ use watchword_core::client::{
     ClientPolicy, Exemptions, GroupFactor, Pace, PasscodeInput, Remembering, Scope, SecondFactor,
 };
 use watchword_core::factor::Factor;
-use watchword_core::limits::{CLIENT_PATIENCE_MS, REMEMBERING_MS};
+use watchword_core::limits::{CLIENT_TIMEOUT_MS, REMEMBERING_MS};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
 use super::{ClientView, parse_addresses};
-use crate::dictionary::names;
+use crate::client::dictionary::names;
+use crate::client::reply_rule::{filter_text, parse_filter, parse_rules, rules_text};
 use crate::directory::{first_factor_text, parse_first_factor};
-use crate::reply::{filter_text, parse_filter, parse_rules, rules_text};
 use crate::{AdminError, rfc3339};
 use watchword_base::clock;
 use watchword_radius::dictionary::Dictionary;
@@ -32,10 +32,10 @@ pub struct PolicyChange {
     /// Whether unknown users are refused.
     pub require_user_match: Option<bool>,
     /// How password and passcode share one field.
-    #[schemars(with = "Option<crate::schema::PasscodeInput>")]
+    #[schemars(with = "Option<crate::json_schema::PasscodeInput>")]
     pub passcode_input: Option<PasscodeInput>,
     /// The name by which users know what they log in to.
-    #[schemars(transform = crate::schema::line)]
+    #[schemars(transform = crate::json_schema::line)]
     pub application: Option<String>,
     /// The second factors that the client accepts: `none`, `any`, or factors with commas between.
     pub second_factor: Option<String>,
@@ -53,10 +53,10 @@ pub struct PolicyChange {
     #[schemars(range(max = *REMEMBERING_MS.end() / 1000))]
     pub remember_seconds: Option<u64>,
     /// Where it is remembered.
-    #[schemars(with = "Option<crate::schema::Scope>")]
+    #[schemars(with = "Option<crate::json_schema::Scope>")]
     pub remember_scope: Option<Scope>,
     /// Milliseconds that the client waits for an answer.
-    #[schemars(range(min = *CLIENT_PATIENCE_MS.start(), max = *CLIENT_PATIENCE_MS.end()))]
+    #[schemars(range(min = *CLIENT_TIMEOUT_MS.start(), max = *CLIENT_TIMEOUT_MS.end()))]
     pub timeout_ms: Option<u64>,
     /// Requests per second that one node takes from it; zero: no limit.
     pub rate: Option<u32>,

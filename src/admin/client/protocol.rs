@@ -52,10 +52,10 @@ pub struct RadiusChange {
     /// For how many seconds the earlier shared secret stays valid beside a new one.
     pub keep_old_secret_seconds: u64,
     /// Whether Message-Authenticator is demanded.
-    #[schemars(with = "Option<crate::schema::Requirement>")]
+    #[schemars(with = "Option<crate::json_schema::Requirement>")]
     pub require_message_authenticator: Option<Requirement>,
     /// Whether Proxy-State without Message-Authenticator is refused.
-    #[schemars(with = "Option<crate::schema::Requirement>")]
+    #[schemars(with = "Option<crate::json_schema::Requirement>")]
     pub limit_proxy_state: Option<Requirement>,
 }
 

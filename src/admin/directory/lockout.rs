@@ -2,7 +2,7 @@
 //! users. Watchword must lock first, and for at least as long as the directory remembers wrong
 //! passwords. Otherwise anybody can lock accounts through Watchword.
 
-use watchword_core::permission::Permission;
+use watchword_core::access::permission::Permission;
 use watchword_core::settings::{Kind, Setting};
 
 use super::find_directory;

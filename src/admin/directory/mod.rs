@@ -13,20 +13,20 @@ pub use radius::RadiusEdit;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use watchword_core::Command;
+use watchword_core::access::permission::Permission;
 use watchword_core::client::{FirstFactor, Requirement, Source};
 use watchword_core::command::{PutDirectory, Seen};
 use watchword_core::directory::{
     Bind, Directory, DirectoryKind, Ldap, Probe, RadiusTarget, Security, Trust,
 };
 use watchword_core::id::DirectoryId;
-use watchword_core::name::UserName;
-use watchword_core::permission::Permission;
 use watchword_core::state::State;
+use watchword_core::user::name::UserName;
 pub use winbind::WinbindEdit;
 use winbind::WinbindView;
 use zeroize::Zeroizing;
 
-use super::{Admin, AdminError, rule};
+use super::{Admin, AdminError, validation_hint};
 use watchword_base::error_chain::chain;
 pub use watchword_directory::Person;
 use watchword_directory::{Answer, Question, Relayed};
@@ -39,7 +39,7 @@ const TIMEOUT_MS: u64 = 2_000;
 #[serde(deny_unknown_fields)]
 pub struct DirectorySpec {
     /// Unique name.
-    #[schemars(transform = crate::schema::name)]
+    #[schemars(transform = crate::json_schema::name)]
     pub name: String,
     /// The other fields. They must contain the servers and everything that the protocol needs.
     pub fields: DirectoryFields,
@@ -50,7 +50,7 @@ pub struct DirectorySpec {
 #[serde(deny_unknown_fields, default)]
 pub struct DirectoryEdit {
     /// A new name.
-    #[schemars(transform = crate::schema::name)]
+    #[schemars(transform = crate::json_schema::name)]
     pub name: Option<String>,
     /// The other fields.
     pub fields: Option<DirectoryFields>,
@@ -98,7 +98,7 @@ pub struct DirectoryView {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct LdapView {
     /// How connections are protected: `tls`, `starttls` or `none`, for each server.
-    #[schemars(with = "Vec<crate::schema::Security>")]
+    #[schemars(with = "Vec<crate::json_schema::Security>")]
     pub security: Vec<Security>,
     /// `system`, `authorities` or `fingerprints`.
     pub trust: String,
@@ -118,13 +118,13 @@ pub struct LdapView {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct RadiusView {
     /// Whether to ignore an answer without Message-Authenticator.
-    #[schemars(with = "crate::schema::Requirement")]
+    #[schemars(with = "crate::json_schema::Requirement")]
     pub require_message_authenticator: Requirement,
     /// Whether each server has signed an answer. With `auto`, the node demands signatures from
     /// those that have.
     pub signs: Vec<bool>,
     /// How nodes find out that a failed server answers again.
-    #[schemars(with = "crate::schema::Probe")]
+    #[schemars(with = "crate::json_schema::Probe")]
     pub probe: Probe,
     /// The servers' port for accounting, if they get it.
     pub accounting_port: Option<u16>,
@@ -135,7 +135,7 @@ pub struct RadiusView {
 #[serde(deny_unknown_fields)]
 pub struct DirectoryTest {
     /// The user name.
-    #[schemars(transform = crate::schema::user_name)]
+    #[schemars(transform = crate::json_schema::user_name)]
     pub username: String,
     /// The password.
     pub password: String,
@@ -174,7 +174,7 @@ impl Admin {
         let put = PutDirectory { id, name: spec.name.trim().into(), kind };
         let name = put.name.clone();
         let proposed = self.propose(Command::AddDirectory(put)).await;
-        proposed.map_err(|error| rule::of_directory(error, &spec.fields))?;
+        proposed.map_err(|error| validation_hint::of_directory(error, &spec.fields))?;
         self.directory(&name).await
     }
 
@@ -212,7 +212,7 @@ impl Admin {
             Ok((Seen::directory(state, id), Command::EditDirectory(put)))
         });
         changed.await.map_err(|error| match &edit.fields {
-            Some(fields) => rule::of_directory(error, fields),
+            Some(fields) => validation_hint::of_directory(error, fields),
             None => error,
         })?;
         self.directory(new_name.unwrap_or(name)).await

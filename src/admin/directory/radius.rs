@@ -37,10 +37,10 @@ pub struct RadiusEdit {
     /// Over TLS: SHA-256 digests of the servers' own certificates to trust, in hexadecimal.
     pub fingerprints: Option<Vec<String>>,
     /// Whether to ignore an answer without Message-Authenticator.
-    #[schemars(with = "Option<crate::schema::Requirement>")]
+    #[schemars(with = "Option<crate::json_schema::Requirement>")]
     pub require_message_authenticator: Option<Requirement>,
     /// How nodes find out that a failed server answers again.
-    #[schemars(with = "Option<crate::schema::Probe>")]
+    #[schemars(with = "Option<crate::json_schema::Probe>")]
     pub probe: Option<Probe>,
     /// The servers' port for accounting; zero: they get no accounting.
     pub accounting_port: Option<u16>,

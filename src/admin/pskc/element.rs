@@ -30,7 +30,7 @@ impl Element {
             // Here the next event begins.
             let position = usize::try_from(reader.buffer_position()).unwrap_or(usize::MAX);
             let passed = text.as_bytes().get(counted..position).unwrap_or_default();
-            line += passed.iter().filter(|octet| **octet == b'\n').count() as u64;
+            line += passed.iter().filter(|byte| **byte == b'\n').count() as u64;
             counted = position;
             let failed = PskcError::Xml(line);
             let event = reader.read_event().map_err(|_| failed)?;
@@ -66,7 +66,7 @@ impl Element {
     }
 
     fn new(start: &BytesStart<'_>, line: u64) -> Result<Self, PskcError> {
-        let text = |octets: &[u8]| String::from_utf8_lossy(octets).into_owned();
+        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         let attributes = start.attributes().map(|attribute| {
             let attribute = attribute.map_err(|_| PskcError::Xml(line))?;
             let value = attribute

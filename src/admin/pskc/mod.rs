@@ -224,7 +224,7 @@ fn secret(data: &Element, opener: Option<&Opener>) -> Result<Zeroizing<Vec<u8>>,
             Some(encoding) => Err(PskcError::Encoding(encoding)),
             None => base64(text).map(Zeroizing::new).ok_or(missing),
         },
-        Value::Opened(octets) => Ok(octets),
+        Value::Opened(bytes) => Ok(bytes),
     }
 }
 
@@ -248,29 +248,28 @@ fn number(
     name: &'static str,
     opener: Option<&Opener>,
 ) -> Result<Option<i64>, PskcError> {
-    // Read as a number, the octets of the digits `30` would be 13,104. No time step is that long.
+    // Read as a number, the bytes of the digits `30` would be 13,104. No time step is that long.
     let digits_min = if name == "TimeInterval" { 2 } else { 3 };
     let number = match value(data, name, opener)? {
         None => return Ok(None),
-        Some(Value::Plain(text)) => text
-            .parse()
-            .ok()
-            .or_else(|| base64(text).and_then(|octets| integer(&octets, digits_min))),
-        Some(Value::Opened(octets)) => integer(&octets, digits_min),
+        Some(Value::Plain(text)) => {
+            text.parse().ok().or_else(|| base64(text).and_then(|bytes| integer(&bytes, digits_min)))
+        }
+        Some(Value::Opened(bytes)) => integer(&bytes, digits_min),
     };
     number.map(Some).ok_or(PskcError::Missing(name))
 }
 
-/// A number that was encrypted. Most programs write its octets, the highest first, and no more than
-/// it needs. Some write digits. Both can be told apart if there are `digits_min` octets or more.
-fn integer(octets: &[u8], digits_min: usize) -> Option<i64> {
-    let text = std::str::from_utf8(octets).ok().filter(|text| text.len() >= digits_min);
+/// A number that was encrypted. Most programs write its bytes, the highest first, and no more than
+/// it needs. Some write digits. Both can be told apart if there are `digits_min` bytes or more.
+fn integer(bytes: &[u8], digits_min: usize) -> Option<i64> {
+    let text = std::str::from_utf8(bytes).ok().filter(|text| text.len() >= digits_min);
     let written = text.and_then(|text| text.trim().parse().ok());
-    let number = || match *octets {
+    let number = || match *bytes {
         [] => None,
         [a, b, c, d] => Some(i32::from_be_bytes([a, b, c, d]).into()),
-        _ if octets.len() <= 8 => {
-            Some(octets.iter().fold(0, |number, octet| number << 8 | i64::from(*octet)))
+        _ if bytes.len() <= 8 => {
+            Some(bytes.iter().fold(0, |number, byte| number << 8 | i64::from(*byte)))
         }
         _ => None,
     };
@@ -398,8 +397,8 @@ mod tests {
     }
 
     #[test]
-    fn encrypted_numbers_are_octets_or_digits() {
-        for (octets, number) in [
+    fn encrypted_numbers_are_bytes_or_digits() {
+        for (bytes, number) in [
             (&[48][..], Some(48)),
             (&[1, 0], Some(256)),
             (&[0, 0, 0, 30], Some(30)),
@@ -409,7 +408,7 @@ mod tests {
             (b"", None),
             (&[1; 9], None),
         ] {
-            assert_eq!(integer(octets, 3), number, "{octets:?}");
+            assert_eq!(integer(bytes, 3), number, "{bytes:?}");
         }
         assert_eq!(integer(b"30", 2), Some(30));
     }

@@ -54,9 +54,9 @@ impl Opener {
         encrypted: &Element,
         mac: &[u8],
     ) -> Result<Zeroizing<Vec<u8>>, PskcError> {
-        let octets = cipher_value(encrypted)?;
-        hmac::verify(&self.mac, &octets, mac).map_err(|_| PskcError::WrongKey)?;
-        decrypt(&self.key, octets)
+        let bytes = cipher_value(encrypted)?;
+        hmac::verify(&self.mac, &bytes, mac).map_err(|_| PskcError::WrongKey)?;
+        decrypt(&self.key, bytes)
     }
 }
 
@@ -94,13 +94,13 @@ fn cipher_value(encrypted: &Element) -> Result<Vec<u8>, PskcError> {
 }
 
 /// Decrypts AES-CBC as in XML Encryption section 5.2: the initialisation vector comes first.
-fn decrypt(key: &[u8], octets: Vec<u8>) -> Result<Zeroizing<Vec<u8>>, PskcError> {
+fn decrypt(key: &[u8], bytes: Vec<u8>) -> Result<Zeroizing<Vec<u8>>, PskcError> {
     let algorithm = if key.len() == 32 { &AES_256 } else { &AES_128 };
     let key =
         UnboundCipherKey::new(algorithm, key).and_then(PaddedBlockDecryptingKey::cbc_iso10126);
     let key = key.map_err(|_| PskcError::WrongKey)?;
     let (vector, text) =
-        octets.split_first_chunk::<VECTOR_BYTES>().ok_or(PskcError::Missing("CipherValue"))?;
+        bytes.split_first_chunk::<VECTOR_BYTES>().ok_or(PskcError::Missing("CipherValue"))?;
     let mut text = Zeroizing::new(text.to_vec());
     let context = DecryptionContext::Iv128(vector.into());
     let length = key.decrypt(&mut text, context).map_err(|_| PskcError::WrongKey)?.len();

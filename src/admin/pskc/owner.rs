@@ -26,9 +26,9 @@ pub(crate) fn distinguished(user: &str) -> String {
 fn parts(text: &str) -> Vec<String> {
     let (mut parts, mut part) = (Vec::new(), Vec::new());
     let mut rest = text.as_bytes();
-    while let Some((&octet, behind)) = rest.split_first() {
+    while let Some((&byte, behind)) = rest.split_first() {
         rest = behind;
-        match (octet, behind) {
+        match (byte, behind) {
             (b',' | b'+', _) => parts.push(std::mem::take(&mut part)),
             (b'\\', [high, low, behind @ ..])
                 if high.is_ascii_hexdigit() && low.is_ascii_hexdigit() =>
@@ -41,7 +41,7 @@ fn parts(text: &str) -> Vec<String> {
                 part.push(*letter);
                 rest = behind;
             }
-            _ => part.push(octet),
+            _ => part.push(byte),
         }
     }
     parts.push(part);

@@ -3,7 +3,7 @@
 //!
 //! The text has a line for each user, by name. Beside it stands what lists are filtered by. Users who have changed since then are looked at
 //! directly; if there are too many of them, it is written anew. While it is being written, searches do
-//! without it. It costs about 130 octets for each user, and is dropped when nobody has searched
+//! without it. It costs about 130 bytes for each user, and is dropped when nobody has searched
 //! for a while.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,12 +14,12 @@ use std::time::Duration;
 use memchr::memmem::Finder;
 use tokio::time::Instant;
 use watchword_core::id::UserId;
-use watchword_core::name::UserName;
-use watchword_core::people::People;
 use watchword_core::state::State;
+use watchword_core::user::changed::People;
+use watchword_core::user::name::UserName;
 use watchword_core::user::{User, UserEntry};
 
-use super::mark::Marks;
+use super::user_flag::Marks;
 
 /// How many users may have changed before the text is written anew.
 const CHANGED_MAX: usize = if cfg!(test) { 4 } else { 2_000 };
@@ -52,7 +52,7 @@ pub(crate) struct Index {
 /// Some users. To ask it about a million others takes a millisecond.
 pub(super) struct Ids {
     all: BTreeSet<UserId>,
-    /// Whether one of them begins with these two octets. Ids are random.
+    /// Whether one of them begins with these two bytes. Ids are random.
     begins: Vec<bool>,
 }
 

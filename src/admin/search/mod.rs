@@ -1,29 +1,29 @@
 //! Finds users by what people know of them: a name, a mail address, a telephone number or the serial
 //! number of a token.
 
-mod census;
 mod index;
-mod mark;
+mod user_count;
+mod user_flag;
 
 use std::sync::Arc;
 
-use census::Marker;
-pub(crate) use census::covered;
-pub use census::{PeopleCount, PeopleReport};
 use index::Index;
 pub(crate) use index::SearchIndex;
-pub use mark::UserStatus;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use user_count::Marker;
+pub(crate) use user_count::covered;
+pub use user_count::{PeopleCount, PeopleReport};
+pub use user_flag::UserStatus;
+use watchword_core::access::permission::Permission;
+use watchword_core::access::role::Reach;
 use watchword_core::id::UserId;
-use watchword_core::name::UserName;
-use watchword_core::permission::Permission;
-use watchword_core::role::Reach;
 use watchword_core::state::State;
+use watchword_core::user::name::UserName;
 use watchword_core::user::{User, UserEntry};
 
-use super::name::first_after;
-use super::tally::Tally;
+use super::history::statistics::Tally;
+use super::user::name::first_after;
 use super::user::{PAGE_MAX, view};
 use super::{Admin, AdminError, UsersPage};
 
@@ -32,7 +32,7 @@ use super::{Admin, AdminError, UsersPage};
 #[serde(deny_unknown_fields, default)]
 pub struct UserFilter {
     /// The `next` of the page before.
-    #[schemars(transform = crate::schema::user_name)]
+    #[schemars(transform = crate::json_schema::user_name)]
     pub after: Option<String>,
     /// How many users at most: 1 to 1,000. Another number counts as the nearest of these.
     pub limit: Option<usize>,
@@ -91,7 +91,7 @@ impl UserFilter {
         let needles = sought.as_ref().map(Sought::needles).unwrap_or_default();
         let takes_groups = |groups: &[Arc<str>]| {
             let is_in = |wanted: &String| groups.iter().any(|group| **group == **wanted);
-            census::covers(reach, groups) && self.group.as_ref().is_none_or(is_in)
+            user_count::covers(reach, groups) && self.group.as_ref().is_none_or(is_in)
         };
         let all: Box<dyn Iterator<Item = UserEntry<'_>>> = match index {
             Some(index) => {

@@ -1,7 +1,7 @@
 //! Why a line of a table is no row, or a file no table: in words for the administrator who must mend
 //! it.
 
-use watchword_core::name::NameError;
+use watchword_core::user::name::NameError;
 
 /// Why a line of the file is no row, or the file no table.
 #[derive(Debug, thiserror::Error)]

@@ -22,7 +22,7 @@ use std::io::Read;
 
 use watchword_base::text::{CodePages, Lines};
 
-use super::phone::Country;
+use super::user::phone_number::Country;
 use cell::narrow;
 use columns::{Columns, Titles};
 use heading::{ACCESS, Column, Heading};

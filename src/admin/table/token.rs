@@ -11,7 +11,7 @@ use zeroize::Zeroizing;
 use super::cell::shown;
 use super::heading::{Column, Heading};
 use super::{Reading, Row, RowError, Rows, bad};
-use crate::key::parse_key;
+use crate::user::token_key::parse_key;
 use crate::{DeviceKind, DeviceSpec};
 
 /// The columns about a token, in a table of tokens or of users.

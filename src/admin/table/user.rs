@@ -7,8 +7,8 @@ use std::io::Read;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use watchword_core::language::Language;
-use watchword_core::name::UserName;
-use watchword_core::names::FullName;
+use watchword_core::user::name::UserName;
+use watchword_core::user::name_index::FullName;
 
 use super::access::is_disabled;
 use super::heading::{ACCESS, Column};
@@ -16,7 +16,7 @@ use super::password::read_password;
 use super::person::{check_name, read_aliases, read_groups, read_phone};
 use super::token::{SERIAL, TOKEN, read_device};
 use super::{Reading, Row, RowError, Rows, bad};
-use crate::phone::Country;
+use crate::user::phone_number::Country;
 use crate::{DeviceSpec, PhoneSpec, UserSpec};
 
 /// The user's name. Names of accounts come before mail addresses, because addresses change. Columns
@@ -277,7 +277,7 @@ pub(super) mod tests {
             units.flat_map(u16::to_le_bytes).collect::<Vec<_>>()
         };
         let table = "User Name\tFull Name\tOffice\r\nmue\tMüller\tBerlin\r\n";
-        for octets in [
+        for bytes in [
             table.as_bytes().to_vec(),
             format!("\u{feff}{table}").into_bytes(),
             utf_16(table),
@@ -287,8 +287,8 @@ pub(super) mod tests {
             "Staff of 2026;;\n;;\nlogin;GivenName;Surname\n-----;---;---\n;;\nmue;;Müller\n".into(),
             "username|full_name\n--------|---------\nmue|Müller\n".into(),
         ] {
-            let rows = rows_of(&octets);
-            let said = String::from_utf8_lossy(&octets);
+            let rows = rows_of(&bytes);
+            let said = String::from_utf8_lossy(&bytes);
             let [(_, Ok(row))] = &rows[..] else { panic!("{said}: {} rows", rows.len()) };
             assert_eq!((&*row.user.username, &*row.user.full_name), ("mue", "Müller"), "{said}");
         }

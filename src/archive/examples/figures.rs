@@ -26,17 +26,17 @@ const BATCH: u64 = 5;
 
 /// Such as: time, user, client, device, and what was decided.
 fn content(number: u64) -> [u8; 110] {
-    let mut octets = [0; 110];
+    let mut bytes = [0; 110];
     let is_rare = number % SEGMENT == 7 && number > RECORDS - 52 * SEGMENT;
     let user = if is_rare { RARE } else { number.wrapping_mul(0x9e37_79b9_7f4a_7c15) % 50_000 };
-    for (place, value) in octets.chunks_exact_mut(8).zip([number, user, number % 20, number % 3]) {
+    for (place, value) in bytes.chunks_exact_mut(8).zip([number, user, number % 20, number % 3]) {
         place.copy_from_slice(&value.to_le_bytes());
     }
-    octets
+    bytes
 }
 
-fn keys(octets: &[u8], keys: &mut Vec<u64>) {
-    let mut values = octets.as_chunks::<8>().0.iter().map(|value| u64::from_le_bytes(*value));
+fn keys(bytes: &[u8], keys: &mut Vec<u64>) {
+    let mut values = bytes.as_chunks::<8>().0.iter().map(|value| u64::from_le_bytes(*value));
     let (user, client, kind) = (values.nth(1), values.next(), values.next());
     let groups = [(user, 0), (client, 1 << 60), (kind, 1 << 61)];
     keys.extend(groups.iter().filter_map(|(value, group)| Some(value.as_ref()? ^ group)));
@@ -63,15 +63,15 @@ fn main() {
     let (steps, took) =
         timed(|| std::iter::from_fn(|| archive.tidy().expect("tidied").then_some(())).count());
     println!("tidy: {took:?} for {steps} indexes");
-    let octets = |extension: &str| {
+    let bytes = |extension: &str| {
         let entries =
             fs::read_dir(&folder).expect("readable").map(|entry| entry.expect("an entry"));
         let named =
             entries.filter(|entry| entry.path().extension().is_some_and(|of| of == extension));
         named.map(|entry| entry.metadata().expect("readable").len()).sum::<u64>() as f64
     };
-    let each = |extension| octets(extension) / RECORDS as f64;
-    println!("octets a record: {:.1}, index {:.1}", each("segment"), each("index"));
+    let each = |extension| bytes(extension) / RECORDS as f64;
+    println!("bytes a record: {:.1}, index {:.1}", each("segment"), each("index"));
     print_reading(&archive, "with indexes");
 
     for (name, key) in [("in 50 segments", RARE), ("of a usual user", 4711), ("of nobody", 1 << 59)]
@@ -98,7 +98,7 @@ fn append_all(archive: &Archive) -> Duration {
     for first in (0..RECORDS).step_by(BATCH as usize) {
         let records = (first..first + BATCH).map(|number| Record {
             begins_segment: number.is_multiple_of(SEGMENT),
-            octets: content(number),
+            bytes: content(number),
         });
         let (appended, took) = timed(|| archive.append(first, records));
         appended.expect("appended");
@@ -110,15 +110,15 @@ fn append_all(archive: &Archive) -> Duration {
 fn print_reading(archive: &Archive, how: &str) {
     for order in [Order::NewestFirst, Order::OldestFirst] {
         let (read, took) = timed(|| {
-            let mut octets = 0;
+            let mut bytes = 0;
             let visited = archive.visit(YEAR, order, None, |_, record| {
-                octets += black_box(record).len();
+                bytes += black_box(record).len();
                 ControlFlow::Continue(())
             });
             visited.expect("readable");
-            octets
+            bytes
         });
-        println!("visit, {order:?}, {how}: {took:?} for 3.3 million records, {read} octets");
+        println!("visit, {order:?}, {how}: {took:?} for 3.3 million records, {read} bytes");
     }
 }
 

@@ -29,7 +29,7 @@ struct Content {
     pending: Vec<Change>,
     /// The number of files that were ever made.
     made: u64,
-    /// How many octets still fit, if there is a limit.
+    /// How many bytes still fit, if there is a limit.
     room: Option<usize>,
     fails_syncs: bool,
     /// How many further changes and syncs there are before the power goes, if it does.
@@ -53,7 +53,7 @@ enum Change {
     },
     Write {
         id: u64,
-        octets: Vec<u8>,
+        bytes: Vec<u8>,
         at: usize,
     },
     Cut {
@@ -66,7 +66,7 @@ impl Change {
     /// In how many steps it reaches the disk.
     fn steps(&self) -> usize {
         match self {
-            Self::Write { octets, .. } => octets.len(),
+            Self::Write { bytes, .. } => bytes.len(),
             Self::Name { .. } | Self::Cut { .. } => 1,
         }
     }
@@ -82,7 +82,7 @@ impl Change {
 
 impl Memory {
     /// The files after a power cut now. Of the changes that were not synced, the first `survivors`
-    /// steps have reached the disk: each octet written is a step, and each change of a name or a
+    /// steps have reached the disk: each byte written is a step, and each change of a name or a
     /// length. Any further use of the old files fails.
     #[must_use]
     pub fn crash(&self, survivors: usize) -> Self {
@@ -107,7 +107,7 @@ impl Memory {
         self.content().pending.iter().map(Change::steps).sum()
     }
 
-    /// Lets only so many further octets be written, as a disk that fills; `None` ends that.
+    /// Lets only so many further bytes be written, as a disk that fills; `None` ends that.
     pub fn set_room(&self, room: Option<usize>) {
         self.content().room = room;
     }
@@ -183,25 +183,25 @@ impl fmt::Debug for Memory {
 }
 
 impl Open {
-    pub(super) fn read(&self, octets: &mut [u8], at: u64) -> io::Result<usize> {
+    pub(super) fn read(&self, bytes: &mut [u8], at: u64) -> io::Result<usize> {
         let at = usize::try_from(at).map_err(io::Error::other)?;
         let content = self.memory.powered()?;
         let there = content.live.file(self.id)?.get(at..).unwrap_or_default();
-        let length = there.len().min(octets.len());
-        if let (Some(to), Some(from)) = (octets.get_mut(..length), there.get(..length)) {
+        let length = there.len().min(bytes.len());
+        if let (Some(to), Some(from)) = (bytes.get_mut(..length), there.get(..length)) {
             to.copy_from_slice(from);
         }
         Ok(length)
     }
 
-    pub(super) fn write(&self, octets: &[u8], at: u64) -> io::Result<()> {
+    pub(super) fn write(&self, bytes: &[u8], at: u64) -> io::Result<()> {
         let at = usize::try_from(at).map_err(io::Error::other)?;
         let mut content = self.memory.changing()?;
-        let fits = content.room.unwrap_or(usize::MAX).min(octets.len());
+        let fits = content.room.unwrap_or(usize::MAX).min(bytes.len());
         content.room = content.room.map(|room| room - fits);
-        let written = octets.get(..fits).unwrap_or_default().to_vec();
-        content.change(Change::Write { id: self.id, octets: written, at });
-        if fits == octets.len() { Ok(()) } else { Err(io::ErrorKind::StorageFull.into()) }
+        let written = bytes.get(..fits).unwrap_or_default().to_vec();
+        content.change(Change::Write { id: self.id, bytes: written, at });
+        if fits == bytes.len() { Ok(()) } else { Err(io::ErrorKind::StorageFull.into()) }
     }
 
     pub(super) fn cut(&self, length: u64) -> io::Result<()> {
@@ -272,15 +272,15 @@ impl Image {
                     self.files.entry(*id).or_default();
                 }
             }
-            Change::Write { id, octets, at } => {
-                let octets = octets.get(..steps).unwrap_or(octets);
+            Change::Write { id, bytes, at } => {
+                let bytes = bytes.get(..steps).unwrap_or(bytes);
                 let file = self.files.entry(*id).or_default();
-                let end = at.saturating_add(octets.len());
+                let end = at.saturating_add(bytes.len());
                 if file.len() < end {
                     file.resize(end, 0);
                 }
                 if let Some(place) = file.get_mut(*at..end) {
-                    place.copy_from_slice(octets);
+                    place.copy_from_slice(bytes);
                 }
             }
             Change::Cut { id, length } => {

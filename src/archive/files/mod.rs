@@ -147,10 +147,10 @@ enum Backing {
 }
 
 impl File {
-    /// Reads from `at` on until `octets` is full or the file ends. Returns how much that was.
-    pub(crate) fn read(&self, octets: &mut [u8], at: u64) -> Result<usize, Error> {
+    /// Reads from `at` on until `bytes` is full or the file ends. Returns how much that was.
+    pub(crate) fn read(&self, bytes: &mut [u8], at: u64) -> Result<usize, Error> {
         let mut filled = 0;
-        while let Some(rest) = octets.get_mut(filled..).filter(|rest| !rest.is_empty()) {
+        while let Some(rest) = bytes.get_mut(filled..).filter(|rest| !rest.is_empty()) {
             let from = at.saturating_add(filled as u64);
             let read = match &self.place {
                 Backing::Disk(file) => file.read_at(rest, from),
@@ -166,16 +166,16 @@ impl File {
         Ok(filled)
     }
 
-    /// Writes all of `octets` at this place. If that fails, a part may be there.
-    pub(crate) fn write(&self, octets: &[u8], at: u64) -> Result<(), Error> {
+    /// Writes all of `bytes` at this place. If that fails, a part may be there.
+    pub(crate) fn write(&self, bytes: &[u8], at: u64) -> Result<(), Error> {
         let written = match &self.place {
-            Backing::Disk(file) => file.write_all_at(octets, at),
-            Backing::Memory(open) => open.write(octets, at),
+            Backing::Disk(file) => file.write_all_at(bytes, at),
+            Backing::Memory(open) => open.write(bytes, at),
         };
         written.map_err(|error| self.failed("write", error))
     }
 
-    /// Removes what is behind the first `length` octets.
+    /// Removes what is behind the first `length` bytes.
     pub(crate) fn cut(&self, length: u64) -> Result<(), Error> {
         let cut = match &self.place {
             Backing::Disk(file) => file.set_len(length),
@@ -184,7 +184,7 @@ impl File {
         cut.map_err(|error| self.failed("shorten", error))
     }
 
-    /// How many octets it has.
+    /// How many bytes it has.
     pub(crate) fn length(&self) -> Result<u64, Error> {
         let length = match &self.place {
             Backing::Disk(file) => file.metadata().map(|metadata| metadata.len()),

@@ -11,14 +11,14 @@ pub(crate) const SEGMENT: u64 = 20;
 /// The record with this number. Some are longer than all buffers.
 pub(crate) fn record(number: u64) -> Record {
     let length = if number % 97 == 50 { 70_000 } else { number * 7919 % 150 };
-    let mut octets = number.to_le_bytes().to_vec();
-    octets.extend((0..length).map(|at| (at * number) as u8));
-    Record { begins_segment: number.is_multiple_of(SEGMENT), octets }
+    let mut bytes = number.to_le_bytes().to_vec();
+    bytes.extend((0..length).map(|at| (at * number) as u8));
+    Record { begins_segment: number.is_multiple_of(SEGMENT), bytes }
 }
 
 /// The keys of a record: none, or up to six.
-pub(crate) fn keys(octets: &[u8], keys: &mut Vec<u64>) {
-    let number = octets.first_chunk().map_or(0, |number| u64::from_le_bytes(*number));
+pub(crate) fn keys(bytes: &[u8], keys: &mut Vec<u64>) {
+    let number = bytes.first_chunk().map_or(0, |number| u64::from_le_bytes(*number));
     let all =
         [number % 3, 10 + number % 7, number / 50 + 100, 1000, number << 40, 2000 - number % 2];
     keys.extend(all.iter().take((number % 7) as usize));
@@ -41,8 +41,8 @@ pub(crate) fn append(archive: &Archive, numbers: Range<u64>) {
 pub(crate) fn numbers(archive: &Archive) -> Vec<u64> {
     let visited = |order| {
         let mut numbers = Vec::new();
-        let visited = archive.visit(0..u64::MAX, order, None, |number, octets| {
-            assert!(octets == record(number).octets, "record {number} is another one");
+        let visited = archive.visit(0..u64::MAX, order, None, |number, bytes| {
+            assert!(bytes == record(number).bytes, "record {number} is another one");
             numbers.push(number);
             ControlFlow::Continue(())
         });
@@ -58,6 +58,6 @@ pub(crate) fn numbers(archive: &Archive) -> Vec<u64> {
 /// The digest of all records before each number.
 pub(crate) fn mark(number: u64) -> Mark {
     let digest =
-        records(0..number).fold(Digest::default(), |digest, record| digest.then(&record.octets));
+        records(0..number).fold(Digest::default(), |digest, record| digest.then(&record.bytes));
     Mark { number, digest }
 }

@@ -46,7 +46,7 @@ fn a_whole_archive_has_no_flaw() {
 }
 
 #[test]
-fn each_changed_octet_is_noticed_in_its_segment() {
+fn each_changed_byte_is_noticed_in_its_segment() {
     let folder = tempfile::tempdir().expect("a folder");
     let archive = written(folder.path());
     for first in [0, 20, 40] {
@@ -54,14 +54,14 @@ fn each_changed_octet_is_noticed_in_its_segment() {
         let whole = fs::read(&path).expect("readable");
         for at in 0..whole.len() {
             change(&path, &whole, at);
-            assert_eq!(flawed(&archive), [first], "octet {at}");
+            assert_eq!(flawed(&archive), [first], "byte {at}");
         }
         fs::write(&path, &whole).expect("written");
     }
 }
 
 #[test]
-fn changed_octets_are_noticed_when_the_archive_was_opened_on_them() {
+fn changed_bytes_are_noticed_when_the_archive_was_opened_on_them() {
     let folder = tempfile::tempdir().expect("a folder");
     drop(written(folder.path()));
     for first in [20, 40] {
@@ -70,17 +70,17 @@ fn changed_octets_are_noticed_when_the_archive_was_opened_on_them() {
         for at in (0..whole.len()).step_by(31) {
             change(&path, &whole, at);
             let archive = open(&Files::Folder(folder.path().to_owned()));
-            assert_eq!(flawed(&archive), [first], "octet {at}");
+            assert_eq!(flawed(&archive), [first], "byte {at}");
             drop(archive);
             fs::write(&path, &whole).expect("written");
         }
     }
 }
 
-/// Writes the file with one octet changed.
+/// Writes the file with one byte changed.
 fn change(path: &Path, whole: &[u8], at: usize) {
     let mut changed = whole.to_vec();
-    *changed.get_mut(at).expect("an octet") ^= 0x40;
+    *changed.get_mut(at).expect("a byte") ^= 0x40;
     fs::write(path, changed).expect("written");
 }
 
@@ -98,7 +98,7 @@ fn right_checksums_do_not_hide_what_was_changed() {
     let changed = |number: u64| {
         let mut record = record(number);
         if number == 27 {
-            record.octets[0] ^= 1;
+            record.bytes[0] ^= 1;
         }
         record
     };

@@ -8,7 +8,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::sync::Arc;
 use std::thread;
 
-use watchword_archive::{Archive, Error, Files, Memory, Order, RECORD_OCTETS_MAX, Record};
+use watchword_archive::{Archive, Error, Files, Memory, Order, RECORD_BYTES_MAX, Record};
 
 use crate::common::{append, keys, numbers, open, record, records};
 
@@ -90,11 +90,11 @@ fn a_full_disk_is_an_error_and_loses_nothing() {
 #[test]
 fn a_record_that_is_too_long_is_refused() {
     let archive = open(&Files::Memory(Memory::default()));
-    let of = |length| [Record { begins_segment: true, octets: vec![1; length] }];
-    let refused = archive.append(0, of(RECORD_OCTETS_MAX + 1));
+    let of = |length| [Record { begins_segment: true, bytes: vec![1; length] }];
+    let refused = archive.append(0, of(RECORD_BYTES_MAX + 1));
     assert!(matches!(refused, Err(Error::TooLong { number: 0, .. })));
-    archive.append(0, of(RECORD_OCTETS_MAX)).expect("appended");
-    assert_eq!(archive.read(0, 1).expect("readable"), of(RECORD_OCTETS_MAX));
+    archive.append(0, of(RECORD_BYTES_MAX)).expect("appended");
+    assert_eq!(archive.read(0, 1).expect("readable"), of(RECORD_BYTES_MAX));
 }
 
 #[test]
@@ -126,8 +126,8 @@ fn records_are_read_while_others_are_appended_and_old_ones_removed() {
             scope.spawn(move || {
                 while writer.strong_count() > 0 {
                     let (mut last, key) = (None, (order == Order::NewestFirst).then_some(1000));
-                    let visited = archive.visit(0..u64::MAX, order, key, |number, octets| {
-                        assert!(octets == record(number).octets, "record {number}");
+                    let visited = archive.visit(0..u64::MAX, order, key, |number, bytes| {
+                        assert!(bytes == record(number).bytes, "record {number}");
                         let is_next = last.is_none_or(|last| (number > last) == (key.is_none()));
                         assert!(is_next, "{number} after {last:?}");
                         last = Some(number);

@@ -17,7 +17,7 @@ fn segments() -> Vec<Mark> {
 }
 
 fn erase(archive: &Archive, until: u64) -> Erased {
-    let long = |octets: &[u8]| octets.len() >= 60;
+    let long = |bytes: &[u8]| bytes.len() >= 60;
     loop {
         match archive.erase(KEY, until, &segments(), long).expect("erased") {
             Erased::Some => {}
@@ -29,9 +29,9 @@ fn erase(archive: &Archive, until: u64) -> Erased {
 /// The numbers of the records that are as they were, and of the others.
 fn look(archive: &Archive) -> (BTreeSet<u64>, BTreeSet<u64>) {
     let (mut whole, mut gone) = (BTreeSet::new(), BTreeSet::new());
-    let see = |number, octets: &[u8]| {
-        let is_whole = octets == record(number).octets;
-        assert!(is_whole || octets.len() == record(number).octets.len(), "{number}");
+    let see = |number, bytes: &[u8]| {
+        let is_whole = bytes == record(number).bytes;
+        assert!(is_whole || bytes.len() == record(number).bytes.len(), "{number}");
         if is_whole {
             whole.insert(number)
         } else {
@@ -55,7 +55,7 @@ fn what_was_erased_is_gone_and_the_rest_is_proved_whole() {
     let (whole, gone) = look(&archive);
     assert!(gone.len() > 3 && whole.len() > 60, "{gone:?}");
     let is_meant = |number: &u64| number % 3 == KEY && !number.is_multiple_of(7) && *number < 70;
-    assert!(gone.iter().all(|number| is_meant(number) && record(*number).octets.len() >= 60));
+    assert!(gone.iter().all(|number| is_meant(number) && record(*number).bytes.len() >= 60));
     assert_eq!(archive.verify(&segments(), mark(END), 70), []);
     // An index still names them.
     let mut found = Vec::new();
@@ -85,7 +85,7 @@ fn a_file_that_grows_is_left_until_it_is_complete() {
     assert_eq!(erase(&archive, END), Erased::Waiting);
     append(&archive, END..110);
     let segments: Vec<_> = (0..110).step_by(SEGMENT as usize).map(mark).collect();
-    let long = |octets: &[u8]| octets.len() >= 60;
+    let long = |bytes: &[u8]| bytes.len() >= 60;
     let erased = archive.erase(KEY, END, &segments, long).expect("erased");
     assert_eq!(erased, Erased::Some);
     assert_eq!(archive.verify(&segments, mark(110), END), []);

@@ -40,7 +40,7 @@ enum Call {
 enum Step {
     Call(Call),
     Reopen,
-    /// A power cut, after which some of the unsynced octets are there.
+    /// A power cut, after which some of the unsynced bytes are there.
     Crash {
         survivors: Index,
     },
@@ -50,7 +50,7 @@ enum Step {
         changes: usize,
         survivors: Index,
     },
-    /// The disk has room for this many octets, then for all.
+    /// The disk has room for this many bytes, then for all.
     Full {
         room: usize,
         new: u64,
@@ -313,8 +313,8 @@ fn what_a_crash_leaves_behind_the_last_whole_record_is_cut_off() {
     for survivors in 0..=written().pending() {
         let archive = open(&Files::Memory(written().crash(survivors)));
         let there = numbers(&archive).len() as u64;
-        assert!((5..=40).contains(&there), "{survivors} octets: {there} records");
+        assert!((5..=40).contains(&there), "{survivors} bytes: {there} records");
         append(&archive, 5..49);
-        assert!(numbers(&archive).into_iter().eq(0..49), "{survivors} octets survive");
+        assert!(numbers(&archive).into_iter().eq(0..49), "{survivors} bytes survive");
     }
 }

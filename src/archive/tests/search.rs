@@ -14,8 +14,8 @@ const ORDERS: [Order; 2] = [Order::OldestFirst, Order::NewestFirst];
 /// The first records in `numbers` that have the key, as the archive finds them.
 fn found(archive: &Archive, numbers: Range<u64>, order: Order, key: u64, most: usize) -> Vec<u64> {
     let mut found = Vec::new();
-    let visited = archive.visit(numbers, order, Some(key), |number, octets| {
-        assert!(octets == record(number).octets, "record {number} is another one");
+    let visited = archive.visit(numbers, order, Some(key), |number, bytes| {
+        assert!(bytes == record(number).bytes, "record {number} is another one");
         found.push(number);
         if found.len() < most { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
     });
@@ -27,7 +27,7 @@ fn found(archive: &Archive, numbers: Range<u64>, order: Order, key: u64, most: u
 fn expected(numbers: Range<u64>, order: Order, key: u64, most: usize) -> Vec<u64> {
     let has_key = |number: &u64| {
         let mut found = Vec::new();
-        keys(&record(*number).octets, &mut found);
+        keys(&record(*number).bytes, &mut found);
         found.contains(&key)
     };
     let mut all: Vec<u64> = numbers.filter(has_key).collect();
@@ -115,7 +115,7 @@ fn an_index_that_is_missing_or_damaged_is_made_again() {
         damaged[at] ^= 0x10;
         fs::write(path, &damaged).expect("written");
         check(&archive, 45);
-        // Some octets belong to keys for which nobody has asked.
+        // Some bytes belong to keys for which nobody has asked.
         for key in 0..1 << 10 {
             if !path.exists() {
                 break;
@@ -124,7 +124,7 @@ fn an_index_that_is_missing_or_damaged_is_made_again() {
         }
         if !path.exists() {
             tidy(&archive);
-            assert!(fs::read(path).expect("made again") == whole, "octet {at}");
+            assert!(fs::read(path).expect("made again") == whole, "byte {at}");
         }
         fs::write(path, &whole).expect("written");
     }
@@ -140,16 +140,16 @@ fn an_index_that_is_missing_or_damaged_is_made_again() {
 fn a_long_segment_is_searched_by_several_indexes() {
     let archive = open(&Files::Memory(Memory::default()));
     let long = |number: u64| {
-        let mut octets = number.to_le_bytes().to_vec();
-        octets.resize(1 << 20, 7);
-        watchword_archive::Record { begins_segment: number == 0, octets }
+        let mut bytes = number.to_le_bytes().to_vec();
+        bytes.resize(1 << 20, 7);
+        watchword_archive::Record { begins_segment: number == 0, bytes }
     };
     archive.append(0, (0..40).map(long)).expect("appended");
     assert_eq!(archive.segments().expect("readable").len(), 1);
     assert_eq!(tidy(&archive), 2, "the third file still grows");
     let mut found = Vec::new();
-    let visited = archive.visit(0..40, Order::NewestFirst, Some(1), |number, octets| {
-        assert_eq!(octets.len(), 1 << 20);
+    let visited = archive.visit(0..40, Order::NewestFirst, Some(1), |number, bytes| {
+        assert_eq!(bytes.len(), 1 << 20);
         found.push(number);
         ControlFlow::Continue(())
     });
@@ -159,8 +159,8 @@ fn a_long_segment_is_searched_by_several_indexes() {
 
 #[test]
 fn an_index_is_short_and_finds_what_fills_several_runs() {
-    fn six(octets: &[u8], keys: &mut Vec<u64>) {
-        let number = octets.first_chunk().map_or(0, |number| u64::from_le_bytes(*number));
+    fn six(bytes: &[u8], keys: &mut Vec<u64>) {
+        let number = bytes.first_chunk().map_or(0, |number| u64::from_le_bytes(*number));
         keys.extend([number, number % 1000 + (1 << 50), 1 << 51, 1 << 52, 1 << 53, 1 << 54]);
     }
     const RECORDS: u64 = 30_000;
@@ -168,13 +168,13 @@ fn an_index_is_short_and_finds_what_fills_several_runs() {
     let archive = Archive::open(Files::Folder(folder.path().to_owned()), six).expect("opens");
     let short = |number: u64| {
         let begins_segment = number.is_multiple_of(RECORDS);
-        watchword_archive::Record { begins_segment, octets: number.to_le_bytes() }
+        watchword_archive::Record { begins_segment, bytes: number.to_le_bytes() }
     };
     archive.append(0, (0..=RECORDS).map(short)).expect("appended");
     tidy(&archive);
     let index = indexes(folder.path()).pop().expect("an index");
-    let octets = fs::metadata(index).expect("readable").len();
-    assert!(octets <= 50 * RECORDS, "{octets} octets");
+    let bytes = fs::metadata(index).expect("readable").len();
+    assert!(bytes <= 50 * RECORDS, "{bytes} bytes");
     for (key, expected) in [(1 << 51, RECORDS + 1), ((1 << 50) + 7, 30), (RECORDS - 1, 1)] {
         for order in ORDERS {
             let mut count = 0;

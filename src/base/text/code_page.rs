@@ -13,7 +13,7 @@ use encoding_rs::{
 const IBM850: &str = "ÇüéâäàåçêëèïîìÄÅÉæÆôöòûùÿÖÜø£Ø×ƒáíóúñÑªº¿®¬½¼¡«»░▒▓│┤ÁÂÀ©╣║╗╝¢¥┐└┴┬├─┼ãÃ╚╔╩╦╠═╬¤\
                       ðÐÊËÈıÍÎÏ┘┌█▄¦Ì▀ÓßÔÒõÕµþÞÚÛÙýÝ¯´\u{ad}±‗¾¶§÷¸°¨·¹³²■\u{a0}";
 
-/// How much a meaningless octet counts against a code page: more than a letter in an odd place.
+/// How much a meaningless byte counts against a code page: more than a letter in an odd place.
 const MEANINGLESS: usize = 4;
 
 /// The possible code pages of a text, the most likely one first.
@@ -87,37 +87,37 @@ impl CodePages {
         }
     }
 
-    /// Whether `octets` are UTF-8, perhaps with some damaged letters.
-    pub(super) fn is_utf_8(&self, octets: &[u8]) -> bool {
+    /// Whether `bytes` are UTF-8, perhaps with some damaged letters.
+    pub(super) fn is_utf_8(&self, bytes: &[u8]) -> bool {
         if self.is_told {
             return false;
         }
         let (mut whole, mut damaged) = (0_usize, 0_usize);
-        for chunk in octets.utf8_chunks() {
+        for chunk in bytes.utf8_chunks() {
             whole += chunk.valid().chars().filter(|letter| !letter.is_ascii()).count();
             damaged += usize::from(!chunk.invalid().is_empty());
         }
         whole > damaged || damaged == 0
     }
 
-    /// Decodes `octets` with the most likely code page. Returns the text and the name of the page.
-    pub(super) fn decode<'a>(&self, octets: &'a [u8]) -> (Cow<'a, str>, &'static str) {
-        let read = self.pages.iter().map(|page| (page.decode(octets), page.name()));
+    /// Decodes `bytes` with the most likely code page. Returns the text and the name of the page.
+    pub(super) fn decode<'a>(&self, bytes: &'a [u8]) -> (Cow<'a, str>, &'static str) {
+        let read = self.pages.iter().map(|page| (page.decode(bytes), page.name()));
         // If several are equal, this takes the first one, which is generally more likely.
         let likeliest = read.min_by_key(|(text, _)| oddities(text));
-        likeliest.unwrap_or_else(|| (String::from_utf8_lossy(octets), UTF_8.name()))
+        likeliest.unwrap_or_else(|| (String::from_utf8_lossy(bytes), UTF_8.name()))
     }
 }
 
 impl Page {
-    fn decode(self, octets: &[u8]) -> Cow<'_, str> {
+    fn decode(self, bytes: &[u8]) -> Cow<'_, str> {
         match self {
-            Self::Web(encoding) => encoding.decode_without_bom_handling(octets).0,
+            Self::Web(encoding) => encoding.decode_without_bom_handling(bytes).0,
             Self::Ibm850 => {
                 let letters: Vec<char> =
                     (0..128_u8).map(char::from).chain(IBM850.chars()).collect();
-                let letter = |octet: &u8| letters.get(usize::from(*octet)).copied();
-                octets.iter().filter_map(letter).collect()
+                let letter = |byte: &u8| letters.get(usize::from(*byte)).copied();
+                bytes.iter().filter_map(letter).collect()
             }
         }
     }

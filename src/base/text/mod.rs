@@ -14,7 +14,7 @@ use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
 pub use code_page::CodePages;
 
-/// How many octets are read at once.
+/// How many bytes are read at once.
 const CHUNK_BYTES: usize = 65_536;
 /// The length of the longest byte order mark.
 const MARK_BYTES: usize = 3;
@@ -112,34 +112,34 @@ impl<R: Read> Lines<R> {
     fn fill(&mut self) -> io::Result<()> {
         self.text.drain(..self.at);
         self.at = 0;
-        let mut octets = Vec::new();
+        let mut bytes = Vec::new();
         let mut chunk = vec![0; CHUNK_BYTES];
         // The first line is needed to find out the encoding.
-        let is_enough = |octets: &[u8]| match self.has_begun {
-            true => !octets.is_empty(),
-            false => octets.len() >= MARK_BYTES && first_line(octets).len() < octets.len(),
+        let is_enough = |bytes: &[u8]| match self.has_begun {
+            true => !bytes.is_empty(),
+            false => bytes.len() >= MARK_BYTES && first_line(bytes).len() < bytes.len(),
         };
-        while !is_enough(&octets) && !self.has_ended {
+        while !is_enough(&bytes) && !self.has_ended {
             let length = self.input.read(&mut chunk)?;
             self.has_ended = length == 0;
-            octets.extend_from_slice(chunk.get(..length).unwrap_or_default());
+            bytes.extend_from_slice(chunk.get(..length).unwrap_or_default());
         }
-        let utf_16 = if self.has_begun { None } else { self.begin(&mut octets) };
-        if utf_16.is_none() && octets.is_ascii() {
-            self.text.extend(octets.into_iter().map(char::from));
+        let utf_16 = if self.has_begun { None } else { self.begin(&mut bytes) };
+        if utf_16.is_none() && bytes.is_ascii() {
+            self.text.extend(bytes.into_iter().map(char::from));
             return Ok(());
         }
         // The guess for a letter depends on the letters next to it.
-        octets.splice(..0, std::mem::take(&mut self.text).into_bytes());
-        self.input.read_to_end(&mut octets)?;
+        bytes.splice(..0, std::mem::take(&mut self.text).into_bytes());
+        self.input.read_to_end(&mut bytes)?;
         self.has_ended = true;
         self.text += &match utf_16 {
-            Some(encoding) => encoding.decode_without_bom_handling(&octets).0,
-            None if self.is_marked || self.pages.is_utf_8(&octets) => {
-                String::from_utf8_lossy(&octets)
+            Some(encoding) => encoding.decode_without_bom_handling(&bytes).0,
+            None if self.is_marked || self.pages.is_utf_8(&bytes) => {
+                String::from_utf8_lossy(&bytes)
             }
             None => {
-                let (text, name) = self.pages.decode(&octets);
+                let (text, name) = self.pages.decode(&bytes);
                 self.code_page = Some(name);
                 text
             }
@@ -149,14 +149,14 @@ impl<R: Read> Lines<R> {
 
     /// Examines the beginning of the file, and removes the byte order mark. Returns the encoding if
     /// it is UTF-16.
-    fn begin(&mut self, octets: &mut Vec<u8>) -> Option<&'static Encoding> {
+    fn begin(&mut self, bytes: &mut Vec<u8>) -> Option<&'static Encoding> {
         self.has_begun = true;
-        if let Some((encoding, length)) = Encoding::for_bom(octets) {
-            octets.drain(..length);
+        if let Some((encoding, length)) = Encoding::for_bom(bytes) {
+            bytes.drain(..length);
             self.is_marked = encoding == UTF_8;
             return Some(encoding).filter(|encoding| *encoding != UTF_8);
         }
-        let line = first_line(octets);
+        let line = first_line(bytes);
         if let Some(pages) = declared(line) {
             self.pages.prefer(pages);
         }
@@ -164,26 +164,26 @@ impl<R: Read> Lines<R> {
     }
 }
 
-/// Decodes `octets` if the encoding is certain: UTF-8, or UTF-16 with a byte order mark. Use this
+/// Decodes `bytes` if the encoding is certain: UTF-8, or UTF-16 with a byte order mark. Use this
 /// for secrets, where a guess could be wrong.
-pub fn certain(octets: &[u8]) -> Option<String> {
-    match Encoding::for_bom(octets) {
+pub fn certain(bytes: &[u8]) -> Option<String> {
+    match Encoding::for_bom(bytes) {
         Some((encoding, length)) => encoding
-            .decode_without_bom_handling_and_without_replacement(octets.get(length..)?)
+            .decode_without_bom_handling_and_without_replacement(bytes.get(length..)?)
             .map(String::from),
-        // Half of the octets of UTF-16 are NUL, if it is English.
+        // Half of the bytes of UTF-16 are NUL, if it is English.
         None => {
-            let text = std::str::from_utf8(octets).ok();
+            let text = std::str::from_utf8(bytes).ok();
             text.filter(|text| !text.contains('\0')).map(str::to_owned)
         }
     }
 }
 
 /// Decodes a text in a gateway's request: UTF-8, or else Latin-1 in the variant of Windows.
-pub fn sent(octets: &[u8]) -> Cow<'_, str> {
-    match std::str::from_utf8(octets) {
+pub fn sent(bytes: &[u8]) -> Cow<'_, str> {
+    match std::str::from_utf8(bytes) {
         Ok(text) => text.into(),
-        Err(_) => WINDOWS_1252.decode_without_bom_handling(octets).0,
+        Err(_) => WINDOWS_1252.decode_without_bom_handling(bytes).0,
     }
 }
 
@@ -192,13 +192,13 @@ pub fn with_plain_ends(text: &str) -> String {
     text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n")
 }
 
-fn first_line(octets: &[u8]) -> &[u8] {
-    octets.split(|octet| matches!(octet, b'\r' | b'\n')).next().unwrap_or_default()
+fn first_line(bytes: &[u8]) -> &[u8] {
+    bytes.split(|byte| matches!(byte, b'\r' | b'\n')).next().unwrap_or_default()
 }
 
 /// Text contains no NUL, so a NUL is half of a UTF-16 letter.
-fn utf_16_without_mark(octets: &[u8]) -> Option<&'static Encoding> {
-    let (pairs, _) = octets.as_chunks::<2>();
+fn utf_16_without_mark(bytes: &[u8]) -> Option<&'static Encoding> {
+    let (pairs, _) = bytes.as_chunks::<2>();
     let upper = pairs.iter().filter(|[upper, _]| *upper == 0).count();
     let lower = pairs.iter().filter(|[_, lower]| *lower == 0).count();
     match upper.cmp(&lower) {
@@ -209,8 +209,8 @@ fn utf_16_without_mark(octets: &[u8]) -> Option<&'static Encoding> {
 }
 
 /// The encoding that an XML document declares.
-fn declared(octets: &[u8]) -> Option<CodePages> {
-    let text = octets.strip_prefix(b"<?xml")?.split(|octet| *octet == b'>').next()?;
+fn declared(bytes: &[u8]) -> Option<CodePages> {
+    let text = bytes.strip_prefix(b"<?xml")?.split(|byte| *byte == b'>').next()?;
     let (_, value) = std::str::from_utf8(text).ok()?.split_once("encoding")?;
     CodePages::named(value.split(['"', '\'']).nth(1)?)
 }
@@ -221,7 +221,7 @@ mod tests {
 
     use super::*;
 
-    /// Returns one octet at a time.
+    /// Returns one byte at a time.
     struct Slow<'a>(&'a [u8]);
 
     impl Read for Slow<'_> {
@@ -231,25 +231,25 @@ mod tests {
         }
     }
 
-    fn read(octets: &[u8], locale: &str) -> (Vec<String>, Option<&'static str>) {
+    fn read(bytes: &[u8], locale: &str) -> (Vec<String>, Option<&'static str>) {
         let pages = CodePages::of_locale(locale);
-        let mut lines = Lines::new(octets, pages.clone());
+        let mut lines = Lines::new(bytes, pages.clone());
         let all: Vec<_> = std::iter::from_fn(|| lines.next_line().expect("reads")).collect();
-        let mut slow = Lines::new(Slow(octets), pages);
+        let mut slow = Lines::new(Slow(bytes), pages);
         let slowly: Vec<_> = std::iter::from_fn(|| slow.next_line().expect("reads")).collect();
         assert_eq!(all, slowly);
         (all, lines.code_page())
     }
 
-    fn utf_16(text: &str, octets: fn(u16) -> [u8; 2]) -> Vec<u8> {
-        text.encode_utf16().flat_map(octets).collect()
+    fn utf_16(text: &str, bytes: fn(u16) -> [u8; 2]) -> Vec<u8> {
+        text.encode_utf16().flat_map(bytes).collect()
     }
 
     #[test]
     fn unicode_is_read_however_it_is_written() {
         let text = "name\r\nMüller\r\n李\r\n";
         let marked = format!("\u{feff}{text}");
-        for octets in [
+        for bytes in [
             text.as_bytes().to_vec(),
             marked.as_bytes().to_vec(),
             utf_16(text, u16::to_le_bytes),
@@ -258,7 +258,7 @@ mod tests {
             utf_16(&marked, u16::to_be_bytes),
         ] {
             let expected = ["name", "Müller", "李"].map(str::to_owned).to_vec();
-            assert_eq!(read(&octets, "de_DE"), (expected, None), "{octets:?}");
+            assert_eq!(read(&bytes, "de_DE"), (expected, None), "{bytes:?}");
         }
     }
 
@@ -279,7 +279,7 @@ mod tests {
 
     #[test]
     fn other_text_is_read_by_the_code_page_of_the_language() {
-        for (octets, locale, text, page) in [
+        for (bytes, locale, text, page) in [
             (&b"J\xf6rg M\xfcller"[..], "de_DE.UTF-8", "Jörg Müller", "windows-1252"),
             (b"J\x9arg M\x9fller, Jos\x8e", "de_DE", "Jörg Müller, José", "macintosh"),
             (b"J\x94rg M\x81ller, Ren\x82", "C", "Jörg Müller, René", "IBM850"),
@@ -289,7 +289,7 @@ mod tests {
             (b"\x88\xa2\xa0\xad", "ru_RU", "Иван", "IBM866"),
             (b"\x8e\x52\x93\x63", "ja_JP", "山田", "Shift_JIS"),
         ] {
-            assert_eq!(read(octets, locale), (vec![text.to_owned()], Some(page)));
+            assert_eq!(read(bytes, locale), (vec![text.to_owned()], Some(page)));
         }
     }
 
@@ -297,8 +297,8 @@ mod tests {
     fn a_damaged_letter_does_not_make_all_others_wrong() {
         let (lines, page) = read("Müller\nJörg\nRenée\n".as_bytes(), "");
         assert_eq!((lines.len(), page), (3, None));
-        let octets = ["Müller\nJörg\n".as_bytes(), b"M\xfcller\n"].concat();
-        let (lines, page) = read(&octets, "de");
+        let bytes = ["Müller\nJörg\n".as_bytes(), b"M\xfcller\n"].concat();
+        let (lines, page) = read(&bytes, "de");
         assert_eq!(
             (lines, page),
             (vec!["Müller".into(), "Jörg".into(), "M\u{fffd}ller".into()], None)
@@ -307,8 +307,8 @@ mod tests {
 
     #[test]
     fn what_a_document_or_a_person_says_goes_before_the_language() {
-        let octets = b"<?xml version=\"1.0\" encoding='windows-1250'?><a>Wa\xb3\xeasa</a>";
-        let (lines, page) = read(octets, "de");
+        let bytes = b"<?xml version=\"1.0\" encoding='windows-1250'?><a>Wa\xb3\xeasa</a>";
+        let (lines, page) = read(bytes, "de");
         assert!(lines[0].ends_with("<a>Wałęsa</a>"), "{lines:?}");
         assert_eq!(page, Some("windows-1250"));
         let told = CodePages::named("windows-1251").expect("known");
@@ -326,21 +326,21 @@ mod tests {
 
     #[test]
     fn what_gateways_send_is_unicode_or_latin_1() {
-        for (octets, text) in [
+        for (bytes, text) in [
             ("müller".as_bytes(), "müller"),
             (b"m\xfcller", "müller"),
             (b"5 \x80", "5 €"),
             (b"", ""),
         ] {
-            assert_eq!(sent(octets), text);
+            assert_eq!(sent(bytes), text);
         }
     }
 
     proptest! {
         #[test]
-        fn any_octets_are_read(octets in any::<Vec<u8>>(), locale in "[a-z]{2}") {
-            read(&octets, &locale);
-            sent(&octets);
+        fn any_bytes_are_read(bytes in any::<Vec<u8>>(), locale in "[a-z]{2}") {
+            read(&bytes, &locale);
+            sent(&bytes);
         }
     }
 }

@@ -15,7 +15,7 @@ use watchword_core::factor::DIGITS_MIN;
 use watchword_core::provider::{Body, PLACEHOLDERS};
 use zeroize::Zeroizing;
 
-use super::exchange::Exchange;
+use super::http_client::Exchange;
 use super::message::{Account, Text};
 use super::{ProviderError, malformed};
 
@@ -186,7 +186,7 @@ fn json_escaped(text: &str) -> String {
 mod tests {
     use std::time::Duration;
 
-    use watchword_base::wire::over_tcp;
+    use watchword_base::connect::over_tcp;
     use watchword_core::directory::Trust;
 
     use super::*;

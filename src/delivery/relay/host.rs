@@ -13,10 +13,10 @@ use watchword_core::id::ProviderId;
 
 use super::{Frame, FromHost, NoCall, Order, Outgoing, PROTOCOL, RelayError, read};
 use crate::message::{Access, AnyCarrier, Ways};
-use crate::news::TextNews;
+use crate::sms_report::TextNews;
 use crate::{Call, Called, ProviderError, Sound, connect};
+use watchword_base::connect::over_tcp;
 use watchword_base::error_chain::chain;
-use watchword_base::wire::over_tcp;
 
 /// How often the host sends a ping to each node.
 const PING: Duration = Duration::from_secs(5);

@@ -24,10 +24,10 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::sync::mpsc;
-use watchword_core::device::Phone;
+use watchword_core::user::device::Phone;
 
 use super::message::{Access, Message};
-use super::news::TextNews;
+use super::sms_report::TextNews;
 use super::{CallError, Fault, Heard, ProviderError, Sound};
 use watchword_base::error_chain::chain;
 

@@ -10,12 +10,12 @@ use tokio::net::TcpStream;
 use tokio::sync::{Notify, mpsc};
 use tokio::time::timeout;
 use tokio_rustls::server::TlsStream;
-use watchword_core::device::Phone;
 use watchword_core::provider::Gateway;
+use watchword_core::user::device::Phone;
 
 use super::{FromHost, Order, Outgoing, RelayError, read};
 use crate::message::{Access, Message};
-use crate::news::TextNews;
+use crate::sms_report::TextNews;
 use crate::{Call, CallError, Called, Heard, ProviderError, Sound};
 use watchword_keys::certificate::{fingerprint, key_fingerprint};
 
@@ -247,8 +247,8 @@ impl Drop for Talk {
 
 impl RemoteCall {
     /// As [`Call::ask`].
-    pub async fn ask(&mut self, sound: Sound, patience: Duration) -> Heard {
-        let patience_ms = u64::try_from(patience.as_millis()).unwrap_or(u64::MAX);
+    pub async fn ask(&mut self, sound: Sound, timeout: Duration) -> Heard {
+        let patience_ms = u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX);
         let Self(talk) = self;
         talk.link.orders.say(talk.order, Order::Ask { sound, patience_ms });
         match talk.answers.recv().await {

@@ -24,7 +24,7 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use super::{CallError, unreached};
-use crate::discretion::discreet;
+use crate::redact::discreet;
 use crate::{Fault, ProviderError};
 use watchword_base::error_chain::chain;
 

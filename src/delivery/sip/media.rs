@@ -15,12 +15,12 @@ use super::sdp::{Coding, KEYS_OFFERED, Session};
 use watchword_base::clock;
 use watchword_base::random;
 
-/// The duration of one packet, and its octets of speech.
+/// The duration of one packet, and its bytes of speech.
 const FRAME: Duration = Duration::from_millis(20);
-const FRAME_OCTETS: u16 = 160;
+const FRAME_BYTES: u16 = 160;
 /// Silence in µ-law.
-const SILENCE: [u8; FRAME_OCTETS as usize] = [0xff; FRAME_OCTETS as usize];
-const HEADER_OCTETS: usize = 12;
+const SILENCE: [u8; FRAME_BYTES as usize] = [0xff; FRAME_BYTES as usize];
+const HEADER_BYTES: usize = 12;
 /// The most keys that are accepted before `#`: more than any PIN has.
 const KEYS_MAX: usize = 32;
 /// If the other side speaks for longer than this after the recording has asked for a key, it is
@@ -93,8 +93,8 @@ impl Media {
     }
 
     /// Plays `voice` until a key is pressed, and returns the keys up to `#`. Gives up when
-    /// `patience` has passed since the last word or key.
-    pub(super) async fn ask(&mut self, voice: &[u8], patience: Duration) -> Heard {
+    /// `timeout` has passed since the last word or key.
+    pub(super) async fn ask(&mut self, voice: &[u8], timeout: Duration) -> Heard {
         let (mut words, mut quiet) = (frames(voice), Duration::ZERO);
         let mut pressed = Zeroizing::new(String::with_capacity(KEYS_MAX));
         self.ear.forget_early(&self.socket);
@@ -113,7 +113,7 @@ impl Media {
                             self.speak(&SILENCE).await;
                         }
                     }
-                    if quiet > patience {
+                    if quiet > timeout {
                         let is_speech = self.ear.speech > SURPRISE;
                         return if is_speech { Heard::Speech } else { Heard::Nothing };
                     }
@@ -148,14 +148,14 @@ impl Media {
             let begun = self.timestamp;
             for packet in 1..=HELD + ENDS {
                 self.turn.tick().await;
-                let duration = FRAME_OCTETS * packet.min(HELD);
+                let duration = FRAME_BYTES * packet.min(HELD);
                 let [high, low] = duration.to_be_bytes();
                 // The end, and a volume of -10 dBm0 (RFC 4733 section 2.3).
                 let flags = if packet > HELD { 0x80 | 10 } else { 10 };
                 let kind = self.session.borrow().keys;
                 self.send(kind, packet == 1, begun, &[event, flags, high, low]).await;
             }
-            self.timestamp = begun.wrapping_add(u32::from(FRAME_OCTETS * (HELD + ENDS)));
+            self.timestamp = begun.wrapping_add(u32::from(FRAME_BYTES * (HELD + ENDS)));
             self.pause(GAP).await;
         }
     }
@@ -172,15 +172,15 @@ impl Media {
         let coding = self.session.borrow().coding;
         let payload: Vec<u8> = match coding {
             Coding::Mu => word.to_vec(),
-            Coding::A => word.iter().map(|&octet| alaw(linear(octet))).collect(),
+            Coding::A => word.iter().map(|&byte| alaw(linear(byte))).collect(),
         };
         self.send(coding.payload(), false, self.timestamp, &payload).await;
-        self.timestamp = self.timestamp.wrapping_add(u32::from(FRAME_OCTETS));
+        self.timestamp = self.timestamp.wrapping_add(u32::from(FRAME_BYTES));
     }
 
     /// Sends one packet. A lost packet sounds like a crackle.
     async fn send(&mut self, kind: u8, marker: bool, timestamp: u32, payload: &[u8]) {
-        let mut packet = Vec::with_capacity(HEADER_OCTETS + payload.len());
+        let mut packet = Vec::with_capacity(HEADER_BYTES + payload.len());
         packet.extend([0x80, u8::from(marker) << 7 | kind]);
         packet.extend(self.sequence.to_be_bytes());
         packet.extend(timestamp.to_be_bytes());
@@ -238,7 +238,7 @@ impl Ear {
     fn hear(&mut self, packet: &[u8], from: SocketAddr, now: Duration) -> Option<char> {
         let Content { kind, at, source, payload } = content(packet)?;
         if kind == self.coding.payload() && self.listens && is_speech(self.coding, payload) {
-            self.speech += FRAME * payload.len() as u32 / u32::from(FRAME_OCTETS);
+            self.speech += FRAME * payload.len() as u32 / u32::from(FRAME_BYTES);
         }
         // An IP address is easy to forge, and `#` may approve a login. So the port must match too
         // (RFC 4961), and the source, which only a listener of the call can know.
@@ -292,7 +292,7 @@ struct Content<'a> {
 
 fn content(packet: &[u8]) -> Option<Content<'_>> {
     let (&[first, second, _, _, at @ .., a, b, c, d], rest) =
-        packet.split_first_chunk::<HEADER_OCTETS>()?;
+        packet.split_first_chunk::<HEADER_BYTES>()?;
     // Optional parts of the header: the list of contributing sources, and an extension.
     let contributed = usize::from(first & 0x0f) * 4;
     let mut payload = rest.get(contributed..)?;
@@ -311,7 +311,7 @@ fn is_speech(coding: Coding, payload: &[u8]) -> bool {
         Coding::Mu => 0xff,
         Coding::A => 0x55,
     };
-    let loudness = payload.iter().map(|octet| usize::from((octet ^ silence) & 0x7f));
+    let loudness = payload.iter().map(|byte| usize::from((byte ^ silence) & 0x7f));
     !payload.is_empty() && loudness.sum::<usize>() / payload.len() >= LOUD
 }
 
@@ -327,7 +327,7 @@ fn event(key: char) -> Option<u8> {
 }
 
 fn frames(voice: &[u8]) -> impl Iterator<Item = &[u8]> {
-    voice.chunks(usize::from(FRAME_OCTETS))
+    voice.chunks(usize::from(FRAME_BYTES))
 }
 
 #[cfg(test)]

@@ -5,10 +5,10 @@
 //! This module does not judge the pressed keys; its caller does.
 
 mod agent;
-mod attend;
+mod failure;
 pub(crate) mod g711;
+mod in_dialog;
 mod media;
-mod refusal;
 pub mod sdp;
 #[cfg(test)]
 mod tests;
@@ -34,13 +34,13 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use zeroize::Zeroizing;
 
-use super::discretion::discreet;
 use super::message::Account;
+use super::redact::discreet;
 use super::{DeliveryError, Fault, ProviderError, SIP_PORT, Sound};
 use agent::{Agent, Line};
-use attend::Attendant;
+use failure::refused;
+use in_dialog::Attendant;
 use media::Media;
-use refusal::refused;
 use watchword_base::error_chain::chain;
 
 /// How long the phone rings.
@@ -344,10 +344,10 @@ impl Call {
     }
 
     /// Plays `sound` until the user presses a key, and returns the keys up to `#`.
-    pub async fn ask(&mut self, sound: Sound, patience: Duration) -> Heard {
+    pub async fn ask(&mut self, sound: Sound, timeout: Duration) -> Heard {
         tokio::select! {
             () = self.over.cancelled() => Heard::End,
-            heard = self.media.ask(sound.octets(), patience) => heard,
+            heard = self.media.ask(sound.bytes(), timeout) => heard,
         }
     }
 
@@ -355,7 +355,7 @@ impl Call {
     pub async fn finish(mut self, sound: Sound) {
         tokio::select! {
             () = self.over.cancelled() => return,
-            () = self.media.say(sound.octets()) => {}
+            () = self.media.say(sound.bytes()) => {}
         }
         // If the exchange does not answer, a background task repeats the request.
         let ending = tokio::spawn(async move {

@@ -241,9 +241,9 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_octets_make_it_panic(octets in any::<Vec<u8>>(), text in "([cma]=[ -~]{0,40}\n){0,8}") {
+        fn no_bytes_make_it_panic(bytes in any::<Vec<u8>>(), text in "([cma]=[ -~]{0,40}\n){0,8}") {
             let here = SocketAddr::from(([192, 0, 2, 1], 4_000));
-            for said in [&octets, text.as_bytes()] {
+            for said in [&bytes, text.as_bytes()] {
                 let _ = accept(said, here, 0);
             }
         }

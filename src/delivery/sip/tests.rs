@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use watchword_core::device::{Contact, Phone};
+use watchword_core::user::device::{Contact, Phone};
 
 use super::sdp::Session;
 use super::*;
@@ -63,9 +63,9 @@ impl Exchange {
     async fn hears(&self, beginning: &str) -> Said {
         let hearing = async {
             loop {
-                let mut octets = [0; 4_096];
-                let (length, from) = self.socket.recv_from(&mut octets).await.expect("something");
-                let text = String::from_utf8_lossy(&octets[..length]).into_owned();
+                let mut bytes = [0; 4_096];
+                let (length, from) = self.socket.recv_from(&mut bytes).await.expect("something");
+                let text = String::from_utf8_lossy(&bytes[..length]).into_owned();
                 if text.starts_with(beginning) {
                     return Said { text, from };
                 }

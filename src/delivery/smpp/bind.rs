@@ -7,7 +7,7 @@ use std::io;
 
 use rusmpp::CommandStatus;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use watchword_base::wire::Wire;
+use watchword_base::connect::Wire;
 
 use super::refused;
 use crate::message::Account;
@@ -17,9 +17,9 @@ const BIND: u32 = 0x0000_0009;
 /// The possible answers: `bind_transceiver_resp`, and `generic_nack` if the request was not
 /// understood.
 const ANSWERS: [u32; 2] = [0x8000_0009, 0x8000_0000];
-const HEADER_OCTETS: u32 = 16;
-/// More octets than any answer has.
-const ANSWER_OCTETS_MAX: u32 = 4_096;
+const HEADER_BYTES: u32 = 16;
+/// More bytes than any answer has.
+const ANSWER_BYTES_MAX: u32 = 4_096;
 const VERSION_3_4: u8 = 0x34;
 
 /// Logs in at the centre.
@@ -42,14 +42,14 @@ pub(super) async fn bind(wire: &mut Wire, account: Option<&Account>) -> Result<(
 fn request(account: Option<&Account>) -> Result<Vec<u8>, ProviderError> {
     let (name, password) = account.map_or(("", ""), |(name, password)| (&**name, password));
     if [name, password].iter().any(|text| text.contains('\0')) {
-        return Err(malformed("a zero octet ends names and passwords"));
+        return Err(malformed("a zero byte ends names and passwords"));
     }
     // Empty system type, version 3.4, unknown type of number and numbering plan, and no address
     // range.
     let rest = [0, VERSION_3_4, 0, 0, 0];
     let body = [name.as_bytes(), &[0], password.as_bytes(), &[0], &rest].concat();
     let length = u32::try_from(body.len()).map_err(|_| malformed("its password is too long"))?;
-    let header = [HEADER_OCTETS + length, BIND, 0, 1].map(u32::to_be_bytes);
+    let header = [HEADER_BYTES + length, BIND, 0, 1].map(u32::to_be_bytes);
     Ok([header.as_flattened(), &body].concat())
 }
 
@@ -57,7 +57,7 @@ async fn answer(wire: &mut Wire) -> io::Result<CommandStatus> {
     loop {
         let (length, id) = (wire.read_u32().await?, wire.read_u32().await?);
         let (status, _number) = (wire.read_u32().await?, wire.read_u32().await?);
-        let body = length.checked_sub(HEADER_OCTETS).filter(|_| length <= ANSWER_OCTETS_MAX);
+        let body = length.checked_sub(HEADER_BYTES).filter(|_| length <= ANSWER_BYTES_MAX);
         let body = body.ok_or_else(|| io::Error::other("this is no SMPP"))?;
         wire.read_exact(&mut vec![0; body as usize]).await?;
         if ANSWERS.contains(&id) {

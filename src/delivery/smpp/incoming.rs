@@ -4,7 +4,7 @@ use rusmpp::pdus::DeliverSm;
 use rusmpp::tlvs::TlvValue;
 use rusmpp::values::MessageState;
 
-use crate::news::TextNews;
+use crate::sms_report::TextNews;
 
 /// The states in a receipt for a text that will not arrive (SMPP 3.4 section 5.2.28).
 const LOST: [&str; 4] = ["stat:UNDELIV", "stat:EXPIRED", "stat:REJECTD", "stat:DELETED"];
@@ -80,7 +80,7 @@ mod tests {
     use rusmpp::values::{DataCoding, EsmClass, MessagePayload};
 
     use super::*;
-    use crate::news::TextEvent;
+    use crate::sms_report::TextEvent;
 
     fn said(class: u8, coding: u8, text: &[u8]) -> DeliverSm {
         let coding = if coding == 8 { DataCoding::Ucs2 } else { DataCoding::McSpecific };

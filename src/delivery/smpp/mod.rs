@@ -24,19 +24,19 @@ use tokio::time::timeout;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use watchword_core::directory::Trust;
 
-use super::discretion::discreet;
 use super::message::{Account, Ways};
-use super::news::TextNews;
+use super::redact::discreet;
+use super::sms_report::TextNews;
 use super::{Fault, ProviderError, connect};
 use watchword_base::random;
 use watchword_keys::tls::tls_client;
 
-/// The longest message, in octets: a whole text in the GSM alphabet, one part of a longer text, and
-/// a message in UCS-2 (3GPP TS 23.040 section 9.2.3.24.1). The header of a part has six octets, but
+/// The longest message, in bytes: a whole text in the GSM alphabet, one part of a longer text, and
+/// a message in UCS-2 (3GPP TS 23.040 section 9.2.3.24.1). The header of a part has six bytes, but
 /// takes the space of seven GSM letters.
-const GSM_OCTETS: usize = 160;
-const GSM_PART_OCTETS: usize = 159;
-const UCS2_OCTETS: usize = 140;
+const GSM_BYTES: usize = 160;
+const GSM_PART_BYTES: usize = 159;
+const UCS2_BYTES: usize = 140;
 /// Asks only for a receipt with the final state of a text (SMPP 3.4 section 5.2.17).
 const FINAL_RECEIPT: u8 = 1;
 
@@ -109,7 +109,7 @@ impl SmppCarrier {
         // The sender is a number with country code, a short number, or a name.
         let (kind, plan) = match self.sender.strip_prefix('+') {
             Some(_) => (Ton::International, Npi::Isdn),
-            None if self.sender.bytes().all(|octet| octet.is_ascii_digit()) => {
+            None if self.sender.bytes().all(|byte| byte.is_ascii_digit()) => {
                 (Ton::Unknown, Npi::Unknown)
             }
             None => (Ton::Alphanumeric, Npi::Unknown),
@@ -127,9 +127,9 @@ impl SmppCarrier {
             .registered_delivery(RegisteredDelivery::from(FINAL_RECEIPT))
             .build();
         let size = match Gsm7BitUnpacked::new().encode_to_vec(text) {
-            Ok(octets) if octets.len() <= GSM_OCTETS => GSM_OCTETS,
-            Ok(_) => GSM_PART_OCTETS,
-            Err(_) => UCS2_OCTETS,
+            Ok(bytes) if bytes.len() <= GSM_BYTES => GSM_BYTES,
+            Ok(_) => GSM_PART_BYTES,
+            Err(_) => UCS2_BYTES,
         };
         let parts = message.multipart(text).reference_u8(reference).max_short_message_size(size);
         let parts = parts.gsm7bit_unpacked().fallback(Utf16).build();
@@ -175,14 +175,14 @@ impl Concatenator for Utf16 {
         size: usize,
         header: usize,
     ) -> Result<(Concatenation, DataCoding), Infallible> {
-        let octets = |units: &[u16]| units.iter().flat_map(|unit| unit.to_be_bytes()).collect();
-        let whole: Vec<u8> = octets(&text.encode_utf16().collect::<Vec<_>>());
+        let bytes = |units: &[u16]| units.iter().flat_map(|unit| unit.to_be_bytes()).collect();
+        let whole: Vec<u8> = bytes(&text.encode_utf16().collect::<Vec<_>>());
         if whole.len() <= size {
             return Ok((Concatenation::Single(whole), DataCoding::Ucs2));
         }
         let (mut parts, mut part) = (Vec::new(), Vec::new());
         for letter in text.chars() {
-            let mut letter: Vec<u8> = octets(letter.encode_utf16(&mut [0; 2]));
+            let mut letter: Vec<u8> = bytes(letter.encode_utf16(&mut [0; 2]));
             if part.len() + letter.len() > size.saturating_sub(header) {
                 parts.push(std::mem::take(&mut part));
             }

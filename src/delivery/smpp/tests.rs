@@ -2,7 +2,7 @@
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
-use watchword_base::wire::over_tcp;
+use watchword_base::connect::over_tcp;
 use zeroize::Zeroizing;
 
 use super::*;

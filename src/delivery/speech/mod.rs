@@ -10,7 +10,7 @@ use watchword_core::language::Language;
 use watchword_core::recording::{Prompt, Spoken};
 use watchword_core::state::State;
 
-/// Speech in G.711 µ-law, 8,000 octets a second. Empty by default.
+/// Speech in G.711 µ-law, 8,000 bytes a second. Empty by default.
 #[derive(Clone, Default)]
 pub struct Sound(Bytes);
 
@@ -81,8 +81,8 @@ impl Sound {
         })
     }
 
-    /// The octets.
-    pub fn octets(&self) -> &[u8] {
+    /// The bytes.
+    pub fn bytes(&self) -> &[u8] {
         &self.0
     }
 }
@@ -111,8 +111,8 @@ impl Serialize for Sound {
 impl<'de> Deserialize<'de> for Sound {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
-        let octets = BASE64.decode(text.as_bytes()).map_err(serde::de::Error::custom)?;
-        Ok(Self(octets.into()))
+        let bytes = BASE64.decode(text.as_bytes()).map_err(serde::de::Error::custom)?;
+        Ok(Self(bytes.into()))
     }
 }
 

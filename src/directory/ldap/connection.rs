@@ -15,10 +15,10 @@ use watchword_core::directory::{LdapServer, Security};
 use watchword_core::mutant::Mutant;
 
 use super::message::{self, MESSAGE_BYTES_MAX, MessageError};
-use crate::certificate::CertificateProblem;
+use crate::certificate_error::CertificateProblem;
 use crate::failover::{Blame, Fault};
-use crate::trust::Trusted;
-use watchword_base::wire;
+use crate::tls_config::Trusted;
+use watchword_base::connect;
 use watchword_keys::tls::{NameError, server_name};
 
 /// `LDAPMessage {1, ExtendedRequest {StartTLS}}` (RFC 4511 section 4.14.1).
@@ -63,7 +63,7 @@ impl Blame for ConnectError {
 
 /// Connects. The caller must limit the time.
 pub(super) async fn connect(server: &LdapServer, tls: &Trusted) -> Result<Ldap, ConnectError> {
-    let mut tcp = wire::connect(&server.host, server.port).await?;
+    let mut tcp = connect::connect(&server.host, server.port).await?;
     match server.security {
         Security::None => hand_over(tcp).await,
         Security::Tls => hand_over(secure(server, tls, tcp).await?).await,
@@ -90,24 +90,24 @@ async fn secure(
     })
 }
 
-/// Asks the server to start TLS. No octet may follow the answer before TLS starts: anybody on the
+/// Asks the server to start TLS. No byte may follow the answer before TLS starts: anybody on the
 /// network could have inserted it.
 async fn start_tls(tcp: &mut TcpStream) -> Result<(), ConnectError> {
     tcp.write_all(START_TLS).await?;
-    let mut octets = Vec::new();
+    let mut bytes = Vec::new();
     let length = loop {
-        if let Some(length) = message::length(&octets)? {
+        if let Some(length) = message::length(&bytes)? {
             break length;
         }
-        if tcp.read_buf(&mut octets).await? == 0 {
+        if tcp.read_buf(&mut bytes).await? == 0 {
             return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
         }
     };
-    if octets.len() > length {
+    if bytes.len() > length {
         return Err(MessageError::Malformed.into());
     }
-    message::check(&octets)?;
-    match message::is_extended_success(&octets) {
+    message::check(&bytes)?;
+    match message::is_extended_success(&bytes) {
         true => Ok(()),
         false => Err(ConnectError::StartTlsRefused),
     }
@@ -156,26 +156,26 @@ async fn let_through(
     mut from: impl AsyncRead + Unpin,
     mut to: impl AsyncWrite + Unpin,
 ) -> Result<(), ConnectError> {
-    let mut octets = bytes::BytesMut::with_capacity(CHUNK);
+    let mut bytes = bytes::BytesMut::with_capacity(CHUNK);
     loop {
-        let checked = match Mutant::RelayUnchecked.lives() {
-            true => octets.len(),
-            false => checked(&octets)?,
+        let checked = match Mutant::RelayUnchecked.is_active() {
+            true => bytes.len(),
+            false => checked(&bytes)?,
         };
-        to.write_all(&octets.split_to(checked)).await?;
+        to.write_all(&bytes.split_to(checked)).await?;
         // At most one incomplete message stays in the buffer.
-        octets.reserve(CHUNK.min(MESSAGE_BYTES_MAX));
-        if from.read_buf(&mut octets).await? == 0 {
+        bytes.reserve(CHUNK.min(MESSAGE_BYTES_MAX));
+        if from.read_buf(&mut bytes).await? == 0 {
             return Ok(());
         }
     }
 }
 
-/// Returns how many of `octets`, from the first on, are whole valid messages.
-fn checked(octets: &[u8]) -> Result<usize, MessageError> {
+/// Returns how many of `bytes`, from the first on, are whole valid messages.
+fn checked(bytes: &[u8]) -> Result<usize, MessageError> {
     let mut checked = 0;
-    while let Some(length) = message::length(octets.get(checked..).unwrap_or_default())? {
-        message::check(octets.get(checked..checked + length).unwrap_or_default())?;
+    while let Some(length) = message::length(bytes.get(checked..).unwrap_or_default())? {
+        message::check(bytes.get(checked..checked + length).unwrap_or_default())?;
         checked += length;
     }
     Ok(checked)

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use ldap3::{LdapError, LdapResult};
 
 use super::connection::ConnectError;
-use super::reason::{self, Told};
+use super::result_code::{self, Told};
 use super::server::ENTRIES_MAX;
 use crate::failover::{Blame, Fault};
 
@@ -72,7 +72,7 @@ impl Blame for ServerError {
             Self::Unanswered(_) => Fault::Unanswered,
             Self::Endless(_) => Fault::Request,
             Self::Account { .. } => Fault::Lasting,
-            Self::Unable { result, .. } => reason::fault(result),
+            Self::Unable { result, .. } => result_code::fault(result),
             Self::Shared(error) => error.fault(),
         }
     }

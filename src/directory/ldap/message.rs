@@ -6,7 +6,7 @@
 
 use std::str;
 
-/// Longest message, in octets.
+/// Longest message, in bytes.
 pub const MESSAGE_BYTES_MAX: usize = 1 << 20;
 
 /// The control for search results in pages (RFC 2696 section 2).
@@ -16,7 +16,7 @@ const PAGED_RESULTS: &str = "1.2.840.113556.1.4.319";
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MessageError {
     /// The message is too long.
-    #[error("the server announces more than {MESSAGE_BYTES_MAX} octets")]
+    #[error("the server announces more than {MESSAGE_BYTES_MAX} bytes")]
     TooLong,
     /// It is not an LDAP message.
     #[error("the server sends no LDAP message")]
@@ -49,18 +49,18 @@ pub(super) mod tag {
     pub(in crate::ldap) const POLICY_ERROR: u8 = 0x81;
 }
 
-/// Returns the length of the message that begins with `octets`. `None`: the message is not complete
+/// Returns the length of the message that begins with `bytes`. `None`: the message is not complete
 /// yet.
 ///
 /// # Errors
 /// When it is not a message, or too long.
-pub fn length(octets: &[u8]) -> Result<Option<usize>, MessageError> {
-    let [first, rest @ ..] = octets else { return Ok(None) };
+pub fn length(bytes: &[u8]) -> Result<Option<usize>, MessageError> {
+    let [first, rest @ ..] = bytes else { return Ok(None) };
     if *first != tag::SEQUENCE {
         return Err(MessageError::Malformed);
     }
     let (header, content) = match announced(rest) {
-        Announced::Length { octets, content } => (1 + octets, content),
+        Announced::Length { bytes, content } => (1 + bytes, content),
         Announced::Incomplete => return Ok(None),
         Announced::Malformed => return Err(MessageError::Malformed),
     };
@@ -68,7 +68,7 @@ pub fn length(octets: &[u8]) -> Result<Option<usize>, MessageError> {
     if all > MESSAGE_BYTES_MAX {
         return Err(MessageError::TooLong);
     }
-    Ok((octets.len() >= all).then_some(all))
+    Ok((bytes.len() >= all).then_some(all))
 }
 
 /// Checks that `message` is a valid answer to a bind, a search or an extended request.
@@ -81,7 +81,7 @@ pub fn check(message: &[u8]) -> Result<(), MessageError> {
     let id = body.primitive(tag::INTEGER, 1..=4).ok_or(MessageError::Malformed)?;
     // Id 0 answers no request: the server wants to close the connection, or sends something
     // unknown.
-    if id.iter().all(|octet| *octet == 0) {
+    if id.iter().all(|byte| *byte == 0) {
         return Err(MessageError::Notice);
     }
     let is_well =
@@ -96,7 +96,7 @@ pub(super) fn is_extended_success(message: &[u8]) -> bool {
         body.take(tag::INTEGER)?;
         body.inside(tag::EXTENDED_RESPONSE)?.take(tag::ENUMERATED)
     };
-    code().is_some_and(|code| code.iter().all(|octet| *octet == 0))
+    code().is_some_and(|code| code.iter().all(|byte| *byte == 0))
 }
 
 fn operation(body: &mut Reader<'_>) -> Option<()> {
@@ -107,7 +107,7 @@ fn operation(body: &mut Reader<'_>) -> Option<()> {
             entry.inside(tag::SEQUENCE)?.each(|attributes| {
                 let mut attribute = attributes.inside(tag::SEQUENCE)?;
                 attribute.text(tag::OCTET_STRING)?;
-                attribute.inside(tag::SET)?.each(|values| values.octets().map(drop))?;
+                attribute.inside(tag::SET)?.each(|values| values.bytes().map(drop))?;
                 attribute.end()
             })?;
             entry.end()
@@ -142,12 +142,12 @@ fn controls(body: &mut Reader<'_>) -> Option<()> {
     }
     body.inside(tag::CONTROLS)?.each(|controls| {
         let mut control = controls.inside(tag::SEQUENCE)?;
-        let kind = str::from_utf8(control.octets()?).ok()?;
+        let kind = str::from_utf8(control.bytes()?).ok()?;
         if control.peek() == Some(tag::BOOLEAN) {
             control.primitive(tag::BOOLEAN, 1..=1)?;
         }
         if !control.is_empty() {
-            let value = control.octets()?;
+            let value = control.bytes()?;
             if kind == PAGED_RESULTS {
                 end_of_page(value)?;
             }
@@ -161,30 +161,30 @@ fn end_of_page(value: &[u8]) -> Option<()> {
     let mut outer = Reader(value);
     let mut page = outer.inside(tag::SEQUENCE)?;
     page.primitive(tag::INTEGER, 1..=4)?;
-    page.octets()?;
+    page.bytes()?;
     page.end()?;
     outer.end()
 }
 
 /// A length field.
 enum Announced {
-    /// The field has `octets` octets, and announces `content` octets.
-    Length { octets: usize, content: usize },
+    /// The field has `bytes` bytes, and announces `content` bytes.
+    Length { bytes: usize, content: usize },
     /// The field is not complete yet.
     Incomplete,
-    /// It is not a definite length of up to four octets (RFC 4511 section 5.1).
+    /// It is not a definite length of up to four bytes (RFC 4511 section 5.1).
     Malformed,
 }
 
-fn announced(octets: &[u8]) -> Announced {
-    let Some((&first, rest)) = octets.split_first() else { return Announced::Incomplete };
+fn announced(bytes: &[u8]) -> Announced {
+    let Some((&first, rest)) = bytes.split_first() else { return Announced::Incomplete };
     let count = usize::from(first & 0x7f);
     match (first, count) {
-        (0..=0x7f, _) => Announced::Length { octets: 1, content: usize::from(first) },
+        (0..=0x7f, _) => Announced::Length { bytes: 1, content: usize::from(first) },
         (_, 1..=4) => match rest.get(..count) {
             None => Announced::Incomplete,
             Some(digits) => Announced::Length {
-                octets: 1 + count,
+                bytes: 1 + count,
                 content: digits.iter().fold(0, |all, digit| all << 8 | usize::from(*digit)),
             },
         },
@@ -208,8 +208,8 @@ impl<'a> Reader<'a> {
     /// Takes the next element, and returns its content if it has this tag.
     pub(super) fn take(&mut self, tag: u8) -> Option<&'a [u8]> {
         let (&first, rest) = self.0.split_first()?;
-        let Announced::Length { octets, content } = announced(rest) else { return None };
-        let (content, rest) = rest.get(octets..)?.split_at_checked(content)?;
+        let Announced::Length { bytes, content } = announced(rest) else { return None };
+        let (content, rest) = rest.get(bytes..)?.split_at_checked(content)?;
         self.0 = rest;
         (first == tag).then_some(content)
     }
@@ -222,7 +222,7 @@ impl<'a> Reader<'a> {
         self.take(tag).filter(|content| length.contains(&content.len()))
     }
 
-    fn octets(&mut self) -> Option<&'a [u8]> {
+    fn bytes(&mut self) -> Option<&'a [u8]> {
         self.take(tag::OCTET_STRING)
     }
 
@@ -303,7 +303,7 @@ mod tests {
 
     #[test]
     fn what_the_library_would_stumble_over_is_refused() {
-        // A length of half a gigabyte, an indefinite length, a length of five octets, and too deep
+        // A length of half a gigabyte, an indefinite length, a length of five bytes, and too deep
         // nesting.
         assert_eq!(length(&[0x30, 0x84, 0x20, 0, 0, 0]), Err(MessageError::TooLong));
         assert_eq!(length(&[0x30, 0x80, 0, 0]), Err(MessageError::Malformed));
@@ -314,7 +314,7 @@ mod tests {
             nested = element(0x30, &nested);
         }
         assert_eq!(check(&nested), Err(MessageError::Malformed));
-        // A request, nothing but an id, invalid UTF-8, and an octet after the end.
+        // A request, nothing but an id, invalid UTF-8, and a byte after the end.
         let mut bound = BOUND;
         bound[5] = 0x60;
         assert_eq!(check(&bound), Err(MessageError::Malformed));
@@ -329,15 +329,15 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_octets_make_it_panic(octets in any::<Vec<u8>>()) {
-            let _ = length(&octets);
-            let _ = check(&octets);
+        fn no_bytes_make_it_panic(bytes in any::<Vec<u8>>()) {
+            let _ = length(&bytes);
+            let _ = check(&bytes);
         }
 
         #[test]
-        fn nor_do_changes_of_a_message(at in 0..14_usize, octet in any::<u8>()) {
+        fn nor_do_changes_of_a_message(at in 0..14_usize, byte in any::<u8>()) {
             let mut bound = BOUND;
-            bound[at] = octet;
+            bound[at] = byte;
             if let Ok(Some(length)) = length(&bound) {
                 let _ = check(&bound[..length]);
             }

@@ -6,15 +6,15 @@
 
 mod connection;
 mod failure;
+#[cfg(test)]
+mod fake_server;
 mod lockout;
 pub mod message;
+mod password_policy;
 mod person;
-mod policy;
-mod reason;
-mod searcher;
+mod result_code;
+mod search_connection;
 mod server;
-#[cfg(test)]
-mod stand_in;
 #[cfg(test)]
 mod tests;
 
@@ -33,7 +33,7 @@ pub use person::Person;
 
 use super::failover::{Asked, first_answer};
 use super::name::without_domain;
-use super::trust::Trusted;
+use super::tls_config::Trusted;
 use super::{Answer, DirectoryError, Reply};
 use server::Server;
 use watchword_base::clock;
@@ -64,8 +64,8 @@ impl LdapDirectory {
         let tls = Arc::new(tls);
         let timeout = Duration::from_millis(settings.timeout_ms);
         let server = |address: &_| Server::new(Clone::clone(address), tls.clone(), timeout);
-        let text = |octets: Zeroizing<Vec<u8>>| {
-            Zeroizing::new(String::from_utf8_lossy(&octets).into_owned())
+        let text = |bytes: Zeroizing<Vec<u8>>| {
+            Zeroizing::new(String::from_utf8_lossy(&bytes).into_owned())
         };
         Ok(Self {
             name,
@@ -197,7 +197,7 @@ impl LdapDirectory {
         let asks_name = is_stranger && names.is_empty();
         let (result, told) = server.bind(&name, password, asks_name).await?;
         names.extend(told);
-        let answer = reason::answer(&result).ok_or_else(|| server.unable(result))?;
+        let answer = result_code::answer(&result).ok_or_else(|| server.unable(result))?;
         Ok((answer, names))
     }
 

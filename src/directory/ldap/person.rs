@@ -41,7 +41,7 @@ impl Person {
                 .unwrap_or_else(|| text("cn")),
             mail: text("mail"),
             groups: groups.iter().filter_map(|group| first_value(group)).collect(),
-            id: octets(entry, "objectGUID")
+            id: bytes(entry, "objectGUID")
                 .as_deref()
                 .and_then(guid)
                 .unwrap_or_else(|| text("entryUUID")),
@@ -113,17 +113,17 @@ pub(super) fn texts(entry: &SearchEntry, attribute: &str) -> Vec<String> {
 }
 
 /// The first value of an attribute, text or not.
-fn octets(entry: &SearchEntry, attribute: &str) -> Option<Vec<u8>> {
+fn bytes(entry: &SearchEntry, attribute: &str) -> Option<Vec<u8>> {
     let mut found = entry.bin_attrs.iter().filter(|(name, _)| name.eq_ignore_ascii_case(attribute));
     let binary = found.next().and_then(|(_, values)| values.first().cloned());
     binary.or_else(|| texts(entry, attribute).into_iter().next().map(String::into_bytes))
 }
 
-/// Windows keeps the first three fields of a GUID with the lowest octet in front (MS-DTYP section
+/// Windows keeps the first three fields of a GUID with the lowest byte in front (MS-DTYP section
 /// 2.3.4.2).
-fn guid(octets: &[u8]) -> Option<String> {
-    let octets: [u8; 16] = octets.try_into().ok()?;
-    let [a, b, c, d, e, f, g, h, rest @ ..] = octets;
+fn guid(bytes: &[u8]) -> Option<String> {
+    let bytes: [u8; 16] = bytes.try_into().ok()?;
+    let [a, b, c, d, e, f, g, h, rest @ ..] = bytes;
     let (first, second, third) =
         (u32::from_le_bytes([a, b, c, d]), u16::from_le_bytes([e, f]), u16::from_le_bytes([g, h]));
     let [high, low, node @ ..] = rest;
@@ -135,22 +135,22 @@ fn guid(octets: &[u8]) -> Option<String> {
 /// `cn=Jo,dc=example`.
 fn first_value(name: &str) -> Option<String> {
     let (_, value) = name.split_once('=')?;
-    let (mut text, mut octets) = (Vec::new(), value.bytes());
-    while let Some(octet) = octets.next() {
-        match octet {
+    let (mut text, mut bytes) = (Vec::new(), value.bytes());
+    while let Some(byte) = bytes.next() {
+        match byte {
             b',' | b'+' => break,
             b'\\' => {
-                let escaped = octets.next()?;
-                let second = octets.clone().next().and_then(|digit| char::from(digit).to_digit(16));
+                let escaped = bytes.next()?;
+                let second = bytes.clone().next().and_then(|digit| char::from(digit).to_digit(16));
                 match (char::from(escaped).to_digit(16), second) {
                     (Some(high), Some(low)) => {
-                        octets.next();
+                        bytes.next();
                         text.push(u8::try_from(16 * high + low).ok()?);
                     }
                     _ => text.push(escaped),
                 }
             }
-            octet => text.push(octet),
+            byte => text.push(byte),
         }
     }
     String::from_utf8(text).ok()

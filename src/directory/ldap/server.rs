@@ -17,10 +17,10 @@ use watchword_core::directory::LdapServer;
 
 use super::connection::connect;
 use super::failure::ServerError;
-use super::searcher::{Searcher, Shared};
-use super::{person, policy};
+use super::search_connection::{Searcher, Shared};
+use super::{password_policy, person};
 use crate::failover::{Asked, Silence, Standing, wait};
-use crate::trust::Trusted;
+use crate::tls_config::Trusted;
 
 /// The most idle connections that are kept.
 const IDLE_MAX: usize = 64;
@@ -128,7 +128,7 @@ impl Server {
         password: &str,
     ) -> Result<LdapResult, ServerError> {
         let thought = self.standing.thought(self.timeout);
-        let bind = ldap.with_controls(policy::request()).simple_bind(name, password);
+        let bind = ldap.with_controls(password_policy::request()).simple_bind(name, password);
         match self.answered_within(thought, bind).await {
             // If the server has lately answered no login, it gets no extra time, and the next
             // server is asked.
@@ -300,11 +300,11 @@ impl Server {
 
     async fn answered_within<T>(
         &self,
-        patience: Duration,
+        timeout: Duration,
         asked: impl Future<Output = Result<T, LdapError>>,
     ) -> Result<T, ServerError> {
         let server = || self.to_string();
-        match wait(asked, self.timeout, patience, || self.is_there()).await {
+        match wait(asked, self.timeout, timeout, || self.is_there()).await {
             Ok(answered) => answered
                 .map_err(|source| ServerError::Broken { server: server(), source: source.into() }),
             Err(Silence::Gone) => Err(ServerError::Gone(server())),
@@ -334,7 +334,7 @@ mod tests {
     use watchword_core::directory::Trust;
     use watchword_keys::tls;
 
-    use super::super::stand_in::{Asked as Question, StandIn, says};
+    use super::super::fake_server::{Asked as Question, StandIn, says};
     use super::*;
 
     const TIMEOUT: Duration = Duration::from_millis(400);

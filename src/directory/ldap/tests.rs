@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use tokio::task::JoinSet;
 use watchword_base::clock;
-use watchword_core::attempt::Reason;
 use watchword_core::directory::Trust;
+use watchword_core::login::attempt::Reason;
 use watchword_core::sealed::Sealed;
 
-use super::stand_in::{Asked as Question, Says, StandIn, says};
+use super::fake_server::{Asked as Question, Says, StandIn, says};
 use super::*;
 
 /// The time-out in these tests.

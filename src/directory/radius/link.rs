@@ -3,7 +3,7 @@
 //!
 //! A link carries 256 requests at a time; the identifier tells them apart (RFC 2865 section 3). A
 //! free identifier is used again as late as possible. In RADIUS/1.1 a token replaces the identifier
-//! (RFC 9765 section 4.2): its last octet has the same role here, and the other octets are a
+//! (RFC 9765 section 4.2): its last byte has the same role here, and the other bytes are a
 //! counter.
 
 use std::collections::VecDeque;
@@ -21,9 +21,9 @@ use tokio_rustls::client::TlsStream;
 use watchword_core::client::Requirement;
 
 use watchword_base::clock;
+use watchword_base::connect::Wire;
+use watchword_base::log_throttle;
 use watchword_base::random::{self, RandomError};
-use watchword_base::throttle;
-use watchword_base::wire::Wire;
 use watchword_radius::attribute::AttributeType;
 use watchword_radius::packet::{Authenticator, PACKET_BYTES_MAX, Packet, TOKEN_BYTES};
 use watchword_radius::request::{MessageAuthenticatorRule, SentRequest};
@@ -122,14 +122,14 @@ impl Link {
     }
 
     /// Takes a TLS connection after its handshake. Requests that cannot be written within
-    /// `patience` are lost.
+    /// `timeout` are lost.
     ///
     /// # Errors
     /// Without random numbers.
     pub(super) fn by_tls(
         tls: TlsStream<Wire>,
         proof: Arc<ForgeryGuard>,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Self, RandomError> {
         let secret = match tls.get_ref().1.alpn_protocol() {
             Some(VERSION_1_1) => Secret::of_version_1_1(),
@@ -142,7 +142,7 @@ impl Link {
         let receiver = tokio::spawn(async move {
             let ended = tokio::select! {
                 ended = receive_packets(BufReader::new(reader), &receiving) => ended,
-                written = write_packets(writer, queue, patience) => written,
+                written = write_packets(writer, queue, timeout) => written,
             };
             receiving.end(&ended.err().unwrap_or_else(|| io::ErrorKind::UnexpectedEof.into()));
         });
@@ -173,11 +173,11 @@ impl Link {
     }
 
     /// Sends a request.
-    pub(super) async fn send(&self, octets: &Arc<[u8]>) -> io::Result<()> {
+    pub(super) async fn send(&self, bytes: &Arc<[u8]>) -> io::Result<()> {
         match &self.way {
-            Way::Udp(socket) => socket.send(octets).await.map(drop),
+            Way::Udp(socket) => socket.send(bytes).await.map(drop),
             Way::Tls(sender) => {
-                let sent = sender.send(octets.clone()).await;
+                let sent = sender.send(bytes.clone()).await;
                 sent.map_err(|_| io::ErrorKind::ConnectionAborted.into())
             }
         }
@@ -197,7 +197,7 @@ impl Drop for Link {
 }
 
 impl Slot {
-    /// Returns the authenticator for the next request: random octets, or in RADIUS/1.1 the token.
+    /// Returns the authenticator for the next request: random bytes, or in RADIUS/1.1 the token.
     pub(super) fn authenticator(&self) -> Result<Authenticator, RandomError> {
         let shared = &self.link.shared;
         if !shared.secret.is_of_version_1_1() {
@@ -246,8 +246,8 @@ impl Shared {
 
     /// Hands a reply to the request that waits for it. Returns an error if the packet is not a
     /// valid reply to that request, made with the shared secret.
-    fn deliver(&self, octets: &[u8]) -> Result<(), &'static str> {
-        let reply = Packet::parse(octets).map_err(|error| error.name())?;
+    fn deliver(&self, bytes: &[u8]) -> Result<(), &'static str> {
+        let reply = Packet::parse(bytes).map_err(|error| error.name())?;
         let identifier = match reply.token() {
             [.., last] if self.secret.is_of_version_1_1() => usize::from(last),
             _ => usize::from(reply.identifier),
@@ -258,14 +258,14 @@ impl Shared {
             None => return Ok(()),
         };
         let rule = self.proof.rule(&reply);
-        sent.verify_reply(octets, &self.secret, rule).map_err(|error| error.name())?;
+        sent.verify_reply(bytes, &self.secret, rule).map_err(|error| error.name())?;
         self.has_answered.store(true, Ordering::Relaxed);
         self.proof.heard.store(clock::in_ms(clock::monotonic()), Ordering::Relaxed);
         let mut waiting = self.waiting();
         let waiter = waiting.waiters.get_mut(identifier);
         if let Some(waiter) = waiter.and_then(|slot| slot.take_if(|waiter| waiter.sent == sent)) {
             // The waiting request may just have timed out.
-            let _ = waiter.reply.send(Ok(octets.to_vec()));
+            let _ = waiter.reply.send(Ok(bytes.to_vec()));
         }
         Ok(())
     }
@@ -280,7 +280,7 @@ impl Shared {
 
     fn report(&self, cause: &str) {
         self.proof.disbelieved.store(clock::in_ms(clock::monotonic()), Ordering::Relaxed);
-        throttle::once_a_second("radius_reply", |suppressed| {
+        log_throttle::once_a_second("radius_reply", |suppressed| {
             let server = &self.proof.server;
             tracing::warn!(%server, cause, suppressed, "a RADIUS reply is not believed");
         });

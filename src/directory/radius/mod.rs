@@ -6,7 +6,7 @@
 //! [`watchword_radius::relay`].
 
 #[cfg(test)]
-mod failing;
+mod failover_tests;
 mod link;
 mod server;
 pub(crate) mod tls;
@@ -15,10 +15,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::Semaphore;
-use watchword_core::attempt::Reason;
 use watchword_core::client::Requirement;
 use watchword_core::directory::{RadiusServer, RadiusTarget};
 use watchword_core::id::ClusterId;
+use watchword_core::login::attempt::Reason;
 use zeroize::Zeroizing;
 
 pub(super) use server::{ServerError, Transport};
@@ -159,10 +159,10 @@ async fn ask(
     question: &Question<'_>,
     secrets: &VendorSecrets,
 ) -> Result<Reply, ServerError> {
-    let Answered { reply: octets, authenticator, link } = server.ask(question).await?;
+    let Answered { reply: bytes, authenticator, link } = server.ask(question).await?;
     let unreadable = |source| ServerError::Unreadable { server: server.to_string(), source };
     // The link has already checked that this is the reply to the request.
-    let packet = Packet::parse(&octets).map_err(|error| server.not_a_packet(error))?;
+    let packet = Packet::parse(&bytes).map_err(|error| server.not_a_packet(error))?;
     let number = server.number();
     let reply =
         read(&packet, link.secret(), &authenticator, secrets, number).map_err(unreadable)?;
@@ -217,7 +217,7 @@ fn of_reject(taken: &[u8]) -> Zeroizing<Vec<u8>> {
 fn refusal(packet: &Packet<'_>) -> Answer {
     let mut errors = vendor::microsoft(packet).filter(|sub| sub.kind == MS_CHAP_ERROR);
     let error = errors.next().and_then(|error| {
-        // The first octet is the identifier of the MS-CHAP exchange.
+        // The first byte is the identifier of the MS-CHAP exchange.
         let text = std::str::from_utf8(error.value.get(1..)?).ok()?;
         text.split(' ').find_map(|part| part.strip_prefix("E="))?.parse::<u32>().ok()
     });
@@ -253,9 +253,9 @@ mod tests {
     }
 
     fn read_reply(code: Code, error: Option<&str>) -> Reply {
-        let octets = reply(code, error);
+        let bytes = reply(code, error);
         let secret = Secret::new(b"far").expect("not empty");
-        let packet = Packet::parse(&octets).expect("well formed");
+        let packet = Packet::parse(&bytes).expect("well formed");
         read(&packet, &secret, &[2; 16], &VendorSecrets::default(), 3).expect("opens")
     }
 

@@ -19,12 +19,12 @@ use watchword_core::id::ClusterId;
 
 use super::link::{ForgeryGuard, Link, Slot};
 use crate::Question;
-use crate::certificate::CertificateProblem;
+use crate::certificate_error::CertificateProblem;
 use crate::failover::{Asked, Blame, Fault, Silence, Standing, wait};
-use crate::trust::Trusted;
+use crate::tls_config::Trusted;
 use watchword_base::clock;
+use watchword_base::connect::Dial;
 use watchword_base::random::RandomError;
-use watchword_base::wire::Dial;
 use watchword_keys::tls::{NameError, server_name};
 use watchword_radius::attribute::AttributeType;
 use watchword_radius::packet::{Authenticator, Packet, PacketError};
@@ -140,7 +140,7 @@ pub(crate) enum Transport {
 
 /// A server's reply, checked by the link.
 pub(super) struct Answered {
-    /// The octets of the reply.
+    /// The bytes of the reply.
     pub(super) reply: Vec<u8>,
     /// The authenticator of the request.
     pub(super) authenticator: Authenticator,
@@ -326,17 +326,17 @@ impl Server {
         self.exchange(build, self.timeout).await.map(drop)
     }
 
-    /// Sends the request that `build` makes, and waits for the reply: for up to `patience` if the
+    /// Sends the request that `build` makes, and waits for the reply: for up to `timeout` if the
     /// server is up. If one address is silent, the other addresses of the name are tried too,
     /// before the server counts as down.
-    async fn exchange<B>(&self, build: B, patience: Duration) -> Result<Answered, ServerError>
+    async fn exchange<B>(&self, build: B, timeout: Duration) -> Result<Answered, ServerError>
     where
         B: Fn(&mut Vec<u8>, u8, Authenticator, &Secret) -> Result<SentRequest, BuildError>,
     {
         let mut tried = 1;
         loop {
             let turn = self.turn.load(Ordering::Relaxed);
-            let answered = self.exchange_once(&build, patience).await;
+            let answered = self.exchange_once(&build, timeout).await;
             if !answered.as_ref().is_err_and(|error| error.fault() == Fault::Passing) {
                 return answered;
             }
@@ -351,7 +351,7 @@ impl Server {
         }
     }
 
-    async fn exchange_once<B>(&self, build: &B, patience: Duration) -> Result<Answered, ServerError>
+    async fn exchange_once<B>(&self, build: &B, timeout: Duration) -> Result<Answered, ServerError>
     where
         B: Fn(&mut Vec<u8>, u8, Authenticator, &Secret) -> Result<SentRequest, BuildError>,
     {
@@ -369,10 +369,10 @@ impl Server {
                 answered => answered,
             }
         };
-        match wait(exchange, self.timeout, patience, || self.is_there(started)).await {
+        match wait(exchange, self.timeout, timeout, || self.is_there(started)).await {
             Ok(answered) => answered,
             Err(Silence::Gone) => Err(self.gone(started)),
-            Err(Silence::Late) if patience > self.timeout => {
+            Err(Silence::Late) if timeout > self.timeout => {
                 Err(ServerError::Unanswered(self.to_string()))
             }
             Err(Silence::Late) => Err(ServerError::Silent(self.to_string())),
@@ -383,14 +383,14 @@ impl Server {
     where
         B: Fn(&mut Vec<u8>, u8, Authenticator, &Secret) -> Result<SentRequest, BuildError>,
     {
-        let (link, mut octets) = (&slot.link, Vec::new());
-        let sent = build(&mut octets, slot.identifier, slot.authenticator()?, link.secret())
+        let (link, mut bytes) = (&slot.link, Vec::new());
+        let sent = build(&mut bytes, slot.identifier, slot.authenticator()?, link.secret())
             .map_err(|source| ServerError::Build { server: self.to_string(), source })?;
         let mut reply = slot.expect(sent);
-        let octets: Arc<[u8]> = octets.into();
+        let bytes: Arc<[u8]> = bytes.into();
         let mut sendings = 0;
         loop {
-            link.send(&octets).await.map_err(|source| self.unreachable(source))?;
+            link.send(&bytes).await.map_err(|source| self.unreachable(source))?;
             sendings += 1;
             let pause = match sendings < link.sendings() {
                 true => self.timeout / link.sendings(),
@@ -511,7 +511,7 @@ async fn probe(server: Weak<Server>) {
 mod tests {
     use watchword_radius::packet::Code;
 
-    use super::super::failing::{SECRET, TIMEOUT, question, server};
+    use super::super::failover_tests::{SECRET, TIMEOUT, question, server};
     use super::*;
     use crate::Relayed;
 

@@ -12,7 +12,7 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::unix::pipe::{Receiver, Sender};
 use zeroize::Zeroizing;
 
-/// Longest answer, in octets. A real answer has a few short lines.
+/// Longest answer, in bytes. A real answer has a few short lines.
 const ANSWER_BYTES_MAX: u64 = 4_096;
 /// The permissions that let other users than the owner write.
 const WRITABLE_BY_OTHERS: u32 = 0o022;

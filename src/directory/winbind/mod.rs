@@ -13,24 +13,24 @@
 //! ```
 
 mod helper;
+mod nt_status;
 mod pool;
-mod reason;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use data_encoding::{BASE64, HEXLOWER, HEXLOWER_PERMISSIVE};
 use tokio::sync::Semaphore;
-use watchword_core::attempt::Reason;
 use watchword_core::directory::Winbind;
+use watchword_core::login::attempt::Reason;
 use zeroize::Zeroizing;
 
 use super::failover::{Blame, Fault, Standing};
 use super::name::without_domain;
 use super::{Answer, DirectoryError, Question, RelayedReply, Reply, text};
 use helper::{HelperError, Purpose};
+use nt_status::Refusal;
 use pool::Pool;
-use reason::Refusal;
 use watchword_base::clock;
 use watchword_base::random::{self, RandomError};
 use watchword_radius::mschap::{ErrorCode, Login, NtHash, PasswordChange, Sent, SessionKey};
@@ -233,8 +233,8 @@ impl std::fmt::Display for WinbindDirectory {
 }
 
 fn session_key(hexadecimal: &str) -> Option<SessionKey> {
-    let octets = HEXLOWER_PERMISSIVE.decode(hexadecimal.as_bytes()).ok()?;
-    SessionKey::parse(&Zeroizing::new(octets))
+    let bytes = HEXLOWER_PERMISSIVE.decode(hexadecimal.as_bytes()).ok()?;
+    SessionKey::parse(&Zeroizing::new(bytes))
 }
 
 /// Reads why the domain refuses. If the text says nothing about the user, the domain has not
@@ -242,7 +242,7 @@ fn session_key(hexadecimal: &str) -> Option<SessionKey> {
 fn refusal(error: Option<&str>) -> Result<Refusal, ServerError> {
     let error = error.unwrap_or("no reason is told");
     let undecided = || ServerError::Undecided(error.chars().take(200).collect());
-    reason::read(error).ok_or_else(undecided)
+    nt_status::read(error).ok_or_else(undecided)
 }
 
 fn answer(refusal: Refusal) -> Answer {

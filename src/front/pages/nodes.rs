@@ -14,7 +14,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use watchword_admin::{SignIn, SignedIn};
 use watchword_base::error_chain::chain;
-use watchword_base::{random, throttle};
+use watchword_base::{log_throttle, random};
 
 use super::remote::REQUEST_KEY;
 
@@ -78,7 +78,7 @@ impl Problem {
 
     /// A fault that is no visitor's. Operators read what it was.
     pub(crate) fn broken(error: impl std::error::Error) -> Self {
-        throttle::once_a_second("portal", |suppressed| {
+        log_throttle::once_a_second("portal", |suppressed| {
             tracing::warn!(
                 error = chain(&error),
                 suppressed,

@@ -21,7 +21,7 @@ use super::words::Words;
 /// How long the look of the pages is remembered.
 const LOOK_LASTS: Duration = Duration::from_secs(10);
 /// How long a page waits for a newer one.
-const LOOK_PATIENCE: Duration = Duration::from_secs(2);
+const LOOK_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Headers that protect a page. It runs only scripts of this site, loads nothing from elsewhere, and
 /// nothing else can contain it. The browser keeps no copy.
@@ -129,8 +129,7 @@ impl Look {
         let lock = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let is_fresh = lock().as_ref().is_some_and(|(seen, _)| since(*seen) < LOOK_LASTS);
         // If no node answers, the pages still look as before.
-        if !is_fresh
-            && let Ok(Ok(look)) = timeout(LOOK_PATIENCE, visitor.api().get("/portal")).await
+        if !is_fresh && let Ok(Ok(look)) = timeout(LOOK_TIMEOUT, visitor.api().get("/portal")).await
         {
             *lock() = Some((clock::monotonic(), Arc::new(look)));
         }

@@ -32,10 +32,10 @@ use super::nodes::Nodes;
 /// How long a connection may take.
 const CONNECT: Duration = Duration::from_secs(2);
 /// How long an answer may take. Phones wait almost a minute for a login.
-const PATIENCE: Duration = Duration::from_secs(65);
+const TIMEOUT: Duration = Duration::from_secs(65);
 /// Pause between two questions whether a node can decide, and how long it may take to answer.
 const PROBE_PAUSE: Duration = Duration::from_secs(1);
-const PROBE_PATIENCE: Duration = Duration::from_secs(3);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Longest request, in bytes.
 const REQUEST_BYTES_MAX: usize = 64 * 1024;
 /// Names the sender of a request. Nodes believe it if their `[https] proxies` holds this host.
@@ -77,12 +77,12 @@ impl Remote {
         let (remote, path) = (&*self, &format!("{path}/portal"));
         let probes = self.nodes.iter().enumerate().map(|(place, node)| async move {
             loop {
-                let answer = remote.ask_one(node, path, Request::default(), PROBE_PATIENCE).await;
+                let answer = remote.ask_one(node, path, Request::default(), PROBE_TIMEOUT).await;
                 let failure = match answer {
                     Ok(answer) if answer.status().is_success() => {
                         // The connection is kept only if the answer is read.
                         let body = to_bytes(answer.into_body(), REQUEST_BYTES_MAX);
-                        let is_whole = matches!(timeout(PROBE_PATIENCE, body).await, Ok(Ok(_)));
+                        let is_whole = matches!(timeout(PROBE_TIMEOUT, body).await, Ok(Ok(_)));
                         (!is_whole).then(|| "its answer breaks off".to_owned())
                     }
                     Ok(_) => {
@@ -159,7 +159,7 @@ impl Remote {
             *request.method_mut() = parts.method.clone();
             *request.headers_mut() = parts.headers.clone();
             let answer = tokio::select! {
-                answer = self.ask_one(node, path, request, PATIENCE) => answer,
+                answer = self.ask_one(node, path, request, TIMEOUT) => answer,
                 silence = self.failure_of(place) => Err(silence),
             };
             match answer {
@@ -180,7 +180,7 @@ impl Remote {
     async fn failure_of(&self, place: usize) -> Silence {
         let mut down = self.down.subscribe();
         while down.wait_for(|down| down.contains_key(&place)).await.is_ok() {
-            if timeout(PROBE_PATIENCE, down.wait_for(|down| !down.contains_key(&place)))
+            if timeout(PROBE_TIMEOUT, down.wait_for(|down| !down.contains_key(&place)))
                 .await
                 .is_err()
             {
@@ -195,12 +195,12 @@ impl Remote {
         node: &Authority,
         path: &str,
         mut request: Request<Full<Bytes>>,
-        patience: Duration,
+        limit: Duration,
     ) -> Result<Response<Body>, Silence> {
         let uri = Uri::builder().scheme("https").authority(node.clone()).path_and_query(path);
         *request.uri_mut() =
             uri.build().map_err(|error| Silence { why: chain(&error), was_sent: false })?;
-        let (why, was_sent) = match timeout(patience, self.client.request(request)).await {
+        let (why, was_sent) = match timeout(limit, self.client.request(request)).await {
             Ok(Ok(answer)) if answer.status() == StatusCode::SERVICE_UNAVAILABLE => {
                 ("it cannot decide".to_owned(), true)
             }

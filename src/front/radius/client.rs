@@ -18,7 +18,7 @@ use watchword_core::id::ClientId;
 use watchword_core::sealed::Sealed;
 use watchword_core::time::Timestamp;
 
-use super::rate::Rate;
+use super::rate_limit::Rate;
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_keys::certificate::{KnownCertificate, fingerprint};
@@ -40,7 +40,7 @@ pub struct KnownClient {
     /// The secret before, and the time until which it counts.
     pub previous_secret: Option<(Arc<Secret>, Timestamp)>,
     /// How long it waits for an answer.
-    pub patience: Duration,
+    pub timeout: Duration,
     /// Limits how many requests it may send.
     pub rate: Option<Arc<Rate>>,
     /// What its requests must show; `None` where TLS protects them.
@@ -66,7 +66,7 @@ impl KnownClient {
             policy: client.policy.clone(),
             secret,
             previous_secret: None,
-            patience: Duration::from_millis(client.pace.patience_ms),
+            timeout: Duration::from_millis(client.pace.patience_ms),
             rate,
             demands: None,
         }
@@ -306,7 +306,7 @@ mod tests {
     use watchword_core::{Applied, Command, Entry};
 
     use super::*;
-    use watchword_keys::source::KeySource;
+    use watchword_keys::config::KeySource;
 
     fn client(name: &str, ranges: &[&str]) -> (Vec<IpNet>, Arc<KnownClient>) {
         let addresses: Vec<IpNet> =
@@ -319,7 +319,7 @@ mod tests {
             secret: Arc::new(Secret::new(b"secret").expect("not empty")),
             previous_secret: None,
             rate: None,
-            patience: Duration::from_secs(1),
+            timeout: Duration::from_secs(1),
             demands: None,
         };
         (addresses, Arc::new(known))

@@ -1,6 +1,6 @@
 //! The duplicate cache, RFC 5080 section 2.2.2: a retransmission gets the first answer or waits.
 //!
-//! A client that gets no reply sends the same octets again. While the node processes the first
+//! A client that gets no reply sends the same bytes again. While the node processes the first
 //! copy, it drops the others. When it has answered the first one, it repeats the same reply for a
 //! while. A packet with the same source and identifier but another Request Authenticator is a new
 //! request. The client has given up the old one, so the new entry replaces the old one at once.
@@ -26,7 +26,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use watchword_radius::packet::{Authenticator, Code, Packet};
 
 #[cfg(test)]
-mod model;
+mod model_test;
 
 /// The most shards. Each has its own lock, so that worker threads seldom wait for each other.
 const SHARDS_MAX: usize = 16;
@@ -87,7 +87,7 @@ pub enum Lookup {
     New(InFlight),
     /// Its first copy is being processed: drop this one.
     Join,
-    /// It has been answered: send these octets again.
+    /// It has been answered: send these bytes again.
     Answered(Arc<[u8]>),
     /// There is no room: drop it. The client will try again, here or at another node.
     Full,

@@ -8,20 +8,20 @@
 //! front only translates, with the codec in [`watchword_radius`]. It decides no login, but it
 //! refuses (`refusal`) a request that no node could decide.
 
+mod accept_attributes;
+pub mod authenticity;
+mod calling_station;
 pub mod client;
 mod config;
 pub mod drop_cause;
 pub mod duplicate;
-pub mod exchange;
-mod grant;
+pub mod handler;
 pub mod listener;
 pub mod metrics;
-pub mod proof;
 pub mod radsec;
-pub mod rate;
+pub mod rate_limit;
 mod refusal;
 mod socket;
-mod station;
 mod translate;
 
 pub use config::{RadiusConfig, RadsecConfig};

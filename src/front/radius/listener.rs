@@ -7,10 +7,10 @@ use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::exchange::{Endpoint, Exchanges, Received};
+use super::handler::{Endpoint, Exchanges, Received};
 use super::socket::{Buffer, Path, Socket};
 use watchword_base::compiled_here;
-use watchword_base::throttle;
+use watchword_base::log_throttle;
 
 /// Datagrams taken in a row before other tasks get a turn.
 const BURST: usize = 64;
@@ -64,7 +64,7 @@ impl Listener {
                     // An earlier reply went to a closed port. Only its client is affected.
                     Err(error) if error.kind() == io::ErrorKind::ConnectionRefused => {}
                     Err(error) => {
-                        throttle::once_a_second("radius_receive", |suppressed| {
+                        log_throttle::once_a_second("radius_receive", |suppressed| {
                             tracing::error!(%error, suppressed, "cannot receive RADIUS");
                         });
                         break;
@@ -110,7 +110,7 @@ fn send_now(socket: &Socket, reply: &[u8], path: Path) -> bool {
 /// Logs a reply that could not be sent. RADIUS allows for lost replies: the client asks again.
 fn report(sent: io::Result<()>, path: Path) {
     if let Err(error) = sent {
-        throttle::once_a_second("radius_send", |suppressed| {
+        log_throttle::once_a_second("radius_send", |suppressed| {
             let Path { client: to, asked: from } = path;
             tracing::warn!(%error, %to, %from, suppressed, "cannot send a RADIUS reply");
         });

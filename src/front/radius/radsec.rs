@@ -24,17 +24,17 @@ use tokio_rustls::server::TlsStream;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use super::authenticity::{ConnectionMark, Session};
 use super::client::{ClientTable, StrangerError};
-use super::exchange::{Exchanges, Received};
-use super::proof::{ConnectionMark, Session};
+use super::handler::{Exchanges, Received};
 use crate::metrics as names;
 use watchword_base::clock;
 use watchword_base::compiled_here;
+use watchword_base::connect::prepare;
+use watchword_base::connection_limit::{Visit, Visitors};
 use watchword_base::error_chain::chain;
+use watchword_base::log_throttle;
 use watchword_base::random::{self, RandomError};
-use watchword_base::throttle;
-use watchword_base::visitors::{Visit, Visitors};
-use watchword_base::wire::prepare;
 use watchword_keys::certificate::{ShownCertificate, proofs_of_possession, provider};
 use watchword_radius::secret::Secret;
 use watchword_radius::stream::{PROTOCOLS, StreamError, VERSION_1_1, read_packet, write_packets};
@@ -44,7 +44,7 @@ const CONNECTIONS_MAX: usize = 4_096;
 /// How many handshakes may be under way at once. A further one ends the oldest.
 const HANDSHAKES_MAX: usize = 64;
 /// How long a handshake, or the sending of a reply, may take.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 /// How often a certificate is checked again, because it may have expired.
 const CERTIFICATE_LOOK: Duration = Duration::from_secs(600);
 /// Connections that wait in the kernel.
@@ -175,7 +175,7 @@ struct Door {
 /// second.
 fn report(source: Option<SocketAddr>, error: &dyn std::error::Error) {
     counter!(names::RADIUS_DROPPED, "cause" => "connection").increment(1);
-    throttle::once_a_second("radsec", |suppressed| {
+    log_throttle::once_a_second("radsec", |suppressed| {
         let error = chain(error);
         tracing::warn!(?source, error, suppressed, "a connection for RADIUS over TLS has ended");
     });
@@ -194,7 +194,7 @@ impl Door {
         let tls = tokio::select! {
             () = self.stop.cancelled() => return Ok(()),
             () = visit.shown_out() => return Err(ConnectionError::TooMany),
-            tls = tokio::time::timeout(PATIENCE, self.acceptor.accept(tcp)) => tls,
+            tls = tokio::time::timeout(TIMEOUT, self.acceptor.accept(tcp)) => tls,
         };
         let tls = tls.map_err(|_| ConnectionError::TooSlow)?.map_err(ConnectionError::Handshake)?;
         drop(visit);
@@ -206,7 +206,7 @@ impl Door {
         let going = gone.clone().drop_guard();
         let writing = self.tasks.spawn(async move {
             let _going = going;
-            write_packets(writer, queue, PATIENCE).await
+            write_packets(writer, queue, TIMEOUT).await
         });
         let served = tokio::select! {
             () = self.stop.cancelled() => Ok(()),

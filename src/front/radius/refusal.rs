@@ -5,7 +5,7 @@
 use std::net::SocketAddr;
 
 use metrics::counter;
-use watchword_base::throttle;
+use watchword_base::log_throttle;
 
 use crate::metrics::RADIUS_REFUSED;
 
@@ -34,7 +34,7 @@ impl Refusal {
     pub(super) fn report(self, source: SocketAddr) {
         let cause = self.name();
         counter!(RADIUS_REFUSED, "cause" => cause).increment(1);
-        throttle::once_a_second(cause, |suppressed| {
+        log_throttle::once_a_second(cause, |suppressed| {
             tracing::warn!(%source, cause, suppressed, "RADIUS request refused");
         });
     }

@@ -119,17 +119,17 @@ impl Socket {
 
     /// Answers without waiting; fails as [`io::ErrorKind::WouldBlock`] when the socket's buffer is
     /// full.
-    pub(super) fn try_answer(&self, octets: &[u8], path: Path) -> io::Result<()> {
-        self.0.try_io(Interest::WRITABLE, || self.send(octets, path))
+    pub(super) fn try_answer(&self, bytes: &[u8], path: Path) -> io::Result<()> {
+        self.0.try_io(Interest::WRITABLE, || self.send(bytes, path))
     }
 
     /// Answers when there is room.
-    pub(super) async fn answer(&self, octets: &[u8], path: Path) -> io::Result<()> {
-        self.0.async_io(Interest::WRITABLE, || self.send(octets, path)).await
+    pub(super) async fn answer(&self, bytes: &[u8], path: Path) -> io::Result<()> {
+        self.0.async_io(Interest::WRITABLE, || self.send(bytes, path)).await
     }
 
-    fn send(&self, octets: &[u8], path: Path) -> io::Result<()> {
-        let (parts, to) = ([[IoSlice::new(octets)]], [Some(SockaddrStorage::from(path.client))]);
+    fn send(&self, bytes: &[u8], path: Path) -> io::Result<()> {
+        let (parts, to) = ([[IoSlice::new(bytes)]], [Some(SockaddrStorage::from(path.client))]);
         let send = |from: ControlMessage<'_>| {
             HEADERS.with_borrow_mut(|headers| {
                 let socket = self.0.as_raw_fd();
@@ -189,9 +189,9 @@ mod tests {
         assert_eq!(path, Path { client: client.local_addr().expect("bound"), asked: asked.0 });
         for answer in [&b"one"[..], b"another"] {
             socket.try_answer(answer, path).expect("it is sent");
-            let mut octets = [0; 16];
-            let received = timeout(DEADLINE, client.recv(&mut octets)).await.expect("it comes");
-            assert_eq!(&octets[..received.expect("it is open")], answer);
+            let mut bytes = [0; 16];
+            let received = timeout(DEADLINE, client.recv(&mut bytes)).await.expect("it comes");
+            assert_eq!(&bytes[..received.expect("it is open")], answer);
         }
         (socket, path)
     }

@@ -4,14 +4,14 @@
 use std::net::SocketAddr;
 
 use sha2::{Digest, Sha256};
-use watchword_core::attempt::Asker;
 use watchword_core::client::{ClientPolicy, Exemptions, FirstFactor, Source};
 use watchword_core::id::RequestId;
+use watchword_core::login::attempt::Asker;
 use zeroize::Zeroizing;
 
+use super::authenticity::SenderProof;
 use super::client::KnownClient;
-use super::proof::SenderProof;
-use super::{grant, station};
+use super::{accept_attributes, calling_station};
 use watchword_auth as auth;
 use watchword_auth::{Credential, Outcome, Relayed, RelayedReply, Session};
 use watchword_base::random::{self, RandomError};
@@ -63,7 +63,7 @@ pub(super) fn read_request(
         true => Relayed::of_radius(relay::take_request(packet)),
         false => Relayed::default(),
     };
-    let station = packet.first(AttributeType::CALLING_STATION_ID).and_then(station::read);
+    let station = packet.first(AttributeType::CALLING_STATION_ID).and_then(calling_station::read);
     let mut policy = client.policy.clone();
     if !proof.is_protected {
         distrust(&mut policy);
@@ -83,7 +83,7 @@ pub(super) fn read_request(
         is_remote_signed: proof.is_protected && station.is_some(),
         remote: station.unwrap_or_else(|| source.ip().to_canonical().to_string().into()),
         is_signed: proof.is_protected,
-        patience: client.patience,
+        timeout: client.timeout,
         trace: None,
         comes_back: false,
         answers: Default::default(),
@@ -136,8 +136,8 @@ fn request_id(packet: &Packet<'_>, client: &KnownClient, proof: &SenderProof) ->
     hash.update(packet.authenticator);
     for kind in IDENTIFYING {
         let value = packet.first(kind).unwrap_or_default();
-        // The length before each value shows where the value ends. One octet is enough, because
-        // values have at most 253 octets.
+        // The length before each value shows where the value ends. One byte is enough, because
+        // values have at most 253 bytes.
         hash.update([kind.0, value.len() as u8]);
         hash.update(value);
     }
@@ -168,7 +168,7 @@ fn session(packet: &Packet<'_>, proof: &SenderProof) -> Option<Session> {
     // Many NASes send zero for each session.
     let says = |kind, zero: u8| {
         let value = packet.first(kind).unwrap_or_default();
-        value.iter().any(|octet| *octet != zero)
+        value.iter().any(|byte| *byte != zero)
     };
     let has_port = says(AttributeType::NAS_PORT, 0);
     let has_id = says(AttributeType::ACCT_SESSION_ID, b'0');
@@ -182,7 +182,7 @@ fn session(packet: &Packet<'_>, proof: &SenderProof) -> Option<Session> {
         let head = [attribute.kind.0, attribute.value.len() as u8];
         whole.update(head);
         whole.update(attribute.value);
-        match (attribute.kind, station::read(attribute.value)) {
+        match (attribute.kind, calling_station::read(attribute.value)) {
             // A client that connects again has another port.
             (AttributeType::CALLING_STATION_ID, Some(station)) => place.update(station.as_bytes()),
             _ => {
@@ -214,7 +214,7 @@ pub(super) fn build_reply(
     let granted;
     let (code, said) = match outcome {
         Outcome::Accept { grant, .. } => {
-            granted = grant::attributes(grant);
+            granted = accept_attributes::attributes(grant);
             (Code::AccessAccept, granted.as_slice())
         }
         Outcome::Challenge { .. } => (Code::AccessChallenge, &[][..]),

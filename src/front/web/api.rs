@@ -102,7 +102,7 @@ pub fn router(admin: Admin) -> Router {
         .route("/v1/attempts", get(attempts))
         .route("/v1/events", get(events))
         .route("/v1/test", post(people::test_login));
-    let bodies = Bodies { bytes_max: BODY_BYTES_MAX, patience: None };
+    let bodies = Bodies { bytes_max: BODY_BYTES_MAX, timeout: None };
     let router = routes.into_router().route_layer(middleware::from_fn(journal::tell));
     let sdk = sdk::router(admin.clone());
     bodies.of(router.with_state(admin)).nest_service(SDK_PATH, sdk)

@@ -29,7 +29,7 @@ use super::sdk::{self, SDK_PATH};
 use super::server::Source;
 use watchword_admin::{Admin, rfc3339};
 use watchword_auth::{AppError, EnrolledApp, Logins, ProviderNews, Subscription, Word};
-use watchword_base::throttle;
+use watchword_base::log_throttle;
 use watchword_keys::certificate::ShownCertificate;
 
 /// Where the routes for apps are.
@@ -37,7 +37,7 @@ pub const APP_PATH: &str = "/MultiFactorAuthMobile/v1";
 /// Largest request body, in bytes.
 const BODY_BYTES_MAX: usize = 4_096;
 /// How long a body may take to arrive.
-const BODY_PATIENCE: Duration = Duration::from_secs(5);
+const BODY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Longest wait for a login, in seconds. Firewalls and proxies close connections that are silent
 /// for longer.
 const WAIT_SECONDS_MAX: u64 = 50;
@@ -74,7 +74,7 @@ pub struct Asking {
     pub device: String,
     /// The app's time, in milliseconds since 1970.
     pub time: u64,
-    /// Of [`watchword_auth::question_text`], in base64: r and s, 32 octets each.
+    /// Of [`watchword_auth::question_text`], in base64: r and s, 32 bytes each.
     pub signature: String,
     /// How long to wait for a login, if there is none.
     #[serde(default)]
@@ -126,7 +126,7 @@ pub struct Answering {
     /// The user's PIN, with an approval.
     #[serde(default)]
     pub pin: Option<Zeroizing<String>>,
-    /// Of [`watchword_auth::answer_text`], in base64: r and s, 32 octets each.
+    /// Of [`watchword_auth::answer_text`], in base64: r and s, 32 bytes each.
     pub signature: String,
 }
 
@@ -141,7 +141,7 @@ pub struct Waking {
     /// The push subscription of its browser. Or `{"endpoint": "apns:TOKEN"}` or `{"endpoint":
     /// "fcm:TOKEN"}`, with the token of its phone.
     pub subscription: Subscription,
-    /// Of [`watchword_auth::subscription_text`], in base64: r and s, 32 octets each.
+    /// Of [`watchword_auth::subscription_text`], in base64: r and s, 32 bytes each.
     pub signature: String,
 }
 
@@ -153,9 +153,9 @@ struct GivingKey {
     device: String,
     /// The app's time, in milliseconds since 1970.
     time: u64,
-    /// 20 octets in base64. The passcodes have six digits, and change every 30 seconds (RFC 6238).
+    /// 20 bytes in base64. The passcodes have six digits, and change every 30 seconds (RFC 6238).
     key: Zeroizing<String>,
-    /// Of [`watchword_auth::app_key_text`], in base64: r and s, 32 octets each.
+    /// Of [`watchword_auth::app_key_text`], in base64: r and s, 32 bytes each.
     signature: String,
 }
 
@@ -187,7 +187,7 @@ pub fn router(logins: Logins, certificate: Arc<ShownCertificate>) -> Router {
         .with_state(state)
         .merge(page::router())
         .layer(Extension(origins));
-    Bodies { bytes_max: BODY_BYTES_MAX, patience: Some(BODY_PATIENCE) }.of(routes)
+    Bodies { bytes_max: BODY_BYTES_MAX, timeout: Some(BODY_TIMEOUT) }.of(routes)
 }
 
 /// The API for programs, beside the routes of `router`.
@@ -203,7 +203,7 @@ pub fn with_sdk(
 
 /// Pages of another front, below `path`. Their forms have `bytes_max` at most.
 pub fn with_pages(router: Router, path: &str, pages: Router, bytes_max: usize) -> Router {
-    let bodies = Bodies { bytes_max, patience: Some(BODY_PATIENCE) };
+    let bodies = Bodies { bytes_max, timeout: Some(BODY_TIMEOUT) };
     router.nest_service(path, bodies.limit(pages))
 }
 
@@ -220,10 +220,10 @@ async fn activate(
     Extension(Source(address)): Extension<Source>,
     Json(new): Json<Activation>,
 ) -> Result<Json<Activated>, ApiError> {
-    let key = octets(&new.public_key)?;
+    let key = bytes(&new.public_key)?;
     let app = logins.activate_app(&new.code, &key, &new.label).await;
     if matches!(app, Err(AppError::Hurry | AppError::Refused(Refusal::ActivationUnknown))) {
-        throttle::once_a_second("activation", |suppressed| {
+        log_throttle::once_a_second("activation", |suppressed| {
             tracing::warn!(%address, suppressed, "an activation code was wrong");
         });
     }
@@ -235,7 +235,7 @@ async fn account(
     Json(asking): Json<Asking>,
 ) -> Result<Json<Activated>, ApiError> {
     let device = asking.device.parse().map_err(|_| AppError::Unknown)?;
-    let (time, signature) = (Timestamp(asking.time), octets(&asking.signature)?);
+    let (time, signature) = (Timestamp(asking.time), bytes(&asking.signature)?);
     Ok(Json(activated(&logins.app_account(device, time, &signature).await?)))
 }
 
@@ -252,9 +252,9 @@ async fn waiting_logins(
     Json(asking): Json<Asking>,
 ) -> Result<Json<Vec<WaitingLogin>>, ApiError> {
     let device = asking.device.parse().map_err(|_| AppError::Unknown)?;
-    let (time, signature) = (Timestamp(asking.time), octets(&asking.signature)?);
-    let patience = Duration::from_secs(asking.wait_seconds.min(WAIT_SECONDS_MAX));
-    let questions = logins.login_questions(device, time, &signature, patience).await?;
+    let (time, signature) = (Timestamp(asking.time), bytes(&asking.signature)?);
+    let timeout = Duration::from_secs(asking.wait_seconds.min(WAIT_SECONDS_MAX));
+    let questions = logins.login_questions(device, time, &signature, timeout).await?;
     let waiting = questions.into_iter().map(|question| WaitingLogin {
         login: question.challenge.to_string(),
         application: question.application.to_string(),
@@ -277,7 +277,7 @@ async fn answer(
     let device = answering.device.parse().map_err(|_| AppError::Unknown)?;
     let login = answering.login.parse();
     let login = login.map_err(|_| AppError::Malformed("there is no such login"))?;
-    let signature = octets(&answering.signature)?;
+    let signature = bytes(&answering.signature)?;
     let Answering { answer, number, pin, .. } = answering;
     let pin = pin.map(|pin| Zeroizing::new(pin.as_bytes().to_vec()));
     logins.answer_login(device, login, answer, number, pin, &signature).await?;
@@ -293,7 +293,7 @@ async fn wake(
     Json(waking): Json<Waking>,
 ) -> Result<StatusCode, ApiError> {
     let device = waking.device.parse().map_err(|_| AppError::Unknown)?;
-    let (time, signature) = (Timestamp(waking.time), octets(&waking.signature)?);
+    let (time, signature) = (Timestamp(waking.time), bytes(&waking.signature)?);
     logins.wake_app(device, time, &waking.subscription, &signature).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -303,8 +303,8 @@ async fn take_key(
     Json(giving): Json<GivingKey>,
 ) -> Result<StatusCode, ApiError> {
     let device = giving.device.parse().map_err(|_| AppError::Unknown)?;
-    let (time, signature) = (Timestamp(giving.time), octets(&giving.signature)?);
-    let key = Zeroizing::new(octets(&giving.key)?);
+    let (time, signature) = (Timestamp(giving.time), bytes(&giving.signature)?);
+    let key = Zeroizing::new(bytes(&giving.key)?);
     logins.take_app_key(device, time, &key, &signature).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -396,7 +396,7 @@ fn said_by(form: &Form) -> ProviderNews<'_> {
     ProviderNews { path: &form.path, fields: &form.fields, signature }
 }
 
-fn octets(text: &str) -> Result<Vec<u8>, AppError> {
+fn bytes(text: &str) -> Result<Vec<u8>, AppError> {
     BASE64
         .decode(text.as_bytes())
         .map_err(|_| AppError::Malformed("a key or signature is not base64"))

@@ -9,7 +9,7 @@ use axum::http::StatusCode;
 use axum::http::header::IF_MATCH;
 use axum::http::request::Parts;
 use watchword_admin::{Admin, By};
-use watchword_core::actor::Actor;
+use watchword_core::access::actor::Actor;
 use watchword_core::history::Digest;
 use watchword_core::id::{RequestId, UserId};
 

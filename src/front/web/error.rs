@@ -9,7 +9,7 @@ use watchword_core::Refusal;
 use watchword_admin::AdminError;
 use watchword_auth::AppError;
 use watchword_base::error_chain::chain;
-use watchword_base::throttle;
+use watchword_base::log_throttle;
 
 /// Body of every answer that is not a success.
 #[derive(Debug, Serialize, Deserialize)]
@@ -124,7 +124,7 @@ impl IntoResponse for ApiError {
         let Self { status, told } = self;
         let Told { code, message, .. } = told.clone();
         if status.is_server_error() {
-            throttle::once_a_second("http", |suppressed| {
+            log_throttle::once_a_second("http", |suppressed| {
                 tracing::error!(code, error = message, suppressed, "a request over HTTP failed");
             });
         }

@@ -19,7 +19,7 @@ use watchword_admin::{Admin, StatusView};
 /// Largest request body, in bytes. No handler reads one.
 const BODY_BYTES_MAX: usize = 4_096;
 /// How long a body may take to arrive.
-const BODY_PATIENCE: Duration = Duration::from_secs(5);
+const BODY_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Clone)]
 struct Parts {
@@ -36,7 +36,7 @@ pub fn router(admin: Admin, recorder: PrometheusHandle) -> Router {
         .route("/health/live", get(async || "live\n"))
         .route("/health/ready", get(ready))
         .with_state(Parts { admin, recorder });
-    Bodies { bytes_max: BODY_BYTES_MAX, patience: Some(BODY_PATIENCE) }.of(routes)
+    Bodies { bytes_max: BODY_BYTES_MAX, timeout: Some(BODY_TIMEOUT) }.of(routes)
 }
 
 async fn render(State(parts): State<Parts>) -> impl IntoResponse {

@@ -9,7 +9,7 @@ use axum::extract::{ConnectInfo, MatchedPath, RawPathParams, Request};
 use axum::middleware::Next;
 use axum::response::Response;
 use serde_json::Value;
-use watchword_core::name::UserName;
+use watchword_core::user::name::UserName;
 
 use super::server::LocalProcess;
 

@@ -20,14 +20,14 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::MethodRouter;
 use futures::future::BoxFuture;
 use http_body_util::BodyExt;
+use watchword_core::access::permission::Permission;
 use watchword_core::history::Digest;
 use watchword_core::mutant::Mutant;
-use watchword_core::permission::Permission;
 
 use super::asked::KEY;
 use super::error::ApiError;
 use super::request::{Anything, Form, Json, Nothing, Path, Query, is_json, query};
-use watchword_base::visitors::Visit;
+use watchword_base::connection_limit::Visit;
 
 /// How much of a body that is too long is read and forgotten, in bytes.
 const DISCARDED_MAX: usize = 16 * 1024 * 1024;
@@ -148,7 +148,7 @@ fn check<T: Reads>(request: &Request) -> Result<(), ApiError> {
         let origin = headers.get(ORIGIN).map(|origin| origin.to_str().unwrap_or_default());
         let origins = request.extensions().get::<Origins>();
         let is_own = |origin: &str| origins.is_some_and(|origins| origins.admit(origin, request));
-        let is_foreign = |origin: &&str| !is_own(origin) && !Mutant::TrustAnyPage.lives();
+        let is_foreign = |origin: &&str| !is_own(origin) && !Mutant::TrustAnyPage.is_active();
         if let Some(origin) = origin.filter(is_foreign) {
             return Err(ApiError::foreign(origin));
         }
@@ -247,7 +247,7 @@ pub(super) struct Bodies {
     /// The largest, in bytes.
     pub(super) bytes_max: usize,
     /// How long a body may take to arrive. `None`: there is no limit.
-    pub(super) patience: Option<Duration>,
+    pub(super) timeout: Option<Duration>,
 }
 
 impl Bodies {
@@ -278,7 +278,7 @@ impl Bodies {
 }
 
 /// How long the body of a request that is refused may take.
-const DISCARD_PATIENCE: Duration = Duration::from_secs(5);
+const DISCARD_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Reads the body of a request that is refused before anybody reads it. Over HTTP/2, some clients lose an
 /// answer that comes before they have sent everything.
@@ -286,7 +286,7 @@ pub(super) async fn discard(request: Request) {
     if request.version() == Version::HTTP_2 {
         let reading = read_whole(request.into_body(), 0);
         // Whoever takes longer hears nothing.
-        let _read = tokio::time::timeout(DISCARD_PATIENCE, reading).await;
+        let _read = tokio::time::timeout(DISCARD_TIMEOUT, reading).await;
     }
 }
 
@@ -315,7 +315,7 @@ impl Bodies {
     /// ends. Only then the connection counts as busy, and does not have to make room for others.
     pub(super) async fn take(self, request: Request, next: Next) -> Result<Response, ApiError> {
         let (parts, body) = request.into_parts();
-        let Self { bytes_max, patience } = self;
+        let Self { bytes_max, timeout } = self;
         let too_long = || {
             let reason = format!("a body has {bytes_max} bytes at most");
             ApiError::refused(StatusCode::PAYLOAD_TOO_LARGE, reason)
@@ -325,8 +325,8 @@ impl Bodies {
             return Err(too_long());
         }
         let reading = read_whole(body, bytes_max);
-        let read = match patience {
-            Some(patience) => tokio::time::timeout(patience, reading).await.map_err(|_| {
+        let read = match timeout {
+            Some(timeout) => tokio::time::timeout(timeout, reading).await.map_err(|_| {
                 ApiError::refused(StatusCode::REQUEST_TIMEOUT, "the body does not come in time")
             })?,
             None => reading.await,

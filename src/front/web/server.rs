@@ -32,13 +32,13 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use watchword_base::compiled_here;
-use watchword_base::throttle;
-use watchword_base::visitors::{Visit, Visitors};
+use watchword_base::connection_limit::{Visit, Visitors};
+use watchword_base::log_throttle;
 use watchword_keys::certificate::{ShownCertificate, asking_tls, fingerprint, provider};
 
 /// How long the head of a request may take to arrive, and how long a connection may be idle.
-const PATIENCE: Duration = Duration::from_secs(10);
-/// How many octets of a request are buffered. Its whole head must fit, so that endless heads cannot
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// How many bytes of a request are buffered. Its whole head must fit, so that endless heads cannot
 /// fill the memory.
 const HEAD_BYTES_MAX: usize = 16 * 1024;
 /// After this time, a connection takes no further request. The last one may take the same time
@@ -268,7 +268,7 @@ impl Server {
             match arrived {
                 Ok(arrival) => server.take(arrival, &connections, stop.clone()),
                 Err(error) => {
-                    throttle::once_a_second("http_accept", |suppressed| {
+                    log_throttle::once_a_second("http_accept", |suppressed| {
                         tracing::warn!(%error, suppressed, "cannot accept a connection");
                     });
                     // Usually too many files are open. Some will be closed soon.
@@ -292,7 +292,7 @@ impl Server {
     ) {
         let address = arrival.source();
         let Some(visit) = self.visitors.enter(address) else {
-            throttle::once_a_second("http_address", |suppressed| {
+            log_throttle::once_a_second("http_address", |suppressed| {
                 tracing::warn!(%address, suppressed, "too many connections are being served");
             });
             return;
@@ -329,13 +329,13 @@ impl Server {
             return Ok(());
         };
         let greeting = LazyConfigAcceptor::new(Acceptor::default(), stream);
-        let greeting = tokio::time::timeout(PATIENCE, greeting).await??;
+        let greeting = tokio::time::timeout(TIMEOUT, greeting).await??;
         let beside = beside.as_ref().filter(|beside| {
             let mut named = greeting.client_hello().alpn().into_iter().flatten();
             named.any(|protocol| protocol == beside.protocol)
         });
         let tls = beside.map_or(tls, |beside| &beside.tls);
-        let stream = tokio::time::timeout(PATIENCE, greeting.into_stream(tls.clone())).await??;
+        let stream = tokio::time::timeout(TIMEOUT, greeting.into_stream(tls.clone())).await??;
         let session = stream.get_ref().1;
         let shown = session.peer_certificates().and_then(<[_]>::first);
         let sender = (source, shown.map(|shown| ClientCertificate(fingerprint(shown))));
@@ -348,7 +348,7 @@ impl Server {
                 http.timer(TokioTimer::new()).max_concurrent_streams(STREAMS_MAX);
                 http.max_header_list_size(HEAD_BYTES_MAX as u32).max_send_buf_size(HEAD_BYTES_MAX);
                 // A client that is gone says nothing. One that is idle answers.
-                http.keep_alive_interval(PATIENCE).keep_alive_timeout(PATIENCE);
+                http.keep_alive_interval(TIMEOUT).keep_alive_timeout(TIMEOUT);
                 self.serve_until(http.serve_connection(TokioIo::new(stream), service), stop).await;
             }
             None => self.serve_connection(stream, sender, visit, stop).await,
@@ -387,7 +387,7 @@ impl Server {
         let service = self.service(sender, visit);
         let mut http = http1::Builder::new();
         http.timer(TokioTimer::new()).max_buf_size(HEAD_BYTES_MAX);
-        http.header_read_timeout((!self.is_patient).then_some(PATIENCE));
+        http.header_read_timeout((!self.is_patient).then_some(TIMEOUT));
         self.serve_until(http.serve_connection(TokioIo::new(stream), service), stop).await;
     }
 

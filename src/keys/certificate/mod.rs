@@ -3,21 +3,21 @@
 //!
 //! They are the operator's, not the cluster's: the nodes recognise each other by [`crate::pki`].
 
-mod known;
-mod shown;
+mod client;
+mod server;
 mod validity;
 
 use std::sync::Arc;
 
+pub use client::{KnownCertificate, UnknowableError};
 use data_encoding::BASE64;
-pub use known::{KnownCertificate, UnknowableError};
 use rustls::DistinguishedName;
 use rustls::crypto::{CryptoProvider, aws_lc_rs};
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::server::{NoServerSessionStorage, ServerConfig};
+pub use server::{CertificateError, ShownCertificate};
 use sha2::{Digest, Sha256};
-pub use shown::{CertificateError, ShownCertificate};
 pub use validity::{Flaw, Lapse, end};
 
 /// The methods that all verifiers with a `provider` share. They check that the other end holds the

@@ -26,7 +26,7 @@ use error::ReturnValue;
 
 use super::Owner;
 use super::private_file::read_private;
-use crate::source::Pkcs11Config;
+use crate::config::Pkcs11Config;
 use watchword_base::random;
 
 const IV_BYTES: usize = 12;

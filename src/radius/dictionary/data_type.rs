@@ -1,4 +1,4 @@
-//! The types of attributes' values. They convert the text that people write into octets, and back.
+//! The types of attributes' values. They convert the text that people write into bytes, and back.
 //!
 //! The types are those of RFC 8044, with the names of FreeRADIUS. This module does not know the
 //! names of values.
@@ -13,19 +13,19 @@ pub enum DataType {
     String,
     /// Octets. Also used for types that are not interpreted here.
     Octets,
-    /// This many octets.
+    /// This many bytes.
     OctetsOf(u8),
-    /// An unsigned number of 1 octet.
+    /// An unsigned number of 1 byte.
     Byte,
-    /// An unsigned number of 2 octets.
+    /// An unsigned number of 2 bytes.
     Short,
-    /// An unsigned number of 4 octets.
+    /// An unsigned number of 4 bytes.
     Integer,
-    /// An unsigned number of 8 octets.
+    /// An unsigned number of 8 bytes.
     Integer64,
-    /// A number of 4 octets with a sign.
+    /// A number of 4 bytes with a sign.
     Signed,
-    /// Seconds since 1970, 4 octets.
+    /// Seconds since 1970, 4 bytes.
     Date,
     /// An IPv4 address.
     IpAddr,
@@ -45,7 +45,7 @@ pub enum DataType {
     Tlv,
     /// An extended type, followed by its value (RFC 6929 section 2.1).
     Extended,
-    /// The same, with an octet of flags between them (RFC 6929 section 2.2).
+    /// The same, with a byte of flags between them (RFC 6929 section 2.2).
     LongExtended,
 }
 
@@ -86,23 +86,23 @@ impl DataType {
     /// The type that a dictionary calls `name`.
     pub(super) fn parse(name: &str) -> Option<Self> {
         let name = name.to_ascii_lowercase();
-        if let Some(octets) = name.strip_prefix("octets[").and_then(|rest| rest.strip_suffix(']')) {
-            return octets.parse().ok().map(Self::OctetsOf);
+        if let Some(bytes) = name.strip_prefix("octets[").and_then(|rest| rest.strip_suffix(']')) {
+            return bytes.parse().ok().map(Self::OctetsOf);
         }
         NAMES.iter().find(|(known, _)| *known == name).map(|(_, data_type)| *data_type)
     }
 
     /// Its name in dictionaries.
     pub fn name(self) -> String {
-        if let Self::OctetsOf(octets) = self {
-            return format!("octets[{octets}]");
+        if let Self::OctetsOf(bytes) = self {
+            return format!("octets[{bytes}]");
         }
         let mut names = NAMES.iter().filter(|(_, data_type)| *data_type == self);
         names.next().map_or("octets", |(name, _)| name).to_owned()
     }
 
-    /// How many octets a number has. `None` for other types.
-    pub(super) fn number_octets(self) -> Option<usize> {
+    /// How many bytes a number has. `None` for other types.
+    pub(super) fn number_bytes(self) -> Option<usize> {
         match self {
             Self::Byte => Some(1),
             Self::Short => Some(2),
@@ -114,7 +114,7 @@ impl DataType {
 
     /// Whether a value of this type can be `number`, so that a name can stand for it.
     pub(super) fn may_be(self, number: u64) -> bool {
-        self.number_octets().is_some_and(|octets| fits(number, octets))
+        self.number_bytes().is_some_and(|bytes| fits(number, bytes))
     }
 
     /// What people must write for a value of this type, for error messages.
@@ -124,7 +124,7 @@ impl DataType {
             Self::Octets | Self::Tlv | Self::Extended | Self::LongExtended => {
                 "text, or 0x and hexadecimal digits"
             }
-            Self::OctetsOf(_) => "0x and hexadecimal digits, as many as there are octets",
+            Self::OctetsOf(_) => "0x and hexadecimal digits, as many as there are bytes",
             Self::Byte => "a number up to 255, or the name of one",
             Self::Short => "a number up to 65535, or the name of one",
             Self::Integer | Self::Integer64 => "a number, or the name of one",
@@ -136,12 +136,12 @@ impl DataType {
             Self::Ipv4Prefix => "a prefix like 192.0.2.0/24",
             Self::Ipv6Prefix => "a prefix like 2001:db8::/48",
             Self::InterfaceId => "four hexadecimal numbers with colons between",
-            Self::Ether => "six hexadecimal octets with colons between",
+            Self::Ether => "six hexadecimal bytes with colons between",
         }
     }
 
-    /// The octets of a value. `None` if `text` is no value of this type.
-    pub(super) fn octets(self, text: &str) -> Option<Vec<u8>> {
+    /// The bytes of a value. `None` if `text` is no value of this type.
+    pub(super) fn bytes(self, text: &str) -> Option<Vec<u8>> {
         match self {
             Self::String => Some(text.as_bytes().to_vec()),
             Self::Octets | Self::Tlv | Self::Extended | Self::LongExtended => {
@@ -150,11 +150,11 @@ impl DataType {
                     None => Some(text.as_bytes().to_vec()),
                 }
             }
-            Self::OctetsOf(octets) => {
-                unhex(hexadecimal(text)?).filter(|found| found.len() == usize::from(octets))
+            Self::OctetsOf(bytes) => {
+                unhex(hexadecimal(text)?).filter(|found| found.len() == usize::from(bytes))
             }
             Self::Byte | Self::Short | Self::Integer | Self::Integer64 => {
-                number_in(number(text)?, self.number_octets()?)
+                number_in(number(text)?, self.number_bytes()?)
             }
             Self::Signed => text.parse::<i32>().ok().map(|number| number.to_be_bytes().to_vec()),
             Self::Date => {
@@ -192,48 +192,48 @@ impl DataType {
         }
     }
 
-    /// The value as people write it, without quotes. `None` if `octets` are no value of this type.
-    /// If the octets have an unusual form, the text may be read back as other octets. So the caller
+    /// The value as people write it, without quotes. `None` if `bytes` are no value of this type.
+    /// If the bytes have an unusual form, the text may be read back as other bytes. So the caller
     /// must check this before it shows the text.
-    pub(super) fn text(self, octets: &[u8]) -> Option<String> {
+    pub(super) fn text(self, bytes: &[u8]) -> Option<String> {
         match self {
-            Self::String => std::str::from_utf8(octets).ok().map(str::to_owned),
+            Self::String => std::str::from_utf8(bytes).ok().map(str::to_owned),
             Self::Octets | Self::Tlv | Self::Extended | Self::LongExtended | Self::OctetsOf(_) => {
-                Some(hex(octets))
+                Some(hex(bytes))
             }
             Self::Byte | Self::Short | Self::Integer | Self::Integer64 => {
-                let is_whole = self.number_octets() == Some(octets.len());
-                is_whole.then(|| number_of(octets).to_string())
+                let is_whole = self.number_bytes() == Some(bytes.len());
+                is_whole.then(|| number_of(bytes).to_string())
             }
             Self::Signed => {
-                let octets = <[u8; 4]>::try_from(octets).ok()?;
-                Some(i32::from_be_bytes(octets).to_string())
+                let bytes = <[u8; 4]>::try_from(bytes).ok()?;
+                Some(i32::from_be_bytes(bytes).to_string())
             }
             Self::Date => {
-                let seconds = u32::from_be_bytes(octets.try_into().ok()?);
+                let seconds = u32::from_be_bytes(bytes.try_into().ok()?);
                 let time = UNIX_EPOCH + Duration::from_secs(seconds.into());
                 Some(humantime::format_rfc3339_seconds(time).to_string())
             }
-            Self::IpAddr => Some(Ipv4Addr::from(<[u8; 4]>::try_from(octets).ok()?).to_string()),
-            Self::Ipv6Addr => Some(Ipv6Addr::from(<[u8; 16]>::try_from(octets).ok()?).to_string()),
-            Self::ComboIp => Self::IpAddr.text(octets).or_else(|| Self::Ipv6Addr.text(octets)),
+            Self::IpAddr => Some(Ipv4Addr::from(<[u8; 4]>::try_from(bytes).ok()?).to_string()),
+            Self::Ipv6Addr => Some(Ipv6Addr::from(<[u8; 16]>::try_from(bytes).ok()?).to_string()),
+            Self::ComboIp => Self::IpAddr.text(bytes).or_else(|| Self::Ipv6Addr.text(bytes)),
             Self::Ipv4Prefix => {
-                let (&[_, length], address) = octets.split_first_chunk::<2>()?;
+                let (&[_, length], address) = bytes.split_first_chunk::<2>()?;
                 Some(format!("{}/{length}", Self::IpAddr.text(address)?))
             }
             Self::Ipv6Prefix => {
-                let (&[_, length], address) = octets.split_first_chunk::<2>()?;
+                let (&[_, length], address) = bytes.split_first_chunk::<2>()?;
                 Some(format!("{}/{length}", Self::Ipv6Addr.text(address)?))
             }
             Self::InterfaceId => {
-                let (pairs, rest) = octets.as_chunks::<2>();
+                let (pairs, rest) = bytes.as_chunks::<2>();
                 let parts = pairs.iter().map(|pair| format!("{:x}", u16::from_be_bytes(*pair)));
                 let text = parts.collect::<Vec<_>>().join(":");
                 (pairs.len() == 4 && rest.is_empty()).then_some(text)
             }
             Self::Ether => {
-                let parts = octets.iter().map(|octet| format!("{octet:02x}"));
-                (octets.len() == 6).then(|| parts.collect::<Vec<_>>().join(":"))
+                let parts = bytes.iter().map(|byte| format!("{byte:02x}"));
+                (bytes.len() == 6).then(|| parts.collect::<Vec<_>>().join(":"))
             }
         }
     }
@@ -247,29 +247,29 @@ pub(super) fn number(text: &str) -> Option<u64> {
     }
 }
 
-/// `number` in this many octets. `None` if it does not fit.
-pub(super) fn number_in(number: u64, octets: usize) -> Option<Vec<u8>> {
+/// `number` in this many bytes. `None` if it does not fit.
+pub(super) fn number_in(number: u64, bytes: usize) -> Option<Vec<u8>> {
     let all = number.to_be_bytes();
-    fits(number, octets).then(|| all.iter().copied().skip(all.len() - octets).collect())
+    fits(number, bytes).then(|| all.iter().copied().skip(all.len() - bytes).collect())
 }
 
-/// The number in up to eight octets.
-pub(super) fn number_of(octets: &[u8]) -> u64 {
-    octets.iter().fold(0, |number, octet| number << 8 | u64::from(*octet))
+/// The number in up to eight bytes.
+pub(super) fn number_of(bytes: &[u8]) -> u64 {
+    bytes.iter().fold(0, |number, byte| number << 8 | u64::from(*byte))
 }
 
-/// The octets in hexadecimal digits, after 0x.
-pub(super) fn hex(octets: &[u8]) -> String {
-    let digits: String = octets.iter().map(|octet| format!("{octet:02x}")).collect();
+/// The bytes in hexadecimal digits, after 0x.
+pub(super) fn hex(bytes: &[u8]) -> String {
+    let digits: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
     format!("0x{digits}")
 }
 
-/// The octets that `digits` stand for, two each.
+/// The bytes that `digits` stand for, two each.
 pub(super) fn unhex(digits: &str) -> Option<Vec<u8>> {
     let (pairs, rest) = digits.as_bytes().as_chunks::<2>();
     let digit = |digit: u8| char::from(digit).to_digit(16);
-    let octet = |&[high, low]: &[u8; 2]| u8::try_from(digit(high)? * 16 + digit(low)?).ok();
-    if rest.is_empty() { pairs.iter().map(octet).collect() } else { None }
+    let byte = |&[high, low]: &[u8; 2]| u8::try_from(digit(high)? * 16 + digit(low)?).ok();
+    if rest.is_empty() { pairs.iter().map(byte).collect() } else { None }
 }
 
 /// The text after 0x.
@@ -277,8 +277,8 @@ pub(super) fn hexadecimal(text: &str) -> Option<&str> {
     text.strip_prefix("0x").or_else(|| text.strip_prefix("0X"))
 }
 
-fn fits(number: u64, octets: usize) -> bool {
-    octets >= 8 || number >> (8 * octets) == 0
+fn fits(number: u64, bytes: usize) -> bool {
+    bytes >= 8 || number >> (8 * bytes) == 0
 }
 
 /// `count` parts with colons between.
@@ -295,7 +295,7 @@ mod tests {
 
     #[test]
     fn values_of_every_type_are_read_and_shown() {
-        for (name, written, octets, shown) in [
+        for (name, written, bytes, shown) in [
             ("string", "dä", &b"d\xc3\xa4"[..], "dä"),
             ("octets", "0x00fF", &[0, 255], "0x00ff"),
             ("octets", "ab", b"ab", "0x6162"),
@@ -315,14 +315,14 @@ mod tests {
         ] {
             let data_type = DataType::parse(name).expect("known");
             assert_eq!(data_type.name(), name);
-            assert_eq!(data_type.octets(written).as_deref(), Some(octets), "{name} {written}");
-            assert_eq!(data_type.text(octets).as_deref(), Some(shown), "{name}");
+            assert_eq!(data_type.bytes(written).as_deref(), Some(bytes), "{name} {written}");
+            assert_eq!(data_type.text(bytes).as_deref(), Some(shown), "{name}");
         }
         let mut prefix = vec![0, 32, 0x20, 0x01, 0x0d, 0xb8];
         prefix.resize(18, 0);
-        assert_eq!(DataType::Ipv6Prefix.octets("2001:db8::/32"), Some(prefix.clone()));
+        assert_eq!(DataType::Ipv6Prefix.bytes("2001:db8::/32"), Some(prefix.clone()));
         assert_eq!(DataType::Ipv6Prefix.text(&prefix).as_deref(), Some("2001:db8::/32"));
-        assert_eq!(DataType::ComboIp.octets("::1"), DataType::Ipv6Addr.octets("::1"));
+        assert_eq!(DataType::ComboIp.bytes("::1"), DataType::Ipv6Addr.bytes("::1"));
     }
 
     #[test]
@@ -346,7 +346,7 @@ mod tests {
             ("ether", "0:1:2:3:4:+5"),
         ] {
             let data_type = DataType::parse(name).expect("known");
-            assert_eq!(data_type.octets(text), None, "{name} {text:?}");
+            assert_eq!(data_type.bytes(text), None, "{name} {text:?}");
         }
         assert_eq!(DataType::Integer.text(&[1, 2, 3]), None);
         assert_eq!(DataType::String.text(&[0xff]), None);

@@ -1,13 +1,13 @@
 //! The definition of one attribute, and the formats of vendors' attributes.
 //!
-//! This has plain data, and the octets around a value. [`super::data_type`] has the values
+//! This has plain data, and the bytes around a value. [`super::data_type`] has the values
 //! themselves.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use super::data_type::DataType;
-use super::problem::Location;
+use super::error::Location;
 
 /// The number of an attribute, which says where it is in a packet.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -82,7 +82,7 @@ impl Definition {
         self.value_names.iter().map(|(number, name)| (*number, name.as_str()))
     }
 
-    /// Whether `other` defines the same octets.
+    /// Whether `other` defines the same bytes.
     pub(super) fn agrees(&self, other: &Self) -> bool {
         let facts = |one: &Self| (one.number.clone(), one.data_type, one.encryption, one.has_tag);
         facts(self) == facts(other)
@@ -90,37 +90,37 @@ impl Definition {
 }
 
 /// The format of a vendor's attributes within Vendor-Specific. RFC 2865 section 5.26 suggests one
-/// octet for the type and one for the length.
+/// byte for the type and one for the length.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct VendorFormat {
     /// Octets of the type: 1, 2 or 4.
-    pub type_octets: usize,
+    pub type_bytes: usize,
     /// Octets of the length: 0, 1 or 2.
-    pub length_octets: usize,
-    /// Whether another octet says that the value continues in the next attribute (WiMAX).
+    pub length_bytes: usize,
+    /// Whether another byte says that the value continues in the next attribute (WiMAX).
     pub has_continuation: bool,
 }
 
 impl VendorFormat {
     /// The format that RFC 2865 suggests.
-    pub const USUAL: Self = Self { type_octets: 1, length_octets: 1, has_continuation: false };
+    pub const USUAL: Self = Self { type_bytes: 1, length_bytes: 1, has_continuation: false };
 
     /// The largest type.
     pub(super) fn type_max(self) -> u32 {
-        match self.type_octets {
+        match self.type_bytes {
             1 => 0xff,
             2 => 0xffff,
             _ => u32::MAX,
         }
     }
 
-    /// The octets of one attribute. `None`: the value is too long for the length field.
+    /// The bytes of one attribute. `None`: the value is too long for the length field.
     pub(super) fn frame(self, kind: u32, value: &[u8]) -> Option<Vec<u8>> {
         let continuation = usize::from(self.has_continuation);
-        let length = self.type_octets + self.length_octets + continuation + value.len();
+        let length = self.type_bytes + self.length_bytes + continuation + value.len();
         let mut framed = Vec::with_capacity(length);
-        framed.extend(kind.to_be_bytes().iter().skip(4 - self.type_octets));
-        match self.length_octets {
+        framed.extend(kind.to_be_bytes().iter().skip(4 - self.type_bytes));
+        match self.length_bytes {
             0 => {}
             1 => framed.push(u8::try_from(length).ok()?),
             _ => framed.extend(u16::try_from(length).ok()?.to_be_bytes()),
@@ -133,19 +133,18 @@ impl VendorFormat {
     /// The vendor's attributes in `data`. `None` if `data` does not consist of attributes from end
     /// to end, or if one of them continues in another Vendor-Specific attribute.
     pub(super) fn split(self, mut data: &[u8]) -> Option<Vec<(u32, &[u8])>> {
-        let number = |octets: &[u8]| {
-            octets.iter().fold(0_u32, |number, octet| number << 8 | u32::from(*octet))
-        };
+        let number =
+            |bytes: &[u8]| bytes.iter().fold(0_u32, |number, byte| number << 8 | u32::from(*byte));
         let mut found = Vec::new();
         while !data.is_empty() {
-            let (kind, rest) = data.split_at_checked(self.type_octets)?;
-            let (length, rest) = rest.split_at_checked(self.length_octets)?;
+            let (kind, rest) = data.split_at_checked(self.type_bytes)?;
+            let (length, rest) = rest.split_at_checked(self.length_bytes)?;
             let (continuation, rest) = rest.split_at_checked(usize::from(self.has_continuation))?;
-            if continuation.iter().any(|octet| *octet != 0) {
+            if continuation.iter().any(|byte| *byte != 0) {
                 return None;
             }
             let header = data.len() - rest.len();
-            let length = match self.length_octets {
+            let length = match self.length_bytes {
                 0 => data.len(),
                 _ => usize::try_from(number(length)).ok()?,
             };
@@ -163,25 +162,25 @@ mod tests {
 
     #[test]
     fn vendors_frame_in_their_own_ways() {
-        let format = |type_octets, length_octets, has_continuation| VendorFormat {
-            type_octets,
-            length_octets,
+        let format = |type_bytes, length_bytes, has_continuation| VendorFormat {
+            type_bytes,
+            length_bytes,
             has_continuation,
         };
-        for (format, octets) in [
+        for (format, bytes) in [
             (VendorFormat::USUAL, &[1, 5, b'a', b'b', b'c'][..]),
             (format(2, 1, false), &[0, 1, 6, b'a', b'b', b'c']),
             (format(2, 2, false), &[0, 1, 0, 7, b'a', b'b', b'c']),
             (format(4, 0, false), &[0, 0, 0, 1, b'a', b'b', b'c']),
             (format(1, 1, true), &[1, 6, 0, b'a', b'b', b'c']),
         ] {
-            assert_eq!(format.frame(1, b"abc").as_deref(), Some(octets), "{format:?}");
-            assert_eq!(format.split(octets), Some(vec![(1, &b"abc"[..])]), "{format:?}");
+            assert_eq!(format.frame(1, b"abc").as_deref(), Some(bytes), "{format:?}");
+            assert_eq!(format.split(bytes), Some(vec![(1, &b"abc"[..])]), "{format:?}");
         }
         let usual = VendorFormat::USUAL;
         assert_eq!(usual.split(&[1, 3, 7, 2, 2]), Some(vec![(1, &[7][..]), (2, &[])]));
-        for octets in [&[][..], &[1], &[1, 1], &[1, 4, 7], &[1, 3, 7, 2]] {
-            assert_eq!(usual.split(octets), None, "{octets:?}");
+        for bytes in [&[][..], &[1], &[1, 1], &[1, 4, 7], &[1, 3, 7, 2]] {
+            assert_eq!(usual.split(bytes), None, "{bytes:?}");
         }
         assert_eq!(format(1, 1, true).split(&[1, 4, 0x80, 7]), None, "it goes on elsewhere");
         assert_eq!(usual.frame(1, &[0; 254]), None);

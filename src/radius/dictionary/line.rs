@@ -1,10 +1,10 @@
 //! One line of a dictionary in the syntax of FreeRADIUS.
 //!
-//! This reads a single line. [`super::reading`] finds out what it means together with other lines.
+//! This reads a single line. [`super::loader`] finds out what it means together with other lines.
 
 use super::data_type::{DataType, number};
 use super::definition::VendorFormat;
-use super::problem::Problem;
+use super::error::Problem;
 
 /// Longest line, in bytes.
 pub(super) const LINE_BYTES_MAX: usize = 1_024;
@@ -108,7 +108,7 @@ impl<'a> Line<'a> {
                 "encrypt=3" => line.encryption = Some(3),
                 "has_tag" => line.has_tag = true,
                 // These say how often an attribute may occur, how it is split, or how it is logged.
-                // They do not change its octets.
+                // They do not change its bytes.
                 "" | "array" | "concat" | "secret" => {}
                 "virtual" => return Err(Problem::Virtual(name.to_owned())),
                 _ if line.vendor.is_none() && !flag.contains('=') => line.vendor = Some(flag),
@@ -160,16 +160,16 @@ fn parse_path(text: &str) -> Result<Vec<u32>, Problem> {
 fn parse_format(text: &str) -> Result<VendorFormat, Problem> {
     let parse = || {
         let parts: Vec<&str> = text.strip_prefix("format=")?.split(',').collect();
-        let (type_octets, length_octets, has_continuation) = match *parts.as_slice() {
+        let (type_bytes, length_bytes, has_continuation) = match *parts.as_slice() {
             [kind, length] => (kind, length, false),
             [kind, length, "c"] => (kind, length, true),
             _ => return None,
         };
-        let (type_octets, length_octets) = (type_octets.parse().ok()?, length_octets.parse().ok()?);
-        let format = VendorFormat { type_octets, length_octets, has_continuation };
-        let is_known = matches!(type_octets, 1 | 2 | 4) && length_octets <= 2;
+        let (type_bytes, length_bytes) = (type_bytes.parse().ok()?, length_bytes.parse().ok()?);
+        let format = VendorFormat { type_bytes, length_bytes, has_continuation };
+        let is_known = matches!(type_bytes, 1 | 2 | 4) && length_bytes <= 2;
         // Without a length, only the end of the whole attribute says where a value ends.
-        (is_known && !(has_continuation && length_octets == 0)).then_some(format)
+        (is_known && !(has_continuation && length_bytes == 0)).then_some(format)
     };
     parse().ok_or_else(|| Problem::Format(text.to_owned()))
 }
@@ -195,7 +195,7 @@ mod tests {
             panic!("an attribute")
         };
         assert_eq!((line.path, line.data_type), (vec![173, 1], DataType::Integer));
-        let format = VendorFormat { type_octets: 2, length_octets: 2, has_continuation: false };
+        let format = VendorFormat { type_bytes: 2, length_bytes: 2, has_continuation: false };
         let vendor = Line::Vendor { name: "Starent", number: 8164, format };
         assert_eq!(Line::parse("VENDOR Starent 8164 format=2,2"), Ok(vendor));
         let value = Line::Value { attribute: "X", name: "G.3-Fax", number: 16 };

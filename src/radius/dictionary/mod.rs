@@ -2,25 +2,25 @@
 //!
 //! Packets contain numbers, but people write names. The built-in table has the attributes of the
 //! RFCs and of common vendors. Administrators can add files in the syntax of FreeRADIUS. People
-//! write attributes without a name by their numbers. The text becomes octets in the form of
+//! write attributes without a name by their numbers. The text becomes bytes in the form of
 //! [`super::relay`], so records that contain attributes do not depend on a dictionary.
 
 mod data_type;
 mod definition;
+mod error;
 mod line;
+mod loader;
 mod pair;
-mod problem;
-mod reading;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub use data_type::DataType;
 pub use definition::{Definition, Number, VendorFormat};
+pub use error::{DictionaryError, Note, Problem};
 pub use pair::{PairError, Shown};
-pub use problem::{DictionaryError, Note, Problem};
 
-use reading::Reader;
+use loader::Reader;
 
 use super::vendor::VENDOR_MICROSOFT;
 use super::vendor_secret::VendorSecrets;
@@ -238,14 +238,14 @@ mod tests {
         assert_eq!(number("Acme-Part"), "26.99999.1.2");
         assert_eq!(number("Acme-Old"), "26.99999.7");
         assert_eq!(number("Fragments"), "241.1");
-        for (text, octets) in [
+        for (text, bytes) in [
             ("Acme-Part = \"x\"", &[26, 13, 0, 1, 0x86, 0x9f, 1, 6, 0, 2, 3, b'x'][..]),
             ("Fragments = 5", &[241, 7, 1, 0, 0, 0, 5]),
         ] {
-            // The length octet must fit the parsed attribute. It is not compared with `octets`.
+            // The length byte must fit the parsed attribute. It is not compared with `bytes`.
             let parsed = dictionary.parse(text).expect("reads");
             assert_eq!(parsed.len(), usize::from(parsed[1]), "{parsed:?}");
-            assert_eq!(parsed[2..], octets[2..], "{text}");
+            assert_eq!(parsed[2..], bytes[2..], "{text}");
             assert_eq!(dictionary.show(&parsed)[0].to_string(), text);
         }
     }

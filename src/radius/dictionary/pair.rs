@@ -1,6 +1,6 @@
 //! One attribute with its value, as people write it: `Filter-Id = "staff"`.
 //!
-//! The text of an attribute can always be read back as the same octets. If this is impossible with
+//! The text of an attribute can always be read back as the same bytes. If this is impossible with
 //! its name and type, it is shown by its numbers: `Attr-26.9.1 = 0x…`.
 
 use std::fmt;
@@ -18,8 +18,8 @@ use crate::vendor::{VENDOR_ID_BYTES, VENDOR_MICROSOFT, VendorSpecific};
 const NUMBERED: &str = "attr-";
 /// Largest tag (RFC 2868 section 3.1).
 const TAG_MAX: u8 = 0x1f;
-/// A tag takes the first octet of an integer.
-const TAGGED_INTEGER_OCTETS: usize = 3;
+/// A tag takes the first byte of an integer.
+const TAGGED_INTEGER_BYTES: usize = 3;
 
 /// Why a text cannot be read as an attribute.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -56,10 +56,8 @@ pub enum PairError {
     /// The attribute takes no tag, or the tag is too large.
     #[error("{0} takes no such tag; tags are 0 to 31, for the attributes of tunnels")]
     Tag(String),
-    /// The first octet of the text would be read as a tag.
-    #[error(
-        "the value of {0} begins with an octet that is read as a tag; give it one, as in {0}:0"
-    )]
+    /// The first byte of the text would be read as a tag.
+    #[error("the value of {0} begins with a byte that is read as a tag; give it one, as in {0}:0")]
     LikeTag(String),
     /// The value does not fit into one attribute.
     #[error("the value of {0} is too long for one attribute")]
@@ -87,7 +85,7 @@ impl fmt::Display for Shown {
 }
 
 impl Dictionary {
-    /// The octets of one attribute that is written as `NAME=VALUE` or `NAME:TAG=VALUE`. They have
+    /// The bytes of one attribute that is written as `NAME=VALUE` or `NAME:TAG=VALUE`. They have
     /// the form of a packet, but hidden values are in the clear.
     ///
     /// # Errors
@@ -102,12 +100,12 @@ impl Dictionary {
             return Err(no_value());
         }
         if is_numbered(name) {
-            let octets = hexadecimal(value).and_then(unhex).ok_or_else(|| PairError::Value {
+            let bytes = hexadecimal(value).and_then(unhex).ok_or_else(|| PairError::Value {
                 name: name.to_owned(),
                 expected: "0x and hexadecimal digits",
                 value: value.to_owned(),
             })?;
-            return self.numbered(name, &octets);
+            return self.numbered(name, &bytes);
         }
         let (name, tag) = match name.rsplit_once(':') {
             Some((name, tag)) => {
@@ -121,8 +119,8 @@ impl Dictionary {
             return Err(PairError::Hidden(definition.name.clone()));
         }
         let value = unquoted(value).ok_or_else(|| PairError::Quotes(definition.name.clone()))?;
-        let octets = tagged(definition, tag, definition.octets(&value)?)?;
-        self.placed(&definition.number, octets)
+        let bytes = tagged(definition, tag, definition.bytes(&value)?)?;
+        self.placed(&definition.number, bytes)
             .ok_or_else(|| PairError::TooLong(definition.name.clone()))
     }
 
@@ -148,10 +146,10 @@ impl Dictionary {
         self.at(number).map_or_else(|| format!("Attr-{number}"), |found| found.name.clone())
     }
 
-    /// The attributes in `octets`, one by one. The attributes within one Vendor-Specific attribute
+    /// The attributes in `bytes`, one by one. The attributes within one Vendor-Specific attribute
     /// are shown separately.
-    pub fn show(&self, octets: &[u8]) -> Vec<Shown> {
-        relay::attributes(octets).flat_map(|attribute| self.show_one(attribute)).collect()
+    pub fn show(&self, bytes: &[u8]) -> Vec<Shown> {
+        relay::attributes(bytes).flat_map(|attribute| self.show_one(attribute)).collect()
     }
 
     fn show_one(&self, attribute: Attribute<'_>) -> Vec<Shown> {
@@ -181,7 +179,7 @@ impl Dictionary {
     }
 
     /// Shows an attribute by name. If it contains only one part, and that has a name, the part is
-    /// shown. `None` if the text could not be read back as the same octets.
+    /// shown. `None` if the text could not be read back as the same bytes.
     fn show_named(&self, number: &Number, value: &[u8]) -> Option<Shown> {
         let definition = self.at(number)?;
         let within = match (definition.data_type, value) {
@@ -201,11 +199,11 @@ impl Dictionary {
         })
     }
 
-    /// The octets of an attribute that is written by its numbers.
-    fn numbered(&self, name: &str, octets: &[u8]) -> Result<Vec<u8>, PairError> {
+    /// The bytes of an attribute that is written by its numbers.
+    fn numbered(&self, name: &str, bytes: &[u8]) -> Result<Vec<u8>, PairError> {
         let too_long = || PairError::TooLong(name.to_owned());
         if let Some(&[26, vendor]) = numbers(name).as_deref() {
-            let value = [&vendor.to_be_bytes()[..], octets].concat();
+            let value = [&vendor.to_be_bytes()[..], bytes].concat();
             return whole(AttributeType::VENDOR_SPECIFIC.0, &value).ok_or_else(too_long);
         }
         let number = self.number(name)?;
@@ -214,61 +212,61 @@ impl Dictionary {
             Some(vendor) => {
                 let format = self.format(vendor);
                 let kind = number.path.first().copied().filter(|kind| *kind <= format.type_max());
-                vendor_specific(vendor, format, kind.ok_or_else(wrong)?, octets)
+                vendor_specific(vendor, format, kind.ok_or_else(wrong)?, bytes)
             }
             None => {
                 let kind = number.path.first().and_then(|kind| u8::try_from(*kind).ok());
-                whole(kind.ok_or_else(wrong)?, octets)
+                whole(kind.ok_or_else(wrong)?, bytes)
             }
         }
         .ok_or_else(too_long)
     }
 
-    /// The octets of the attribute `number` with this value. `None`: the value is too long.
-    fn placed(&self, number: &Number, mut octets: Vec<u8>) -> Option<Vec<u8>> {
+    /// The bytes of the attribute `number` with this value. `None`: the value is too long.
+    fn placed(&self, number: &Number, mut bytes: Vec<u8>) -> Option<Vec<u8>> {
         let mut number = number.clone();
         while let Some((parent, kind)) = number.parent() {
             let kind = u8::try_from(kind).ok()?;
             let header = match self.at(&parent)?.data_type {
                 DataType::Extended => vec![kind],
                 DataType::LongExtended => vec![kind, 0],
-                _ => vec![kind, u8::try_from(octets.len() + ATTRIBUTE_HEADER_BYTES).ok()?],
+                _ => vec![kind, u8::try_from(bytes.len() + ATTRIBUTE_HEADER_BYTES).ok()?],
             };
-            octets.splice(0..0, header);
+            bytes.splice(0..0, header);
             number = parent;
         }
         let kind = *number.path.first()?;
         match number.vendor {
-            Some(vendor) => vendor_specific(vendor, self.format(vendor), kind, &octets),
-            None => whole(u8::try_from(kind).ok()?, &octets),
+            Some(vendor) => vendor_specific(vendor, self.format(vendor), kind, &bytes),
+            None => whole(u8::try_from(kind).ok()?, &bytes),
         }
     }
 }
 
 impl Definition {
-    /// The octets of a value, without a tag.
-    fn octets(&self, value: &str) -> Result<Vec<u8>, PairError> {
+    /// The bytes of a value, without a tag.
+    fn bytes(&self, value: &str) -> Result<Vec<u8>, PairError> {
         if value.is_empty() {
             return Err(PairError::Empty(self.name.clone()));
         }
         let named = self.value(value).and_then(|named| {
-            self.data_type.number_octets().and_then(|octets| number_in(named, octets))
+            self.data_type.number_bytes().and_then(|bytes| number_in(named, bytes))
         });
-        named.or_else(|| self.data_type.octets(value)).ok_or_else(|| PairError::Value {
+        named.or_else(|| self.data_type.bytes(value)).ok_or_else(|| PairError::Value {
             name: self.name.clone(),
             expected: self.data_type.expected(),
             value: value.to_owned(),
         })
     }
 
-    /// The value as people write it. `None` if the octets are no value of the attribute's type.
-    fn show(&self, octets: &[u8]) -> Option<Shown> {
-        let (tag, octets) = self.untagged(octets);
-        let text = match self.data_type.number_octets() {
-            Some(_) => self.value_name(number_of(&octets)).map(str::to_owned),
+    /// The value as people write it. `None` if the bytes are no value of the attribute's type.
+    fn show(&self, bytes: &[u8]) -> Option<Shown> {
+        let (tag, bytes) = self.untagged(bytes);
+        let text = match self.data_type.number_bytes() {
+            Some(_) => self.value_name(number_of(&bytes)).map(str::to_owned),
             None => None,
         };
-        let text = text.or_else(|| self.data_type.text(&octets))?;
+        let text = text.or_else(|| self.data_type.text(&bytes))?;
         let value = if self.data_type == DataType::String { quoted(&text) } else { text };
         let name = match tag {
             Some(tag) => format!("{}:{tag}", self.name),
@@ -277,45 +275,45 @@ impl Definition {
         Some(Shown { name, value, is_secret: self.encryption.is_some() })
     }
 
-    fn untagged(&self, octets: &[u8]) -> (Option<u8>, Vec<u8>) {
-        match octets {
+    fn untagged(&self, bytes: &[u8]) -> (Option<u8>, Vec<u8>) {
+        match bytes {
             [tag, rest @ ..] if self.has_tag && *tag <= TAG_MAX => match self.data_type {
                 DataType::Integer => ((*tag > 0).then_some(*tag), [&[0], rest].concat()),
                 _ if self.encryption.is_some() => ((*tag > 0).then_some(*tag), rest.to_vec()),
                 _ => (Some(*tag), rest.to_vec()),
             },
-            _ => (None, octets.to_vec()),
+            _ => (None, bytes.to_vec()),
         }
     }
 }
 
 /// The value with its tag, if it takes one (RFC 2868 section 3).
-fn tagged(definition: &Definition, tag: Option<u8>, octets: Vec<u8>) -> Result<Vec<u8>, PairError> {
+fn tagged(definition: &Definition, tag: Option<u8>, bytes: Vec<u8>) -> Result<Vec<u8>, PairError> {
     let name = || definition.name.clone();
     if !definition.has_tag {
-        return if tag.is_none() { Ok(octets) } else { Err(PairError::Tag(name())) };
+        return if tag.is_none() { Ok(bytes) } else { Err(PairError::Tag(name())) };
     }
     if definition.data_type == DataType::Integer {
-        let number = number_in(number_of(&octets), TAGGED_INTEGER_OCTETS);
+        let number = number_in(number_of(&bytes), TAGGED_INTEGER_BYTES);
         let number = number.ok_or_else(|| PairError::Value {
             name: name(),
             expected: "a number of 24 bits",
-            value: number_of(&octets).to_string(),
+            value: number_of(&bytes).to_string(),
         })?;
         return Ok([&[tag.unwrap_or_default()], &number[..]].concat());
     }
-    match (tag, octets.first()) {
-        (Some(tag), _) => Ok([&[tag], &octets[..]].concat()),
-        (None, _) if definition.encryption.is_some() => Ok([&[0], &octets[..]].concat()),
+    match (tag, bytes.first()) {
+        (Some(tag), _) => Ok([&[tag], &bytes[..]].concat()),
+        (None, _) if definition.encryption.is_some() => Ok([&[0], &bytes[..]].concat()),
         (None, Some(first)) if *first <= TAG_MAX => Err(PairError::LikeTag(name())),
-        (None, _) => Ok(octets),
+        (None, _) => Ok(bytes),
     }
 }
 
-fn vendor_specific(vendor: u32, format: VendorFormat, kind: u32, octets: &[u8]) -> Option<Vec<u8>> {
-    let mut value = Vec::with_capacity(VENDOR_ID_BYTES + octets.len());
+fn vendor_specific(vendor: u32, format: VendorFormat, kind: u32, bytes: &[u8]) -> Option<Vec<u8>> {
+    let mut value = Vec::with_capacity(VENDOR_ID_BYTES + bytes.len());
     value.extend(vendor.to_be_bytes());
-    value.extend(format.frame(kind, octets)?);
+    value.extend(format.frame(kind, bytes)?);
     whole(AttributeType::VENDOR_SPECIFIC.0, &value)
 }
 
@@ -406,14 +404,14 @@ mod tests {
         Dictionary::read([]).expect("reads").0
     }
 
-    fn show(dictionary: &Dictionary, octets: &[u8]) -> Vec<String> {
-        dictionary.show(octets).iter().map(ToString::to_string).collect()
+    fn show(dictionary: &Dictionary, bytes: &[u8]) -> Vec<String> {
+        dictionary.show(bytes).iter().map(ToString::to_string).collect()
     }
 
     #[test]
     fn attributes_are_read_and_shown() {
         let dictionary = dictionary();
-        for (written, octets, shown) in [
+        for (written, bytes, shown) in [
             ("Filter-Id=staff", &b"\x0b\x07staff"[..], "Filter-Id = \"staff\""),
             ("filter-id := \"a\\\"b\\n\"", b"\x0b\x06a\"b\n", "Filter-Id = \"a\\\"b\\n\""),
             ("Filter-Id += 'a\\b'", b"\x0b\x05a\\b", "Filter-Id = \"a\\\\b\""),
@@ -439,8 +437,8 @@ mod tests {
             ("Tunnel-Password:1=x", &[69, 4, 1, b'x'], "Tunnel-Password:1 = \"x\""),
             ("Tunnel-Password=x", &[69, 4, 0, b'x'], "Tunnel-Password = \"x\""),
         ] {
-            assert_eq!(dictionary.parse(written).as_deref(), Ok(octets), "{written}");
-            assert_eq!(show(&dictionary, octets), [shown]);
+            assert_eq!(dictionary.parse(written).as_deref(), Ok(bytes), "{written}");
+            assert_eq!(show(&dictionary, bytes), [shown]);
         }
         let several = [26, 12, 0, 0, 0, 9, 1, 3, b'a', 1, 3, b'b'];
         let shown = ["Cisco-AVPair = \"a\"", "Cisco-AVPair = \"b\""];
@@ -478,7 +476,7 @@ mod tests {
             ("Tunnel-Type=16777216", "Tunnel-Type takes a number of 24 bits, not \"16777216\""),
             (
                 "Tunnel-Private-Group-Id=\"\\x01x\"",
-                "the value of Tunnel-Private-Group-Id begins with an octet that is read as a tag; give it one, as in \
+                "the value of Tunnel-Private-Group-Id begins with a byte that is read as a tag; give it one, as in \
                  Tunnel-Private-Group-Id:0",
             ),
             (
@@ -521,14 +519,14 @@ mod tests {
 
     /// Attributes with arbitrary values. Most of their types are known.
     fn attribute() -> impl Strategy<Value = Vec<u8>> {
-        let octets = |max| proptest::collection::vec(any::<u8>(), 0..max);
+        let bytes = |max| proptest::collection::vec(any::<u8>(), 0..max);
         let known = proptest::sample::select(vec![
             1_u8, 4, 6, 11, 25, 26, 55, 64, 69, 81, 94, 96, 97, 123, 173, 241, 245,
         ]);
-        let plain = (prop_oneof![known, 0_u8..], octets(24))
+        let plain = (prop_oneof![known, 0_u8..], bytes(24))
             .prop_filter_map("too long", |(kind, value)| whole(kind, &value));
         let vendor = proptest::sample::select(vec![9_u32, 311, 14988, 99_999]);
-        let of_vendor = (vendor, any::<u8>(), octets(24)).prop_filter_map("too long", |it| {
+        let of_vendor = (vendor, any::<u8>(), bytes(24)).prop_filter_map("too long", |it| {
             vendor_specific(it.0, VendorFormat::USUAL, it.1.into(), &it.2)
         });
         prop_oneof![plain, of_vendor]
@@ -536,24 +534,24 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_shown_reads_back_as_the_same(octets in attribute()) {
+        fn what_is_shown_reads_back_as_the_same(bytes in attribute()) {
             let dictionary = dictionary();
-            let shown = show(&dictionary, &octets);
+            let shown = show(&dictionary, &bytes);
             let read: Result<Vec<_>, _> = shown.iter().map(|text| dictionary.parse(text)).collect();
             let read = read.expect("reads back").concat();
             prop_assert_eq!(show(&dictionary, &read), shown.clone());
             if shown.len() == 1 {
-                prop_assert_eq!(read, octets);
+                prop_assert_eq!(read, bytes);
             }
         }
 
         #[test]
-        fn no_text_and_no_octets_make_it_panic(text in ".*", octets in any::<Vec<u8>>()) {
+        fn no_text_and_no_bytes_make_it_panic(text in ".*", bytes in any::<Vec<u8>>()) {
             let dictionary = dictionary();
             for name in ["", "Filter-Id=", "Tunnel-Type:1=", "Attr-", "Framed-IPv6-Prefix=\""] {
                 let _ = dictionary.parse(&format!("{name}{text}"));
             }
-            dictionary.show(&octets);
+            dictionary.show(&bytes);
         }
 
         #[test]

@@ -47,17 +47,17 @@ impl NtHash {
     /// The hash of a password. RFC 2759 section 8.3 allows 256 characters, but this takes any
     /// length.
     pub fn of(password: &str) -> Self {
-        let mut octets = Zeroizing::new(Vec::with_capacity(2 * password.len()));
-        password.encode_utf16().for_each(|unit| octets.extend_from_slice(&unit.to_le_bytes()));
-        Self(Zeroizing::new(Md4::digest(&octets[..]).into()))
+        let mut bytes = Zeroizing::new(Vec::with_capacity(2 * password.len()));
+        password.encode_utf16().for_each(|unit| bytes.extend_from_slice(&unit.to_le_bytes()));
+        Self(Zeroizing::new(Md4::digest(&bytes[..]).into()))
     }
 
-    /// A stored hash of 16 octets.
-    pub fn parse(octets: &[u8]) -> Option<Self> {
-        Some(Self(Zeroizing::new(octets.try_into().ok()?)))
+    /// A stored hash of 16 bytes.
+    pub fn parse(bytes: &[u8]) -> Option<Self> {
+        Some(Self(Zeroizing::new(bytes.try_into().ok()?)))
     }
 
-    /// The octets. The caller must seal them before it stores them.
+    /// The bytes. The caller must seal them before it stores them.
     pub fn as_bytes(&self) -> &[u8; HASH_BYTES] {
         &self.0
     }
@@ -67,7 +67,7 @@ impl NtHash {
         SessionKey(Zeroizing::new(Md4::digest(&self.0[..]).into()))
     }
 
-    /// ChallengeResponse (RFC 2759 section 8.5) to the challenge of 8 octets, which
+    /// ChallengeResponse (RFC 2759 section 8.5) to the challenge of 8 bytes, which
     /// [`challenge_hash`] makes from both sides' challenges.
     pub(super) fn respond(
         &self,
@@ -99,9 +99,9 @@ impl fmt::Debug for NtHash {
 pub struct SessionKey(Zeroizing<[u8; HASH_BYTES]>);
 
 impl SessionKey {
-    /// A digest of 16 octets that another server has returned.
-    pub fn parse(octets: &[u8]) -> Option<Self> {
-        Some(Self(Zeroizing::new(octets.try_into().ok()?)))
+    /// A digest of 16 bytes that another server has returned.
+    pub fn parse(bytes: &[u8]) -> Option<Self> {
+        Some(Self(Zeroizing::new(bytes.try_into().ok()?)))
     }
 
     /// GenerateAuthenticatorResponse (RFC 2759 section 8.7): proves to the user that the server
@@ -149,7 +149,7 @@ pub(super) fn challenge_hash(
     server: &[u8; CHALLENGE_BYTES],
     user_name: impl AsRef<[u8]>,
 ) -> [u8; DES_BLOCK_BYTES] {
-    let name = user_name.as_ref().rsplit(|octet| *octet == b'\\').next().unwrap_or_default();
+    let name = user_name.as_ref().rsplit(|byte| *byte == b'\\').next().unwrap_or_default();
     let digest: [u8; SHA1_BYTES] =
         Sha1::new().chain_update(peer).chain_update(server).chain_update(name).finalize().into();
     std::array::from_fn(|at| digest.get(at).copied().unwrap_or_default())
@@ -160,47 +160,47 @@ pub(super) fn is_same(one: &[u8; NT_RESPONSE_BYTES], other: &[u8; NT_RESPONSE_BY
     bool::from(one.ct_eq(other))
 }
 
-/// The first 16 octets of a digest, which are a key.
+/// The first 16 bytes of a digest, which are a key.
 fn shortened(hash: Sha1) -> Zeroizing<[u8; HASH_BYTES]> {
     let digest = Zeroizing::new(<[u8; SHA1_BYTES]>::from(hash.finalize()));
     Zeroizing::new(std::array::from_fn(|at| digest.get(at).copied().unwrap_or_default()))
 }
 
-/// Spreads 56 bits over the octets of a DES key (RFC 2759 section 8.6). DES ignores the bits of
+/// Spreads 56 bits over the bytes of a DES key (RFC 2759 section 8.6). DES ignores the bits of
 /// parity, which stay zero.
 fn with_parity(key: &[u8; DES_KEY_BYTES]) -> Zeroizing<[u8; DES_BLOCK_BYTES]> {
-    let bits = key.iter().fold(0_u64, |bits, octet| bits << 8 | u64::from(*octet));
+    let bits = key.iter().fold(0_u64, |bits, byte| bits << 8 | u64::from(*byte));
     Zeroizing::new(std::array::from_fn(|at| ((bits >> (7 * (7 - at)) & 0x7f) << 1) as u8))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::mschap::tests::{NT_RESPONSE, PEER, SERVER, octets};
+    use crate::mschap::tests::{NT_RESPONSE, PEER, SERVER, bytes};
 
     /// RFC 2759 section 9.2 and RFC 3079 section 3.5.3.
     #[test]
     fn the_examples_of_the_rfcs_hold() {
         let hash = NtHash::of("clientPass");
-        assert_eq!(hash.as_bytes(), &octets("44ebba8d5312b8d611474411f56989ae"));
-        let challenge = challenge_hash(&octets(PEER), &octets(SERVER), "User");
-        assert_eq!(challenge, octets("d02e4386bce91226"));
-        let response = octets(NT_RESPONSE);
+        assert_eq!(hash.as_bytes(), &bytes("44ebba8d5312b8d611474411f56989ae"));
+        let challenge = challenge_hash(&bytes(PEER), &bytes(SERVER), "User");
+        assert_eq!(challenge, bytes("d02e4386bce91226"));
+        let response = bytes(NT_RESPONSE);
         assert_eq!(*hash.respond(&challenge), response);
         let key = hash.session_key();
-        assert_eq!(*key.0, octets("41c00c584bd2d91c4017a2a12fa59f3f"));
+        assert_eq!(*key.0, bytes("41c00c584bd2d91c4017a2a12fa59f3f"));
         assert_eq!(
             key.authenticate(&response, &challenge),
-            octets::<20>("407a5589115fd0d6209f510fe9c04566932cda56")
+            bytes::<20>("407a5589115fd0d6209f510fe9c04566932cda56")
         );
         let keys = key.start_keys(&response);
-        assert_eq!(*keys.send, octets("8b7cdc149b993a1ba118cb153f56dccb"));
+        assert_eq!(*keys.send, bytes("8b7cdc149b993a1ba118cb153f56dccb"));
         assert_ne!(keys.send, keys.receive);
     }
 
     #[test]
     fn a_domain_in_front_is_no_part_of_the_name() {
-        let of = |name| challenge_hash(&octets(PEER), &octets(SERVER), name);
+        let of = |name| challenge_hash(&bytes(PEER), &bytes(SERVER), name);
         assert_eq!(of("LAB\\User"), of("User"));
         assert_ne!(of("User@lab"), of("User"));
         assert_ne!(of("user"), of("User"), "it is hashed as it was sent");

@@ -1,7 +1,7 @@
 //! MS-CHAPv2 (RFC 2759) in RADIUS (RFC 2548): reads and writes its attributes.
 //!
 //! This reads the response that a client sends instead of a password, and writes the server's
-//! answer to it. It works only on octets, and does not decide whether a user may log in. It does
+//! answer to it. It works only on bytes, and does not decide whether a user may log in. It does
 //! not support MS-CHAP version 1.
 //!
 //! ```text
@@ -37,7 +37,7 @@ const MS_CHAP2_CPW: u8 = 27;
 const ENCRYPTION_ALLOWED: u32 = 1;
 /// RC4 with keys of 128 bits (RFC 2548 section 2.4.5). Shorter keys protect nothing.
 const RC4_128_BIT: u32 = 4;
-/// The first octet of attributes that change a password: RFC 2548 sections 2.3.4 and 2.1.6.
+/// The first byte of attributes that change a password: RFC 2548 sections 2.3.4 and 2.1.6.
 const CODE_OF_CHANGE: u8 = 7;
 const CODE_OF_NEW_PASSWORD: u8 = 6;
 
@@ -46,7 +46,7 @@ const CODE_OF_NEW_PASSWORD: u8 = 6;
 pub const NEW_PASSWORD_BYTES: usize = 516;
 /// Octets of the old hash, encrypted with the new one (RFC 2759 section 8.12).
 pub const OLD_HASH_BYTES: usize = 16;
-/// Most octets of the new password in one attribute.
+/// Most bytes of the new password in one attribute.
 const CHUNK_BYTES_MAX: usize = 243;
 /// Most attributes for the new password. Three are enough.
 const CHUNKS_MAX: usize = 16;
@@ -162,7 +162,7 @@ impl Sent {
 }
 
 impl Login {
-    /// `rest` is Peer-Challenge, eight reserved octets, and Response.
+    /// `rest` is Peer-Challenge, eight reserved bytes, and Response.
     fn parse(ident: u8, challenge: [u8; CHALLENGE_BYTES], rest: &[u8]) -> Option<Self> {
         let (peer_challenge, rest) = rest.split_first_chunk()?;
         let (_reserved, response) = rest.split_first_chunk::<8>()?;
@@ -214,8 +214,8 @@ impl Login {
         attributes
     }
 
-    /// The challenge of 8 octets that the response answers (RFC 2759 section 8.2). The name
-    /// consists of the octets that the client has sent, with or without a domain before it.
+    /// The challenge of 8 bytes that the response answers (RFC 2759 section 8.2). The name
+    /// consists of the bytes that the client has sent, with or without a domain before it.
     pub fn challenge_hash(&self, user_name: impl AsRef<[u8]>) -> [u8; 8] {
         digest::challenge_hash(&self.peer_challenge, &self.challenge, user_name)
     }
@@ -282,8 +282,8 @@ fn joined<'a>(chunks: impl Iterator<Item = &'a [u8]>) -> Option<[u8; NEW_PASSWOR
     whole.try_into().ok()
 }
 
-fn hexadecimal(octets: &[u8]) -> String {
-    data_encoding::HEXUPPER.encode(octets)
+fn hexadecimal(bytes: &[u8]) -> String {
+    data_encoding::HEXUPPER.encode(bytes)
 }
 
 #[cfg(test)]
@@ -297,17 +297,17 @@ mod tests {
     pub(super) const PEER: &str = "21402324255e262a28295f2b3a337c7e";
     pub(super) const NT_RESPONSE: &str = "82309ecd8d708b5ea08faa3981cd83544233114a3d85d6df";
 
-    pub(super) fn octets<const N: usize>(hex: &str) -> [u8; N] {
-        let octets = data_encoding::HEXLOWER.decode(hex.as_bytes()).expect("hexadecimal");
-        octets.try_into().expect("as many")
+    pub(super) fn bytes<const N: usize>(hex: &str) -> [u8; N] {
+        let bytes = data_encoding::HEXLOWER.decode(hex.as_bytes()).expect("hexadecimal");
+        bytes.try_into().expect("as many")
     }
 
     fn login() -> Login {
         Login {
             ident: 7,
-            challenge: octets(SERVER),
-            peer_challenge: octets(PEER),
-            nt_response: octets(NT_RESPONSE),
+            challenge: bytes(SERVER),
+            peer_challenge: bytes(PEER),
+            nt_response: bytes(NT_RESPONSE),
         }
     }
 
@@ -339,14 +339,14 @@ mod tests {
         let login = login();
         assert_eq!(read(&written(&login, None)), Some(Sent::Login(login.clone())));
         let hash = NtHash::of("clientPass");
-        assert_eq!(Login::respond(7, octets(SERVER), octets(PEER), "LAB\\User", &hash), login);
+        assert_eq!(Login::respond(7, bytes(SERVER), bytes(PEER), "LAB\\User", &hash), login);
         assert_eq!(said(&login.to_attributes()), written(&login, None));
         assert!(login.answers("User", &hash));
         assert!(!login.answers("user", &hash) && !login.answers("User", &NtHash::of("other")));
         let told = said(&login.success("User", &hash.session_key()));
         assert_eq!(told.iter().map(|(kind, _)| *kind).collect::<Vec<_>>(), [26, 16, 17, 7, 8]);
         assert_eq!(told[0].1, b"\x07S=407A5589115FD0D6209F510FE9C04566932CDA56");
-        assert_eq!(told[1].1, octets::<16>("8b7cdc149b993a1ba118cb153f56dccb"));
+        assert_eq!(told[1].1, bytes::<16>("8b7cdc149b993a1ba118cb153f56dccb"));
         assert_eq!((&told[3].1[..], &told[4].1[..]), (&[0, 0, 0, 1][..], &[0, 0, 0, 4][..]));
     }
 

@@ -6,10 +6,10 @@ mod app;
 pub(crate) mod chap;
 mod counters;
 mod drive;
+mod external_services;
 mod nas;
 mod outcome;
-mod outside;
-#[path = "../../it/harness/question.rs"]
+#[path = "../../it/harness/radius_packet.rs"]
 mod question;
 mod scene;
 mod user;

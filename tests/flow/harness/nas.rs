@@ -16,12 +16,12 @@ use super::question::{Answer, Question, SECRET, Sent};
 use super::scene::Scene;
 
 /// How long a client waits for an answer, and how long it listens to check that none comes.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 const SILENCE: Duration = Duration::from_secs(1);
 /// How long it waits before it sends the request again.
 const RETRANSMISSION: Duration = Duration::from_secs(1);
 
-/// The octets of a packet, and the host and port that they go to.
+/// The bytes of a packet, and the host and port that they go to.
 type Datagram = (Vec<u8>, String, u16);
 
 /// A client whose requests go to one of the nodes.
@@ -121,26 +121,26 @@ impl Nas {
     /// Sends a question. [`receive`](Self::receive) waits for the answer.
     pub(crate) fn send(&self, question: &Question) -> Sent {
         let sent = self.sealed(question);
-        self.send_octets(&sent.bytes);
+        self.send_bytes(&sent.bytes);
         sent
     }
 
-    /// Sends any octets.
-    pub(crate) fn send_octets(&self, octets: &[u8]) {
-        let datagram = (octets.to_vec(), self.scene.host().name.clone(), self.port);
+    /// Sends any bytes.
+    pub(crate) fn send_bytes(&self, bytes: &[u8]) {
+        let datagram = (bytes.to_vec(), self.scene.host().name.clone(), self.port);
         self.line.outgoing.send(datagram).expect("its host runs");
     }
 
     /// Waits for the answer to `sent`.
     pub(crate) async fn receive(&self, sent: &Sent) -> Answer {
-        let answer = self.receive_within(PATIENCE, sent).await;
+        let answer = self.receive_within(TIMEOUT, sent).await;
         answer.expect("an answer comes")
     }
 
-    /// Sends the same octets again and again until they are answered.
+    /// Sends the same bytes again and again until they are answered.
     pub(crate) async fn ask_again(&self, sent: &Sent) -> Answer {
-        for _ in 0..PATIENCE.as_secs() {
-            self.send_octets(&sent.bytes);
+        for _ in 0..TIMEOUT.as_secs() {
+            self.send_bytes(&sent.bytes);
             if let Some(answer) = self.receive_within(RETRANSMISSION, sent).await {
                 return answer;
             }
@@ -148,22 +148,18 @@ impl Nas {
         panic!("no answer, however often it is asked for")
     }
 
-    async fn receive_within(&self, patience: Duration, sent: &Sent) -> Option<Answer> {
-        let octets = self.receive_octets(patience, sent.expected.identifier).await?;
-        Some(sent.verified(&octets, &self.secret))
+    async fn receive_within(&self, timeout: Duration, sent: &Sent) -> Option<Answer> {
+        let bytes = self.receive_bytes(timeout, sent.expected.identifier).await?;
+        Some(sent.verified(&bytes, &self.secret))
     }
 
     /// Returns the next datagram with this identifier, if one arrives in time.
-    pub(crate) async fn receive_octets(
-        &self,
-        patience: Duration,
-        identifier: u8,
-    ) -> Option<Vec<u8>> {
-        let mut left = patience;
+    pub(crate) async fn receive_bytes(&self, timeout: Duration, identifier: u8) -> Option<Vec<u8>> {
+        let mut left = timeout;
         loop {
             let found = {
                 let mut incoming = self.line.incoming.borrow_mut();
-                let found = incoming.iter().position(|octets| octets[1] == identifier);
+                let found = incoming.iter().position(|bytes| bytes[1] == identifier);
                 found.map(|found| incoming.remove(found))
             };
             if found.is_some() || left.is_zero() {
@@ -174,11 +170,11 @@ impl Nas {
         }
     }
 
-    /// Sends octets and checks that the node drops them: it counts them under `cause` and does not
+    /// Sends bytes and checks that the node drops them: it counts them under `cause` and does not
     /// answer.
-    pub(crate) async fn assert_dropped(&self, octets: &[u8], cause: &str) {
+    pub(crate) async fn assert_dropped(&self, bytes: &[u8], cause: &str) {
         let before = self.scene.dropped(cause);
-        self.send_octets(octets);
+        self.send_bytes(bytes);
         self.assert_silence(cause).await;
         assert_eq!(self.scene.dropped(cause), before + 1, "{cause}");
     }
@@ -204,9 +200,9 @@ async fn carry(
     loop {
         tokio::select! {
             biased;
-            Some((octets, host, port)) = waiting.recv() => {
+            Some((bytes, host, port)) = waiting.recv() => {
                 // A dead node does not answer.
-                drop(socket.send_to(&octets, (host.as_str(), port)).await);
+                drop(socket.send_to(&bytes, (host.as_str(), port)).await);
             }
             received = socket.recv_from(&mut buffer) => {
                 let (length, _) = received?;

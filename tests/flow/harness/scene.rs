@@ -13,9 +13,9 @@ use tokio_util::sync::CancellationToken;
 use turmoil::Sim;
 use watchword_cluster::{ReadError, Role};
 use watchword_core::node::FOUNDER;
+use watchword_sim::cluster_setup::{Office, admit, wait_until};
 use watchword_sim::entropy;
 use watchword_sim::host::{self, Handles, Host, all_vote};
-use watchword_sim::office::{Office, admit, wait_until};
 
 use super::counters::Counters;
 use super::drive::TICK;

@@ -5,7 +5,7 @@ use std::pin::Pin;
 use data_encoding::BASE32_NOPAD;
 use watchword_admin::{DeviceKind, DeviceSpec, ImportRow, RowOutcome, UserSpec};
 use watchword_core::factor::{Algorithm, Generator};
-use watchword_sim::office::cheap_hash;
+use watchword_sim::cluster_setup::cheap_hash;
 
 use super::outcome::Outcome as _;
 use super::scene::Scene;

@@ -5,9 +5,9 @@ use std::path::Path;
 use serde_json::{Value, json};
 use watchword_front_pages::console_pages;
 
+use crate::delivery::app::{address, node};
 use crate::harness::{Certificates, Fetched, Nas, Node, Question, SECRET, fetch};
-use crate::phone::{address, node};
-use crate::radius_login::KEY;
+use crate::radius::login::KEY;
 
 const PASSWORD: &str = "correct horse";
 const ROLES: [&str; 4] = ["owner", "administrator", "helpdesk", "auditor"];

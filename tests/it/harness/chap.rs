@@ -16,7 +16,7 @@ pub(crate) const MS_CHAP2_SUCCESS: u8 = 26;
 
 /// Makes a login by MS-CHAPv2 from a device that knows `password`.
 pub(crate) fn response(user: &str, password: &str) -> Login {
-    let random = || random::bytes().expect("random octets");
+    let random = || random::bytes().expect("random bytes");
     Login::respond(5, random(), random(), user, &NtHash::of(password))
 }
 

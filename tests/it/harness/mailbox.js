@@ -1,5 +1,5 @@
 // A mail server that prints what it takes. With a certificate and its key it speaks TLS, by STARTTLS or, with `tls` behind them, from the
-// first octet on, and takes mails of the account `mfa` alone.
+// first byte on, and takes mails of the account `mfa` alone.
 const { readFileSync } = require('fs');
 const { SMTPServer } = require('smtp-server');
 

@@ -7,11 +7,11 @@ use std::process::Command;
 /// Shows the test that it runs in the namespaces.
 const INSIDE: &str = "WATCHWORD_TEST_NAMESPACE";
 
-/// Runs `body` of the test `name` (with its modules) in new namespaces. The loopback device is up,
+/// Runs `body` of the current test in new namespaces. The loopback device is up,
 /// and `/run` and `/dev/shm` are empty: libfaketime refuses to start if an earlier process with the
 /// same id has left its files there. Without root, or if the kernel makes no namespaces, this skips
 /// the test and says so.
-pub(crate) fn in_namespaces(name: &str, body: impl FnOnce()) {
+pub(crate) fn in_namespaces(body: impl FnOnce()) {
     if std::env::var_os(INSIDE).is_some() {
         for command in [
             "ip link set lo up",
@@ -23,6 +23,7 @@ pub(crate) fn in_namespaces(name: &str, body: impl FnOnce()) {
         }
         return body();
     }
+    let name = test_name();
     let namespaces = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"];
     let can = Command::new("unshare").args(namespaces).arg("true").output();
     if !can.expect("unshare runs").status.success() {
@@ -31,18 +32,23 @@ pub(crate) fn in_namespaces(name: &str, body: impl FnOnce()) {
     }
     let program = std::env::current_exe().expect("its own path");
     let mut test = Command::new("unshare");
-    test.args(namespaces).arg(program).args(["--exact", name, "--nocapture"]).env(INSIDE, "yes");
+    test.args(namespaces).arg(program).args(["--exact", &name, "--nocapture"]).env(INSIDE, "yes");
     let done = test.output().expect("unshare runs");
-    let text = |octets: &[u8]| String::from_utf8_lossy(octets).into_owned();
+    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     let (stdout, stderr) = (text(&done.stdout), text(&done.stderr));
     assert!(done.status.success() && stdout.contains("1 passed"), "{stdout}\n{stderr}");
 }
 
+/// The name of the current test, with its modules. The test runner gives it to the test's thread.
+pub(crate) fn test_name() -> String {
+    std::thread::current().name().expect("the thread of a test has a name").to_owned()
+}
+
 /// Whether tunnels can be made. Says so if not.
-pub(crate) fn can_tunnel(name: &str) -> bool {
+pub(crate) fn can_tunnel() -> bool {
     let can = Path::new("/dev/net/tun").exists();
     if !can {
-        eprintln!("LEFT OUT: {name} needs /dev/net/tun");
+        eprintln!("LEFT OUT: {} needs /dev/net/tun", test_name());
     }
     can
 }

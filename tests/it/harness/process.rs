@@ -123,10 +123,10 @@ impl Process {
         assert!(sent.success(), "{} cannot be signalled", self.name);
     }
 
-    /// From now on, no file of the process can grow beyond this many octets. Every write beyond
+    /// From now on, no file of the process can grow beyond this many bytes. Every write beyond
     /// that fails, and ends a process that does not handle this.
-    pub(crate) fn limit_files(&self, octets: u64) {
-        let (id, size) = (self.child.id().to_string(), format!("--fsize={octets}"));
+    pub(crate) fn limit_files(&self, bytes: u64) {
+        let (id, size) = (self.child.id().to_string(), format!("--fsize={bytes}"));
         let limited = Command::new("prlimit").args(["--pid", &id, &size]).status();
         assert!(limited.expect("prlimit runs").success(), "{} cannot be limited", self.name);
     }

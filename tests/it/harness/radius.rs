@@ -1,5 +1,5 @@
 //! A NAS that uses our own codec. It does what no foreign client can do: it repeats the same
-//! octets, sends from another address, or builds special packets.
+//! bytes, sends from another address, or builds special packets.
 
 use std::io::ErrorKind;
 use std::net::{SocketAddr, UdpSocket};
@@ -52,19 +52,19 @@ impl Nas {
         question.sealed(identifier, &self.secret)
     }
 
-    /// Sends any octets.
+    /// Sends any bytes.
     pub(crate) fn send(&self, bytes: &[u8]) {
         self.socket.send_to(bytes, self.server).expect("the datagram is sent");
     }
 
-    /// Sends octets to another node.
+    /// Sends bytes to another node.
     pub(crate) fn send_to(&self, bytes: &[u8], server: SocketAddr) {
         self.socket.send_to(bytes, server).expect("the datagram is sent");
     }
 
     /// Returns the next datagram, if one comes in time. It need not answer the latest request.
-    pub(crate) fn receive_any(&self, patience: Duration) -> Option<Vec<u8>> {
-        self.socket.set_read_timeout(Some(patience)).expect("a timeout is set");
+    pub(crate) fn receive_any(&self, limit: Duration) -> Option<Vec<u8>> {
+        self.socket.set_read_timeout(Some(limit)).expect("a timeout is set");
         let mut buffer = [0; 4096];
         let length = self.socket.recv(&mut buffer).ok()?;
         Some(buffer[..length].to_vec())
@@ -142,7 +142,7 @@ impl Nas {
         sent.verified(bytes, &self.secret)
     }
 
-    /// Sends octets that the node must drop for `cause`. Checks that the node counts them, and that
+    /// Sends bytes that the node must drop for `cause`. Checks that the node counts them, and that
     /// no answer has come before the answer to a later question.
     #[track_caller]
     pub(crate) fn assert_dropped(&self, node: &Node, bytes: &[u8], cause: &str) {

@@ -31,8 +31,8 @@ async function call({ Url, StatusCallback, To, From, SendDigits }) {
   for (;;) {
     for (const [, url] of said.matchAll(/<Play>([^<]+)</g)) {
       const played = await fetch(url);
-      const octets = (await played.arrayBuffer()).byteLength;
-      console.log(`played ${octets} octets of ${played.headers.get('content-type')}`);
+      const bytes = (await played.arrayBuffer()).byteLength;
+      console.log(`played ${bytes} bytes of ${played.headers.get('content-type')}`);
     }
     const gather = said.match(/<Gather ([^>]*)action="([^"]+)"/);
     if (!gather) {

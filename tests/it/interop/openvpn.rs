@@ -8,7 +8,7 @@ use std::process::Command;
 use crate::harness::{
     Certificates, Directory, Node, Process, SECRET, can_tunnel, in_namespaces, sh, write_secret,
 };
-use crate::radius_login::KEY;
+use crate::radius::login::KEY;
 
 /// The addresses of the server: in the network between the two, and in the tunnel.
 const OUTSIDE: &str = "10.99.0.1";
@@ -70,9 +70,8 @@ fn client(dir: &Path, certificates: &Certificates, password: &str) -> Process {
 
 #[test]
 fn a_tunnel_comes_up_for_a_right_passcode_alone() {
-    let name = "interop::openvpn::a_tunnel_comes_up_for_a_right_passcode_alone";
-    if can_tunnel(name) {
-        in_namespaces(name, a_tunnel_comes_up);
+    if can_tunnel() {
+        in_namespaces(a_tunnel_comes_up);
     }
 }
 

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::process::Command;
 
 use crate::harness::{Certificates, FreeRadius, Node, Outcome, SECRET, run};
-use crate::radius_login::KEY;
+use crate::radius::login::KEY;
 
 /// Tries alice's login by `method` with `password`. radtest must find the address of this host by
 /// its name.

@@ -8,7 +8,7 @@ use std::process::Command;
 use crate::harness::{
     Certificates, FreeRadius, Node, Process, SECRET, in_namespaces, write_secret,
 };
-use crate::radius_login::KEY;
+use crate::radius::login::KEY;
 
 const COMMON: &str = "random nonce openssl pem x509 pubkey pkcs1 pkcs8 revocation constraints md5 sha1 sha2 hmac \
                       kdf kernel-netlink socket-default vici eap-identity";
@@ -63,8 +63,7 @@ impl Charon {
 
 #[test]
 fn an_ike_sa_is_established_for_a_right_password_alone() {
-    let name = "interop::strongswan::an_ike_sa_is_established_for_a_right_password_alone";
-    in_namespaces(name, an_ike_sa_is_established);
+    in_namespaces(an_ike_sa_is_established);
 }
 
 fn an_ike_sa_is_established() {

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use crate::harness::{Certificates, Directory, Node, Outcome, Process, free_port, run};
-use crate::radius_login::KEY;
+use crate::radius::login::KEY;
 
 /// `tests/run setup` puts the library there.
 fn pyrad2(arguments: &[&str]) -> Command {
@@ -41,7 +41,7 @@ fn a_client_is_answered_in_its_version() {
         let typed = format!("correct horse,{}", KEY.passcode(counter));
         let said = ask(radsec, &certificates, version, &[&typed]).done();
         assert_eq!(said.lines().next(), Some("AccessAccept"), "{version}: {said}");
-        // On another connection it is another request, even if every octet is the same.
+        // On another connection it is another request, even if every byte is the same.
         let said = ask(radsec, &certificates, version, &[&typed]).done();
         assert_eq!(said.lines().next(), Some("AccessReject"), "{version}: {said}");
         assert_eq!(node.last_reason(), "passcode used already");

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
-use watchword_core::permission::Permission;
+use watchword_core::access::permission::Permission;
 
 use super::page::{Page, pages, spans};
 use super::{Findings, assert_none, findings};

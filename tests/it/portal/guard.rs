@@ -1,7 +1,7 @@
 //! What other sites cannot do to the portal and its visitors, and where bad requests end.
 
+use crate::delivery::app::{address, node};
 use crate::harness::{Certificates, Node, fetch};
-use crate::phone::{address, node};
 
 const PORTAL: &str = "/MultiFactorAuth";
 

@@ -39,8 +39,7 @@ mod slow {
 
     #[test]
     fn a_host_in_the_perimeter_serves_the_same_and_learns_nothing_else() {
-        let name = "portal::journeys::slow::a_host_in_the_perimeter_serves_the_same_and_learns_nothing_else";
-        in_namespaces(name, || go_through("remote"));
+        in_namespaces(|| go_through("remote"));
     }
 
     #[test]

@@ -4,7 +4,7 @@ const net = require('net');
 const path = require('path');
 const puppeteer = require('puppeteer-core');
 
-const PATIENCE_MS = 40_000;
+const TIMEOUT_MS = 40_000;
 const PAGE_BYTES_MAX = 60_000;
 const SCHEMES = ['light', 'dark'];
 const WIDTHS = [360, 1280];
@@ -13,8 +13,8 @@ const CHROMIUM_ARGS = [...process.getuid() ? [] : ['--no-sandbox'], '--disable-b
 const pause = () => new Promise((resolve) => { setTimeout(resolve, 50); });
 
 /** Does something until it gives a result. A page that is being replaced gives none. */
-async function until(what, act, patience = PATIENCE_MS) {
-  const end = Date.now() + patience;
+async function until(what, act, timeout = TIMEOUT_MS) {
+  const end = Date.now() + timeout;
   for (let last; ;) {
     const result = await act().catch((error) => { last = error; });
     if (result) return result;
@@ -73,10 +73,10 @@ class Person {
   }
 
   /** Waits until the page says one of these, and leaves the keyboard where it is. Returns what it says. */
-  see(...wanted) { return this.sees(PATIENCE_MS, ...wanted); }
+  see(...wanted) { return this.sees(TIMEOUT_MS, ...wanted); }
 
   /** The same, for so long at most. */
-  sees(patience, ...wanted) {
+  sees(timeout, ...wanted) {
     let before;
     return until(
       async () => `no "${wanted.join('" or "')}" at ${this.page.url()}:\n${await this.text()}`,
@@ -88,7 +88,7 @@ class Person {
         before = now;
         return isStill && said;
       },
-      patience,
+      timeout,
     );
   }
 

@@ -14,12 +14,12 @@ use serde_json::{Value, json};
 use watchword_base::clock;
 use watchword_radius::packet::Code;
 
-use crate::dates::opened;
+use crate::cluster::certificate_dates::opened;
+use crate::delivery::app::{address, invite, node};
+use crate::delivery::sms::PASSWORD;
 use crate::harness::{
     Certificates, Fetched, Nas, Node, Question, code_of, fetch, free_port, silence,
 };
-use crate::phone::{address, invite, node};
-use crate::text::PASSWORD;
 
 /// An app of jo.
 struct App<'n> {

@@ -5,8 +5,8 @@ use std::fs;
 use serde_json::{Value, json};
 
 use super::{Program, ask, text};
+use crate::delivery::app::{address, node};
 use crate::harness::{Certificates, Directory, Node, fetch, free_port};
-use crate::phone::{address, node};
 
 /// A node at which programs have an address of their own.
 fn with_own_address(certificates: &Certificates) -> (Node, String) {

@@ -3,8 +3,8 @@
 use serde_json::json;
 
 use super::{Program, text};
+use crate::delivery::app::{address, node, nodes};
 use crate::harness::{Certificates, Node, fetch};
-use crate::phone::{address, node, nodes};
 
 #[test]
 fn a_repeated_request_for_a_join_token_gets_the_same() {

@@ -5,12 +5,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::PASSWORD;
-use crate::administrators::COMMANDS;
+use crate::cli::administrators::COMMANDS;
+use crate::delivery::app::{address, node, nodes};
 use crate::harness::{
     Certificates, Node, Outcome, PushClouds, run, silence, watchword, write_secret,
 };
-use crate::phone::{address, node, nodes};
-use crate::radius_login::KEY;
+use crate::radius::login::KEY;
 
 /// Somebody who has signed in at another host.
 struct Elsewhere {

@@ -8,9 +8,9 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 use super::{PASSWORD, Program, ask, text};
+use crate::delivery::app::{address, node};
 use crate::harness::{Certificates, Node, fetch, run};
-use crate::phone::{address, node};
-use crate::radius_login::KEY;
+use crate::radius::login::KEY;
 
 #[test]
 fn the_document_says_what_there_is() {

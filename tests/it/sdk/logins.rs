@@ -3,9 +3,9 @@
 use serde_json::json;
 
 use super::{PASSWORD, Program, text};
+use crate::delivery::app::{Phone, node, nodes};
 use crate::harness::{Certificates, Node, SECRET};
-use crate::phone::{Phone, node, nodes};
-use crate::radius_login::KEY;
+use crate::radius::login::KEY;
 
 #[test]
 fn a_login_goes_on_at_any_node_and_happens_once() {

@@ -9,8 +9,8 @@ mod people;
 
 use serde_json::Value;
 
+use crate::delivery::app::address;
 use crate::harness::{Certificates, Node, fetch};
-use crate::phone::address;
 
 const PASSWORD: &str = "correct horse";
 

@@ -4,8 +4,8 @@ use serde_json::json;
 use watchword_radius::packet::Code;
 
 use super::{PASSWORD, Program};
+use crate::delivery::app::{Phone, nodes};
 use crate::harness::{Certificates, Nas, Node};
-use crate::phone::{Phone, nodes};
 
 #[test]
 fn a_persons_data_is_handed_out_and_erased_at_every_node() {

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use watchword_core::name::UserName;
+use watchword_core::user::name::UserName;
 
 use super::{Invariant, Moment};
 use crate::history::{End, Event, Field, Wish};

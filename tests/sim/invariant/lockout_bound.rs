@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use watchword_core::attempt::{Reason, Verdict};
+use watchword_core::login::attempt::{Reason, Verdict};
 
 use super::{Invariant, Moment};
-use crate::corp::folded;
+use crate::directory::folded;
 use crate::history::{Class, Person};
 
 pub(crate) struct LockoutBound {

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use watchword_core::attempt::Verdict;
+use watchword_core::login::attempt::Verdict;
 use watchword_radius::packet::Code;
 
 use super::{Invariant, Moment};
-use crate::corp::folded;
+use crate::directory::folded;
 use crate::history::Event;
 
 #[derive(Default)]

@@ -2,28 +2,28 @@
 //!
 //! Every accepted login passes here, whether its user has shown a passcode, has answered elsewhere,
 //! has chosen a new PIN, or needs no second factor. ARCHITECTURE.md has the table of what is
-//! checked for each; `core/tests/state/cells.rs` tries each cell.
+//! checked for each; `core/tests/state/decision_table.rs` tries each cell.
 
 use std::borrow::Cow;
 use std::sync::Arc;
 
 use super::{Conclude, Finding, FirstProof, Proof, Stale};
-use crate::accepted::AcceptedLogin;
-use crate::attempt::{Acceptance, Asker, Attempt, Exemption, Reason, Verdict};
-use crate::challenge::ChallengeRef;
 use crate::client::{ClientPolicy, PORTAL, SecondFactor, Source};
 use crate::command::Moment;
-use crate::device::{Contact, Device, Oath};
 use crate::factor::{Factor, totp};
 use crate::id::{ChallengeId, DeviceId};
 use crate::limits::CHALLENGE_MS_MAX;
+use crate::login::attempt::{Acceptance, Asker, Attempt, Exemption, Reason, Verdict};
+use crate::login::challenge::ChallengeRef;
+use crate::login::open_challenge::Asked;
+use crate::login::policy;
+use crate::login::recent_accepts::AcceptedLogin;
+use crate::login::unfinished::SoFar;
 use crate::mutant::Mutant;
-use crate::name::{NameError, UserName};
-use crate::open_challenge::Asked;
-use crate::policy;
 use crate::state::State;
-use crate::unfinished::SoFar;
 use crate::user::Pin;
+use crate::user::device::{Contact, Device, Oath};
+use crate::user::name::{NameError, UserName};
 
 /// The verdict on a finding, and what else follows from it.
 pub(super) struct Ruling {
@@ -150,7 +150,7 @@ fn check_renewed(
                 && owned(state, command, policy, state.shown_by(second)).is_ok()
         })
     };
-    let counts = !state.is_exact() || Mutant::TrustRenewed.lives() || still_counts();
+    let counts = !state.is_exact() || Mutant::TrustRenewed.is_active() || still_counts();
     match state.attempts.get(attempt).filter(is_its) {
         Some(_) if is_new && counts => Verdict::Accepted(Acceptance::NewPin),
         _ => Verdict::Refused(Reason::ChallengeExpired),
@@ -187,7 +187,7 @@ fn check_name(
     };
     // A test in the console lets nobody in.
     let trusts = !state.is_exact() || policy.is_none() || is_signed || second.is_shown();
-    if trusts || Mutant::TrustAnyName.lives() { Ok(()) } else { Err(Stale) }
+    if trusts || Mutant::TrustAnyName.is_active() { Ok(()) } else { Err(Stale) }
 }
 
 fn pin_of<'a>(state: &'a State, command: &Conclude) -> Option<&'a Pin> {
@@ -223,7 +223,7 @@ pub(in crate::command) fn examinable<'a>(
             None => return Examinable::Refused(Reason::ClientRemoved),
             Some((id, client))
                 if !state.still_takes(id, client, command.client_revision)
-                    && !Mutant::TrustOldClient.lives() =>
+                    && !Mutant::TrustOldClient.is_active() =>
             {
                 return Examinable::Stale;
             }
@@ -244,7 +244,7 @@ pub(in crate::command) fn examinable<'a>(
         let exempts_disabled =
             policy.as_ref().map_or_else(claims_exemption, |policy| policy.exemptions.disabled);
         if let Err(reason) = policy::admit_for(command.asker, user, at.now, exempts_disabled)
-            && !Mutant::AdmitAtNode.lives()
+            && !Mutant::AdmitAtNode.is_active()
         {
             return Examinable::Refused(reason);
         }
@@ -260,9 +260,9 @@ fn over(state: &State, at: Moment, challenge: ChallengeRef) -> Option<Reason> {
     let is_answered = || state.answered_challenges.contains(challenge);
     if let Some(SoFar::Over(reason)) = so_far(state, challenge) {
         Some(reason)
-    } else if has_ended(state, at, challenge) && !Mutant::AcceptExpiredChallenge.lives() {
+    } else if has_ended(state, at, challenge) && !Mutant::AcceptExpiredChallenge.is_active() {
         Some(Reason::ChallengeExpired)
-    } else if is_answered() && !Mutant::AcceptAnsweredChallenge.lives() {
+    } else if is_answered() && !Mutant::AcceptAnsweredChallenge.is_active() {
         Some(Reason::ChallengeAnswered)
     } else {
         None
@@ -284,7 +284,7 @@ pub(super) fn so_far(state: &State, challenge: ChallengeRef) -> Option<SoFar> {
 /// Whether the name that was presented is still the user's.
 fn is_called(state: &State, command: &Conclude) -> bool {
     !state.is_exact()
-        || Mutant::TrustOldName.lives()
+        || Mutant::TrustOldName.is_active()
         || state.find_user(&command.username) == Ok(command.user)
 }
 
@@ -383,12 +383,12 @@ pub(in crate::command) fn check_first(
         FirstProof::Client | FirstProof::Signed => (None, false),
         FirstProof::Directory { directory, .. } => {
             let directory = state.directory(directory).ok_or(Stale)?;
-            (Some(directory.revision), Mutant::TrustOldDirectory.lives())
+            (Some(directory.revision), Mutant::TrustOldDirectory.is_active())
         }
         FirstProof::Password { .. } => {
             let user = command.user.and_then(|user| state.user(user)).ok_or(Stale)?;
             let password = user.password.as_ref().ok_or(Stale)?;
-            (Some(password.revision), Mutant::TrustOldPassword.lives())
+            (Some(password.revision), Mutant::TrustOldPassword.is_active())
         }
     };
     if policy::takes_first(policy, first, present) || is_trusted { Ok(()) } else { Err(Stale) }
@@ -420,7 +420,7 @@ fn check_pin(
     // A method that is being tried opens nothing.
     let wants_pin = wants_pin && !matches!(command.asker, Asker::Trial(_));
     match pin_of(state, command).filter(|_| wants_pin) {
-        Some(pin) if shown != Some(pin.revision) && !Mutant::SkipPin.lives() => Err(Stale),
+        Some(pin) if shown != Some(pin.revision) && !Mutant::SkipPin.is_active() => Err(Stale),
         _ => Ok(()),
     }
 }
@@ -468,7 +468,7 @@ fn check_second(
         }
         Proof::TrustedNetwork => {
             let trusts = policy.is_some_and(|policy| policy.trusts(command.place()));
-            match command.user.is_some() && (trusts || Mutant::TrustAnyNetwork.lives()) {
+            match command.user.is_some() && (trusts || Mutant::TrustAnyNetwork.is_active()) {
                 true => Ok(Verdict::Accepted(Acceptance::TrustedNetwork)),
                 false => Err(Stale),
             }
@@ -490,7 +490,7 @@ fn check_second(
             let is_exempt = policy.is_none_or(|policy| {
                 policy.exemptions.undelivered && policy::is_out_of_reach(state, user, policy)
             });
-            match is_exempt || Mutant::ExemptAnybody.lives() {
+            match is_exempt || Mutant::ExemptAnybody.is_active() {
                 true => Ok(Verdict::Accepted(Acceptance::Exempt(Exemption::Undelivered))),
                 false => Err(Stale),
             }
@@ -502,7 +502,7 @@ fn check_second(
                 return Err(Stale);
             };
             let knows = policy::remembers(state, at.now, policy, user, client, command.place());
-            match knows || Mutant::RememberAnybody.lives() {
+            match knows || Mutant::RememberAnybody.is_active() {
                 true => Ok(Verdict::Accepted(Acceptance::Remembered)),
                 false => Err(Stale),
             }
@@ -596,7 +596,7 @@ fn check_second(
                     )
                 }
             };
-            if used && !Mutant::AcceptUsed.lives() {
+            if used && !Mutant::AcceptUsed.is_active() {
                 refused(Reason::PasscodeUsed)
             } else if !in_window {
                 refused(Reason::PasscodeOutsideWindow)

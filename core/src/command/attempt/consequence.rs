@@ -3,24 +3,24 @@
 
 use super::check::so_far;
 use super::{Conclude, Finding, Proof, supersede};
-use crate::attempt::{Acceptance, Asker, Reason, Verdict};
-use crate::challenge::ChallengeRef;
 use crate::command::about::Subject;
 use crate::command::change::tell_own;
 use crate::command::device::drift;
 use crate::command::{Moment, Refusal, enrolment};
-use crate::device::{Kind, Oath};
-use crate::event::{BY_TEST, BY_USER, Deed};
 use crate::factor::recovery::RecoveryDigest;
 use crate::factor::totp;
+use crate::history::event::{BY_TEST, BY_USER, Deed};
 use crate::id::{DeviceId, EnrolmentId, UserId};
 use crate::limits::{CHALLENGE_MS_MAX, DECISION_MS, HELD_REPLY_BYTES_MAX};
+use crate::login::attempt::{Acceptance, Asker, Reason, Verdict};
+use crate::login::challenge::ChallengeRef;
+use crate::login::held_reply::HeldReply;
+use crate::login::policy::remembers;
+use crate::login::remembered::RecentLogin;
+use crate::login::unfinished::SoFar;
 use crate::mutant::Mutant;
-use crate::policy::remembers;
-use crate::recent::RecentLogin;
-use crate::reply::HeldReply;
 use crate::state::State;
-use crate::unfinished::SoFar;
+use crate::user::device::{Kind, Oath};
 
 /// Applies the consequences of a verdict: uses up what the user has shown, and counts failures.
 pub(super) fn settle(state: &mut State, at: Moment, command: &Conclude, verdict: Verdict) {
@@ -89,11 +89,11 @@ pub(super) fn settle(state: &mut State, at: Moment, command: &Conclude, verdict:
             | Reason::PhoneSilent
             | Reason::PhoneMachine
             | Reason::PhoneWrongKeys,
-        ) if !Mutant::CountNoFailure.lives() => count_failure(state, at, user),
+        ) if !Mutant::CountNoFailure.is_active() => count_failure(state, at, user),
         // The question is over, but the time that the answer takes may show whether the guess was
         // right.
         Verdict::Refused(Reason::ChallengeExpired | Reason::ChallengeAnswered)
-            if is_wrong_guess(command.finding) && !Mutant::CountNoFailure.lives() =>
+            if is_wrong_guess(command.finding) && !Mutant::CountNoFailure.is_active() =>
         {
             count_failure(state, at, user);
         }
@@ -172,7 +172,7 @@ fn use_up(state: &mut State, at: Moment, finding: Finding) {
             consume(state, at, device, moving_factor);
         }
         Finding::Proven { second: Proof::Recovery { device, code }, .. }
-            if !Mutant::AcceptUsed.lives() =>
+            if !Mutant::AcceptUsed.is_active() =>
         {
             strike_out(state, device, code);
         }
@@ -255,7 +255,7 @@ fn forgive(state: &mut State, user: UserId, accepted: Acceptance, finding: Findi
         if shows_second {
             user.passcode_lockout.clear();
         }
-        if by_bypass && !Mutant::KeepBypass.lives() {
+        if by_bypass && !Mutant::KeepBypass.is_active() {
             user.bypass = None;
         }
     }
@@ -270,7 +270,7 @@ pub(super) fn reply(state: &mut State, at: Moment, command: &Conclude, verdict: 
         }
         Finding::Failed(reason) => verdict == Verdict::Refused(reason),
     };
-    let is_meant = is_meant || Mutant::SayRegardless.lives();
+    let is_meant = is_meant || Mutant::SayRegardless.is_active();
     if is_meant {
         // A user who must choose a PIN first takes longer.
         let is_delayed = verdict == Verdict::Refused(Reason::PinExpired);

@@ -17,19 +17,19 @@ pub(super) use check::{Examinable, check_first, examinable, shown_before};
 pub(super) use consequence::{count_failure, hold, use_question};
 
 use super::{Applied, Decision, EXACT_FEATURE_LEVEL, FIRST_FEATURE_LEVEL, Moment, challenge};
-use crate::accepted::AcceptedLogin;
-use crate::activation::CodeDigest;
-use crate::attempt::{Asker, Attempt, Decided, Exemption, Reason, Verdict};
-use crate::challenge::ChallengeRef;
 use crate::factor::recovery::RecoveryDigest;
+use crate::history::record::Record;
 use crate::id::{DeviceId, DirectoryId, RequestId, UserId};
 use crate::limits::CHALLENGE_MS_MAX;
+use crate::login::attempt::{Asker, Attempt, Decided, Exemption, Reason, Verdict};
+use crate::login::challenge::ChallengeRef;
+use crate::login::open_challenge::{LoginMark, OpenChallenge, TextDigest};
+use crate::login::policy;
+use crate::login::recent_accepts::AcceptedLogin;
+use crate::login::unfinished::{SoFar, Unfinished, texts_of};
 use crate::mutant::Mutant;
-use crate::open_challenge::{LoginMark, OpenChallenge, TextDigest};
-use crate::policy;
-use crate::record::Record;
 use crate::state::State;
-use crate::unfinished::{SoFar, Unfinished, texts_of};
+use crate::user::activation::CodeDigest;
 
 use check::{Ruling, decide};
 use consequence::{reply, settle};
@@ -56,7 +56,7 @@ pub struct Conclude {
     pub challenge: Option<ChallengeRef>,
     /// What the node found.
     pub finding: Finding,
-    /// A directory's reply that goes to the client with the verdict; see [`crate::reply`].
+    /// A directory's reply that goes to the client with the verdict; see [`crate::login::held_reply`].
     pub reply: Option<Arc<[u8]>>,
 }
 
@@ -332,7 +332,7 @@ fn conclude_after(
     before: Option<AcceptedLogin>,
 ) -> Applied {
     let decided = state.attempts.decision(command.request, at.now);
-    let ruling = match decided.filter(|_| !Mutant::ForgetDecisions.lives()) {
+    let ruling = match decided.filter(|_| !Mutant::ForgetDecisions.is_active()) {
         Some(Decided::Lately(attempt, earlier)) => {
             return Applied::Concluded(Decision::again(attempt, earlier));
         }
@@ -376,7 +376,7 @@ fn finish(state: &mut State, at: Moment, command: &Conclude, ruling: Ruling) -> 
     // A copy of the request may be accepted by a bypass while the user is still being asked in an
     // app.
     if let Some(id) = state.open_challenges.of_request(command.request).map(|open| open.id)
-        && !Mutant::KeepAnswered.lives()
+        && !Mutant::KeepAnswered.is_active()
     {
         state.open_challenges.take(id);
     }

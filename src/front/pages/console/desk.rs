@@ -201,9 +201,9 @@ impl Desk {
 pub(super) struct Fields(Vec<(String, String)>);
 
 impl Fields {
-    fn read(octets: &[u8]) -> Self {
-        // Any octets are pairs of texts.
-        Self(serde_urlencoded::from_bytes(octets).unwrap_or_default())
+    fn read(bytes: &[u8]) -> Self {
+        // Any bytes are pairs of texts.
+        Self(serde_urlencoded::from_bytes(bytes).unwrap_or_default())
     }
 
     pub(super) fn of<'a>(pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> Self {

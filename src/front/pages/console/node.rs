@@ -13,7 +13,7 @@ use crate::nodes::Problem;
 use crate::page::Shown;
 
 /// How long a node may take to say how it is.
-const PATIENCE: Duration = Duration::from_millis(500);
+const TIMEOUT: Duration = Duration::from_millis(500);
 /// How long a join token lasts, in seconds.
 const TOKEN_SECONDS: u64 = 3_600;
 
@@ -111,7 +111,7 @@ async fn details(desk: &Desk, member: &MemberView) -> [Cell; 3] {
         (desk.api(), format!("/members/{}/status", member.node), member.state != "down");
     let status = match is_up {
         // The column State says why a node does not answer.
-        true => tokio::time::timeout(PATIENCE, api.get::<StatusView>(&path))
+        true => tokio::time::timeout(TIMEOUT, api.get::<StatusView>(&path))
             .await
             .ok()
             .and_then(Result::ok),
@@ -184,7 +184,7 @@ async fn heard(
         if members.iter().any(|member| member.node == node && is_done(member)) {
             break;
         }
-        tokio::time::sleep(PATIENCE).await;
+        tokio::time::sleep(TIMEOUT).await;
     }
     Ok(())
 }

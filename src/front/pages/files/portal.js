@@ -1,17 +1,17 @@
 // What the pages do besides htmx: they speak to passkeys, count the seconds, and tell where the reader is.
 
-const octets = text => Uint8Array.from(atob(text.replace(/-/g, '+').replace(/_/g, '/')), one => one.charCodeAt(0));
+const bytes = text => Uint8Array.from(atob(text.replace(/-/g, '+').replace(/_/g, '/')), one => one.charCodeAt(0));
 const letters = buffer => btoa(String.fromCharCode(...new Uint8Array(buffer)))
   .replace(/\+/g, '-').replace(/\//g, '_').replace(/=+$/, '');
 const credentials = form => form.dataset.credentials.split(' ').filter(Boolean)
-  .map(id => ({ type: 'public-key', id: octets(id) }));
+  .map(id => ({ type: 'public-key', id: bytes(id) }));
 
 async function makePasskey(form) {
   const { createPasskey, domain, user, username, organisation } = form.dataset;
   const { response } = await navigator.credentials.create({ publicKey: {
-    challenge: octets(createPasskey),
+    challenge: bytes(createPasskey),
     rp: { id: domain, name: organisation },
-    user: { id: octets(user), name: username, displayName: username },
+    user: { id: bytes(user), name: username, displayName: username },
     pubKeyCredParams: [-7, -8, -257].map(alg => ({ type: 'public-key', alg })),
     excludeCredentials: credentials(form),
     authenticatorSelection: { userVerification: 'preferred', residentKey: 'discouraged' },
@@ -23,7 +23,7 @@ async function makePasskey(form) {
 
 async function usePasskey(form) {
   const found = await navigator.credentials.get({ publicKey: {
-    challenge: octets(form.dataset.passkey),
+    challenge: bytes(form.dataset.passkey),
     rpId: form.dataset.domain,
     allowCredentials: credentials(form),
     userVerification: 'preferred',

@@ -1,7 +1,7 @@
 // What this phone keeps, and what it says to the nodes.
 //
 // Its key is made here and cannot be taken out, not even by this page. Whatever it says is signed with that; see the texts
-// in src/auth/app.rs.
+// in src/auth/out_of_band/app.rs.
 
 const API = 'v1/';
 const KEY = { name: 'ECDSA', namedCurve: 'P-256' };
@@ -9,7 +9,7 @@ const SIGNATURE = { name: 'ECDSA', hash: 'SHA-256' };
 /** How long a passcode counts, in seconds. */
 const PERIOD = 30;
 /** How long a node may take to answer, in seconds. */
-const PATIENCE = 10;
+const TIMEOUT = 10;
 
 /** Something was refused: the message is for people, `code` for programs. Every other error means that nobody has answered. */
 export class Refused extends Error {
@@ -64,7 +64,7 @@ export async function refresh(account) {
   }
 }
 
-/** Makes the key of this phone's passcodes, and hands it over: see src/auth/app_token.rs. Who hears no answer tries again with the same key. */
+/** Makes the key of this phone's passcodes, and hands it over: see src/auth/factor/app_token.rs. Who hears no answer tries again with the same key. */
 export async function preparePasscodes(account) {
   const { device, key } = account;
   const begun = await inStore('readonly', (store) => store.get('drawn'));
@@ -93,7 +93,7 @@ export async function passcode({ passcodes }) {
 export async function logins({ device, key }, seconds, signal) {
   const time = Date.now();
   const signature = await sign(key, ['ask', device, time]);
-  return ask('logins', { device, time, signature, wait_seconds: seconds }, PATIENCE + seconds, signal);
+  return ask('logins', { device, time, signature, wait_seconds: seconds }, TIMEOUT + seconds, signal);
 }
 
 /** Answers a login: `approve`, `decline` or `fraud`. */
@@ -145,7 +145,7 @@ async function sign(key, words) {
   return base64(await crypto.subtle.sign(SIGNATURE, key, text));
 }
 
-async function ask(path, body, seconds = PATIENCE, signal = undefined) {
+async function ask(path, body, seconds = TIMEOUT, signal = undefined) {
   const post = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) };
   // AbortSignal.timeout and any would do the same, but not on the oldest phones that there are.
   const given = new AbortController();

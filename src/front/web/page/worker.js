@@ -7,7 +7,7 @@ importScripts(...WORDS);
 const KEPT = 'app';
 const FILES = ['./', 'app.css', 'app.js', 'login.js', 'phone.js', ...WORDS, 'icon.svg', 'icon.png', 'app.webmanifest'];
 /** How long a node may take to send a file, in milliseconds. */
-const PATIENCE = 3000;
+const TIMEOUT = 3000;
 
 self.addEventListener('install', (event) => {
   event.waitUntil(caches.open(KEPT).then((cache) => cache.addAll(FILES)));
@@ -47,7 +47,7 @@ async function load(request) {
   if (!kept) {
     return latest;
   }
-  const late = new Promise((resolve) => { setTimeout(resolve, PATIENCE, kept); });
+  const late = new Promise((resolve) => { setTimeout(resolve, TIMEOUT, kept); });
   return Promise.race([latest.then((answered) => (answered.ok ? answered : kept), () => kept), late]);
 }
 

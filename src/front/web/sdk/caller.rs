@@ -7,7 +7,7 @@ use axum::http::header::AUTHORIZATION;
 use axum::http::{HeaderMap, StatusCode};
 use data_encoding::BASE64;
 use watchword_admin::Admin;
-use watchword_core::actor::Actor;
+use watchword_core::access::actor::Actor;
 
 use super::super::error::ApiError;
 use super::super::server::{ClientCertificate, Source};

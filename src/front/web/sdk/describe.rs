@@ -189,8 +189,8 @@ impl DescribedResponse for StatusCode {
 
 impl DescribedResponse for Vec<u8> {
     fn sketch(sketch: &mut Sketch<'_>) {
-        let octets = json!({ "schema": { "type": "string", "format": "binary" } });
-        sketch.answer = Some((StatusCode::OK, json!({ "application/octet-stream": octets })));
+        let bytes = json!({ "schema": { "type": "string", "format": "binary" } });
+        sketch.answer = Some((StatusCode::OK, json!({ "application/octet-stream": bytes })));
     }
 }
 

@@ -44,9 +44,9 @@ pub const SDK_PATH: &str = "/MultiFactorAuthWebServiceSdk/v1";
 
 /// Bodies of callers who are known: a batch of imported rows is the largest.
 const BODIES: Bodies =
-    Bodies { bytes_max: 8 * 1024 * 1024, patience: Some(Duration::from_secs(30)) };
+    Bodies { bytes_max: 8 * 1024 * 1024, timeout: Some(Duration::from_secs(30)) };
 /// Bodies of everybody else.
-const OPEN_BODIES: Bodies = Bodies { bytes_max: 4_096, patience: Some(Duration::from_secs(5)) };
+const OPEN_BODIES: Bodies = Bodies { bytes_max: 4_096, timeout: Some(Duration::from_secs(5)) };
 
 /// The API, as a service below [`SDK_PATH`].
 pub(super) fn router(admin: Admin) -> Router {

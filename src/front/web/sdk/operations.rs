@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use axum::Router;
 use axum::handler::Handler;
 use watchword_admin::Admin;
-use watchword_core::permission::Permission;
+use watchword_core::access::permission::Permission;
 
 use super::super::route::{Methods, Reads, Routes};
 use super::describe::{Described, Sketch};

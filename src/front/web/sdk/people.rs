@@ -11,10 +11,10 @@ use watchword_admin::{
     SessionView, Sheet, SignIn, SignedIn, TestLogin, TestReport, TokenRow, UserEdit, UserFilter,
     UserSpec, UserView, Versioned,
 };
-use watchword_core::limits::TEXT_BYTES_MAX;
-use watchword_core::permission::Permission::{
+use watchword_core::access::permission::Permission::{
     EditUsers, HelpUsers, LogUsersIn, ReadKeys, SeeAdministrators, SeeUsers,
 };
+use watchword_core::limits::TEXT_BYTES_MAX;
 
 use super::super::asked::{Asked, Stranger};
 use super::super::error::ApiResult;

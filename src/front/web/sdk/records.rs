@@ -8,7 +8,7 @@ use watchword_admin::{
     EventView, GrantView, IntegrityView, PeopleReport, RoleSpec, RoleView, UsageQuery, UsageReport,
     WAIT_SECONDS_MAX,
 };
-use watchword_core::permission::Permission::{
+use watchword_core::access::permission::Permission::{
     EditAdministrators, SeeAdministrators, SeeChanges, SeeLogins, SeeUsers,
 };
 

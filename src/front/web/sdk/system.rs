@@ -11,7 +11,7 @@ use watchword_admin::{
     RekeySpec, RekeyView, RemovalView, SettingsChangeView, SettingsEdit, SettingsView, StatusView,
     TokenSpec, TokenView, UpgradeEnd, UpgradeView, Versioned,
 };
-use watchword_core::permission::Permission::{
+use watchword_core::access::permission::Permission::{
     BackUp, EditClients, EditDirectories, EditNodes, EditProviders, EditSettings, SeeClients,
     SeeDirectories, SeeNodes, SeeProviders, SeeSettings,
 };

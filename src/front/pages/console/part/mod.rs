@@ -59,10 +59,9 @@ impl<'a> Prose<'a> {
 
     /// The pieces of the text, each with whether it is a moment.
     fn pieces(&self) -> Vec<(bool, &'a str)> {
-        let fits = |(octet, wanted): (&u8, &u8)| {
-            octet == wanted || *wanted == b'0' && octet.is_ascii_digit()
-        };
-        let is_moment = |octets: &[u8]| octets.iter().zip(Self::MOMENT).all(fits);
+        let fits =
+            |(byte, wanted): (&u8, &u8)| byte == wanted || *wanted == b'0' && byte.is_ascii_digit();
+        let is_moment = |bytes: &[u8]| bytes.iter().zip(Self::MOMENT).all(fits);
         let (mut pieces, mut rest) = (Vec::new(), self.text);
         while let Some(at) = rest.as_bytes().windows(Self::MOMENT.len()).position(is_moment) {
             let (before, from) = rest.split_at(at);

@@ -1,0 +1,163 @@
+//! Snapshots on the medium: pieces under a generation of their own, then one small record.
+//!
+//! A snapshot becomes the current one when its record is durable. That record is written after all
+//! pieces. So after a crash at any point, the earlier snapshot is still the current one. The pieces
+//! of others are removed afterwards.
+//!
+//! A peer that gets a snapshot next needs the log behind it. A new snapshot would remove that log,
+//! so none is taken meanwhile, for a limited time.
+
+use std::io;
+use std::sync::{Arc, Mutex as StdMutex, PoisonError};
+
+use tokio::sync::{Mutex, RwLock, watch};
+
+use crate::log::medium::{Medium, Request, SnapshotRecord};
+use crate::raft_types::{Snapshot, SnapshotMeta};
+use crate::storage::CHUNK_BYTES;
+
+/// Pieces written in one step. A login may have to wait for one step.
+const CHUNKS_PER_REQUEST: usize = 64;
+
+/// The content of a snapshot, as openraft hands it from one part of this crate to another.
+#[derive(Clone)]
+pub(crate) enum SnapshotData {
+    /// It lies on a shelf, and is read when it is needed.
+    Stored(Shelf, SnapshotRecord),
+    /// It came from the leader.
+    Received(Arc<[u8]>),
+}
+
+impl SnapshotData {
+    /// The encoded state.
+    pub(crate) async fn read(&self) -> io::Result<Arc<[u8]>> {
+        match self {
+            Self::Stored(shelf, record) => shelf.read(record).await.map(Arc::from),
+            Self::Received(bytes) => Ok(bytes.clone()),
+        }
+    }
+
+    /// Notes that it is being sent to a peer, for as long as the loan is kept.
+    pub(crate) fn lend(&self) -> Option<Loan> {
+        match self {
+            Self::Stored(shelf, _) => Some(Loan::new(shelf.lent.clone())),
+            Self::Received(_) => None,
+        }
+    }
+}
+
+/// Marks that a peer is being sent a snapshot, until it is dropped.
+pub(crate) struct Loan(Arc<watch::Sender<usize>>);
+
+impl Loan {
+    fn new(lent: Arc<watch::Sender<usize>>) -> Self {
+        lent.send_modify(|lent| *lent += 1);
+        Self(lent)
+    }
+}
+
+impl Drop for Loan {
+    fn drop(&mut self) {
+        self.0.send_modify(|lent| *lent -= 1);
+    }
+}
+
+/// The place for this node's snapshot.
+#[derive(Clone)]
+pub(crate) struct Shelf {
+    medium: Medium,
+    current: Arc<StdMutex<Option<SnapshotRecord>>>,
+    /// The last generation that was begun. Locked while a snapshot is written, so that there is one
+    /// at a time.
+    generation: Arc<Mutex<u64>>,
+    /// Locked for reading while a snapshot is read, and for writing while another one becomes
+    /// current, so that the pieces stay during a read.
+    reading: Arc<RwLock<()>>,
+    /// How many peers are being sent the state.
+    lent: Arc<watch::Sender<usize>>,
+}
+
+impl Shelf {
+    /// The shelf on `medium`, with the snapshot `current`.
+    pub(crate) fn new(medium: Medium, current: Option<SnapshotRecord>) -> Self {
+        let generation = current.as_ref().map_or(0, |record| record.generation);
+        Self {
+            medium,
+            current: Arc::new(StdMutex::new(current)),
+            generation: Arc::new(Mutex::new(generation)),
+            reading: Arc::default(),
+            lent: Arc::new(watch::Sender::new(0)),
+        }
+    }
+
+    /// Waits until no peer is being sent the state.
+    pub(crate) async fn until_returned(&self) {
+        // The sender is this shelf's own, so it is there.
+        drop(self.lent.subscribe().wait_for(|lent| *lent == 0).await);
+    }
+
+    /// The current snapshot.
+    pub(crate) fn current(&self) -> Option<Snapshot> {
+        let record = self.current.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
+        Some(self.stored(record))
+    }
+
+    fn stored(&self, record: SnapshotRecord) -> Snapshot {
+        let meta = record.meta.clone();
+        Snapshot { meta, snapshot: SnapshotData::Stored(self.clone(), record) }
+    }
+
+    /// Makes sure that a snapshot whose content was read lies on this shelf.
+    pub(crate) async fn keep(
+        &self,
+        meta: &SnapshotMeta,
+        data: &SnapshotData,
+        bytes: &[u8],
+    ) -> io::Result<()> {
+        match data {
+            SnapshotData::Stored(shelf, _) if Arc::ptr_eq(&shelf.current, &self.current) => Ok(()),
+            SnapshotData::Stored(..) | SnapshotData::Received(_) => {
+                self.put(meta.clone(), bytes).await.map(drop)
+            }
+        }
+    }
+
+    /// Writes a snapshot and makes it the current one, unless there is a newer one.
+    pub(crate) async fn put(&self, meta: SnapshotMeta, bytes: &[u8]) -> io::Result<Snapshot> {
+        let mut generation = self.generation.lock().await;
+        if let Some(current) = self.current()
+            && current.meta.last_log_id > meta.last_log_id
+        {
+            return Ok(current);
+        }
+        *generation += 1;
+        let generation = *generation;
+        let mut chunks = 0;
+        for run in bytes.chunks(CHUNK_BYTES * CHUNKS_PER_REQUEST) {
+            let run: Vec<_> = run.chunks(CHUNK_BYTES).map(<[u8]>::to_vec).collect();
+            let first = chunks;
+            chunks += u32::try_from(run.len()).map_err(io::Error::other)?;
+            self.medium
+                .call(|done| Request::PutChunks { generation, first, chunks: run, done })
+                .await?;
+        }
+        let record = SnapshotRecord {
+            generation,
+            meta,
+            bytes: bytes.len() as u64,
+            chunks,
+            crc: crc32fast::hash(bytes),
+        };
+        let nobody_reads = self.reading.write().await;
+        self.medium.call(|done| Request::PutSnapshot { record: record.clone(), done }).await?;
+        drop(nobody_reads);
+        *self.current.lock().unwrap_or_else(PoisonError::into_inner) = Some(record.clone());
+        Ok(self.stored(record))
+    }
+
+    /// Reads a stored snapshot and checks it as a whole.
+    async fn read(&self, record: &SnapshotRecord) -> io::Result<Vec<u8>> {
+        let _stays = self.reading.read().await;
+        self.medium.read_snapshot(record.clone()).await
+    }
+}

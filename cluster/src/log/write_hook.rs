@@ -1,0 +1,90 @@
+//! Calls a hook between two steps of a write. On a real disk, it does nothing. In a simulation, it
+//! lets time pass. In a test, it looks at the store or interrupts the write.
+
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use openraft::type_config::TypeConfigExt;
+
+use crate::raft_types::TypeConfig;
+
+/// Pause between two looks at a disk that hangs.
+const HUNG: Duration = Duration::from_millis(10);
+
+/// The step that has just ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Step {
+    /// A group was taken in. More requests may wait by now.
+    Gathered,
+    /// The sidecar was lowered for a truncation.
+    Lowered,
+    /// The records were handed to the database.
+    Written,
+    /// The database wrote its buffers to the file.
+    Flushed,
+    /// The file was synced to the device.
+    Synced,
+    /// The sidecar was written and synced.
+    Marked,
+}
+
+/// See the module.
+#[derive(Clone)]
+pub(crate) enum Probe {
+    /// A real disk.
+    Nothing,
+    /// A simulation, in which a group takes this long.
+    Time {
+        /// How long.
+        group: Duration,
+        /// Whether the disk has stopped, as if its controller hung.
+        hangs: Arc<AtomicBool>,
+    },
+    /// A test.
+    #[cfg(test)]
+    Look(Arc<Look>),
+}
+
+#[cfg(test)]
+type Look = dyn Fn(Step) -> io::Result<()> + Send + Sync;
+
+impl Probe {
+    /// Calls `look` at each step.
+    #[cfg(test)]
+    pub(crate) fn new(look: impl Fn(Step) -> io::Result<()> + Send + Sync + 'static) -> Self {
+        Self::Look(Arc::new(look))
+    }
+
+    /// Must be called after each `step`.
+    pub(crate) async fn after(&self, step: Step) -> io::Result<()> {
+        match self {
+            Self::Nothing => {}
+            Self::Time { group, hangs } => {
+                pass(*group, step).await;
+                while hangs.load(Ordering::Relaxed) {
+                    TypeConfig::sleep(HUNG).await;
+                }
+            }
+            #[cfg(test)]
+            Self::Look(look) => look(step)?,
+        }
+        Ok(())
+    }
+}
+
+/// Lets the time pass that follows `step`: half of a group's in the sync, the rest before and after
+/// it.
+async fn pass(group: Duration, step: Step) {
+    // The runtime's clock knows no shorter time.
+    let whole = u64::try_from(group.as_millis()).unwrap_or(u64::MAX);
+    let ms = match step {
+        Step::Gathered | Step::Synced => whole / 4,
+        Step::Flushed => whole - whole / 4 * 2,
+        Step::Lowered | Step::Written | Step::Marked => 0,
+    };
+    if ms > 0 {
+        TypeConfig::sleep(Duration::from_millis(ms)).await;
+    }
+}

@@ -1,0 +1,76 @@
+//! Whether a leader still has a quorum, so that it can tell its followers.
+//!
+//! A Raft leader goes on leading when most of the others are silent. The few followers that still
+//! hear it would take requests that nobody can decide. So the leader says in each message whether
+//! it has a quorum.
+
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+use openraft::Instant as _;
+use openraft::RaftMetrics;
+use openraft::async_runtime::watch::WatchReceiver;
+use openraft::type_config::TypeConfigExt;
+use openraft::type_config::alias::WatchReceiverOf;
+
+use crate::raft_types::{Instant, TypeConfig};
+use crate::status::is_sole_voter;
+
+/// The facts that this node knows about its followers while it leads.
+pub(crate) struct Quorum {
+    metrics: WatchReceiverOf<TypeConfig, RaftMetrics<TypeConfig>>,
+    /// Silence after which a quorum counts as lost.
+    timeout: Duration,
+    /// The term in which it was last found leading, and since when.
+    elected: Mutex<Option<(u64, Instant)>>,
+}
+
+impl Quorum {
+    /// Makes the quorum for the replica with these metrics.
+    pub(crate) fn new(
+        metrics: WatchReceiverOf<TypeConfig, RaftMetrics<TypeConfig>>,
+        timeout: Duration,
+    ) -> Self {
+        Self { metrics, timeout, elected: Mutex::default() }
+    }
+
+    /// Whether the followers may count on this leader: a quorum has answered recently, or has only
+    /// just elected it.
+    pub(crate) fn stands(&self) -> bool {
+        let metrics = self.metrics.borrow_watched();
+        let mut elected = self.elected.lock().unwrap_or_else(PoisonError::into_inner);
+        let since = match *elected {
+            Some((term, since)) if term == metrics.current_term => since,
+            _ => TypeConfig::now(),
+        };
+        *elected = Some((metrics.current_term, since));
+        is_heard(&metrics, self.timeout) || since.elapsed() < self.timeout
+    }
+}
+
+/// Whether a quorum has recently answered the leader. A sole voter is its own quorum.
+pub(crate) fn is_heard(metrics: &RaftMetrics<TypeConfig>, timeout: Duration) -> bool {
+    is_sole_voter(metrics.membership_config.membership(), metrics.id)
+        || metrics.last_quorum_acked.is_some_and(|acked| acked.elapsed() < timeout)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::*;
+    use crate::raft_types::{Membership, NodeId, StoredMembership};
+
+    #[test]
+    fn a_leader_that_votes_alone_needs_nobody() {
+        let heard = |voters: &[NodeId]| {
+            let membership =
+                Membership::new_with_defaults(vec![voters.iter().copied().collect()], [9]);
+            let mut metrics = RaftMetrics::new_initial(1);
+            metrics.membership_config = Arc::new(StoredMembership::new(None, membership));
+            is_heard(&metrics, Duration::from_secs(1))
+        };
+        assert!(heard(&[1]), "its learners can count on it");
+        assert!(!heard(&[1, 2]));
+    }
+}

@@ -1,0 +1,266 @@
+//! Moves leadership to another voter, or leaves it where it is.
+//!
+//! A leader that has begun openraft's own hand-over proposes nothing more, even if the other node
+//! does not take over. So this leader only asks the heir to stand for election, as that protocol
+//! does, and leads on until the heir is elected. Meanwhile proposals wait, but only for a moment.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use openraft::async_runtime::watch::WatchReceiver;
+use openraft::raft::{TransferLeaderRequest, TransferLeaderResponse};
+use openraft::type_config::TypeConfigExt;
+use openraft::{ChangeMembers, RaftMetrics};
+
+use crate::Cluster;
+use crate::member::health_poll;
+use crate::member::leader_quorum;
+use crate::peer::client;
+use crate::raft_types::{NodeId, TypeConfig};
+use crate::status::{Role, is_sole_voter};
+use watchword_base::compiled_here;
+
+/// How long a hand-over waits for a voter that would lead, and the pause between two looks.
+const HEIR_TIMEOUT: Duration = Duration::from_secs(3);
+const HEIR_PAUSE: Duration = Duration::from_millis(50);
+
+/// Leadership could not be handed over. This node goes on leading, if it did.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum TransferError {
+    /// Only the leader can.
+    #[error("this node does not lead; the leader is {}", .0.map_or_else(|| "unknown".to_owned(), |id| format!("node {id}")))]
+    NotLeader(Option<NodeId>),
+    /// No other voter would lead.
+    #[error("no other voter is ready to lead")]
+    NoHeir,
+    /// The other node has no vote.
+    #[error("node {0} is no voter")]
+    NotVoter(NodeId),
+    /// The other node would not lead.
+    #[error("node {0} is not ready to lead; `members` tells why")]
+    NotReady(NodeId),
+    /// The other node does not write to its disk in time.
+    #[error("node {0} writes nothing to its disk in time; this node leads on")]
+    Hangs(NodeId),
+    /// It did not take over in time.
+    #[error("node {0} did not take over in time; this node leads on")]
+    NotTaken(NodeId),
+    /// This node has stopped.
+    #[error("the replica has stopped: {0}")]
+    Stopped(String),
+}
+
+/// Holds proposals back here while another node is asked to take over. Clones share it.
+#[derive(Clone, Default)]
+pub(crate) struct Halt(Arc<AtomicBool>);
+
+/// Holds proposals back until it is dropped.
+struct Halted<'a>(&'a Halt);
+
+impl Halt {
+    /// Whether nothing may be proposed here now.
+    pub(crate) fn is_on(&self) -> bool {
+        self.0.load(Ordering::Acquire)
+    }
+
+    fn begin(&self) -> Halted<'_> {
+        self.0.store(true, Ordering::Release);
+        Halted(self)
+    }
+}
+
+impl Drop for Halted<'_> {
+    fn drop(&mut self) {
+        self.0.0.store(false, Ordering::Release);
+    }
+}
+
+impl Cluster {
+    /// Takes this node out of service, or puts it back. A node out of service is not ready, and
+    /// leads only if nobody else does; it goes on following and voting.
+    ///
+    /// # Errors
+    /// When it leads, and no other node takes over. Then it is still out of service, and hands
+    /// leadership over as soon as another node can take it.
+    #[compiled_here]
+    pub async fn drain(&self, drained: bool) -> Result<(), TransferError> {
+        self.inner.drained.store(drained, Ordering::Relaxed);
+        self.note_fitness();
+        if drained && self.status().role == Role::Leader && self.status().voters.len() > 1 {
+            match self.transfer(None).await {
+                // Another node was elected meanwhile.
+                Ok(_) | Err(TransferError::NotLeader(_)) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(())
+    }
+
+    /// Hands leadership to `heir`, or to the best of the voters that would lead, and waits until
+    /// that node leads.
+    ///
+    /// # Errors
+    /// When this node does not lead, or no other node takes over. In the second case this node
+    /// leads on.
+    #[compiled_here]
+    pub async fn transfer(&self, heir: Option<NodeId>) -> Result<NodeId, TransferError> {
+        // Only one hand-over at a time: each looks for the current leader again.
+        let _turn = self.inner.hand_over.lock().await;
+        if let Some(heir) = heir {
+            return self.hand_over(self.checked_heir(heir).await?).await;
+        }
+        let mut tried = BTreeSet::new();
+        let mut failure = None;
+        loop {
+            match self.best_heir(&tried).await {
+                Ok(heir) => match self.hand_over(heir).await {
+                    Err(error @ (TransferError::Hangs(_) | TransferError::NotTaken(_))) => {
+                        tried.insert(heir);
+                        failure = Some(error);
+                    }
+                    handed_over => return handed_over,
+                },
+                Err(TransferError::NoHeir) => return Err(failure.unwrap_or(TransferError::NoHeir)),
+                Err(error) => return Err(error),
+            }
+        }
+    }
+
+    /// Asks `heir` to stand for election, after it has shown that it writes the entries that it
+    /// gets.
+    async fn hand_over(&self, heir: NodeId) -> Result<NodeId, TransferError> {
+        self.check_that_it_writes(heir).await?;
+        let not_taken = TransferError::NotTaken(heir);
+        let raft = &self.inner.raft;
+        let metrics = self.leading()?;
+        let address = metrics.membership_config.membership().get_node(&heir);
+        let address = address.map(|node| node.addr.clone()).unwrap_or_default();
+        let mut peer = self.inner.network.peer(heir, &address).ok_or(not_taken.clone())?;
+        let _halted = self.inner.halt.begin();
+        // First, everything under way must be decided: entries that the heir does not have would be
+        // lost.
+        let wait = raft.wait(Some(self.inner.leader_timeout));
+        let settled = wait.metrics(
+            |metrics| metrics.last_log_index == metrics.last_applied.map(|last| last.index),
+            "nothing under way",
+        );
+        let settled = settled.await.map_err(|_| not_taken.clone())?;
+        let request =
+            TransferLeaderRequest::<TypeConfig>::new(settled.vote, heir, settled.last_applied);
+        let request = client::frame(&request).map_err(|_| not_taken.clone())?;
+        let asked =
+            TypeConfig::timeout(self.inner.leader_timeout, peer.transfer_leader(request)).await;
+        let answer = asked.ok().and_then(Result::ok);
+        let stands = answer.and_then(|answer| {
+            client::open::<TransferLeaderResponse<TypeConfig>>(answer.get_ref()).ok()
+        });
+        if !matches!(stands, Some(Ok(()))) {
+            return Err(not_taken);
+        }
+        // Taking over needs a few round trips. A node that has not done it in the time of two
+        // elections will not do it.
+        let me = self.inner.node_id;
+        let taken = wait.metrics(
+            |metrics| metrics.current_leader.is_some_and(|leader| leader != me),
+            "another leader",
+        );
+        taken.await.ok().and_then(|metrics| metrics.current_leader).ok_or(not_taken)
+    }
+
+    /// Writes an entry that changes nothing, and waits until `heir` has it on its disk. A node
+    /// whose disk hangs still reports that it is well.
+    async fn check_that_it_writes(&self, heir: NodeId) -> Result<(), TransferError> {
+        let raft = &self.inner.raft;
+        let nobody = ChangeMembers::AddVoterIds(BTreeSet::new());
+        let written = raft.change_membership(nobody, false);
+        let written = TypeConfig::timeout(self.inner.leader_timeout, written).await;
+        let last = match written {
+            Ok(Ok(written)) => Some(written.log_id.index),
+            // Another change is under way. Its entry serves the same purpose.
+            Ok(Err(_)) | Err(_) => self.leading()?.last_log_index,
+        };
+        let has_it = |metrics: &RaftMetrics<TypeConfig>| {
+            let matched = metrics.replication.as_ref().and_then(|all| all.get(&heir)?.as_ref());
+            matched.map(|matched| matched.index) >= last
+        };
+        let wait = raft.wait(Some(self.inner.leader_timeout));
+        match wait.metrics(has_it, "it has the entry").await {
+            Ok(_) => Ok(()),
+            Err(_) => Err(self.leading().err().unwrap_or(TransferError::Hangs(heir))),
+        }
+    }
+
+    /// `heir`, if it is a voter that would lead.
+    async fn checked_heir(&self, heir: NodeId) -> Result<NodeId, TransferError> {
+        let metrics = self.leading()?;
+        let membership = metrics.membership_config.membership();
+        if heir == self.inner.node_id || !membership.voter_ids().any(|id| id == heir) {
+            return Err(TransferError::NotVoter(heir));
+        }
+        if self.would_lead(heir).await { Ok(heir) } else { Err(TransferError::NotReady(heir)) }
+    }
+
+    /// Whether `id` says now that it would lead.
+    pub(crate) async fn would_lead(&self, id: NodeId) -> bool {
+        let metrics = self.inner.raft.metrics().borrow_watched().clone();
+        health_poll::would_lead(self, id, metrics.membership_config.membership()).await
+    }
+
+    /// The best of the other voters, except those in `tried`. A voter that has just got its vote,
+    /// or has just come back, gets a moment to say that it would lead. If the others are gone,
+    /// there is no such wait.
+    async fn best_heir(&self, tried: &BTreeSet<NodeId>) -> Result<NodeId, TransferError> {
+        let deadline = TypeConfig::now() + HEIR_TIMEOUT;
+        loop {
+            let metrics = self.leading()?;
+            // Their answers of a second ago may be outdated: one of them may have been drained
+            // since.
+            let asked = TypeConfig::now();
+            health_poll::ask_all(self, metrics.membership_config.membership()).await;
+            let mut heirs = heirs(self, &metrics).into_iter().map(|(_, heir)| heir);
+            let stands = |id: &NodeId| self.inner.survey.stands_since(*id, asked);
+            if let Some(heir) = heirs.find(|id| !tried.contains(id) && stands(id)) {
+                return Ok(heir);
+            }
+            let is_alone =
+                is_sole_voter(metrics.membership_config.membership(), self.inner.node_id)
+                    || !leader_quorum::is_heard(&metrics, self.inner.leader_timeout);
+            if is_alone || !tried.is_empty() || TypeConfig::now() >= deadline {
+                return Err(TransferError::NoHeir);
+            }
+            TypeConfig::sleep(HEIR_PAUSE).await;
+        }
+    }
+
+    /// openraft's metrics, if this node leads.
+    fn leading(&self) -> Result<RaftMetrics<TypeConfig>, TransferError> {
+        let metrics = self.inner.raft.metrics().borrow_watched().clone();
+        if let Err(fatal) = &metrics.running_state {
+            return Err(TransferError::Stopped(self.stop_reason(fatal)));
+        }
+        if metrics.current_leader == Some(self.inner.node_id) {
+            Ok(metrics)
+        } else {
+            Err(TransferError::NotLeader(metrics.current_leader))
+        }
+    }
+}
+
+/// The other voters that would lead, each with its priority, the best first: by priority, then by
+/// how much of the log they have.
+pub(crate) fn heirs(cluster: &Cluster, metrics: &RaftMetrics<TypeConfig>) -> Vec<(u8, NodeId)> {
+    let state = cluster.state();
+    let matched = |id: &NodeId| metrics.replication.as_ref().and_then(|all| all.get(id).cloned());
+    let priority = |id: NodeId| {
+        let node = state.nodes().get(id).filter(|node| node.removed.is_none() && node.votes)?;
+        Some((node.priority, id))
+    };
+    let voters = metrics.membership_config.membership().voter_ids();
+    let others = voters.filter(|id| *id != cluster.inner.node_id);
+    let standing = others.filter(|id| cluster.inner.survey.stands(*id));
+    let mut heirs: Vec<_> = standing.filter_map(priority).collect();
+    heirs.sort_by_key(|(priority, id)| std::cmp::Reverse((*priority, matched(id), *id)));
+    heirs
+}

@@ -1,0 +1,14 @@
+//! Which nodes are members, which one leads, and whether each is fit to serve.
+
+pub(crate) mod address_check;
+pub(crate) mod candidacy;
+pub(crate) mod discovery;
+pub(crate) mod health_poll;
+pub(crate) mod leader_contact;
+pub(crate) mod leader_quorum;
+pub(crate) mod leader_transfer;
+pub(crate) mod quorum_check;
+pub(crate) mod raft_membership;
+pub(crate) mod recovery;
+pub(crate) mod rollback_guard;
+pub(crate) mod split_brain;

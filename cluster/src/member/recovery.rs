@@ -1,0 +1,153 @@
+//! Lets one node go on after a majority was lost for good, and starts a cluster from a saved state.
+//!
+//! Both write entries that Raft itself could never agree on, into a store that no process has open.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::Path;
+
+use openraft::entry::RaftEntry as _;
+use openraft::{BasicNode, EntryPayload};
+use watchword_base::compiled_here;
+use watchword_core::command::Command;
+use watchword_core::time::Timestamp;
+use watchword_core::{Entry, State};
+
+use crate::history;
+use crate::log::block::log_id;
+use crate::log::encoded_command::Logged;
+use crate::log::medium::{Medium, Recovered, Request};
+use crate::log::snapshot::Shelf;
+use crate::member::split_brain::Apart;
+use crate::open::{create_store, failed, open_store};
+use crate::raft_types::{
+    LogId, Membership, NodeId, RaftEntry, SnapshotMeta, StoredMembership, Vote,
+};
+use crate::status::Member;
+use crate::storage::{self, OpenError};
+
+/// The content of the store of a node that will continue alone.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Remains {
+    /// Index and term of the last entry.
+    pub last: (u64, u64),
+    /// The voters.
+    pub voters: Vec<NodeId>,
+    /// All members but this node.
+    pub others: Vec<Member>,
+}
+
+/// Reads the store in `data_dir`. Changes nothing.
+///
+/// # Errors
+/// When there is no store, it is in use or damaged.
+#[compiled_here]
+pub async fn remains(data_dir: &Path, node_id: NodeId) -> Result<Remains, OpenError> {
+    let (disk, recovered) = open_store(data_dir, node_id).await?;
+    close(data_dir, disk).await?;
+    let last = recovered.last.ok_or_else(|| OpenError::Missing(data_dir.to_owned()))?;
+    let voters = recovered.effective_membership().map(|stored| stored.voter_ids().collect());
+    Ok(Remains {
+        last: (last.index, last.leader_id.term),
+        voters: voters.unwrap_or_default(),
+        others: others(&recovered, node_id),
+    })
+}
+
+/// All members but `me`, and where they are reached.
+fn others(recovered: &Recovered, me: NodeId) -> Vec<Member> {
+    let members = recovered.effective_membership().into_iter().flat_map(|stored| stored.nodes());
+    let others = members.filter(|(id, _)| **id != me);
+    others.map(|(id, node)| Member { id: *id, address: node.addr.clone() }).collect()
+}
+
+/// Makes `node_id` the only voter in its store, and removes all other nodes from the record, in one
+/// step. Entries that the lost majority has committed and this node does not have are lost. `now`
+/// is written down in case another node does the same.
+///
+/// # Errors
+/// As [`remains`], or when the store fails.
+#[compiled_here]
+pub async fn recover(data_dir: &Path, node_id: NodeId, now: Timestamp) -> Result<(), OpenError> {
+    let (disk, recovered) = open_store(data_dir, node_id).await?;
+    let apart = Apart::new(data_dir, now, others(&recovered, node_id));
+    let written = match apart.and_then(|apart| apart.write(data_dir)) {
+        Ok(()) => go_on_alone(&disk, &recovered, node_id).await,
+        Err(error) => Err(error),
+    };
+    close(data_dir, disk).await?;
+    written.map_err(failed(data_dir))
+}
+
+async fn go_on_alone(disk: &Medium, recovered: &Recovered, node_id: NodeId) -> io::Result<()> {
+    let last = recovered.last.ok_or_else(|| io::Error::other("the store holds nothing"))?;
+    let address = recovered
+        .effective_membership()
+        .and_then(|stored| stored.membership().get_node(&node_id))
+        .ok_or_else(|| io::Error::other("the store does not know this node as a member"))?;
+    // This is higher than every term that this node knows. The new epoch excludes nodes with later
+    // terms.
+    let voted = recovered.vote.map_or(0, |vote| vote.leader_id.term);
+    let term = voted.max(last.leader_id.term) + 1;
+    disk.call(|done| Request::Vote { vote: Vote::new(term, node_id), done }).await?;
+    // No other node has confirmed this node's clock, so the state's time stays as it is.
+    let command = Entry { time: Timestamp(0), command: Command::Recover { node: node_id } };
+    let entry =
+        |offset: u64, payload| RaftEntry::new(log_id(term, node_id, last.index + offset), payload);
+    let alone = Membership::from(BTreeMap::from([(node_id, address.clone())]));
+    let entries = vec![
+        entry(1, EntryPayload::Membership(alone)),
+        entry(2, EntryPayload::Normal(Logged::new(command).map_err(io::Error::other)?)),
+    ];
+    disk.append(entries).await
+}
+
+/// Creates a store that begins with `state`, as of log index `index`, with this node as the only
+/// voter.
+///
+/// The store is filled in another place, and moved when it holds everything. So a store in its
+/// place is always whole.
+///
+/// # Errors
+/// When there is a store already, or the file system fails.
+#[compiled_here]
+pub async fn create_from(
+    data_dir: &Path,
+    node_id: NodeId,
+    address: String,
+    index: u64,
+    state: &State,
+) -> Result<(), OpenError> {
+    let bytes = state.encode().map_err(|error| failed(data_dir)(io::Error::other(error)))?;
+    let _lock = storage::lock(data_dir)?;
+    let aside = storage::clear_aside(data_dir)?;
+    create_store(&aside, node_id, None).await?;
+    let (disk, _) = open_store(&aside, node_id).await?;
+    let written = begin_with(&disk, node_id, address, index, &bytes).await;
+    close(&aside, disk).await?;
+    let placed = written.and_then(|()| history::set_aside(data_dir));
+    placed.and_then(|()| storage::place(data_dir)).map_err(failed(data_dir))
+}
+
+async fn begin_with(
+    disk: &Medium,
+    node_id: NodeId,
+    address: String,
+    index: u64,
+    bytes: &[u8],
+) -> io::Result<()> {
+    let last: LogId = log_id(1, node_id, index.max(1));
+    let alone = Membership::from(BTreeMap::from([(node_id, BasicNode::new(address))]));
+    let meta = SnapshotMeta {
+        last_log_id: Some(last),
+        last_membership: StoredMembership::new(Some(last), alone),
+    };
+    disk.call(|done| Request::Vote { vote: Vote::new(1, node_id), done }).await?;
+    Shelf::new(disk.clone(), None).put(meta, bytes).await?;
+    disk.call(|done| Request::Purge { upto: last, done }).await
+}
+
+async fn close(data_dir: &Path, disk: Medium) -> Result<(), OpenError> {
+    let closed = disk.call(|done| Request::Close { done }).await;
+    closed.map_err(failed(data_dir))
+}

@@ -1,0 +1,324 @@
+//! Finds out whether two nodes have each continued alone, without the other.
+//!
+//! `recover` turns one survivor into a cluster of its own. If an administrator runs it on two nodes
+//! that cannot reach each other, there are two clusters, which accept the same passcode twice. So a
+//! node that has continued alone keeps a list of the nodes that `recover` has removed. It asks them
+//! whether they have continued alone, too: before it decides anything, and every few seconds
+//! afterwards. If two nodes have, one of them gives way: the one with the lower epoch, or, in the
+//! same epoch, the later one. It stops deciding, with all nodes that have joined it since.
+//!
+//! A node trusts only the answers from the addresses in its own record, not the claims of a caller.
+//! Otherwise somebody with the stolen key of a lost node could end the cluster.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use openraft::async_runtime::watch::WatchReceiver;
+use openraft::type_config::TypeConfigExt;
+use serde::{Deserialize, Serialize};
+use tonic::Code;
+use watchword_base::compiled_here;
+use watchword_core::State;
+use watchword_core::format::codec;
+use watchword_core::mutant::Mutant;
+use watchword_core::time::Timestamp;
+
+use crate::Cluster;
+use crate::member::health_poll::Report;
+use crate::member::rollback_guard::Promises;
+use crate::options::Options;
+use crate::peer::client::{self, Network, epoch_of};
+use crate::peer::service::REMOVED;
+use crate::peer::transport::Transport;
+use crate::raft_types::{NodeId, TypeConfig};
+use crate::status::{Member, Role};
+
+/// Name of the file that lists the nodes which `recover` has removed.
+const FILE: &str = "alone";
+/// Longest such file, in bytes.
+const FILE_BYTES_MAX: usize = 1024 * 1024;
+/// Pause between two rounds of requests.
+const PERIOD: Duration = Duration::from_secs(5);
+/// How long one node may take to answer.
+const TIMEOUT: Duration = Duration::from_secs(2);
+/// How long the first round waits until this node serves its peers.
+const SERVED_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The record that this node has continued alone, with the nodes that `recover` has removed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Apart {
+    /// When it began to continue alone.
+    pub(crate) since: Timestamp,
+    /// The removed nodes with their addresses.
+    pub(crate) without: Vec<(NodeId, String)>,
+}
+
+/// A node's answer to the question whether it still runs and decides.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GoesOn {
+    /// Its epoch.
+    pub epoch: u64,
+    /// Whether it can commit entries.
+    pub decides: bool,
+    /// When it began to continue alone, if it has.
+    pub alone_since: Option<Timestamp>,
+}
+
+/// A node that has answered.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Elsewhere {
+    /// Its id.
+    pub node: NodeId,
+    /// Its address.
+    pub address: String,
+    /// Its answer. An error if something answers there, but not as a node does.
+    pub answer: Result<GoesOn, String>,
+}
+
+impl Apart {
+    fn path(data_dir: &Path) -> PathBuf {
+        data_dir.join(FILE)
+    }
+
+    /// Makes the record with `others`, which are removed now, and with the nodes that are already
+    /// on the list.
+    ///
+    /// # Errors
+    /// When there is a list that cannot be read.
+    pub(crate) fn new(data_dir: &Path, since: Timestamp, others: Vec<Member>) -> io::Result<Self> {
+        let before = Self::written(data_dir)?.map(|before| before.without).unwrap_or_default();
+        let others = others.into_iter().map(|other| (other.id, other.address));
+        let mut without: Vec<_> = others.chain(before).collect();
+        without.sort_by_key(|(id, _)| *id);
+        without.dedup_by_key(|(id, _)| *id);
+        Ok(Self { since, without })
+    }
+
+    /// Reads the list from the file, if there is one. A file that cannot be read is an error,
+    /// because without the list two clusters could continue.
+    fn written(data_dir: &Path) -> io::Result<Option<Self>> {
+        match std::fs::read(Self::path(data_dir)) {
+            Ok(bytes) => {
+                codec::decode::<Self, FILE_BYTES_MAX>(&bytes).map(Some).map_err(io::Error::other)
+            }
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Writes the list durably, before the nodes are removed.
+    pub(crate) fn write(&self, data_dir: &Path) -> io::Result<()> {
+        let bytes = codec::encode(self).map_err(io::Error::other)?;
+        let mut file = File::create(Self::path(data_dir))?;
+        file.write_all(&bytes)?;
+        file.sync_all()?;
+        File::open(data_dir)?.sync_all()
+    }
+
+    /// Reads the list from the file, if these nodes are removed in `state`. Otherwise a `recover`
+    /// was interrupted before it removed them. Then this deletes the file, because it would seem
+    /// true as soon as an administrator removes those nodes.
+    ///
+    /// # Errors
+    /// When the file cannot be read.
+    pub(crate) fn read(data_dir: &Path, state: &State) -> io::Result<Option<Self>> {
+        let Some(apart) = Self::written(data_dir)? else { return Ok(None) };
+        let is_removed = |(node, _): &(NodeId, String)| state.nodes().is_removed(*node);
+        let is_true = apart.without.iter().all(is_removed);
+        if !is_true && let Err(error) = std::fs::remove_file(Self::path(data_dir)) {
+            tracing::warn!(%error, "what a `recover` has left that was cut off cannot be removed");
+        }
+        Ok((is_true && !apart.without.is_empty()).then_some(apart))
+    }
+
+    /// Whether `me` gives way to `other`, which has continued alone, too.
+    fn gives_way(&self, me: (u64, NodeId), node: NodeId, other: &GoesOn) -> bool {
+        let rank =
+            |epoch: u64, since: Timestamp, node: NodeId| (epoch, Reverse(since), Reverse(node));
+        let (epoch, id) = me;
+        let is_before = |since| rank(other.epoch, since, node) > rank(epoch, self.since, id);
+        other.decides && other.alone_since.is_some_and(is_before)
+    }
+}
+
+impl Cluster {
+    /// Returns the answer of this node.
+    pub(crate) fn goes_on(&self) -> GoesOn {
+        let status = self.status();
+        GoesOn {
+            epoch: self.inner.network.epoch(),
+            decides: status.role != Role::Stopped && status.in_contact,
+            alone_since: self.inner.apart.as_ref().map(|apart| apart.since),
+        }
+    }
+
+    /// Whether this node has continued without `node`.
+    pub(crate) fn went_on_without(&self, node: NodeId) -> bool {
+        let apart = self.inner.apart.as_ref();
+        apart.is_some_and(|apart| apart.without.iter().any(|(id, _)| *id == node))
+    }
+
+    /// Asks the removed nodes whether one of them has continued alone, too. If so, and if
+    /// [`gives_way`](Apart::gives_way) says so, this node stops deciding. With `first`, the others
+    /// ask back before they answer.
+    pub(crate) async fn look_for_rivals(&self, first: bool) {
+        let (Some(apart), Some(transport)) = (&self.inner.apart, &self.inner.transport) else {
+            return;
+        };
+        if Mutant::GoOnApart.is_active() || self.inner.network.is_fenced() {
+            return;
+        }
+        let searched = self.inner.searched.load_full();
+        let others =
+            apart.without.iter().map(|(id, address)| Member { id: *id, address: address.clone() });
+        let others: Vec<_> = others.collect();
+        let network = &self.inner.network;
+        let found = ask_all(network, transport, &others, &searched, first).await;
+        let me = (network.epoch(), self.inner.node_id);
+        for Elsewhere { node, address, answer } in found {
+            let Ok(other) = answer else { continue };
+            if apart.gives_way(me, node, &other) {
+                network.give_way();
+                tracing::error!(
+                    address,
+                    "node {node} went on alone before this one did, and this one gives way; empty its data \
+                     directory and let it join"
+                );
+                return;
+            }
+            if other.decides && other.alone_since.is_some() {
+                tracing::warn!(
+                    node,
+                    address,
+                    "it went on alone as well, and gives way to this node"
+                );
+            }
+        }
+    }
+}
+
+/// Asks once, before this node decides anything. This first waits until the node serves its peers,
+/// so that one of two nodes that start at the same moment finds the other.
+pub(crate) async fn settle(cluster: &Cluster) {
+    if cluster.inner.apart.is_some() && cluster.inner.transport.is_some() {
+        drop(TypeConfig::timeout(SERVED_TIMEOUT, cluster.inner.served.notified()).await);
+        cluster.look_for_rivals(true).await;
+    }
+}
+
+/// Asks again and again while the replica runs.
+pub(crate) async fn keep(cluster: Cluster) {
+    while cluster.inner.raft.metrics().borrow_watched().running_state.is_ok() {
+        TypeConfig::sleep(PERIOD).await;
+        cluster.look_for_rivals(false).await;
+    }
+}
+
+/// Asks `others`, which `recover` would remove, whether they run and decide anything. Returns only
+/// those that answer.
+#[compiled_here]
+pub async fn who_goes_on(
+    options: &Options,
+    others: &[Member],
+    searched: &[String],
+) -> Vec<Elsewhere> {
+    let network = Network::new(options, options.epoch, Promises::new(BTreeMap::new()));
+    match &options.transport {
+        Some(transport) => ask_all(&network, transport, others, searched, false).await,
+        None => Vec::new(),
+    }
+}
+
+async fn ask_all(
+    network: &Network,
+    transport: &Transport,
+    others: &[Member],
+    searched: &[String],
+    first: bool,
+) -> Vec<Elsewhere> {
+    let recorded = others.iter().map(|other| (Some(other.id), &*other.address));
+    let places = recorded.chain(searched.iter().map(|address| (None, &**address)));
+    let asked = places.map(async |(expected, address)| {
+        let asking = ask(network, transport, others, (expected, address), first);
+        TypeConfig::timeout(TIMEOUT, asking).await.ok().flatten()
+    });
+    let answers: Vec<_> = asked.collect::<FuturesUnordered<_>>().collect().await;
+    let mut found: Vec<_> = answers.into_iter().flatten().collect();
+    found.sort_by_key(|one| (one.node, one.answer.is_err()));
+    found.dedup_by_key(|one| one.node);
+    found
+}
+
+/// Asks the node that answers at `address`. `expected` is the node that the record has there.
+async fn ask(
+    network: &Network,
+    transport: &Transport,
+    others: &[Member],
+    (expected, address): (Option<NodeId>, &str),
+    first: bool,
+) -> Option<Elsewhere> {
+    let found = |node, answer| Elsewhere { node, address: address.to_owned(), answer };
+    let node = match transport.identify(address).await {
+        Ok(node) => others.iter().any(|other| other.id == node).then_some(node)?,
+        // Something answers there, but one side does not accept the other's certificate.
+        Err(error) if error.kind() == io::ErrorKind::InvalidData => {
+            return Some(found(expected?, Err(error.to_string())));
+        }
+        Err(_) => return None,
+    };
+    let mut peer = network.visit(node, address)?;
+    let answer = match peer.goes_on(client::frame(&first).ok()?).await {
+        Ok(answer) => client::open::<GoesOn>(answer.get_ref()),
+        Err(status) if status.code() == Code::Unimplemented => {
+            let report = peer.survey(client::frame(&()).ok()?).await;
+            report.and_then(|report| client::open::<Report>(report.get_ref())).map(|report| {
+                GoesOn { epoch: network.epoch(), decides: report.stands, alone_since: None }
+            })
+        }
+        Err(status) => Err(status),
+    };
+    let answer = answer.or_else(|status| match epoch_of(status.metadata()) {
+        // The answer is that the asking node was removed.
+        Some(epoch) if status.message() == REMOVED => {
+            Ok(GoesOn { epoch, decides: true, alone_since: None })
+        }
+        _ => Err(status.message().to_owned()),
+    });
+    Some(found(node, answer))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn of_two_exactly_one_gives_way() {
+        let goes_on =
+            |epoch, since| GoesOn { epoch, decides: true, alone_since: Some(Timestamp(since)) };
+        let apart = |since| Apart { since: Timestamp(since), without: Vec::new() };
+        // Epoch and time of node 1, the same of node 2, and who gives way.
+        for (first, second, loser) in [
+            ((1, 10), (1, 20), 2),
+            ((1, 20), (1, 10), 1),
+            ((1, 10), (1, 10), 2),
+            ((1, 10), (2, 20), 1),
+            ((3, 20), (2, 10), 2),
+        ] {
+            let yields = |mine: (u64, u64), id, other: (u64, u64), node| {
+                apart(mine.1).gives_way((mine.0, id), node, &goes_on(other.0, other.1))
+            };
+            let ways = [yields(first, 1, second, 2), yields(second, 2, first, 1)];
+            assert_eq!(ways, [loser == 1, loser == 2], "{first:?} {second:?}");
+        }
+        let ended = GoesOn { decides: false, ..goes_on(9, 1) };
+        assert!(!apart(10).gives_way((1, 1), 2, &ended));
+        let survivor = GoesOn { alone_since: None, ..goes_on(1, 1) };
+        assert!(!apart(10).gives_way((1, 1), 2, &survivor), "it is told of the later epoch");
+    }
+}

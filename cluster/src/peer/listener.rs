@@ -1,0 +1,275 @@
+//! The peer port: lets in nodes of the cluster, and callers with a join token.
+
+use std::fmt;
+use std::io;
+use std::net::{IpAddr, SocketAddr};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use openraft::alias::JoinHandleOf;
+use openraft::type_config::TypeConfigExt;
+use rustls::client::danger::HandshakeSignatureValid;
+use rustls::pki_types::{CertificateDer, UnixTime};
+use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
+use rustls::{DigitallySignedStruct, DistinguishedName, SignatureScheme};
+use tokio::sync::mpsc;
+use tokio_rustls::{TlsAcceptor, server};
+use tonic::transport::server::Connected;
+use watchword_core::id::{ClusterId, TokenId};
+use webpki::EndEntityCert;
+
+use crate::Cluster;
+use crate::peer::cert_verifier::whatever_the_date;
+use crate::peer::socket::{BoxedStream, Listener};
+use crate::peer::transport::{Bearer, Caller, ConnectionMark, Transport, named_node};
+use crate::raft_types::{Instant, TypeConfig};
+use watchword_base::connection_limit::Visitors;
+
+/// Handshakes under way at once: for one more, the oldest has to make room.
+const HANDSHAKES_MAX: usize = 64;
+/// How long a handshake may take.
+const HANDSHAKE: Duration = Duration::from_secs(5);
+/// Connections that wait to be served.
+const ACCEPTED_MAX: usize = 16;
+
+/// Accepts connections from `listener` until the receiver that this returns is dropped. Then the
+/// task ends at once, and the listener is closed.
+pub(crate) fn receive(
+    transport: Transport,
+    cluster: Cluster,
+    listener: impl Listener,
+) -> (mpsc::Receiver<io::Result<PeerStream>>, JoinHandleOf<TypeConfig, ()>) {
+    let (accepted, streams) = mpsc::channel(ACCEPTED_MAX);
+    (streams, TypeConfig::spawn(accept(transport, cluster, listener, accepted)))
+}
+
+async fn accept(
+    transport: Transport,
+    cluster: Cluster,
+    mut listener: impl Listener,
+    accepted: mpsc::Sender<io::Result<PeerStream>>,
+) {
+    let visitors = Arc::new(Visitors::at_most(HANDSHAKES_MAX));
+    let strangers = Arc::new(Strangers::default());
+    loop {
+        let (stream, source) = tokio::select! {
+            () = accepted.closed() => return,
+            next = listener.accept() => match next {
+                Ok(next) => next,
+                Err(error) => {
+                    tracing::warn!(%error, "cannot accept a connection from a peer");
+                    TypeConfig::sleep(Duration::from_millis(100)).await;
+                    continue;
+                }
+            },
+        };
+        let (transport, cluster, accepted) = (transport.clone(), cluster.clone(), accepted.clone());
+        let strangers = strangers.clone();
+        let Some(visit) = visitors.enter(source.ip()) else {
+            strangers.report(source, &too_many());
+            continue;
+        };
+        drop(TypeConfig::spawn(async move {
+            let handshake =
+                TypeConfig::timeout(HANDSHAKE, shake(&transport, &cluster, stream, source.ip()));
+            let shaken = tokio::select! {
+                shaken = handshake => shaken.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())),
+                () = visit.shown_out() => Err(too_many()),
+            };
+            drop(visit);
+            match shaken {
+                Ok(stream) => drop(accepted.send(Ok(stream)).await),
+                Err(error) => strangers.report(source, &error),
+            }
+        }));
+    }
+}
+
+fn too_many() -> io::Error {
+    io::Error::other("too many handshakes at once")
+}
+
+async fn shake(
+    transport: &Transport,
+    cluster: &Cluster,
+    stream: BoxedStream,
+    source: IpAddr,
+) -> io::Result<PeerStream> {
+    let doorman = Arc::new(Doorman {
+        members: transport.members(),
+        cluster: cluster.clone(),
+        id: transport.cluster(),
+    });
+    let config = transport.server(doorman.clone()).map_err(io::Error::other)?;
+    let stream = TlsAcceptor::from(Arc::new(config)).accept(stream).await?;
+    let tls = stream.get_ref().1;
+    let mark = ConnectionMark::of(tls).map_err(io::Error::other)?;
+    let shown = tls.peer_certificates().and_then(|chain| chain.first());
+    let caller = shown
+        .and_then(|shown| doorman.caller(shown, mark, source))
+        .ok_or_else(|| io::Error::other("the certificate is neither a node's nor a token's"))?;
+    Ok(PeerStream { stream, caller })
+}
+
+/// Lets in callers that have a certificate of the cluster, or hold a join token. The admission says
+/// why an expired token is refused.
+struct Doorman {
+    members: Arc<dyn ClientCertVerifier>,
+    cluster: Cluster,
+    id: ClusterId,
+}
+
+impl fmt::Debug for Doorman {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Doorman").finish_non_exhaustive()
+    }
+}
+
+impl Doorman {
+    /// Returns the caller with this `certificate`, after the handshake of a connection.
+    fn caller(
+        &self,
+        certificate: &CertificateDer<'_>,
+        connection: ConnectionMark,
+        source: IpAddr,
+    ) -> Option<Caller> {
+        let now = UnixTime::since_unix_epoch(Duration::from_millis((self.cluster.inner.clock)().0));
+        // The names in a certificate count only if our authority has signed it.
+        if self.is_by_authority(certificate, &[], now).is_ok() {
+            let certificate = EndEntityCert::try_from(certificate).ok()?;
+            let node = certificate.valid_dns_names().find_map(|name| named_node(self.id, name))?;
+            return Some(Caller::Node(node));
+        }
+        let token = self.token(certificate)?;
+        Some(Caller::Token(Bearer { token, connection, source }))
+    }
+
+    /// Whether our authority has signed `certificate`.
+    fn is_by_authority(
+        &self,
+        certificate: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        now: UnixTime,
+    ) -> Result<ClientCertVerified, rustls::Error> {
+        whatever_the_date(now, |time| {
+            self.members.verify_client_cert(certificate, intermediates, time)
+        })
+    }
+
+    /// The join token that has the key in `certificate`. It does not matter who signed the
+    /// certificate: the handshake proves that the caller holds the key.
+    fn token(&self, certificate: &CertificateDer<'_>) -> Option<TokenId> {
+        let certificate = EndEntityCert::try_from(certificate).ok()?;
+        let key = certificate.subject_public_key_info();
+        self.cluster.look(|state| state.nodes().token_of(&key).map(|(id, _)| id))
+    }
+}
+
+impl ClientCertVerifier for Doorman {
+    fn root_hint_subjects(&self) -> &[DistinguishedName] {
+        &[]
+    }
+
+    fn verify_client_cert(
+        &self,
+        certificate: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        now: UnixTime,
+    ) -> Result<ClientCertVerified, rustls::Error> {
+        match self.is_by_authority(certificate, intermediates, now) {
+            Err(_) if self.token(certificate).is_some() => Ok(ClientCertVerified::assertion()),
+            verified => verified,
+        }
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        self.members.verify_tls12_signature(message, certificate, signature)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        self.members.verify_tls13_signature(message, certificate, signature)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.members.supported_verify_schemes()
+    }
+}
+
+/// A connection whose other end has proved who it is.
+pub(crate) struct PeerStream {
+    stream: server::TlsStream<BoxedStream>,
+    caller: Caller,
+}
+
+impl Connected for PeerStream {
+    type ConnectInfo = Caller;
+
+    fn connect_info(&self) -> Caller {
+        self.caller
+    }
+}
+
+impl tokio::io::AsyncRead for PeerStream {
+    fn poll_read(
+        self: std::pin::Pin<&mut Self>,
+        cx: &mut std::task::Context<'_>,
+        buffer: &mut tokio::io::ReadBuf<'_>,
+    ) -> std::task::Poll<io::Result<()>> {
+        std::pin::Pin::new(&mut self.get_mut().stream).poll_read(cx, buffer)
+    }
+}
+
+impl tokio::io::AsyncWrite for PeerStream {
+    fn poll_write(
+        self: std::pin::Pin<&mut Self>,
+        cx: &mut std::task::Context<'_>,
+        bytes: &[u8],
+    ) -> std::task::Poll<io::Result<usize>> {
+        std::pin::Pin::new(&mut self.get_mut().stream).poll_write(cx, bytes)
+    }
+
+    fn poll_flush(
+        self: std::pin::Pin<&mut Self>,
+        cx: &mut std::task::Context<'_>,
+    ) -> std::task::Poll<io::Result<()>> {
+        std::pin::Pin::new(&mut self.get_mut().stream).poll_flush(cx)
+    }
+
+    fn poll_shutdown(
+        self: std::pin::Pin<&mut Self>,
+        cx: &mut std::task::Context<'_>,
+    ) -> std::task::Poll<io::Result<()>> {
+        std::pin::Pin::new(&mut self.get_mut().stream).poll_shutdown(cx)
+    }
+}
+
+/// Logs callers that are turned away, once a second at most: anybody can call.
+#[derive(Default)]
+struct Strangers {
+    last: Mutex<Option<(Instant, u64)>>,
+}
+
+impl Strangers {
+    fn report(&self, source: SocketAddr, error: &io::Error) {
+        let now = TypeConfig::now();
+        let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        match &mut *last {
+            Some((told, suppressed)) if now < *told + Duration::from_secs(1) => *suppressed += 1,
+            last => {
+                let suppressed = last.map_or(0, |(_, suppressed)| suppressed);
+                *last = Some((now, 0));
+                tracing::warn!(%source, %error, suppressed, "turned away at the peer port");
+            }
+        }
+    }
+}

@@ -1,0 +1,12 @@
+//! Connections and calls between nodes.
+
+pub(crate) mod cert_verifier;
+pub(crate) mod client;
+pub(crate) mod key_distribution;
+pub(crate) mod listener;
+pub(crate) mod member_tls;
+pub(crate) mod message;
+pub(crate) mod remote_management;
+pub(crate) mod service;
+pub mod socket;
+pub(crate) mod transport;

@@ -1,0 +1,61 @@
+//! Asks another member to do something that concerns it alone.
+//!
+//! This module does not know what that is. The node that asks has checked who wants it.
+
+use std::time::Duration;
+
+use openraft::type_config::TypeConfigExt;
+use tonic::Code;
+use watchword_base::compiled_here;
+use watchword_proto::Frame;
+
+use crate::Cluster;
+use crate::raft_types::{NodeId, TypeConfig};
+
+/// How long the member may take. It may have to hand the leadership over first.
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Why another member has not done what it was asked for.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum AskError {
+    /// There is no such member.
+    #[error("there is no node {0}")]
+    Unknown(NodeId),
+    /// It does not answer.
+    #[error("node {node} does not answer: {reason}")]
+    Silent {
+        /// The node.
+        node: NodeId,
+        /// The reason.
+        reason: String,
+    },
+    /// Its release does not know such requests.
+    #[error("node {0} runs an older release; ask it on its own host")]
+    Old(NodeId),
+}
+
+impl Cluster {
+    /// Asks `node`. The meaning of request and answer is the caller's.
+    ///
+    /// # Errors
+    /// When it does not answer.
+    #[compiled_here]
+    pub async fn ask_member(&self, node: NodeId, request: Vec<u8>) -> Result<Vec<u8>, AskError> {
+        let known = |state: &watchword_core::State| {
+            let one = state.nodes().get(node).filter(|one| one.removed.is_none())?;
+            Some(one.address.to_string())
+        };
+        let address = self.look(known).ok_or(AskError::Unknown(node))?;
+        let silent = |reason: String| AskError::Silent { node, reason };
+        let Some(mut peer) = self.inner.network.manager(node, &address) else {
+            return Err(silent("this node has no connections".to_owned()));
+        };
+        let request = Frame { data: request.into(), ..Frame::default() };
+        match TypeConfig::timeout(TIMEOUT, peer.ask(request)).await {
+            Ok(Ok(answer)) => Ok(answer.into_inner().data.to_vec()),
+            Ok(Err(status)) if status.code() == Code::Unimplemented => Err(AskError::Old(node)),
+            Ok(Err(status)) => Err(silent(status.message().to_owned())),
+            Err(_) => Err(silent("it takes too long".to_owned())),
+        }
+    }
+}

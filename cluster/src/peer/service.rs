@@ -1,0 +1,272 @@
+//! The calls that this node answers for its peers.
+//!
+//! The transport has checked who makes each call. A removed node gets only the answer that it was
+//! removed, but not before it is out of the membership: until then the cluster may need its vote to
+//! remove it. If a node knows of a later epoch than its own, it serves no other node: two nodes
+//! that were left behind must not continue to decide with each other.
+
+use std::pin::Pin;
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, OnceLock};
+
+use futures::{Stream, StreamExt};
+use openraft::raft::{SnapshotResponse, TransferLeaderRequest, VoteRequest};
+use tonic::{Request, Response, Status, Streaming};
+use watchword_core::history::Digest;
+use watchword_proto::Frame;
+use watchword_proto::peer_server::Peer;
+
+use crate::Cluster;
+use crate::blocking::off_thread;
+use crate::log::snapshot::SnapshotData;
+use crate::member::leader_contact::Contact;
+use crate::member::rollback_guard;
+use crate::peer::client::{self, Append, frame, open};
+use crate::peer::transport::Caller;
+use crate::raft_types::{NodeId, Snapshot, SnapshotMeta, TypeConfig, Vote};
+
+/// Longest snapshot that is taken in, in bytes.
+const SNAPSHOT_BYTES_MAX: u64 = 8 * 1024 * 1024 * 1024;
+
+/// The service on this node's replica.
+pub(crate) struct PeerService(pub(crate) Cluster);
+
+/// The answer to a node that was removed.
+pub(crate) const REMOVED: &str = "this node was removed from the cluster";
+
+/// The same, with what its operator can do.
+pub(crate) const REMOVED_FOR_GOOD: &str =
+    "this node was removed from the cluster; empty its data directory to join again";
+
+/// The answer of a node whose store is older than what it has acknowledged.
+const OUTDATED: &str = "the data of this node is outdated";
+
+impl PeerService {
+    /// The member that calls.
+    fn member<T>(&self, request: &Request<T>) -> Result<NodeId, Status> {
+        let Some(&Caller::Node(node)) = request.extensions().get::<Caller>() else {
+            return Err(Status::permission_denied("for members only"));
+        };
+        let theirs = client::epoch_of(request.metadata())
+            .ok_or_else(|| Status::invalid_argument("the epoch is missing"))?;
+        self.admit(node, theirs)?;
+        if !self.0.keeps(node, rollback_guard::reminded(request.metadata())) {
+            return Err(Status::failed_precondition(OUTDATED));
+        }
+        Ok(node)
+    }
+
+    /// Whether this node may vote yet: a vote that it has forgotten would be a second one in the
+    /// same term.
+    fn knows_its_votes(&self) -> Result<(), Status> {
+        if self.0.inner.survey.is_acquainted() {
+            return Ok(());
+        }
+        Err(Status::unavailable("it has just started and asks what it has promised"))
+    }
+
+    /// Whether `node`, which is in epoch `theirs`, is served.
+    fn admit(&self, node: NodeId, theirs: u64) -> Result<(), Status> {
+        let inner = &self.0.inner;
+        if inner.stopping.load(Ordering::Relaxed) {
+            return Err(Status::failed_precondition("this node is stopping"));
+        }
+        if inner.network.forgotten().is_some() {
+            return Err(Status::failed_precondition(OUTDATED));
+        }
+        // This comes first: a node that this one knows to be removed may have lost its key, so its
+        // epoch does not count.
+        if self.has_left(node) {
+            return Err(inner.network.refusal());
+        }
+        if theirs > inner.network.epoch() {
+            // It is this node that was removed.
+            inner.network.note_epoch(theirs);
+            return Err(Status::failed_precondition(REMOVED));
+        }
+        if inner.network.is_fenced() || theirs < inner.network.epoch() {
+            return Err(inner.network.refusal());
+        }
+        Ok(())
+    }
+
+    /// Whether `node` was removed and is out of the membership.
+    fn has_left(&self, node: NodeId) -> bool {
+        self.0.look(|state| state.nodes().is_removed(node)) && !self.0.is_member(node)
+    }
+}
+
+impl Append {
+    /// Notes what the message says of its sender.
+    fn note(&self, leader: NodeId, contact: &Contact) {
+        let committed = self.request.leader_commit.map_or(0, |id| id.index);
+        contact.note(leader, committed, self.has_quorum);
+    }
+}
+
+fn stopped(error: impl ToString) -> Status {
+    Status::unavailable(error.to_string())
+}
+
+#[tonic::async_trait]
+impl Peer for PeerService {
+    type AppendStream = Pin<Box<dyn Stream<Item = Result<Frame, Status>> + Send>>;
+
+    async fn append(
+        &self,
+        request: Request<Streaming<Frame>>,
+    ) -> Result<Response<Self::AppendStream>, Status> {
+        let node = self.member(&request)?;
+        // A stream gives errors for ever after its first one: it must end there.
+        let service = Self(self.0.clone());
+        let epoch = self.0.inner.network.epoch();
+        // All requests of a stream are made under one vote.
+        let vote = Arc::new(OnceLock::new());
+        let asked = vote.clone();
+        let requests = request.into_inner().scan((), move |(), next| {
+            let admitted = service.admit(node, epoch);
+            let append = admitted.and(next).and_then(|frame| open::<Append>(&frame));
+            match &append {
+                Ok(append) => {
+                    asked.get_or_init(|| append.request.vote);
+                    append.note(node, &service.0.inner.contact);
+                }
+                Err(error) => tracing::debug!(node, %error, "a stream of entries ended"),
+            }
+            futures::future::ready(append.ok().map(|append| append.request))
+        });
+        let answers = self.0.inner.raft.stream_append(Box::pin(requests));
+        let cluster = self.0.clone();
+        let answers = answers.map(move |answer| {
+            let answer = answer.map_err(stopped)?;
+            if let (Ok(last), Some(vote)) = (&answer, vote.get()) {
+                cluster.inner.given.note(node, *vote, *last);
+            }
+            frame(&answer)
+        });
+        Ok(Response::new(Box::pin(answers)))
+    }
+
+    async fn append_one(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
+        let node = self.member(&request)?;
+        let append = open::<Append>(request.get_ref())?;
+        append.note(node, &self.0.inner.contact);
+        let answer = self.0.inner.raft.append_entries(append.request).await.map_err(stopped)?;
+        frame(&answer).map(Response::new)
+    }
+
+    async fn vote(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
+        let node = self.member(&request)?;
+        let request = open::<VoteRequest<TypeConfig>>(request.get_ref())?;
+        self.knows_its_votes()?;
+        let vote = request.vote;
+        let answer = self.0.inner.raft.vote(request).await.map_err(stopped)?;
+        if answer.vote_granted {
+            self.0.inner.given.note(node, vote, None);
+        }
+        frame(&answer).map(Response::new)
+    }
+
+    async fn pre_vote(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
+        self.member(&request)?;
+        let request = open::<VoteRequest<TypeConfig>>(request.get_ref())?;
+        self.knows_its_votes()?;
+        let answer = self.0.inner.raft.pre_vote(request).await.map_err(stopped)?;
+        frame(&answer).map(Response::new)
+    }
+
+    async fn transfer_leader(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
+        self.member(&request)?;
+        let request = open::<TransferLeaderRequest<TypeConfig>>(request.get_ref())?;
+        let answer = self.0.inner.raft.handle_transfer_leader(request).await.map_err(stopped)?;
+        frame(&answer).map(Response::new)
+    }
+
+    async fn snapshot(
+        &self,
+        request: Request<Streaming<Frame>>,
+    ) -> Result<Response<Frame>, Status> {
+        self.member(&request)?;
+        let mut pieces = request.into_inner();
+        let first = pieces.message().await?;
+        let first = first.ok_or_else(|| Status::invalid_argument("the description is missing"))?;
+        let (vote, meta, length) = open::<(Vote, SnapshotMeta, u64)>(&first)?;
+        if length > SNAPSHOT_BYTES_MAX {
+            return Err(Status::invalid_argument("the snapshot is too long"));
+        }
+        // Memory grows with the bytes that arrive, not with the length that was announced.
+        let mut bytes = Vec::new();
+        while let Some(piece) = pieces.message().await? {
+            bytes.extend_from_slice(&piece.data);
+            if bytes.len() as u64 > length {
+                return Err(Status::invalid_argument("the snapshot is longer than announced"));
+            }
+        }
+        if bytes.len() as u64 != length {
+            return Err(Status::invalid_argument("the snapshot is shorter than announced"));
+        }
+        let snapshot = Snapshot { meta, snapshot: SnapshotData::Received(Arc::from(bytes)) };
+        let answer: SnapshotResponse<TypeConfig> =
+            self.0.inner.raft.install_full_snapshot(vote, snapshot).await.map_err(stopped)?;
+        frame(&answer).map(Response::new)
+    }
+
+    async fn propose(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
+        self.member(&request)?;
+        let entries = open(request.get_ref())?;
+        frame(&self.0.propose_forwarded(entries).await).map(Response::new)
+    }
+
+    async fn read_index(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
+        self.member(&request)?;
+        frame(&self.0.read_index().await).map(Response::new)
+    }
+
+    async fn survey(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
+        let node = self.member(&request)?;
+        let mut answer = Response::new(self.0.answer_to(node)?);
+        let reminder = self.0.inner.network.promises().reminder(node);
+        rollback_guard::remind(answer.metadata_mut(), reminder);
+        Ok(answer)
+    }
+
+    async fn try_address(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
+        self.member(&request)?;
+        let (node, address) = open::<(NodeId, String)>(request.get_ref())?;
+        frame(&self.0.reach(node, &address).await).map(Response::new)
+    }
+
+    async fn goes_on(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
+        let Some(&Caller::Node(node)) = request.extensions().get::<Caller>() else {
+            return Err(Status::permission_denied("for nodes only"));
+        };
+        if let Some(theirs) = client::epoch_of(request.metadata()) {
+            // If this node was left behind, `admit` records that. The answer is the same.
+            drop(self.admit(node, theirs));
+        }
+        if open::<bool>(request.get_ref())? && self.0.went_on_without(node) {
+            self.0.look_for_rivals(false).await;
+        }
+        frame(&self.0.goes_on()).map(Response::new)
+    }
+
+    async fn history(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
+        self.member(&request)?;
+        let piece = self.0.history_from(open(request.get_ref())?).await.map_err(stopped)?;
+        frame(&piece).map(Response::new)
+    }
+
+    async fn sign_history(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
+        self.member(&request)?;
+        let (records, digest) = open::<(u64, Digest)>(request.get_ref())?;
+        frame(&self.0.sign_history(records, digest).await).map(Response::new)
+    }
+
+    async fn hold_key(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
+        self.member(&request)?;
+        let (keep, key) = (self.0.inner.keep_key.clone(), request.into_inner().data);
+        let kept = off_thread(move || keep(&key)).await.map_err(stopped)?;
+        kept.map_err(Status::failed_precondition)?;
+        frame(&()).map(Response::new)
+    }
+}

@@ -1,0 +1,194 @@
+//! Whether this node knows the time.
+//!
+//! A node compares all wall clocks with its own steady clock. So its knowledge of the others'
+//! clocks stays right when its own wall clock jumps, and it notices the jump at once. If a machine
+//! is suspended, both of its clocks stop; the node notices that in the first round afterwards.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use arc_swap::ArcSwapOption;
+use openraft::Instant as _;
+use openraft::type_config::TypeConfigExt;
+use watchword_core::State;
+use watchword_core::mutant::Mutant;
+use watchword_core::time::Timestamp;
+
+use crate::options::Clock;
+use crate::raft_types::{Instant, TypeConfig};
+use crate::time::clock_sanity::{Belief, advice};
+
+/// Uses this node's clock as long as the clocks of a majority confirm it, and the time that was
+/// known before.
+pub(crate) struct Timekeeper {
+    clock: Clock,
+    since: Instant,
+    /// The time that a quorum has told it last. Nothing before the first time.
+    told: ArcSwapOption<Told>,
+    /// Whether a quorum has told it times on which no majority agrees.
+    is_disputed: AtomicBool,
+    belief: Belief,
+}
+
+/// The facts from the state with which clocks are compared.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Recorded {
+    /// Greatest error of a clock, in milliseconds.
+    pub(crate) limit_ms: i64,
+    /// The time stamp of the latest entry, if there is one.
+    pub(crate) latest: Option<Timestamp>,
+    /// Whether the state's time can be put back if it lies ahead. If not, there is nothing to ask
+    /// an administrator.
+    pub(crate) can_go_back: bool,
+}
+
+impl Recorded {
+    /// Reads them from `state`.
+    pub(crate) fn of(state: &State) -> Self {
+        let limit_ms = state.settings().clock_error_seconds_max() * 1000;
+        Self {
+            limit_ms: i64::try_from(limit_ms).unwrap_or(i64::MAX),
+            latest: Some(state.time()).filter(|time| time.0 != 0),
+            can_go_back: state.is_exact(),
+        }
+    }
+}
+
+/// The time as a majority has told it.
+#[derive(Clone, Copy)]
+struct Told {
+    /// How far the voters' median is from this node's steady clock, in milliseconds.
+    distance_ms: i64,
+    /// Greatest error of a clock, in milliseconds.
+    limit_ms: i64,
+    /// How much later it is than the latest entry, if this node doubts it for that reason.
+    leap_ms: Option<i64>,
+}
+
+impl Timekeeper {
+    /// Makes a timekeeper that does not know the time yet.
+    pub(crate) fn new(clock: Clock) -> Self {
+        Self {
+            clock,
+            since: TypeConfig::now(),
+            told: ArcSwapOption::empty(),
+            is_disputed: AtomicBool::new(false),
+            belief: Belief::default(),
+        }
+    }
+
+    /// Returns the time of this node's clock.
+    pub(crate) fn shown(&self) -> Timestamp {
+        (self.clock)()
+    }
+
+    /// The time, if this node may decide something by it.
+    ///
+    /// # Errors
+    /// Why it must not.
+    pub(crate) fn time(&self) -> Result<Timestamp, String> {
+        if Mutant::TrustAnyClock.is_active() {
+            return Ok(self.shown());
+        }
+        let (now, told) = self.compared()?;
+        told.leap_ms.map_or(Ok(now), |leap_ms| Err(advice(leap_ms)))
+    }
+
+    /// Returns the time of this node's clock, if a majority agrees with it, and the time that the
+    /// majority has told.
+    fn compared(&self) -> Result<(Timestamp, Told), String> {
+        let now = self.shown();
+        let Some(told) = self.told() else {
+            return Err(match self.is_disputed.load(Ordering::Relaxed) {
+                true => {
+                    "the nodes' clocks show different times, as `watchword clock` tells; set them right"
+                }
+                false => "no majority has agreed on the time yet",
+            }
+            .to_owned());
+        };
+        let error_ms = self.distance(now).saturating_sub(told.distance_ms);
+        if error_ms.saturating_abs() > told.limit_ms {
+            let seconds = error_ms.unsigned_abs().div_ceil(1000);
+            let direction = if error_ms > 0 { "ahead of" } else { "behind" };
+            return Err(format!(
+                "its clock is {seconds} s {direction} the other nodes'; set it right"
+            ));
+        }
+        Ok((now, told))
+    }
+
+    /// Whether a majority has told this node the time.
+    pub(crate) fn is_told(&self) -> bool {
+        self.told().is_some()
+    }
+
+    /// Returns the advice for an administrator, if this node refuses a time that has jumped.
+    pub(crate) fn advice(&self) -> Option<String> {
+        self.told()?.leap_ms.map(advice)
+    }
+
+    /// Milliseconds by which this node's clock is ahead of the voters' median, once that is known.
+    pub(crate) fn error_ms(&self) -> Option<i64> {
+        Some(self.distance(self.shown()).saturating_sub(self.told()?.distance_ms))
+    }
+
+    /// Returns the greatest error of a clock, in milliseconds.
+    pub(crate) fn limit_ms(&self) -> i64 {
+        self.told().map_or(i64::MAX, |told| told.limit_ms)
+    }
+
+    /// How far a clock that shows `time` now is from this node's steady one.
+    pub(crate) fn distance(&self, time: Timestamp) -> i64 {
+        in_ms(time).saturating_sub(self.elapsed_ms())
+    }
+
+    pub(crate) fn elapsed_ms(&self) -> i64 {
+        i64::try_from(self.since.elapsed().as_millis()).unwrap_or(i64::MAX)
+    }
+
+    /// How long this node runs.
+    pub(crate) fn age(&self) -> std::time::Duration {
+        self.since.elapsed()
+    }
+
+    /// Takes the time from a majority, and compares it with what the state says.
+    pub(crate) fn tell(&self, distance_ms: i64, recorded: Recorded) {
+        let Recorded { limit_ms, latest, can_go_back } = recorded;
+        let since_latest = |latest| {
+            let since = distance_ms.saturating_sub(self.distance(latest));
+            if can_go_back { since } else { since.max(0) }
+        };
+        let leap_ms = self.belief.weigh(distance_ms, latest.map(since_latest));
+        self.store(Told { distance_ms, limit_ms, leap_ms });
+    }
+
+    /// Notes that the clocks of a quorum disagree. The time that a majority has told before still
+    /// counts.
+    pub(crate) fn note_dispute(&self) {
+        self.is_disputed.store(true, Ordering::Relaxed);
+    }
+
+    /// Accepts the time that a majority has told, because something else has confirmed it.
+    ///
+    /// # Errors
+    /// When nobody has told it the time, or its own clock shows another.
+    pub(crate) fn believe(&self) -> Result<(), String> {
+        let (_, told) = self.compared()?;
+        self.belief.adopt(told.distance_ms);
+        self.store(Told { leap_ms: None, ..told });
+        Ok(())
+    }
+
+    fn told(&self) -> Option<Told> {
+        self.told.load().as_deref().copied()
+    }
+
+    fn store(&self, told: Told) {
+        self.told.store(Some(std::sync::Arc::new(told)));
+    }
+}
+
+/// Whole milliseconds since 1970.
+pub(crate) fn in_ms(time: Timestamp) -> i64 {
+    i64::try_from(time.0).unwrap_or(i64::MAX)
+}

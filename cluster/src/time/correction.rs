@@ -1,0 +1,132 @@
+//! Puts the time right after clocks were wrong.
+//!
+//! A node does not use a time that has leapt (`doubt.rs`) until something confirms it. Here the
+//! node asks the system, and an administrator can confirm the time. If clocks that ran ahead have
+//! stamped entries, the leader puts the state's time back as soon as it knows the time. Otherwise
+//! the state's time would stand still until the clocks have caught up.
+
+use std::time::Duration;
+
+use openraft::Instant as _;
+use openraft::type_config::TypeConfigExt;
+use watchword_base::compiled_here;
+use watchword_core::limits::TIME_AHEAD_MS;
+use watchword_core::time::Timestamp;
+use watchword_core::{Command, State};
+
+use crate::Cluster;
+use crate::blocking::off_thread;
+use crate::propose::ProposeError;
+use crate::raft_types::{Instant, TypeConfig};
+use crate::time::clock_sanity::LEAP_MS;
+
+/// Pause between two questions to the system.
+const PERIOD: Duration = Duration::from_secs(10);
+/// How long it may take to answer.
+const ANSWER: Duration = Duration::from_secs(2);
+/// How long it may take until a node leads that uses the time which an administrator has accepted.
+const TIMEOUT: Duration = Duration::from_secs(30);
+const RETRY: Duration = Duration::from_millis(100);
+/// How long a node that has just started may take to hear the others' clocks.
+const TELLING: Duration = Duration::from_secs(3);
+
+/// Asks the system to confirm a time that has leapt.
+#[derive(Default)]
+pub(crate) struct Witness {
+    asked: Option<Instant>,
+    /// The problem that was logged last.
+    said: Option<String>,
+}
+
+impl Witness {
+    /// Checks whether this node uses the time that the others have told it, and asks the system if
+    /// it does not.
+    pub(crate) async fn look(&mut self, cluster: &Cluster) {
+        let time = &cluster.inner.survey.time;
+        let advice = time.advice().map(|advice| format!("this node decides nothing: {advice}"));
+        let is_doubted = advice.is_some();
+        let problem = advice.or_else(|| cluster.time_problem());
+        match &problem {
+            Some(problem) if self.said.as_ref() != Some(problem) => tracing::error!("{problem}"),
+            None if self.said.is_some() => tracing::info!("the time is right again"),
+            _ => {}
+        }
+        self.said = problem;
+        if !is_doubted {
+            return;
+        }
+        if self.asked.is_some_and(|asked| asked.elapsed() < PERIOD) {
+            return;
+        }
+        self.asked = Some(TypeConfig::now());
+        let is_synchronised = cluster.inner.is_synchronised.clone();
+        let answer = TypeConfig::timeout(ANSWER, off_thread(move || is_synchronised())).await;
+        if matches!(answer, Ok(Ok(true))) && time.believe().is_ok() {
+            tracing::info!("the system's clock is synchronised, so the time is taken for right");
+        }
+    }
+}
+
+impl Cluster {
+    /// Accepts the time on which the clocks of a majority agree, because an administrator says that
+    /// it is right. Writes it into the log, from which the other nodes learn it.
+    ///
+    /// # Errors
+    /// When the clocks of no majority agree, or this node's own shows another time, or nobody
+    /// leads.
+    #[compiled_here]
+    pub async fn accept_time(&self) -> Result<Timestamp, ProposeError> {
+        let begun = TypeConfig::now();
+        let time = &self.inner.survey.time;
+        while !time.is_told() && begun.elapsed() < TELLING {
+            TypeConfig::sleep(RETRY).await;
+        }
+        time.believe().map_err(|reason| ProposeError::Unfit { reason })?;
+        self.note_fitness();
+        loop {
+            let command = self.correction().unwrap_or(Command::Checkpoint);
+            match self.propose(command).await {
+                // The leader may have to hand over first, because it does not use this time.
+                Err(ProposeError::NoLeader) if begun.elapsed() < TIMEOUT => {
+                    TypeConfig::sleep(RETRY).await;
+                }
+                proposed => return proposed.and_then(|_| self.time()),
+            }
+        }
+    }
+
+    /// Returns by how many milliseconds the state's time is ahead, if normal clock errors cannot
+    /// explain it: the clocks of two leaders may differ by twice the error of one clock.
+    pub fn time_ahead_ms(&self) -> Option<u64> {
+        let now = self.time().ok()?;
+        let limit_ms = u64::try_from(self.inner.survey.time.limit_ms()).unwrap_or(u64::MAX);
+        let ahead_ms = self.look(State::time).ms_since(now);
+        (ahead_ms > limit_ms.saturating_mul(2).saturating_add(TIME_AHEAD_MS)).then_some(ahead_ms)
+    }
+
+    /// Returns the problem with the state's time, if it cannot be corrected yet.
+    pub fn time_problem(&self) -> Option<String> {
+        let days = self.time_ahead_ms().filter(|_| !self.look(State::is_exact))?.div_ceil(LEAP_MS);
+        Some(format!(
+            "entries were stamped by a clock that was ahead, by up to {days} days, and until then no lock, block or bypass \
+             ends by itself; to put that right, run: watchword upgrade --finish"
+        ))
+    }
+
+    /// Returns the command that corrects the state's time, if it is ahead and can be corrected.
+    pub(crate) fn correction(&self) -> Option<Command> {
+        self.time_ahead_ms().filter(|_| self.look(State::is_exact)).map(|_| Command::CorrectTime)
+    }
+
+    /// Puts the state's time right if it is ahead. For the leader.
+    pub(crate) async fn put_time_back(&self) {
+        let Some(command) = self.correction() else { return };
+        tracing::warn!(
+            ahead_ms = self.time_ahead_ms(),
+            "a clock was ahead by which entries were stamped; the state's time is put back"
+        );
+        if let Err(error) = self.propose(command).await {
+            tracing::warn!(%error, "the state's time is not put back now");
+        }
+    }
+}

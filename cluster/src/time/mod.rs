@@ -1,0 +1,5 @@
+//! Whether this node may trust its clock, and what follows if clocks were wrong.
+
+pub(crate) mod clock_sanity;
+pub(crate) mod clock_sync;
+pub(crate) mod correction;

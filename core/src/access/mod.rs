@@ -1,0 +1,230 @@
+//! Who may ask the nodes over HTTPS: programs that have a key, and people who have signed in.
+//!
+//! Both show a random secret with each request. The nodes know only its digest. A key and a session
+//! cost one entry each, and nothing for each request. `apply` refuses a change by somebody whose key
+//! or session has ended.
+
+pub mod actor;
+pub(crate) mod idempotency;
+pub mod permission;
+pub mod role;
+
+use std::ops::Bound::Included;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::access::permission::Permission;
+use crate::id::{AccessId, ClientId, UserId};
+use crate::limits::{DECISION_MS, SESSIONS_MAX};
+use crate::persistent_map::OrdMap;
+use crate::state::State;
+use crate::time::Timestamp;
+use crate::time_correction::Shift;
+
+/// A key or a session.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Access {
+    /// SHA-256 of the secret. The secret is random and long, so it needs no slow hash.
+    pub digest: [u8; 32],
+    /// Who has it.
+    pub holder: Holder,
+    /// For a key, a name for people. For a session, the address from which the person signed in.
+    pub label: Arc<str>,
+    /// When it began.
+    pub since: Timestamp,
+    /// When it ends; `None` for a key without an end.
+    pub until: Option<Timestamp>,
+    /// When it was used last, to a day.
+    pub used: Option<Timestamp>,
+    /// When the person last showed a second factor in the session.
+    pub shown: Option<Timestamp>,
+}
+
+/// Who has a key or a session.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Holder {
+    /// A program, which has a key.
+    Application {
+        /// The client that it is.
+        client: ClientId,
+        /// What the key allows, sorted.
+        permissions: Arc<[Permission]>,
+        /// The groups whose users it covers. Empty: it covers everybody.
+        groups: Arc<[Arc<str>]>,
+    },
+    /// Somebody who has signed in.
+    Person {
+        /// The person.
+        user: UserId,
+        /// Number of the attempt by which the person was let in.
+        attempt: u64,
+        /// The client at which that was: the portal or the console.
+        client: ClientId,
+    },
+}
+
+impl Access {
+    /// Whether it counts at `now`.
+    pub fn is_open(&self, now: Timestamp) -> bool {
+        self.until.is_none_or(|until| until > now)
+    }
+
+    /// The person whose session it is.
+    pub fn person(&self) -> Option<UserId> {
+        match self.holder {
+            Holder::Person { user, .. } => Some(user),
+            Holder::Application { .. } => None,
+        }
+    }
+}
+
+/// All keys and sessions.
+#[derive(Clone, Default)]
+pub struct Accesses {
+    by_id: OrdMap<AccessId, Arc<Access>>,
+    sessions: OrdMap<(UserId, AccessId), ()>,
+    /// The sessions by their ends.
+    by_end: OrdMap<(Timestamp, AccessId), ()>,
+}
+
+impl Accesses {
+    /// The key or session with this id.
+    pub fn get(&self, id: AccessId) -> Option<&Arc<Access>> {
+        self.by_id.get(&id)
+    }
+
+    /// All of them, by id.
+    pub fn iter(&self) -> impl Iterator<Item = (AccessId, &Access)> {
+        self.by_id.iter().map(|(id, access)| (*id, access.as_ref()))
+    }
+
+    /// How many keys there are.
+    pub(crate) fn keys(&self) -> usize {
+        self.by_id.len() - self.sessions.len()
+    }
+
+    /// The sessions of `user`.
+    pub fn sessions_of(&self, user: UserId) -> impl Iterator<Item = AccessId> {
+        let all = self.sessions.range_from(Included(&(user, AccessId([0; 16]))));
+        all.take_while(move |((whose, _), ())| *whose == user).map(|(&(_, id), ())| id)
+    }
+
+    /// Adds a key or session. Sessions that ended a while before `now` are dropped; if there are still
+    /// too many, also the one that ends first.
+    pub(crate) fn open(&mut self, id: AccessId, access: Access, now: Timestamp) {
+        self.insert(id, access.into());
+        while let Some(&(end, first)) = self.by_end.first().map(|(key, ())| key) {
+            if end.plus_ms(DECISION_MS) > now && self.by_end.len() <= SESSIONS_MAX {
+                break;
+            }
+            self.remove(first);
+        }
+    }
+
+    fn insert(&mut self, id: AccessId, access: Arc<Access>) {
+        self.remove(id);
+        if let Some(user) = access.person() {
+            self.sessions.insert((user, id), ());
+            self.by_end.insert((access.until.unwrap_or_default(), id), ());
+        }
+        self.by_id.insert(id, access);
+    }
+
+    /// Ends a key or session. Says whether there was one. An ended session stays for as long as its
+    /// login could open another one.
+    pub(crate) fn end(&mut self, id: AccessId, now: Timestamp) -> bool {
+        match self.by_id.get(&id).cloned() {
+            Some(access) if access.person().is_some() => {
+                let is_open = access.is_open(now);
+                if is_open {
+                    self.insert(id, Access { until: Some(now), ..Access::clone(&access) }.into());
+                }
+                is_open
+            }
+            Some(_) => self.remove(id).is_some(),
+            None => false,
+        }
+    }
+
+    /// Removes a key or session, as if there had been none.
+    pub(crate) fn remove(&mut self, id: AccessId) -> Option<Arc<Access>> {
+        let access = self.by_id.remove(&id)?;
+        if let Some(user) = access.person() {
+            self.sessions.remove(&(user, id));
+            self.by_end.remove(&(access.until.unwrap_or_default(), id));
+        }
+        Some(access)
+    }
+
+    /// Ends all sessions of `user`.
+    pub(crate) fn end_all_of(&mut self, user: UserId, now: Timestamp) {
+        self.end_others_of(user, None, now);
+    }
+
+    /// Ends the sessions of `user` but one.
+    pub(crate) fn end_others_of(&mut self, user: UserId, but: Option<AccessId>, now: Timestamp) {
+        let others: Vec<_> = self.sessions_of(user).filter(|id| Some(*id) != but).collect();
+        for id in others {
+            self.end(id, now);
+        }
+    }
+
+    /// Ends the sessions of everybody.
+    pub(crate) fn end_all_sessions(&mut self) {
+        let all: Vec<_> = self.sessions.iter().map(|(&(_, id), ())| id).collect();
+        all.into_iter().for_each(|id| drop(self.remove(id)));
+    }
+
+    /// Ends all keys of `client`.
+    pub(crate) fn end_keys_of(&mut self, client: ClientId) {
+        let is_its = |access: &Access| matches!(&access.holder, Holder::Application { client: of, .. } if *of == client);
+        let all: Vec<_> =
+            self.iter().filter(|(_, access)| is_its(access)).map(|(id, _)| id).collect();
+        all.into_iter().for_each(|id| drop(self.remove(id)));
+    }
+
+    /// Records that it was used at `now`.
+    pub(crate) fn note_use(&mut self, id: AccessId, now: Timestamp) {
+        if let Some(access) = self.by_id.get_mut(&id) {
+            Arc::make_mut(access).used = Some(now);
+        }
+    }
+
+    /// Records that the person has shown a second factor at `now`.
+    pub(crate) fn note_shown(&mut self, id: AccessId, now: Timestamp) {
+        if let Some(access) = self.by_id.get_mut(&id) {
+            Arc::make_mut(access).shown = Some(now);
+        }
+    }
+
+    /// Corrects times that a clock has stamped while it ran ahead. An end that lies after the
+    /// latest entry, at `ahead`, moves back with it.
+    pub(crate) fn put_back(&mut self, shift: Shift, ahead: Timestamp) {
+        let moved = |(id, access): (AccessId, &Access)| {
+            let until = access.until.map(|end| if end > ahead { shift.back(end) } else { end });
+            let moment = |at| shift.moment(at);
+            let (since, used, shown) =
+                (moment(access.since), access.used.map(moment), access.shown.map(moment));
+            (id, Arc::new(Access { since, until, used, shown, ..access.clone() }))
+        };
+        *self = Self::from_records(self.iter().map(moved).collect());
+    }
+
+    pub(crate) fn records(&self) -> Vec<(AccessId, &Access)> {
+        self.iter().collect()
+    }
+
+    pub(crate) fn from_records(records: Vec<(AccessId, Arc<Access>)>) -> Self {
+        let mut accesses = Self::default();
+        records.into_iter().for_each(|(id, access)| accesses.insert(id, access));
+        accesses
+    }
+}
+
+impl State {
+    /// The keys of programs and the sessions of people.
+    pub fn accesses(&self) -> &Accesses {
+        &self.accesses
+    }
+}

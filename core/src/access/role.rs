@@ -1,0 +1,233 @@
+//! Roles, and the administrators who have them.
+//!
+//! An administrator is a user with a role. Roles may be limited to groups: then they cover only the
+//! users who are in one of these groups. Somebody who can open the socket of a node needs no role.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::access::actor::Actor;
+use crate::access::permission::Permission;
+use crate::access::{Access, Holder};
+use crate::client::PORTAL;
+use crate::command::Refusal;
+use crate::id::{AccessId, UserId};
+use crate::state::State;
+use crate::user::User;
+
+/// The role that may do everything, also change administrators. There is always somebody who has
+/// it, once somebody has.
+pub const OWNER: &str = "owner";
+
+/// The roles that every cluster has, and what they are for.
+const BUILT_IN: [(&str, &str); 4] = [
+    (OWNER, "may do everything"),
+    ("administrator", "may do everything but read keys, take backups and change administrators"),
+    (
+        "helpdesk",
+        "helps users, but never reads or chooses a secret and never touches an administrator",
+    ),
+    ("auditor", "sees everything and changes nothing"),
+];
+
+/// A role that an administrator has made.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Role {
+    /// What it allows, sorted.
+    pub permissions: Arc<[Permission]>,
+}
+
+impl Role {
+    /// Its permissions, with those that they imply.
+    fn allows(&self) -> BTreeSet<Permission> {
+        let implied = self.permissions.iter().flat_map(|one| one.implied());
+        self.permissions.iter().chain(implied).copied().collect()
+    }
+}
+
+/// A role that somebody has.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Grant {
+    /// The name of the role.
+    pub role: Arc<str>,
+    /// The groups whose users it covers, sorted. Empty: it covers everybody.
+    pub groups: Arc<[Arc<str>]>,
+}
+
+/// The users to whom somebody may do something.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Reach {
+    /// All of them, and everything else.
+    Everybody,
+    /// Those who are in one of these groups.
+    Groups(BTreeSet<Arc<str>>),
+}
+
+impl Reach {
+    /// Whether it covers `user`. `None` stands for anything but a user.
+    pub fn covers(&self, user: Option<&User>) -> bool {
+        match self {
+            Self::Everybody => true,
+            Self::Groups(groups) => {
+                user.is_some_and(|user| user.profile.groups.iter().any(|one| groups.contains(one)))
+            }
+        }
+    }
+}
+
+/// Whether every cluster has a role of this name.
+pub fn is_built_in(role: &str) -> bool {
+    BUILT_IN.iter().any(|(name, _)| *name == role)
+}
+
+fn built_in(role: &str) -> Option<BTreeSet<Permission>> {
+    use Permission::{BackUp, EditAdministrators, HelpUsers, ReadKeys, SeeLogins, SeeUsers};
+    let among = |fits: fn(&Permission) -> bool| Permission::ALL.into_iter().filter(fits).collect();
+    Some(match role {
+        OWNER => among(|_| true),
+        "administrator" => among(|one| ![BackUp, EditAdministrators, ReadKeys].contains(one)),
+        "helpdesk" => [HelpUsers, SeeLogins, SeeUsers].into(),
+        "auditor" => among(|one| one.only_shows()),
+        _ => return None,
+    })
+}
+
+impl State {
+    /// All roles: name, purpose and permissions. First those that every cluster has.
+    pub fn roles(&self) -> impl Iterator<Item = (&str, &str, BTreeSet<Permission>)> {
+        let own = self.roles.iter().map(|(name, role)| (&**name, "", role.allows()));
+        let built_in = BUILT_IN
+            .iter()
+            .map(|&(name, purpose)| (name, purpose, built_in(name).unwrap_or_default()));
+        built_in.chain(own)
+    }
+
+    /// What the role of this name allows.
+    pub fn role(&self, name: &str) -> Option<BTreeSet<Permission>> {
+        built_in(name).or_else(|| self.roles.get(name).map(|role| role.allows()))
+    }
+
+    /// The administrators, and their roles.
+    pub fn administrators(&self) -> impl Iterator<Item = (UserId, &[Grant])> {
+        self.administrators.iter().map(|(id, grants)| (*id, &**grants))
+    }
+
+    /// The roles of a user.
+    pub fn grants(&self, id: UserId) -> &[Grant] {
+        self.administrators.get(&id).map(|grants| &**grants).unwrap_or_default()
+    }
+
+    /// Whether `actor` may do what needs `permission`, to the user `about` if it is about one.
+    ///
+    /// # Errors
+    /// Says what is missing.
+    pub fn check_permission(
+        &self,
+        actor: &Actor,
+        permission: Permission,
+        about: Option<UserId>,
+    ) -> Result<(), Refusal> {
+        let reach = self.reach(actor, permission)?;
+        if !reach.covers(about.and_then(|user| self.user(user)).map(Arc::as_ref)) {
+            return Err(Refusal::NotPermitted(permission));
+        }
+        // Somebody who may set an administrator's password could do what that one may do.
+        // And nobody gives a second factor to themselves.
+        let touches = about.is_some_and(|user| !self.grants(user).is_empty());
+        let is_limited = !matches!(actor, Actor::Node(_) | Actor::Local { .. });
+        let changes = !permission.only_shows() && permission != Permission::LogUsersIn;
+        if is_limited && touches && changes && permission != Permission::EditAdministrators {
+            return self.check_permission(actor, Permission::EditAdministrators, None);
+        }
+        Ok(())
+    }
+
+    /// Whether `actor` may do what needs `permission`, to some users at least.
+    ///
+    /// # Errors
+    /// Says what is missing.
+    pub fn check_some(&self, actor: &Actor, permission: Permission) -> Result<(), Refusal> {
+        self.reach(actor, permission).map(drop)
+    }
+
+    /// The users to whom `actor` may do what needs `permission`.
+    ///
+    /// # Errors
+    /// When there are none.
+    pub fn reach(&self, actor: &Actor, permission: Permission) -> Result<Reach, Refusal> {
+        let person = |id| {
+            self.check_admitted(id)?;
+            let grants = self.grants(id).iter().filter(|grant| {
+                self.role(&grant.role).is_some_and(|allowed| allowed.contains(&permission))
+            });
+            Ok::<_, Refusal>(grants.map(|grant| &*grant.groups).collect::<Vec<_>>())
+        };
+        let covered = match actor {
+            Actor::Node(_) | Actor::Local { .. } => return Ok(Reach::Everybody),
+            Actor::Administrator { user, .. } => person(*user)?,
+            Actor::User(_) => Vec::new(),
+            Actor::Session { user, session } => {
+                match self.open_access(*session).map(|access| &access.holder) {
+                    // The portal may ask for less than administrators must show.
+                    Some(Holder::Person { user: person, client: PORTAL, .. }) if person == user => {
+                        return Err(Refusal::NotPermitted(permission));
+                    }
+                    Some(Holder::Person { user: person, .. }) if person == user => {}
+                    Some(_) | None => return Err(Refusal::AccessUnknown),
+                }
+                person(*user)?
+            }
+            Actor::Application { key, .. } => match self.open_access(*key).map(|key| &key.holder) {
+                Some(Holder::Application { permissions, groups, .. }) => {
+                    let implied = permissions.iter().flat_map(|one| one.implied());
+                    let mut allowed = permissions.iter().chain(implied);
+                    allowed.find(|one| **one == permission).map(|_| &**groups).into_iter().collect()
+                }
+                Some(Holder::Person { .. }) | None => return Err(Refusal::AccessUnknown),
+            },
+        };
+        let is_unlimited = covered.iter().any(|groups| groups.is_empty());
+        match is_unlimited {
+            true => Ok(Reach::Everybody),
+            false if covered.is_empty() || !permission.is_about_users() => {
+                Err(Refusal::NotPermitted(permission))
+            }
+            false => Ok(Reach::Groups(covered.into_iter().flatten().cloned().collect())),
+        }
+    }
+
+    /// The key or session with this id, if it has not ended.
+    fn open_access(&self, id: AccessId) -> Option<&Access> {
+        self.accesses.get(id).map(Arc::as_ref).filter(|access| access.is_open(self.time))
+    }
+
+    pub(crate) fn check_admitted(&self, id: UserId) -> Result<(), Refusal> {
+        // Not if the user is locked: anybody could cause that by wrong passwords.
+        let is_admitted = |user: &User| user.enabled && user.block_at(self.time).is_none();
+        match self.user(id).is_some_and(|user| is_admitted(user)) {
+            true => Ok(()),
+            false => Err(Refusal::NoAdministrator),
+        }
+    }
+
+    /// Whether somebody but `id` is an owner, and may act as one.
+    pub(crate) fn has_other_owner(&self, id: UserId) -> bool {
+        let mut others = self.administrators().filter(|(other, _)| *other != id);
+        others.any(|(other, grants)| is_owner(grants) && self.check_admitted(other).is_ok())
+    }
+
+    /// Refuses to take the last owner away.
+    pub(crate) fn check_owner_stays(&self, id: UserId) -> Result<(), Refusal> {
+        match is_owner(self.grants(id)) && !self.has_other_owner(id) {
+            true => Err(Refusal::LastOwner),
+            false => Ok(()),
+        }
+    }
+}
+
+/// Whether these roles make an owner.
+pub(crate) fn is_owner(grants: &[Grant]) -> bool {
+    grants.iter().any(|grant| &*grant.role == OWNER)
+}

@@ -1,0 +1,474 @@
+//! Clients: VPN gateways and other programs that ask on a user's behalf.
+
+pub(crate) mod capabilities;
+pub mod dictionary;
+pub mod reply_rule;
+
+use std::borrow::Cow;
+use std::sync::{Arc, LazyLock};
+
+use ipnet::IpNet;
+use serde::{Deserialize, Serialize};
+
+use crate::client::reply_rule::{ReplyFilter, ReplyRule};
+use crate::factor::Factor;
+use crate::id::{ClientId, DirectoryId, UserId};
+use crate::login::attempt::Asker;
+use crate::login::remembered::LoginKey;
+use crate::sealed::Sealed;
+use crate::time::Timestamp;
+use crate::user::User;
+use crate::user::device::Device;
+
+/// One client.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Client {
+    /// Unique name, for people.
+    pub name: Arc<str>,
+    /// Log index of the last change. A decision names it to show which version it relies on.
+    pub revision: u64,
+    /// How users are authenticated for it.
+    pub policy: ClientPolicy,
+    /// How long it waits, and how often it may ask.
+    pub pace: Pace,
+    /// The protocol it speaks.
+    pub kind: ClientKind,
+}
+
+/// How long a client waits, and how often it may ask.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Pace {
+    /// How long it waits for an answer, in milliseconds.
+    pub patience_ms: u64,
+    /// How many requests per second one node accepts from it; `None`: no limit.
+    pub rate_per_second: Option<u32>,
+}
+
+impl Default for Pace {
+    /// Time for a client that sends a request three times, some seconds apart, and no limit.
+    fn default() -> Self {
+        Self { patience_ms: 10_000, rate_per_second: None }
+    }
+}
+
+/// How the users of one client are authenticated.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClientPolicy {
+    /// Who checks the password.
+    pub first_factor: FirstFactor,
+    /// True: an unknown user is refused. False: for an unknown user, the first factor is enough.
+    pub require_user_match: bool,
+    /// How password and passcode share one field.
+    pub passcode_input: PasscodeInput,
+    /// The name by which users know what they log in to. Empty: they see the client's name.
+    pub application: Arc<str>,
+    /// The second factor that the client demands.
+    pub second_factor: SecondFactor,
+    /// Other second factors for the users of some groups. The first entry with a group of the user
+    /// counts.
+    pub second_factor_of: Arc<[GroupFactor]>,
+    /// Users who come from these networks need no second factor.
+    pub trusted_networks: Arc<[IpNet]>,
+    /// Whether a user who has shown both factors recently needs only the first one. `None`: the
+    /// user always needs both.
+    pub remembering: Option<Remembering>,
+    /// Attributes that accepted users get in addition, from all rules that match the user, in
+    /// order.
+    pub reply_rules: Arc<[ReplyRule]>,
+    /// Which attributes of a RADIUS target's accept go on to the client.
+    pub reply_filter: ReplyFilter,
+    /// Whether the login shows a number that the user must repeat in the app. For this, the client
+    /// must support challenges.
+    pub number_matching: bool,
+    /// The users who need no second factor nevertheless.
+    pub exemptions: Exemptions,
+}
+
+/// The users who need only the first factor although the client demands a second one.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Exemptions {
+    /// Disabled users. Without this exemption, the client refuses them.
+    pub disabled: bool,
+    /// Users who have neither a token nor an app, if no provider accepts their text or call.
+    pub undelivered: bool,
+    /// Users who have never had a device, until this time.
+    pub unenrolled_until: Option<Timestamp>,
+}
+
+/// A group, and the second factor that a client demands of its users.
+pub type GroupFactor = (Arc<str>, SecondFactor);
+
+/// The second factor that a client demands.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum SecondFactor {
+    /// Nothing.
+    None,
+    /// Any that the user has, except answers to questions.
+    Any,
+    /// One of these, each listed once. If a node must ask the user, it does so in the first of
+    /// these ways that is possible.
+    Only(Arc<[Factor]>),
+}
+
+impl SecondFactor {
+    /// Whether the client accepts `factor`.
+    pub fn allows(&self, factor: Factor) -> bool {
+        match self {
+            Self::None => false,
+            // Others can look up or guess the answers, so an administrator must allow them
+            // explicitly.
+            Self::Any => factor != Factor::Questions,
+            Self::Only(factors) => factors.contains(&factor),
+        }
+    }
+}
+
+/// How long, and where, a login with both factors counts for later logins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Remembering {
+    /// How long it counts, in milliseconds. The logins that it helps do not extend this time.
+    pub for_ms: u64,
+    /// Where it counts.
+    pub scope: Scope,
+}
+
+/// Where a login with both factors counts for later logins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Scope {
+    /// At every client that has this scope.
+    User,
+    /// At the same client.
+    Client,
+    /// At the same client, for a user who comes from the same place.
+    Address,
+}
+
+impl Scope {
+    /// Returns the key under which a login of `user` at `client` from `place` is remembered. `None`
+    /// if the scope needs the place, but nobody knows it.
+    pub fn key(self, user: UserId, client: ClientId, place: Option<&str>) -> Option<LoginKey> {
+        Some(LoginKey {
+            user,
+            client: (self != Self::User).then_some(client),
+            remote: if self == Self::Address { place?.into() } else { "".into() },
+        })
+    }
+}
+
+impl ClientPolicy {
+    /// The policy of a new client: it admits only known users, with both factors each time.
+    pub fn new(first_factor: FirstFactor) -> Self {
+        Self {
+            first_factor,
+            require_user_match: true,
+            passcode_input: PasscodeInput::Auto,
+            application: "".into(),
+            second_factor: SecondFactor::Any,
+            second_factor_of: [].into(),
+            trusted_networks: [].into(),
+            remembering: None,
+            reply_rules: [].into(),
+            reply_filter: ReplyFilter::All,
+            number_matching: false,
+            exemptions: Exemptions::default(),
+        }
+    }
+
+    /// The same second factors, for somebody whose password was right already. One is always needed.
+    fn second_alone(&self) -> Self {
+        let demanded = |factor: &SecondFactor| match factor {
+            SecondFactor::None => SecondFactor::Any,
+            other => other.clone(),
+        };
+        let groups = self.second_factor_of.iter();
+        Self {
+            application: self.application.clone(),
+            second_factor: demanded(&self.second_factor),
+            second_factor_of: groups
+                .map(|(group, factor)| (group.clone(), demanded(factor)))
+                .collect(),
+            number_matching: self.number_matching,
+            ..Self::new(FirstFactor::None)
+        }
+    }
+
+    /// Returns the second factor that the client demands of `user`.
+    pub fn second_factor_for(&self, user: &User) -> &SecondFactor {
+        let mut own = self.second_factor_of.iter();
+        let own = own.find(|(group, _)| user.profile.groups.contains(group));
+        own.map_or(&self.second_factor, |(_, demanded)| demanded)
+    }
+
+    /// Whether `user`, who has `device`, may use it as the second factor.
+    pub fn allows(&self, user: &User, device: &Device) -> bool {
+        self.second_factor_for(user).allows(device.factor())
+    }
+
+    /// Whether a user who comes from `place` needs no second factor. False if the place is unknown.
+    pub fn trusts(&self, place: Option<&str>) -> bool {
+        let address = place.and_then(|place| place.parse::<core::net::IpAddr>().ok());
+        let contains = |net: &IpNet| address.is_some_and(|at| net.contains(&at.to_canonical()));
+        self.trusted_networks.iter().any(contains)
+    }
+}
+
+/// Who checks the first factor.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum FirstFactor {
+    /// The client. It sends only the passcode.
+    None,
+    /// The first of these sources that knows the user.
+    Sources(Arc<[Source]>),
+}
+
+/// Something that can check a user's password.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Source {
+    /// Watchword itself.
+    Local,
+    /// A directory.
+    Directory(DirectoryId),
+}
+
+impl FirstFactor {
+    /// Only Watchword's own passwords.
+    pub fn local() -> Self {
+        Self::Sources([Source::Local].into())
+    }
+
+    /// Returns the sources to ask, in order. None if the client checks the first factor itself.
+    pub fn sources(&self) -> &[Source] {
+        match self {
+            Self::None => &[],
+            Self::Sources(sources) => sources,
+        }
+    }
+}
+
+impl Source {
+    /// Words with another meaning in a list of sources. No directory can have these names.
+    pub const RESERVED: [&str; 2] = ["none", "local"];
+}
+
+/// How password and passcode arrive when Watchword checks both.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum PasscodeInput {
+    /// Any of the following forms: the node recognises it by the text.
+    Auto,
+    /// The password alone. A challenge asks for the passcode.
+    Challenge,
+    /// `password,passcode`.
+    Separator,
+    /// The passcode directly after the password. The node knows its length from the user's devices.
+    Appended,
+}
+
+/// The protocol a client speaks.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ClientKind {
+    /// RADIUS over UDP.
+    Radius(RadiusClient),
+    /// RADIUS over TLS (RFC 6614).
+    Radsec(ClientCertificate),
+    /// The API for programs. Its keys are in [`crate::access`]. From feature level 2 on.
+    Sdk,
+}
+
+/// How nodes recognise the certificate of a client.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ClientCertificate {
+    /// Its SHA-256 digest is in this list. Its content does not matter.
+    Fingerprints(Arc<[[u8; 32]]>),
+    /// It was issued for one of `names`, by one of `authorities`.
+    Names {
+        /// The authorities, each as a DER certificate.
+        authorities: Arc<[Arc<[u8]>]>,
+        /// Names or addresses of hosts.
+        names: Arc<[Arc<str>]>,
+    },
+}
+
+/// The part of a client that only RADIUS over UDP needs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RadiusClient {
+    /// The addresses from which it sends. If ranges of several clients contain an address, the
+    /// smallest range counts.
+    pub addresses: Arc<[IpNet]>,
+    /// The shared secret, sealed for the client's id.
+    pub secret: Sealed,
+    /// The shared secret before this one, while it is still valid.
+    pub previous_secret: Option<PreviousSecret>,
+    /// Whether a request without Message-Authenticator is dropped (CVE-2024-3596).
+    pub require_message_authenticator: Requirement,
+    /// Whether a request with Proxy-State but without Message-Authenticator is dropped.
+    pub limit_proxy_state: Requirement,
+    /// What accepted logins from any of its addresses have shown. From feature level 2 on, `auto`
+    /// looks at each address for itself: see [`crate::State::habits`].
+    pub habits: RadiusHabits,
+}
+
+impl RadiusClient {
+    /// Returns the shared secrets that are valid at `now`.
+    pub fn secrets(&self, now: Timestamp) -> impl Iterator<Item = &Sealed> {
+        let previous = self.previous_secret.as_ref().filter(|previous| previous.until > now);
+        [&self.secret].into_iter().chain(previous.map(|previous| &previous.secret))
+    }
+}
+
+/// A replaced shared secret. It stays valid while some devices do not know the new one yet.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PreviousSecret {
+    /// The secret, sealed for the client's id.
+    pub secret: Sealed,
+    /// The time at which it becomes invalid.
+    pub until: Timestamp,
+}
+
+/// A demand on each request of a client.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Requirement {
+    /// Always.
+    Yes,
+    /// Never.
+    No,
+    /// As soon as an accepted login has shown that the sender can meet the demand.
+    Auto,
+}
+
+impl Requirement {
+    /// Whether the demand applies. `shown` says whether the sender has met it before.
+    pub fn in_force(self, shown: bool) -> bool {
+        match self {
+            Self::Yes => true,
+            Self::No => false,
+            Self::Auto => shown,
+        }
+    }
+}
+
+/// What accepted logins have shown about a RADIUS client. Only an accepted login proves that the
+/// request came from somebody who knows the shared secret.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RadiusHabits {
+    /// It signs requests with Message-Authenticator.
+    pub signs: bool,
+    /// It sends requests without Proxy-State, so it is no proxy.
+    pub is_no_proxy: bool,
+}
+
+impl RadiusHabits {
+    /// Returns the habits that at least one of the two has.
+    #[must_use]
+    pub fn or(self, other: Self) -> Self {
+        Self {
+            signs: self.signs || other.signs,
+            is_no_proxy: self.is_no_proxy || other.is_no_proxy,
+        }
+    }
+}
+
+/// The client by which people sign in to the nodes' own pages, and administrators to the command
+/// line. It is there from feature level 2 on, and has no record until somebody edits it.
+pub const CONSOLE: ClientId = ClientId(*b"watchwordconsole");
+
+/// The name of [`CONSOLE`].
+pub const CONSOLE_NAME: &str = "console";
+
+/// [`CONSOLE`] before anybody has edited it.
+pub(crate) static CONSOLE_CLIENT: LazyLock<Arc<Client>> = LazyLock::new(|| {
+    Arc::new(Client {
+        name: CONSOLE_NAME.into(),
+        revision: 0,
+        policy: ClientPolicy {
+            passcode_input: PasscodeInput::Challenge,
+            number_matching: true,
+            ..ClientPolicy::new(FirstFactor::local())
+        },
+        pace: Pace::default(),
+        kind: ClientKind::Sdk,
+    })
+});
+
+/// The client by which people sign in to look after their own methods. It is there like [`CONSOLE`].
+pub const PORTAL: ClientId = ClientId(*b"watchword-portal");
+
+/// The name of [`PORTAL`].
+pub const PORTAL_NAME: &str = "portal";
+
+/// The end of 9999. An exemption that lasts until then has no end.
+pub const FOR_EVER: Timestamp = Timestamp(253_402_300_799_000);
+
+/// [`PORTAL`] before anybody has edited it. Somebody who has no method yet gets in with the password, to
+/// add the first one.
+pub(crate) static PORTAL_CLIENT: LazyLock<Arc<Client>> = LazyLock::new(|| {
+    let console = Client::clone(&CONSOLE_CLIENT);
+    let exemptions = Exemptions { unenrolled_until: Some(FOR_EVER), ..Exemptions::default() };
+    let policy = ClientPolicy { exemptions, ..console.policy };
+    Arc::new(Client { name: PORTAL_NAME.into(), policy, ..console })
+});
+
+/// The clients that every cluster has.
+pub(crate) fn built_in(id: ClientId) -> Option<&'static Arc<Client>> {
+    match id {
+        CONSOLE => Some(&CONSOLE_CLIENT),
+        PORTAL => Some(&PORTAL_CLIENT),
+        _ => None,
+    }
+}
+
+/// How a method is tried. Nothing replaces that, and there is only this method.
+static TRIAL_POLICY: LazyLock<ClientPolicy> = LazyLock::new(|| {
+    let factors =
+        [Factor::App, Factor::Call, Factor::Text, Factor::Totp, Factor::Hotp, Factor::Passkey];
+    let second_factor = SecondFactor::Only(factors.into());
+    ClientPolicy { second_factor, ..ClientPolicy::new(FirstFactor::None) }
+});
+
+/// How an event is confirmed, whatever logins at the client need: in an app, which shows the text.
+/// Nothing replaces that.
+static EVENT_POLICY: LazyLock<ClientPolicy> = LazyLock::new(|| ClientPolicy {
+    second_factor: SecondFactor::Only([Factor::App].into()),
+    ..ClientPolicy::new(FirstFactor::None)
+});
+
+impl Client {
+    /// How users are authenticated for `asker`, who is this client.
+    pub fn policy_for(&self, asker: Asker) -> Cow<'_, ClientPolicy> {
+        match asker {
+            // The help desk reads a number to its caller. So nobody approves who is not on that call.
+            Asker::Event(CONSOLE) => {
+                Cow::Owned(ClientPolicy { number_matching: true, ..EVENT_POLICY.clone() })
+            }
+            Asker::Event(_) => Cow::Borrowed(&EVENT_POLICY),
+            Asker::Trial(_) => Cow::Borrowed(&TRIAL_POLICY),
+            Asker::Again(_) => Cow::Owned(self.policy.second_alone()),
+            Asker::Client(_) | Asker::Console => Cow::Borrowed(&self.policy),
+        }
+    }
+
+    /// Returns the part that only RADIUS over UDP needs.
+    pub fn radius(&self) -> Option<&RadiusClient> {
+        match &self.kind {
+            ClientKind::Radius(radius) => Some(radius),
+            ClientKind::Radsec(_) | ClientKind::Sdk => None,
+        }
+    }
+
+    pub(crate) fn radius_mut(&mut self) -> Option<&mut RadiusClient> {
+        match &mut self.kind {
+            ClientKind::Radius(radius) => Some(radius),
+            ClientKind::Radsec(_) | ClientKind::Sdk => None,
+        }
+    }
+
+    /// Returns how nodes recognise its certificate, if it uses RADIUS over TLS.
+    pub fn certificate(&self) -> Option<&ClientCertificate> {
+        match &self.kind {
+            ClientKind::Radsec(certificate) => Some(certificate),
+            ClientKind::Radius(_) | ClientKind::Sdk => None,
+        }
+    }
+}

@@ -1,0 +1,4 @@
+//! The state and the log as bytes.
+
+pub mod codec;
+pub mod snapshot;

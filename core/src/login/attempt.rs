@@ -1,0 +1,632 @@
+//! The bounded record of every decision.
+//!
+//! Administrators read it, and a copy of a request gets the decision of the first copy from it. One
+//! structure serves both: the index by request names the place of the attempt in the record.
+
+use std::fmt;
+use std::sync::Arc;
+
+use serde::ser::{SerializeSeq, SerializeStruct};
+use serde::{Deserialize, Serialize, Serializer};
+use smol_str::SmolStr;
+
+use crate::client::{CONSOLE, PORTAL};
+use crate::id::{ClientId, DeviceId, EnrolmentId, RequestId, UserId};
+use crate::limits::DECISION_MS;
+use crate::login::decision_index::Decisions;
+use crate::persistent_map::OrdMap;
+use crate::time::Timestamp;
+use crate::time_correction::Shift;
+
+/// One decided attempt.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Attempt {
+    /// The leader's time of the entry that decided it.
+    pub time: Timestamp,
+    /// The request it answers.
+    pub request: RequestId,
+    /// The client, or the administrator's console, that has sent the request.
+    pub asker: Asker,
+    /// The user name as presented.
+    pub username: SmolStr,
+    /// The user, if the name is known.
+    pub user: Option<UserId>,
+    /// The user's address, as the client says (Calling-Station-Id), or otherwise the client's
+    /// address.
+    pub remote: SmolStr,
+    /// The decision.
+    pub verdict: Verdict,
+    /// Whether a directory's reply is held for it; see [`crate::login::held_reply`].
+    pub has_reply: bool,
+}
+
+impl Attempt {
+    /// Whether another request has taken its place. Then it is a step of a login, and no refusal.
+    pub fn is_superseded(&self) -> bool {
+        self.verdict == Verdict::Refused(Reason::Superseded)
+    }
+}
+
+/// The sender of a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Asker {
+    /// A client.
+    Client(ClientId),
+    /// An administrator who tests a login.
+    Console,
+    /// A client that has its user confirm something else, such as a payment. This lets nobody in.
+    /// From feature level 2 on.
+    Event(ClientId),
+    /// Somebody who has signed in at this client, and shows the second factor once more. This lets
+    /// nobody in. From feature level 2 on.
+    Again(ClientId),
+    /// A user who tries a method before it counts. This lets nobody in. From feature level 2 on.
+    Trial(EnrolmentId),
+}
+
+impl Asker {
+    /// The client, if it is one.
+    pub fn client(self) -> Option<ClientId> {
+        match self {
+            Self::Client(client) | Self::Event(client) | Self::Again(client) => Some(client),
+            Self::Trial(_) => Some(PORTAL),
+            Self::Console => None,
+        }
+    }
+
+    /// Whether it is a login. Everything else only confirms something.
+    pub fn is_login(self) -> bool {
+        matches!(self, Self::Client(_) | Self::Console)
+    }
+
+    /// Whether it is one of the nodes' own pages, or the command line.
+    pub fn is_at_own_pages(self) -> bool {
+        match self {
+            Self::Client(client) | Self::Again(client) => [CONSOLE, PORTAL].contains(&client),
+            Self::Trial(_) => true,
+            Self::Console | Self::Event(_) => false,
+        }
+    }
+
+    /// Whether the user must show a second factor, which nothing can replace.
+    pub fn needs_second(self) -> bool {
+        !self.is_login() || self == Self::Client(CONSOLE)
+    }
+}
+
+/// The decision about a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Verdict {
+    /// The user may enter.
+    Accepted(Acceptance),
+    /// The user may not enter.
+    Refused(Reason),
+}
+
+/// The basis of an accept.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Acceptance {
+    /// A passcode of this device.
+    Passcode(DeviceId),
+    /// A one-time bypass.
+    Bypass,
+    /// The name belongs to no user, and the client lets such names pass.
+    UnknownUser,
+    /// The first factor, where the client demands no other.
+    FirstFactor,
+    /// The first factor, of a user who comes from a network that the client trusts.
+    TrustedNetwork,
+    /// The first factor, of a user who has recently shown both.
+    Remembered,
+    /// The user approved the login in this app.
+    Approved(DeviceId),
+    /// The user approved the login in a call to this telephone.
+    Called(DeviceId),
+    /// A passcode that was texted to this telephone.
+    Texted(DeviceId),
+    /// The user approved the login by a text from this telephone.
+    Replied(DeviceId),
+    /// A recovery code of this sheet.
+    Recovery(DeviceId),
+    /// Answers to these questions.
+    Answered(DeviceId),
+    /// The first factor alone, because the client exempts the user from the second.
+    Exempt(Exemption),
+    /// A new PIN, after an attempt in which everything was right but the PIN had to be changed.
+    NewPin,
+    /// A passkey. From feature level 2 on.
+    Passkey(DeviceId),
+    /// The code of an invitation, at the portal. From feature level 2 on.
+    Invited,
+}
+
+/// Why a user was exempt from the second factor.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Exemption {
+    /// The user is disabled.
+    Disabled,
+    /// No provider has accepted the text or the call.
+    Undelivered,
+    /// The user has never had a device.
+    Unenrolled,
+}
+
+impl fmt::Display for Acceptance {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Passcode(device) => write!(f, "passcode of {device}"),
+            Self::Approved(device) => write!(f, "approved by {device}"),
+            Self::Called(device) => write!(f, "approved by a call to {device}"),
+            Self::Replied(device) => write!(f, "approved by a text from {device}"),
+            Self::Texted(device) => write!(f, "passcode texted to {device}"),
+            Self::Recovery(device) => write!(f, "recovery code of {device}"),
+            Self::Passkey(device) => write!(f, "passkey {device}"),
+            other => f.write_str(other.name()),
+        }
+    }
+}
+
+impl Acceptance {
+    /// Returns the name of the basis, without the device.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Passcode(_) => "passcode",
+            Self::Bypass => "one-time bypass",
+            Self::UnknownUser => "unknown user, let in by the client's policy",
+            Self::FirstFactor => "first factor alone, as the client demands no other",
+            Self::TrustedNetwork => "first factor, from a trusted network",
+            Self::Remembered => "first factor, both were shown lately",
+            Self::Approved(_) => "approved in the app",
+            Self::Called(_) => "approved in a call",
+            Self::Texted(_) => "passcode by text",
+            Self::Replied(_) => "approved by a text",
+            Self::Recovery(_) => "recovery code",
+            Self::Answered(_) => "answers to questions",
+            Self::Exempt(Exemption::Disabled) => "first factor alone, of a disabled user",
+            Self::Exempt(Exemption::Undelivered) => {
+                "first factor alone, as nobody could be texted or called"
+            }
+            Self::Exempt(Exemption::Unenrolled) => {
+                "first factor alone, of a user who has no device yet"
+            }
+            Self::NewPin => "new PIN",
+            Self::Passkey(_) => "passkey",
+            Self::Invited => "code of an invitation",
+        }
+    }
+
+    /// The device that showed the second factor, if one did.
+    pub fn device(self) -> Option<DeviceId> {
+        match self {
+            Self::Passcode(device)
+            | Self::Approved(device)
+            | Self::Called(device)
+            | Self::Texted(device)
+            | Self::Replied(device)
+            | Self::Recovery(device)
+            | Self::Answered(device)
+            | Self::Passkey(device) => Some(device),
+            Self::Bypass
+            | Self::UnknownUser
+            | Self::FirstFactor
+            | Self::TrustedNetwork
+            | Self::Remembered
+            | Self::Exempt(_)
+            | Self::NewPin
+            | Self::Invited => None,
+        }
+    }
+}
+
+/// Why an attempt was refused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, thiserror::Error)]
+pub enum Reason {
+    /// No user has this name.
+    #[error("unknown user")]
+    UserUnknown,
+    /// No user can have this name.
+    #[error("malformed user name")]
+    UserNameMalformed,
+    /// The user is disabled.
+    #[error("user disabled")]
+    UserDisabled,
+    /// The user is blocked.
+    #[error("user blocked")]
+    UserBlocked,
+    /// Too many failed passwords.
+    #[error("locked after failed passwords")]
+    PasswordLocked,
+    /// Too many failed passcodes.
+    #[error("locked after failed passcodes")]
+    PasscodeLocked,
+    /// The password is wrong.
+    #[error("wrong password")]
+    PasswordWrong,
+    /// No source that the client asks knows a password of the user.
+    #[error("user has no password")]
+    PasswordMissing,
+    /// The directory refuses the password because it has expired.
+    #[error("password expired")]
+    PasswordExpired,
+    /// The directory accepts the password only for changing it.
+    #[error("password must be changed")]
+    PasswordMustChange,
+    /// The user is disabled in the directory.
+    #[error("disabled in the directory")]
+    DirectoryDisabled,
+    /// The user's account has expired in the directory.
+    #[error("expired in the directory")]
+    DirectoryExpired,
+    /// The user is locked in the directory.
+    #[error("locked in the directory")]
+    DirectoryLocked,
+    /// The directory lets the user in only at other hours, or only from other places.
+    #[error("not allowed by the directory now")]
+    DirectoryRestricted,
+    /// No source that the client asks can check a password in the form in which the client sent it.
+    #[error("nobody can check this kind of password")]
+    PasswordUncheckable,
+    /// The directory accepted another user than the request names.
+    #[error("the directory accepted another user")]
+    IdentityDiffers,
+    /// The passcode is wrong.
+    #[error("wrong passcode")]
+    PasscodeWrong,
+    /// This passcode, or a later one, was accepted already.
+    #[error("passcode used already")]
+    PasscodeUsed,
+    /// The passcode belongs to a time or counter that is too far away.
+    #[error("passcode outside the window")]
+    PasscodeOutsideWindow,
+    /// The request holds no passcode, and the client cannot be asked for one.
+    #[error("no passcode given")]
+    PasscodeMissing,
+    /// The PIN is wrong or missing.
+    #[error("wrong PIN")]
+    PinWrong,
+    /// A question was answered wrongly.
+    #[error("wrong answer")]
+    AnswerWrong,
+    /// Everything was right, with a PIN that has to be changed.
+    #[error("the PIN must be changed")]
+    PinExpired,
+    /// The user holds no device.
+    #[error("user has no device")]
+    DeviceMissing,
+    /// The user holds devices, but the client allows none of their kind.
+    #[error("the client does not allow this second factor")]
+    FactorNotAllowed,
+    /// The device was revoked while the passcode was on its way.
+    #[error("device revoked")]
+    DeviceRevoked,
+    /// The challenge has expired.
+    #[error("challenge expired")]
+    ChallengeExpired,
+    /// The challenge was answered before.
+    #[error("challenge answered already")]
+    ChallengeAnswered,
+    /// The State attribute names no challenge of this cluster, or one that belongs to another
+    /// client.
+    #[error("unknown challenge")]
+    ChallengeUnknown,
+    /// The client was removed while the request was on its way.
+    #[error("client removed")]
+    ClientRemoved,
+    /// The request was decided long ago; somebody has kept it and sends it again.
+    #[error("request replayed")]
+    RequestReplayed,
+    /// The user has declined the login.
+    #[error("declined by the user")]
+    Declined,
+    /// The user has reported that somebody else is trying to log in.
+    #[error("reported as fraud")]
+    FraudReported,
+    /// The user has approved with another number than the login shows.
+    #[error("wrong number in the app")]
+    NumberWrong,
+    /// The user was asked, and has not answered in time.
+    #[error("not answered in time")]
+    Unanswered,
+    /// No provider has accepted the text or the call.
+    #[error("the user's phone could not be texted or called")]
+    Undelivered,
+    /// A provider has accepted the text, and reports that it did not arrive.
+    #[error("the text did not arrive")]
+    TextLost,
+    /// The telephone was busy.
+    #[error("the phone was busy")]
+    PhoneBusy,
+    /// The user has not answered the call.
+    #[error("nobody answered the phone")]
+    PhoneUnanswered,
+    /// Somebody answered the call and hung up.
+    #[error("the call was ended without an answer")]
+    PhoneHungUp,
+    /// Somebody answered the call and pressed nothing.
+    #[error("nothing was pressed in the call")]
+    PhoneSilent,
+    /// Somebody spoke in the call and pressed no key: probably an answering machine.
+    #[error("a machine answered the phone, it seems")]
+    PhoneMachine,
+    /// Somebody answered the call, and the last keys meant nothing.
+    #[error("nothing right was pressed in the call")]
+    PhoneWrongKeys,
+    /// The client sent another request of the same login, which is decided instead.
+    #[error("went on by another request")]
+    Superseded,
+    /// The user has not answered earlier questions yet.
+    #[error("too many logins wait for the user's answer")]
+    TooManyQuestions,
+    /// The user approved the login, but the client did not continue it. From feature level 2 on.
+    #[error("approved, but the login did not go on")]
+    Abandoned,
+    /// Several users have the name, and the domain is missing. From feature level 2 on.
+    #[error("several users have this name; the domain is missing")]
+    NameShared,
+    /// The application does not need the login any more. From feature level 2 on.
+    #[error("cancelled by the application")]
+    Cancelled,
+}
+
+impl Reason {
+    /// Whether Watchword did not reach the user, who may log in with another factor instead.
+    pub fn is_unreached(self) -> bool {
+        matches!(
+            self,
+            Self::Undelivered
+                | Self::PhoneBusy
+                | Self::PhoneUnanswered
+                | Self::PhoneHungUp
+                | Self::PhoneSilent
+                | Self::PhoneMachine
+        )
+    }
+}
+
+/// The time at which a request was decided.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Decided<'a> {
+    /// In the last [`DECISION_MS`], as this attempt: a copy of the request gets the same answer.
+    Lately(u64, &'a Attempt),
+    /// Earlier. No client waits that long; somebody has kept the packet.
+    LongAgo,
+}
+
+/// Attempts per block of the record.
+const BLOCK: usize = 64;
+
+/// The latest attempts, numbered from zero, and the index by request of the recent ones.
+#[derive(Clone, Default)]
+pub struct Attempts {
+    /// Full blocks by number; block `n` holds attempts `n * BLOCK ..`.
+    blocks: OrdMap<u64, Arc<Vec<Attempt>>>,
+    /// The block being filled.
+    tail: Arc<Vec<Attempt>>,
+    /// Number of the next attempt.
+    next: u64,
+    decisions: Decisions,
+}
+
+impl Attempts {
+    /// Number that the next attempt will get: all attempts ever recorded.
+    pub fn next(&self) -> u64 {
+        self.next
+    }
+
+    /// Number of the oldest attempt still kept.
+    pub fn first(&self) -> u64 {
+        self.blocks.first().map_or(self.next - self.tail.len() as u64, |(&n, _)| n * BLOCK as u64)
+    }
+
+    /// The attempt numbered `number`, while it is kept.
+    pub fn get(&self, number: u64) -> Option<&Attempt> {
+        let block = match self.blocks.get(&(number / BLOCK as u64)) {
+            Some(block) => block,
+            None if number >= self.next - self.tail.len() as u64 => &self.tail,
+            None => return None,
+        };
+        block.get((number % BLOCK as u64) as usize)
+    }
+
+    /// Attempts from number `from` on, oldest first.
+    pub fn iter_from(&self, from: u64) -> impl Iterator<Item = (u64, &Attempt)> {
+        let from = from.max(self.first());
+        let tail = self.next - self.tail.len() as u64;
+        // Block by block: to find each attempt by its number would take ten times as long.
+        let full = (from / BLOCK as u64..tail.div_ceil(BLOCK as u64))
+            .filter_map(|block| Some((block * BLOCK as u64, self.blocks.get(&block)?)));
+        let all = full.chain([(tail, &self.tail)]);
+        let numbered = all.flat_map(|(first, block)| (first..).zip(block.iter()));
+        numbered.skip_while(move |(number, _)| *number < from)
+    }
+
+    /// The latest decision on `request` while it is kept.
+    pub fn decision(&self, request: RequestId, now: Timestamp) -> Option<Decided<'_>> {
+        let number = self.decisions.find(request)?;
+        let attempt = self.get(number)?;
+        let is_over = now.ms_since(attempt.time) >= DECISION_MS;
+        Some(if is_over { Decided::LongAgo } else { Decided::Lately(number, attempt) })
+    }
+
+    /// The attempt that has decided `request`, with its number, while it is kept.
+    pub fn of_request(&self, request: RequestId) -> Option<(u64, &Attempt)> {
+        let number = self.decisions.find(request)?;
+        Some((number, self.get(number)?))
+    }
+
+    /// Appends `attempt`, keeps at most about `keep` (whole blocks), and returns its number.
+    pub(crate) fn record(&mut self, attempt: Attempt, keep: u64) -> u64 {
+        let number = self.next;
+        self.decisions.insert(attempt.request, number);
+        self.append(attempt);
+        while self.blocks.len() as u64 * BLOCK as u64 > keep {
+            let Some((&block, _)) = self.blocks.first() else { break };
+            self.decisions.forget_before((block + 1) * BLOCK as u64);
+            self.blocks.remove(&block);
+        }
+        number
+    }
+
+    /// Corrects the times of attempts that a clock stamped while it ran ahead.
+    pub(crate) fn put_back(&mut self, shift: Shift) {
+        let is_ahead = |block: &[Attempt]| {
+            block.last().is_some_and(|attempt| shift.moment(attempt.time) != attempt.time)
+        };
+        let put_back = |block: &mut Arc<Vec<Attempt>>| {
+            for attempt in Arc::make_mut(block) {
+                attempt.time = shift.moment(attempt.time);
+            }
+        };
+        let blocks: Vec<_> = self.blocks.iter().filter(|(_, block)| is_ahead(block)).collect();
+        let blocks: Vec<_> = blocks.into_iter().map(|(&number, _)| number).collect();
+        for number in blocks {
+            self.blocks.get_mut(&number).into_iter().for_each(put_back);
+        }
+        put_back(&mut self.tail);
+    }
+
+    /// Removes what names a person from the attempts of this user.
+    pub(crate) fn forget_names_of(&mut self, user: UserId) {
+        let is_theirs = |attempt: &Attempt| attempt.user == Some(user);
+        let forget = |block: &mut Arc<Vec<Attempt>>| {
+            for attempt in Arc::make_mut(block).iter_mut().filter(|attempt| is_theirs(attempt)) {
+                (attempt.username, attempt.remote) = Default::default();
+            }
+        };
+        let blocks = self.blocks.iter().filter(|(_, block)| block.iter().any(is_theirs));
+        let blocks: Vec<_> = blocks.map(|(number, _)| *number).collect();
+        for number in blocks {
+            self.blocks.get_mut(&number).into_iter().for_each(forget);
+        }
+        forget(&mut self.tail);
+    }
+
+    fn append(&mut self, attempt: Attempt) {
+        let tail = Arc::make_mut(&mut self.tail);
+        tail.push(attempt);
+        self.next += 1;
+        if tail.len() == BLOCK {
+            let full = std::mem::take(&mut self.tail);
+            self.blocks.insert((self.next - 1) / BLOCK as u64, full);
+        }
+    }
+
+    /// The record that [`AttemptsRef`] wrote; `None` when the parts contradict each other.
+    pub(crate) fn from_parts(parts: AttemptsParts) -> Option<Self> {
+        let AttemptsParts { first, attempts } = parts;
+        first.checked_add(attempts.len() as u64)?;
+        if !first.is_multiple_of(BLOCK as u64) {
+            return None;
+        }
+        let mut record = Self { next: first, ..Self::default() };
+        for attempt in attempts {
+            record.decisions.insert(attempt.request, record.next);
+            record.append(attempt);
+        }
+        Some(record)
+    }
+}
+
+/// [`Attempts`] for a snapshot, in the form that [`AttemptsParts`] reads.
+pub(crate) struct AttemptsRef<'a>(pub(crate) &'a Attempts);
+
+impl Serialize for AttemptsRef<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut parts = serializer.serialize_struct("AttemptsParts", 2)?;
+        parts.serialize_field("first", &self.0.first())?;
+        parts.serialize_field("attempts", &AttemptsInOrder(self.0))?;
+        parts.end()
+    }
+}
+
+struct AttemptsInOrder<'a>(&'a Attempts);
+
+impl Serialize for AttemptsInOrder<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let Attempts { blocks, tail, .. } = self.0;
+        let kept = blocks.len() * BLOCK + tail.len();
+        let mut sequence = serializer.serialize_seq(Some(kept))?;
+        for attempt in
+            blocks.iter().map(|(_, block)| block).chain([tail]).flat_map(|block| block.iter())
+        {
+            sequence.serialize_element(attempt)?;
+        }
+        sequence.end()
+    }
+}
+
+/// [`Attempts`] as read from a snapshot.
+#[derive(Deserialize)]
+pub(crate) struct AttemptsParts {
+    first: u64,
+    attempts: Vec<Attempt>,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn attempt(number: u64, time: u64) -> Attempt {
+        let mut request = [0; 16];
+        request[..8].copy_from_slice(&number.to_be_bytes());
+        Attempt {
+            time: Timestamp(time),
+            request: RequestId(request),
+            asker: Asker::Console,
+            username: "alice".into(),
+            user: None,
+            remote: "".into(),
+            verdict: Verdict::Refused(Reason::UserUnknown),
+            has_reply: false,
+        }
+    }
+
+    #[test]
+    fn the_record_is_bounded_and_numbered_without_gaps() {
+        let mut record = Attempts::default();
+        for number in 0..5_000 {
+            assert_eq!(record.record(attempt(number, number), 1_000), number);
+        }
+        let kept: Vec<u64> = record.iter_from(0).map(|(number, _)| number).collect();
+        assert!(kept.len() >= 769 && kept.len() <= 1_000 + 2 * BLOCK, "{}", kept.len());
+        assert_eq!(kept, (record.first()..5_000).collect::<Vec<_>>());
+        let decided = |number| record.decision(attempt(number, 0).request, Timestamp(5_000));
+        assert!(decided(record.first()).is_some());
+        assert_eq!(decided(record.first() - 1), None, "it goes with its attempt");
+    }
+
+    #[test]
+    fn a_decision_is_repeated_for_a_while_and_known_for_longer() {
+        let mut record = Attempts::default();
+        record.record(attempt(7, 1_000), 1_000);
+        let first = record.get(0).expect("kept");
+        let decided = |now| record.decision(first.request, Timestamp(now));
+        assert_eq!(decided(60_999), Some(Decided::Lately(0, first)));
+        assert_eq!(decided(61_000), Some(Decided::LongAgo));
+    }
+
+    #[test]
+    fn a_request_decided_anew_keeps_its_newer_decision() {
+        let mut record = Attempts::default();
+        record.record(attempt(1, 0), 1_000);
+        record.record(attempt(1, DECISION_MS), 1_000);
+        record.record(attempt(2, DECISION_MS), 1_000);
+        let found = record.decision(attempt(1, 0).request, Timestamp(DECISION_MS));
+        assert!(matches!(found, Some(Decided::Lately(1, _))), "{found:?}");
+    }
+
+    #[test]
+    fn the_stored_form_restores_the_same_record() {
+        let mut record = Attempts::default();
+        for number in 0..1_500 {
+            record.record(attempt(number, number * 100), 700);
+        }
+        let bytes = crate::format::codec::encode(&AttemptsRef(&record)).expect("encodes");
+        let parts = crate::format::codec::decode_in_proportion(&bytes).expect("decodes");
+        let copy = Attempts::from_parts(parts).expect("consistent parts");
+        assert_eq!((copy.first(), copy.next()), (record.first(), record.next()));
+        let request = attempt(copy.first(), 0).request;
+        assert!(copy.decision(request, Timestamp(0)).is_some());
+        assert!(copy.iter_from(0).eq(record.iter_from(0)));
+    }
+}

@@ -1,0 +1,13 @@
+//! What the state keeps about logins: decisions, challenges, failures, and the policy that they follow.
+
+pub mod attempt;
+pub mod challenge;
+pub(crate) mod decision_index;
+pub mod held_reply;
+pub mod lockout;
+pub mod open_challenge;
+pub mod policy;
+pub mod recent_accepts;
+pub mod remembered;
+pub(crate) mod sms_dedup;
+pub mod unfinished;

@@ -1,0 +1,145 @@
+//! The requirements for a user at a client.
+//!
+//! Two places apply these rules: the node that handles a request, to refuse early, and `apply`, the
+//! only one that may accept.
+
+use crate::client::{CONSOLE, ClientPolicy, Exemptions, FirstFactor, PORTAL, Source};
+use crate::command::FirstProof;
+use crate::id::{ClientId, UserId};
+use crate::login::attempt::{Asker, Exemption, Reason};
+use crate::state::State;
+use crate::time::Timestamp;
+use crate::user::User;
+use crate::user::device::Device;
+
+/// Whether `user` may try to log in at all at `now`; `exempts_disabled` says whether disabled users
+/// may, here.
+///
+/// # Errors
+/// The reason for the refusal.
+pub fn admit(user: &User, now: Timestamp, exempts_disabled: bool) -> Result<(), Reason> {
+    if !user.enabled && !exempts_disabled {
+        Err(Reason::UserDisabled)
+    } else if user.block_at(now).is_some() {
+        Err(Reason::UserBlocked)
+    } else if user.password_lockout.locked_until(now).is_some() {
+        Err(Reason::PasswordLocked)
+    } else if user.passcode_lockout.locked_until(now).is_some() {
+        Err(Reason::PasscodeLocked)
+    } else {
+        Ok(())
+    }
+}
+
+/// The same for a request of `asker`. A help desk verifies its caller before it lifts a lock or a block,
+/// and that lets nobody in. But it must not give a locked user further guesses of a PIN.
+///
+/// # Errors
+/// The reason for the refusal.
+pub fn admit_for(
+    asker: Asker,
+    user: &User,
+    now: Timestamp,
+    exempts_disabled: bool,
+) -> Result<(), Reason> {
+    let guards_pin = user.pin.is_some() && user.passcode_lockout.locked_until(now).is_some();
+    match asker == Asker::Event(CONSOLE) && user.enabled && !guards_pin {
+        true => Ok(()),
+        false => admit(user, now, exempts_disabled),
+    }
+}
+
+/// Whether `policy` accepts the first factor that was `shown`. `present` is the current revision of
+/// the password or the directory: what was checked against an earlier revision does not count. A
+/// test from the console has no policy, and may use any first factor.
+pub fn takes_first(policy: Option<&ClientPolicy>, shown: FirstProof, present: Option<u64>) -> bool {
+    let asks = |source| policy.is_none_or(|policy| policy.first_factor.sources().contains(&source));
+    match shown {
+        FirstProof::Client | FirstProof::Signed => {
+            policy.is_none_or(|policy| policy.first_factor == FirstFactor::None)
+        }
+        FirstProof::Password { revision } => present == Some(revision) && asks(Source::Local),
+        FirstProof::Directory { directory, revision } => {
+            present == Some(revision) && asks(Source::Directory(directory))
+        }
+    }
+}
+
+/// Whether `exemptions` admit `user` at `now` without a second factor for `reason`. This looks only
+/// at the user's own record. `None` exempts everybody.
+pub fn exempts(
+    exemptions: Option<&Exemptions>,
+    user: &User,
+    now: Timestamp,
+    reason: Exemption,
+) -> bool {
+    match reason {
+        Exemption::Disabled => !user.enabled && exemptions.is_none_or(|these| these.disabled),
+        Exemption::Unenrolled => {
+            let lasts =
+                |these: &Exemptions| these.unenrolled_until.is_some_and(|until| until > now);
+            !user.has_enrolled && exemptions.is_none_or(lasts)
+        }
+        // See `is_out_of_reach`.
+        Exemption::Undelivered => false,
+    }
+}
+
+/// Whether `user` can show the code of an invitation to `asker`. Then the password is not enough for a
+/// first method: otherwise the code would stay good, and somebody without it could be quicker.
+pub fn is_invited(state: &State, asker: Asker, user: UserId, now: Timestamp) -> bool {
+    asker == Asker::Client(PORTAL) && state.activations().invites(user, now)
+}
+
+/// Whether the password alone lets `user` add a first method in the portal. It never does for an
+/// administrator.
+pub(crate) fn password_enrols(state: &State, user: UserId) -> bool {
+    let now = state.time();
+    let is_exempt = state.client(PORTAL).zip(state.user(user)).is_some_and(|(portal, user)| {
+        exempts(Some(&portal.policy.exemptions), user, now, Exemption::Unenrolled)
+    });
+    is_exempt
+        && state.grants(user).is_empty()
+        && !is_invited(state, Asker::Client(PORTAL), user, now)
+}
+
+/// Returns the user's address, if the client has signed the request that contains it.
+pub fn place(remote: &str, is_signed: bool) -> Option<&str> {
+    is_signed.then_some(remote)
+}
+
+/// Whether `user` has shown both factors so recently that `policy` does not ask for the second one
+/// again. `place` is where the user comes from, if that is known. A login does not count if its
+/// device was revoked since.
+pub fn remembers(
+    state: &State,
+    now: Timestamp,
+    policy: &ClientPolicy,
+    user: UserId,
+    client: ClientId,
+    place: Option<&str>,
+) -> bool {
+    let Some(rule) = policy.remembering else { return false };
+    let Some(key) = rule.scope.key(user, client, place) else { return false };
+    state.recent_logins().get(&key, now).any(|login| {
+        let device = state.device(login.device).filter(|device| device.user == Some(user));
+        let is_allowed =
+            device.zip(state.user(user)).is_some_and(|(device, user)| policy.allows(user, device));
+        // The rule may have been made shorter since.
+        is_allowed && now.ms_since(login.since) < rule.for_ms
+    })
+}
+
+/// Whether `policy` leaves `user` nothing but telephones, none of which a provider can reach.
+pub fn is_out_of_reach(state: &State, user: &User, policy: &ClientPolicy) -> bool {
+    let devices: Vec<_> = state
+        .devices_of(user)
+        .map(|(_, device)| device)
+        .filter(|one| policy.allows(user, one))
+        .collect();
+    let can_ask = |device: &Device| match device.phone() {
+        Some(phone) => !state.carriers(phone.contact.into()).is_empty(),
+        None => device.needs_no_provider(),
+    };
+    devices.iter().any(|one| one.phone().is_some()) && !devices.iter().any(|one| can_ask(one))
+}

@@ -1,0 +1,117 @@
+//! Logins that were refused but may go on with another request, which answers a challenge.
+//!
+//! ```text
+//!   refused, the PIN must be changed ──► a new PIN ─────► decided by the factors shown before
+//!   refused, the user was not reached ─► a passcode ────► decided by that
+//!   declined in the app ───────────────► Enter is typed ► refused for the same reason
+//! ```
+//!
+//! The record then has one final attempt for the login; the earlier ones are steps to it.
+
+use serde::{Deserialize, Serialize};
+
+use crate::command::FirstProof;
+use crate::id::{ChallengeId, DeviceId};
+use crate::limits::CHALLENGES_MAX;
+use crate::login::attempt::{Acceptance, Reason};
+use crate::login::open_challenge::TextDigest;
+use crate::persistent_map::OrdMap;
+use crate::time::Timestamp;
+
+/// A login that may go on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Unfinished {
+    /// The challenge that its next request answers.
+    pub challenge: ChallengeId,
+    /// Number of the attempt so far.
+    pub attempt: u64,
+    /// The result of that attempt.
+    pub so_far: SoFar,
+    /// The time after which it can no longer go on.
+    pub expires: Timestamp,
+}
+
+/// The result of the attempt so far.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum SoFar {
+    /// Both factors were right, but the PIN must be changed.
+    Shown {
+        /// How the first factor was shown.
+        first: FirstProof,
+        /// The basis on which the login would have been accepted.
+        second: Acceptance,
+    },
+    /// The user was not reached, and may log in with another factor.
+    Unasked,
+    /// The login is over: a request that goes on with it is refused for the same reason.
+    Over(Reason),
+    /// The user was texted again, and either text may be the one that arrives.
+    Texted(TextBefore),
+}
+
+/// Under which id the texts are kept that were sent before the one of the login `id`. The login has an
+/// entry of its own when it is over.
+pub(crate) fn texts_of(id: ChallengeId) -> ChallengeId {
+    ChallengeId(id.0.map(|byte| !byte))
+}
+
+/// A text that nobody has typed or answered before the next one was sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TextBefore {
+    /// The challenge that it was sent for. The digest of its passcode depends on it.
+    pub challenge: ChallengeId,
+    /// The telephone that it was sent to.
+    pub phone: DeviceId,
+    /// The digest of its passcode.
+    pub passcode: TextDigest,
+}
+
+/// All logins that may go on.
+#[derive(Clone, Default)]
+pub struct UnfinishedLogins {
+    by_challenge: OrdMap<ChallengeId, Unfinished>,
+    by_expiry: OrdMap<(Timestamp, ChallengeId), ()>,
+}
+
+impl UnfinishedLogins {
+    /// The login that goes on with an answer to `challenge`.
+    pub fn get(&self, challenge: ChallengeId) -> Option<&Unfinished> {
+        self.by_challenge.get(&challenge)
+    }
+
+    /// Keeps `login`. Drops logins that have expired at `now`; if there are still too many, also
+    /// those that expire first.
+    pub(crate) fn keep(&mut self, login: Unfinished, now: Timestamp) {
+        self.insert(login);
+        while let Some(&oldest) = self.by_expiry.first().map(|(key, ())| key) {
+            if oldest.0 > now && self.by_expiry.len() <= CHALLENGES_MAX {
+                break;
+            }
+            self.take(oldest.1);
+        }
+    }
+
+    fn insert(&mut self, login: Unfinished) {
+        self.take(login.challenge);
+        self.by_expiry.insert((login.expires, login.challenge), ());
+        self.by_challenge.insert(login.challenge, login);
+    }
+
+    /// Removes a login.
+    pub(crate) fn take(&mut self, challenge: ChallengeId) -> Option<Unfinished> {
+        let login = self.by_challenge.remove(&challenge)?;
+        self.by_expiry.remove(&(login.expires, challenge));
+        Some(login)
+    }
+
+    /// Returns all logins, by challenge.
+    pub fn iter(&self) -> impl Iterator<Item = &Unfinished> {
+        self.by_challenge.iter().map(|(_, login)| login)
+    }
+
+    pub(crate) fn from_records(records: Vec<Unfinished>) -> Self {
+        let mut logins = Self::default();
+        records.into_iter().for_each(|login| logins.insert(login));
+        logins
+    }
+}

@@ -1,0 +1,301 @@
+//! Puts the state's time back after entries were stamped by clocks that ran ahead.
+//!
+//! Nobody knows when those entries were really written. So the latest one counts as written now,
+//! and all times that lie ahead move back by the same amount: locks and blocks last no longer than
+//! they would have. Bypasses, open challenges and remembered logins may come from the wrong time,
+//! and would admit users. So these end.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crate::client::{ClientKind, PreviousSecret, RadiusClient};
+use crate::factor::totp;
+use crate::id::DeviceId;
+use crate::limits::{CHALLENGE_MS_MAX, TIME_AHEAD_MS};
+use crate::login::attempt::{Acceptance, Attempts, Verdict};
+use crate::login::challenge::AnsweredChallenges;
+use crate::login::held_reply::HeldReplies;
+use crate::login::open_challenge::OpenChallenges;
+use crate::login::recent_accepts::{AcceptedLogin, AcceptedLogins};
+use crate::login::remembered::RecentLogins;
+use crate::login::sms_dedup::{HeardText, HeardTexts};
+use crate::login::unfinished::UnfinishedLogins;
+use crate::mutant::Mutant;
+use crate::persistent_map::OrdMap;
+use crate::state::State;
+use crate::time::Timestamp;
+use crate::user::activation::Activations;
+use crate::user::device::{Device, Oath, Totp};
+use crate::user::enrolment::Enrolments;
+use crate::user::{Block, Bypass, User};
+
+/// The way back from a time that was ahead.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Shift {
+    /// The right time.
+    now: Timestamp,
+    /// How far the latest entry's time was ahead of it.
+    by_ms: u64,
+}
+
+impl Shift {
+    /// Whether `time` lies ahead.
+    fn is_ahead(self, time: Timestamp) -> bool {
+        time > self.now
+    }
+
+    /// Corrects `time`, which a clock stamped while it ran ahead.
+    pub(crate) fn back(self, time: Timestamp) -> Timestamp {
+        Timestamp(time.0.saturating_sub(self.by_ms))
+    }
+
+    /// Corrects the time of an event, if it lies ahead.
+    pub(crate) fn moment(self, time: Timestamp) -> Timestamp {
+        if self.is_ahead(time) { self.back(time) } else { time }
+    }
+
+    /// Corrects the end of something that began at `since`, if that lies ahead.
+    pub(crate) fn end(self, since: Timestamp, until: Timestamp) -> Timestamp {
+        if self.is_ahead(since) { self.back(until) } else { until }
+    }
+
+    /// Whether a record that is kept for as long as its challenge lives expires later than any
+    /// challenge can by the right time. Then nothing needs it any more.
+    fn outlives(self, expires: Timestamp) -> bool {
+        expires.ms_since(self.now) > 2 * CHALLENGE_MS_MAX
+    }
+}
+
+impl State {
+    /// Puts the time back to `now`, if the latest entry is more than [`TIME_AHEAD_MS`] ahead of it.
+    pub fn put_back(&mut self, now: Timestamp) {
+        let by_ms = self.time.ms_since(now);
+        if by_ms <= TIME_AHEAD_MS {
+            return;
+        }
+        let shift = Shift { now, by_ms };
+        self.put_back_steps(shift);
+        // This names all tables, so that the compiler asks you what to do with the times of a new
+        // one.
+        let Self {
+            time,
+            users,
+            devices,
+            clients,
+            settings,
+            answered_challenges,
+            open_challenges,
+            activations,
+            held_replies,
+            recent_logins,
+            attempts,
+            events,
+            nodes,
+            unfinished,
+            spent_steps: _,
+            accepted_logins,
+            steps: _,
+            explanations: _,
+            taken_since: _,
+            heard_texts,
+            habits: _,
+            feature_level: _,
+            user_names: _,
+            names: _,
+            requests: _,
+            roles: _,
+            administrators: _,
+            // What was told stays as it was told.
+            history: _,
+            forwarded: _,
+            accesses,
+            enrolments,
+            notices,
+            app_tokens,
+            respelled: _,
+            serials: _,
+            clients_revision: _,
+            directories: _,
+            directories_revision: _,
+            dictionaries: _,
+            dictionaries_revision: _,
+            providers: _,
+            recordings: _,
+            data_keys: _,
+        } = self;
+        let ahead = *time;
+        *time = now;
+        change(users, |user| is_user_ahead(user, shift), |user| put_user_back(user, shift));
+        for devices in [devices, app_tokens] {
+            change(
+                devices,
+                |device| shift.is_ahead(device.created) || device.exported.is_some(),
+                |device| put_device_back(device, shift),
+            );
+        }
+        // An end that lies after the latest entry moves back with it. An earlier end may have been
+        // set before the clock ran ahead, so it stays as the administrator set it.
+        let outlasts = |previous: &PreviousSecret| previous.until > ahead;
+        change(
+            clients,
+            |client| {
+                let previous = client.radius().and_then(|radius| radius.previous_secret.as_ref());
+                previous.is_some_and(outlasts)
+            },
+            |client| {
+                if let ClientKind::Radius(RadiusClient {
+                    previous_secret: Some(previous), ..
+                }) = &mut client.kind
+                {
+                    previous.until = shift.back(previous.until);
+                }
+            },
+        );
+        accesses.put_back(shift, ahead);
+        notices.put_back(shift);
+        let heard = heard_texts.iter().map(|one| HeardText { at: shift.moment(one.at), ..one });
+        *heard_texts = HeardTexts::from_records(heard.collect::<Vec<_>>());
+        let accepted = accepted_logins.iter();
+        let accepted = accepted.map(|one| AcceptedLogin { since: shift.moment(one.since), ..*one });
+        *accepted_logins = AcceptedLogins::from_records(accepted.collect::<Vec<_>>());
+        settings.put_back(shift);
+        attempts.put_back(shift);
+        events.put_back(shift);
+        nodes.put_back(shift);
+        // Keeps the answers to challenges that could still be shown again.
+        let answered = answered_challenges.iter().filter(|one| !shift.outlives(one.expires));
+        *answered_challenges = AnsweredChallenges::from_records(answered.collect());
+        let held = held_replies.iter().filter(|one| !shift.outlives(one.expires)).cloned();
+        *held_replies = HeldReplies::from_records(held.collect());
+        if Mutant::KeepWhatWasAhead.is_active() {
+            return;
+        }
+        let open = open_challenges.iter().filter(|open| !shift.is_ahead(open.opened)).cloned();
+        let explanations = open_challenges.explanations().iter();
+        let explanations = explanations.map(|(id, text)| (*id, text.clone())).collect();
+        *open_challenges = OpenChallenges::from_records(open.collect(), explanations);
+        let recent = recent_logins.iter().filter(|login| !shift.is_ahead(login.since)).cloned();
+        *recent_logins = RecentLogins::from_records(recent.collect());
+        // Nobody knows when these began. A user who needs one gets a new one.
+        *activations = Activations::default();
+        *enrolments = Enrolments::default();
+        *unfinished = UnfinishedLogins::default();
+    }
+
+    /// Whether a passcode of `device` for `step` was, or may have been, accepted while the time was
+    /// ahead.
+    pub(crate) fn is_spent(&self, device: DeviceId, step: u64) -> bool {
+        self.spent_steps.get(&device).is_some_and(|(first, last)| (*first..=*last).contains(&step))
+    }
+
+    /// Makes TOTP tokens work again whose passcodes were accepted while the time was ahead.
+    /// Remembers the time steps of those passcodes, because the time will reach these steps again,
+    /// and no passcode may be accepted twice.
+    fn put_back_steps(&mut self, shift: Shift) {
+        // The furthest step that `apply` accepts from a token whose clock is ahead.
+        let margin = self.settings.totp_drift_steps_max() + self.settings.totp_window_steps() + 1;
+        let latest =
+            |time: Timestamp, token: &Totp| totp::step(time, token.period_seconds) + margin;
+        let tokens = self.devices_and_tokens().filter_map(|(id, device)| match device.oath()? {
+            Oath::Totp(token) if token.last_step? > latest(shift.now, token) => Some(id),
+            _ => None,
+        });
+        let tokens: Vec<_> = tokens.collect();
+        if tokens.is_empty() {
+            return;
+        }
+        let record = Record::of(&self.attempts, shift);
+        for id in tokens {
+            let Some(Oath::Totp(token)) = self.token_mut(id).and_then(Device::oath_mut) else {
+                continue;
+            };
+            let Some(last) = token.last_step else { continue };
+            token.last_step = record.last_use(id).map(|time| latest(time, token));
+            let first = totp::step(record.ahead_since, token.period_seconds).saturating_sub(margin);
+            // Steps of an earlier time ahead may still lie in the future.
+            let (earlier, later) = self.spent_steps.get(&id).copied().unwrap_or((first, last));
+            self.spent_steps.insert(id, (first.min(earlier).min(last), last.max(later)));
+        }
+    }
+}
+
+/// Changes the values that need it; the others stay shared.
+fn change<K: Ord + Clone, V: Clone>(
+    map: &mut OrdMap<K, Arc<V>>,
+    needs: impl Fn(&V) -> bool,
+    change: impl Fn(&mut V),
+) {
+    let keys: Vec<_> =
+        map.iter().filter(|(_, value)| needs(value)).map(|(key, _)| key.clone()).collect();
+    for key in keys {
+        if let Some(value) = map.get_mut(&key) {
+            change(Arc::make_mut(value));
+        }
+    }
+}
+
+fn is_user_ahead(user: &User, shift: Shift) -> bool {
+    let User { created, pin, block, bypass, password_lockout, passcode_lockout, .. } = user;
+    shift.is_ahead(*created)
+        || pin.as_ref().is_some_and(|pin| shift.is_ahead(pin.set))
+        || block.as_ref().is_some_and(|block| shift.is_ahead(block.since))
+        || bypass.as_ref().is_some_and(|bypass| shift.is_ahead(bypass.until))
+        || [password_lockout, passcode_lockout].into_iter().any(|lockout| lockout.is_ahead(shift))
+}
+
+fn put_user_back(user: &mut User, shift: Shift) {
+    user.created = shift.moment(user.created);
+    if let Some(pin) = &mut user.pin {
+        pin.set = shift.moment(pin.set);
+    }
+    if let Some(Block { since, until, .. }) = user.block.as_deref_mut() {
+        *until = until.map(|until| shift.end(*since, until));
+        *since = shift.moment(*since);
+    }
+    // Nobody knows when the bypass was granted.
+    let lapses =
+        |bypass: &Bypass| shift.is_ahead(bypass.until) && !Mutant::KeepWhatWasAhead.is_active();
+    user.bypass = user.bypass.take().filter(|bypass| !lapses(bypass));
+    user.password_lockout.put_back(shift);
+    user.passcode_lockout.put_back(shift);
+}
+
+fn put_device_back(device: &mut Device, shift: Shift) {
+    device.created = shift.moment(device.created);
+    if let Some(export) = &mut device.exported {
+        Arc::make_mut(export).at = shift.moment(export.at);
+    }
+}
+
+/// The facts about the time ahead, from the record of attempts.
+struct Record {
+    /// The time of the first attempt from then.
+    ahead_since: Timestamp,
+    /// The oldest time that the record covers; `None` if it holds every attempt there ever was.
+    reaches: Option<Timestamp>,
+    /// The last use of each token before that time.
+    used: BTreeMap<DeviceId, Timestamp>,
+}
+
+impl Record {
+    fn of(attempts: &Attempts, shift: Shift) -> Self {
+        let mut used = BTreeMap::new();
+        let mut all = attempts.iter_from(0).map(|(_, attempt)| attempt).peekable();
+        let oldest = all.peek().map_or(shift.now, |attempt| attempt.time.min(shift.now));
+        let reaches = (attempts.first() > 0).then_some(oldest);
+        for attempt in all {
+            if shift.is_ahead(attempt.time) {
+                return Self { ahead_since: attempt.time, reaches, used };
+            }
+            if let Verdict::Accepted(Acceptance::Passcode(device)) = attempt.verdict {
+                used.insert(device, attempt.time);
+            }
+        }
+        Self { ahead_since: shift.now, reaches, used }
+    }
+
+    /// The last time at which a token can have been used before the time ahead; `None`: never.
+    fn last_use(&self, device: DeviceId) -> Option<Timestamp> {
+        self.used.get(&device).copied().or(self.reaches)
+    }
+}

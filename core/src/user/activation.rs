@@ -1,0 +1,152 @@
+//! Codes by which users enrol apps.
+//!
+//! Only the user gets the code itself; the state keeps a digest. A code works once, and for the
+//! time that [`crate::limits::ACTIVATION_MS`] allows.
+
+use serde::{Deserialize, Serialize};
+
+use crate::id::{DeviceId, UserId};
+use crate::limits::ACTIVATIONS_MAX;
+use crate::persistent_map::OrdMap;
+use crate::time::Timestamp;
+
+/// A digest of a code. Only nodes can make it.
+pub type CodeDigest = [u8; 32];
+
+/// One code that can be used.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Activation {
+    /// The digest of the code.
+    pub digest: CodeDigest,
+    /// The user whose app it enrols.
+    pub user: UserId,
+    /// When it expires.
+    pub expires: Timestamp,
+}
+
+/// All codes that can be used: one for each user at most.
+#[derive(Clone, Default)]
+pub struct Activations {
+    by_digest: OrdMap<CodeDigest, Activation>,
+    by_user: OrdMap<UserId, CodeDigest>,
+    by_expiry: OrdMap<(Timestamp, CodeDigest), ()>,
+    /// The devices that end when these codes have enrolled an app.
+    replaced: OrdMap<CodeDigest, DeviceId>,
+}
+
+impl Activations {
+    /// Returns the code with this digest, if it is valid at `now`.
+    pub fn get(&self, digest: &CodeDigest, now: Timestamp) -> Option<&Activation> {
+        self.by_digest.get(digest).filter(|activation| activation.expires > now)
+    }
+
+    /// Returns the code of `user`, if one is valid at `now`.
+    pub fn of_user(&self, user: UserId, now: Timestamp) -> Option<&Activation> {
+        self.get(self.by_user.get(&user)?, now)
+    }
+
+    /// Whether there is a code for `user`.
+    pub fn invites(&self, user: UserId, now: Timestamp) -> bool {
+        self.of_user(user, now).is_some()
+    }
+
+    /// Adds a code in place of the user's earlier one. Removes the codes that have expired at
+    /// `now`; if there are still too many, also those that expire first.
+    pub(crate) fn invite(&mut self, activation: Activation, now: Timestamp) {
+        self.withdraw(activation.user);
+        self.insert(activation);
+        while let Some(&(expires, digest)) = self.by_expiry.first().map(|(key, ())| key) {
+            if expires > now && self.by_digest.len() <= ACTIVATIONS_MAX {
+                break;
+            }
+            self.forget(&digest);
+        }
+    }
+
+    /// Ends the code of `user`.
+    pub(crate) fn withdraw(&mut self, user: UserId) {
+        if let Some(&digest) = self.by_user.get(&user) {
+            self.forget(&digest);
+        }
+    }
+
+    fn insert(&mut self, activation: Activation) {
+        let Activation { digest, user, expires } = activation;
+        self.by_user.insert(user, digest);
+        self.by_expiry.insert((expires, digest), ());
+        self.by_digest.insert(digest, activation);
+    }
+
+    pub(crate) fn forget(&mut self, digest: &CodeDigest) {
+        let Some(activation) = self.by_digest.remove(digest) else { return };
+        self.by_user.remove(&activation.user);
+        self.replaced.remove(digest);
+        self.by_expiry.remove(&(activation.expires, *digest));
+    }
+
+    /// The app of this code takes the place of `old`.
+    pub(crate) fn note_replaced(&mut self, digest: CodeDigest, old: DeviceId) {
+        if self.by_digest.get(&digest).is_some() {
+            self.replaced.insert(digest, old);
+        }
+    }
+
+    pub(crate) fn replaced_by(&self, digest: &CodeDigest) -> Option<DeviceId> {
+        self.replaced.get(digest).copied()
+    }
+
+    /// The device that the open invitation of `user` replaces.
+    pub(crate) fn replaced_for(&self, user: UserId, now: Timestamp) -> Option<DeviceId> {
+        self.replaced_by(&self.of_user(user, now)?.digest)
+    }
+
+    pub(crate) fn replaced(&self) -> &OrdMap<CodeDigest, DeviceId> {
+        &self.replaced
+    }
+
+    /// Returns all codes, by digest.
+    pub fn iter(&self) -> impl Iterator<Item = &Activation> {
+        self.by_digest.iter().map(|(_, activation)| activation)
+    }
+
+    pub(crate) fn from_records(
+        records: Vec<Activation>,
+        replaced: Vec<(CodeDigest, DeviceId)>,
+    ) -> Self {
+        let mut activations = Self { replaced: replaced.into_iter().collect(), ..Self::default() };
+        for activation in records {
+            activations.forget(&activation.digest);
+            activations.insert(activation);
+        }
+        activations
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn activation(n: u8, user: u8, expires: u64) -> Activation {
+        let (digest, user) = ([n; 32], UserId([user; 16]));
+        Activation { digest, user, expires: Timestamp(expires) }
+    }
+
+    #[test]
+    fn a_user_has_one_code_and_what_has_lapsed_is_forgotten() {
+        let mut activations = Activations::default();
+        activations.invite(activation(1, 1, 10), Timestamp(0));
+        activations.invite(activation(2, 1, 20), Timestamp(0));
+        activations.invite(activation(3, 2, 30), Timestamp(0));
+        let good = |activations: &Activations, n: u8, now: u64| {
+            activations.get(&[n; 32], Timestamp(now)).is_some()
+        };
+        assert!(
+            !good(&activations, 1, 0) && good(&activations, 2, 19) && !good(&activations, 2, 20)
+        );
+        activations.invite(activation(4, 3, 40), Timestamp(20));
+        let kept: Vec<_> = activations.iter().map(|one| one.digest[0]).collect();
+        assert_eq!(kept, [3, 4]);
+        let same = Activations::from_records(activations.iter().copied().collect(), Vec::new());
+        assert!(same.iter().eq(activations.iter()) && same.by_expiry.len() == 2);
+    }
+}

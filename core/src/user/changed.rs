@@ -1,0 +1,55 @@
+//! Finds out whose record was changed between two states. Both share what is the same, so this takes
+//! about as long as there are changes.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use crate::id::UserId;
+use crate::persistent_map::OrdMap;
+use crate::state::State;
+use crate::time::Timestamp;
+use crate::user::User;
+use crate::user::name_index::FullName;
+
+/// All users with their names, as they were at some moment.
+#[derive(Clone)]
+pub struct People {
+    users: OrdMap<UserId, Arc<User>>,
+    names: OrdMap<(UserId, FullName), ()>,
+}
+
+impl State {
+    /// All users, to find out later who has changed.
+    pub fn people(&self) -> People {
+        People { users: self.users.clone(), names: self.names.by_user().clone() }
+    }
+}
+
+impl People {
+    /// Users who have got other names, devices or a new profile since `earlier`, may log in otherwise,
+    /// were added or are gone. What changes with each login does not count, such as a wrong guess.
+    pub fn changed_since(&self, earlier: &Self) -> BTreeSet<UserId> {
+        let mut changed = BTreeSet::new();
+        self.users.for_each_change(&earlier.users, |id, before, after| {
+            let is_same = before.zip(after).is_some_and(|(before, after)| {
+                (&before.name, &before.profile, &before.devices)
+                    == (&after.name, &after.profile, &after.devices)
+                    && (before.enabled, &before.block, &before.bypass)
+                        == (after.enabled, &after.block, &after.bypass)
+                    && locks(before) == locks(after)
+            });
+            if !is_same {
+                changed.insert(*id);
+            }
+        });
+        self.names.for_each_change(&earlier.names, |(id, _), _, _| {
+            changed.insert(*id);
+        });
+        changed
+    }
+}
+
+/// When the user's locks end, or have ended.
+fn locks(user: &User) -> [Option<Timestamp>; 2] {
+    [user.password_lockout, user.passcode_lockout].map(|lockout| lockout.locked_until(Timestamp(0)))
+}

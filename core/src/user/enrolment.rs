@@ -1,0 +1,211 @@
+//! Methods that users try before they count.
+//!
+//! A user who adds a phone or a token first shows that it works, by a login that lets nobody in: see
+//! [`Asker::Trial`]. The entry that decides this login adds the method, and removes what it replaces.
+//! Until then it blocks nothing. Nobody needs to tidy up: after a while it is forgotten.
+
+use std::ops::Bound::Included;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::id::{AccessId, DeviceId, EnrolmentId, UserId};
+use crate::limits::{ENROLMENTS_MAX, USER_ENROLMENTS_MAX};
+use crate::login::attempt::Asker;
+use crate::login::policy;
+use crate::persistent_map::OrdMap;
+use crate::state::State;
+use crate::time::Timestamp;
+use crate::user::User;
+use crate::user::activation::CodeDigest;
+use crate::user::device::{Device, Kind};
+
+/// A method that its user is trying.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Enrolment {
+    /// The user.
+    pub user: UserId,
+    /// The session in which the user adds it.
+    pub session: AccessId,
+    /// The method, as it will be. `None`: no app has shown the code yet.
+    pub method: Option<(DeviceId, Arc<Device>)>,
+    /// The methods that it replaces.
+    pub replaces: Arc<[DeviceId]>,
+    /// The device, when it has worked and counts. Its user may not have heard of it yet.
+    pub added: Option<DeviceId>,
+    /// How often it has failed.
+    pub failures: u32,
+    /// When it is forgotten.
+    pub until: Timestamp,
+}
+
+/// All methods that are being tried.
+#[derive(Clone, Default)]
+pub struct Enrolments {
+    by_id: OrdMap<EnrolmentId, Arc<Enrolment>>,
+    by_user: OrdMap<(UserId, EnrolmentId), ()>,
+    by_device: OrdMap<DeviceId, EnrolmentId>,
+    by_end: OrdMap<(Timestamp, EnrolmentId), ()>,
+}
+
+impl EnrolmentId {
+    /// The enrolment of the app that will show the code with this digest.
+    pub fn of_code(digest: &CodeDigest) -> Self {
+        Self(std::array::from_fn(|at| digest.get(at).copied().unwrap_or_default()))
+    }
+}
+
+impl Enrolments {
+    /// The enrolment with this id, which may have ended.
+    pub fn get(&self, id: EnrolmentId) -> Option<&Arc<Enrolment>> {
+        self.by_id.get(&id)
+    }
+
+    /// The enrolments of `user`.
+    pub fn of_user(&self, user: UserId) -> impl Iterator<Item = (EnrolmentId, &Arc<Enrolment>)> {
+        let all = self.by_user.range_from(Included(&(user, EnrolmentId([0; 16]))));
+        let all = all.take_while(move |((whose, _), ())| *whose == user);
+        all.filter_map(|(&(_, id), ())| Some((id, self.get(id)?)))
+    }
+
+    /// The enrolment of this device.
+    pub fn of_device(&self, device: DeviceId) -> Option<(EnrolmentId, &Arc<Enrolment>)> {
+        let id = *self.by_device.get(&device)?;
+        Some((id, self.get(id)?))
+    }
+
+    /// Begins an enrolment. Forgets those that have ended at `now`, and those that end first if a user
+    /// or the cluster has too many.
+    pub(crate) fn begin(&mut self, id: EnrolmentId, enrolment: Enrolment, now: Timestamp) {
+        let user = enrolment.user;
+        self.put(id, enrolment);
+        let of_user: Vec<_> = self.of_user(user).map(|(id, one)| (one.until, id)).collect();
+        if of_user.len() > USER_ENROLMENTS_MAX
+            && let Some((_, first)) = of_user.into_iter().filter(|(_, one)| *one != id).min()
+        {
+            self.take(first);
+        }
+        while let Some(&(until, first)) = self.by_end.first().map(|(key, ())| key) {
+            if until > now && self.by_id.len() <= ENROLMENTS_MAX {
+                break;
+            }
+            self.take(first);
+        }
+    }
+
+    /// Adds an enrolment, or changes it.
+    pub(crate) fn put(&mut self, id: EnrolmentId, enrolment: Enrolment) {
+        self.take(id);
+        self.by_user.insert((enrolment.user, id), ());
+        self.by_end.insert((enrolment.until, id), ());
+        if let Some((device, _)) = &enrolment.method {
+            self.by_device.insert(*device, id);
+        }
+        self.by_id.insert(id, Arc::new(enrolment));
+    }
+
+    /// Ends an enrolment.
+    pub(crate) fn take(&mut self, id: EnrolmentId) -> Option<Arc<Enrolment>> {
+        let enrolment = self.by_id.remove(&id)?;
+        self.by_user.remove(&(enrolment.user, id));
+        self.by_end.remove(&(enrolment.until, id));
+        if let Some((device, _)) = &enrolment.method {
+            self.by_device.remove(device);
+        }
+        Some(enrolment)
+    }
+
+    /// Ends the enrolment of a token that was changed. Its copy would bring used passcodes back.
+    pub(crate) fn end_of_device(&mut self, device: DeviceId) {
+        if let Some((id, _)) = self.of_device(device) {
+            self.take(id);
+        }
+    }
+
+    /// Ends all enrolments of `user`.
+    pub(crate) fn end_all_of(&mut self, user: UserId) {
+        let all: Vec<_> = self.of_user(user).map(|(id, _)| id).collect();
+        all.into_iter().for_each(|id| drop(self.take(id)));
+    }
+
+    /// The device that is being tried, to change how its app is woken.
+    pub(crate) fn device_mut(&mut self, device: DeviceId) -> Option<&mut Device> {
+        let enrolment = self.by_id.get_mut(self.by_device.get(&device)?)?;
+        Arc::make_mut(enrolment).method.as_mut().map(|(_, device)| Arc::make_mut(device))
+    }
+
+    pub(crate) fn records(&self) -> Vec<(EnrolmentId, &Enrolment)> {
+        self.by_id.iter().map(|(id, enrolment)| (*id, enrolment.as_ref())).collect()
+    }
+
+    pub(crate) fn from_records(records: Vec<(EnrolmentId, Enrolment)>) -> Self {
+        let mut enrolments = Self::default();
+        records.into_iter().for_each(|(id, enrolment)| enrolments.put(id, enrolment));
+        enrolments
+    }
+}
+
+impl State {
+    /// The methods that users are trying.
+    pub fn enrolments(&self) -> &Enrolments {
+        &self.enrolments
+    }
+
+    /// The devices by which `user` may answer a request of `asker`: all, or the one that is being
+    /// tried.
+    pub fn devices_for<'a>(
+        &'a self,
+        asker: Asker,
+        user: &'a User,
+    ) -> impl Iterator<Item = (DeviceId, &'a Arc<Device>)> {
+        let (held, tried) = match asker {
+            Asker::Trial(id) => (&[][..], self.tried(id)),
+            Asker::Client(_) | Asker::Console | Asker::Event(_) | Asker::Again(_) => {
+                (&user.devices[..], None)
+            }
+        };
+        held.iter().filter_map(|&id| Some((id, self.device(id)?))).chain(tried)
+    }
+
+    /// The device `id`, if a user may answer a request of `asker` by it.
+    pub fn device_for(&self, asker: Asker, id: DeviceId) -> Option<&Arc<Device>> {
+        match asker {
+            Asker::Trial(trial) => {
+                self.tried(trial).filter(|(tried, _)| *tried == id).map(|(_, device)| device)
+            }
+            Asker::Client(_) | Asker::Console | Asker::Event(_) | Asker::Again(_) => {
+                self.device(id)
+            }
+        }
+    }
+
+    /// The app `id`, also if its user is only trying it.
+    pub fn app(&self, id: DeviceId) -> Option<&Arc<Device>> {
+        let tried = || self.tried(self.enrolments.of_device(id)?.0).map(|(_, device)| device);
+        self.device(id).or_else(tried)
+    }
+
+    /// Who enrols an app by the code with this digest, if no app has shown it yet.
+    pub fn enrols_app(&self, code: &CodeDigest, now: Timestamp) -> Option<UserId> {
+        let enrolment = self.enrolments.get(EnrolmentId::of_code(code))?;
+        let waits = enrolment.method.is_none() && enrolment.added.is_none();
+        (waits && enrolment.until > now).then_some(enrolment.user)
+    }
+
+    /// The device of an enrolment, while it can still be added: as long as its session is open.
+    fn tried(&self, id: EnrolmentId) -> Option<(DeviceId, &Arc<Device>)> {
+        let enrolment = self.enrolments.get(id).filter(|one| one.until > self.time)?;
+        let session = self.accesses.get(enrolment.session).filter(|one| one.is_open(self.time))?;
+        // The password may not be enough any more: the user may have been invited since.
+        if session.shown.is_none() && !policy::password_enrols(self, enrolment.user) {
+            return None;
+        }
+        let (device, tried) = enrolment.method.as_ref()?;
+        // The user may have added other methods since.
+        let is_app = matches!(tried.kind, Kind::App { .. });
+        self.check_room(self.user(enrolment.user)?, is_app, &enrolment.replaces).ok()?;
+        // A token may have been given to somebody else since.
+        let is_free = self.device(*device).is_none_or(|token| token.user.is_none());
+        is_free.then_some((*device, tried))
+    }
+}

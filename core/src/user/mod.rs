@@ -1,0 +1,202 @@
+//! People who log in.
+
+pub mod activation;
+pub mod app_token;
+pub mod changed;
+pub mod device;
+pub mod enrolment;
+pub mod erasure;
+pub mod name;
+pub mod name_index;
+pub mod notice;
+pub mod self_service;
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::factor::Factor;
+use crate::id::{DeviceId, UserId};
+use crate::language::Language;
+use crate::login::lockout::Lockout;
+use crate::sealed::Sealed;
+use crate::settings::Settings;
+use crate::time::Timestamp;
+use crate::user::name::UserName;
+
+/// One user. A change makes a new value, which shares its texts with the old one. Fields that few
+/// users need are boxed, because there are many users.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct User {
+    /// Canonical name; unique.
+    pub name: UserName,
+    /// The fields that an administrator can edit.
+    pub profile: Profile,
+    /// False for a disabled user, whom all clients refuse unless they exempt disabled users.
+    pub enabled: bool,
+    /// The local password, if the user has one.
+    pub password: Option<Password>,
+    /// The PIN that the user must show with each second factor, if there is one.
+    pub pin: Option<Box<Pin>>,
+    /// The user's devices, in the order of their enrolment.
+    pub devices: Arc<[DeviceId]>,
+    /// Whether the user has ever had a device.
+    pub has_enrolled: bool,
+    /// How the user wants to be asked, where there is a choice.
+    pub method: Option<Method>,
+    /// The block, which may have expired already.
+    pub block: Option<Box<Block>>,
+    /// A bypass that has been granted and not yet used, perhaps one that has expired.
+    pub bypass: Option<Box<Bypass>>,
+    /// Failed passwords.
+    pub password_lockout: Lockout,
+    /// Failed passcodes.
+    pub passcode_lockout: Lockout,
+    /// When the user was added.
+    pub created: Timestamp,
+}
+
+/// The descriptive part of a user.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Profile {
+    /// Full name, for people.
+    pub full_name: Arc<str>,
+    /// Mail address.
+    pub mail: Arc<str>,
+    /// Names of groups, sorted, without duplicates.
+    pub groups: Arc<[Arc<str>]>,
+    /// The language for messages and calls to the user, if one was set.
+    pub language: Option<Language>,
+}
+
+/// How to ask for the second factor if the user has not typed one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Method {
+    /// In an app.
+    App,
+    /// With a call.
+    Call,
+    /// With a texted passcode.
+    Text,
+    /// For a passcode of a token.
+    Passcode,
+}
+
+impl Method {
+    /// All methods.
+    pub const ALL: [Self; 4] = [Self::App, Self::Call, Self::Text, Self::Passcode];
+
+    /// The method with this name.
+    pub fn parse(word: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|method| method.name() == word)
+    }
+
+    /// Its name, as administrators write it.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::App => "app",
+            Self::Call => "call",
+            Self::Text => "text",
+            Self::Passcode => "passcode",
+        }
+    }
+
+    /// The method that asks for this factor. Recovery codes and questions have none: a user must
+    /// ask for them. Pages offer passkeys by themselves.
+    pub fn of(factor: Factor) -> Option<Self> {
+        match factor {
+            Factor::App => Some(Self::App),
+            Factor::Call => Some(Self::Call),
+            Factor::Text => Some(Self::Text),
+            Factor::Totp | Factor::Hotp => Some(Self::Passcode),
+            Factor::Recovery | Factor::Questions | Factor::Passkey => None,
+        }
+    }
+}
+
+/// A local password.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Password {
+    /// The argon2id hash in PHC format, sealed for the user's id.
+    pub hash: Sealed,
+    /// The NT hash of the same password, sealed for the user's id, of a user who may log in by
+    /// MS-CHAPv2.
+    pub nt_hash: Option<Sealed>,
+    /// Log index of the change that set it: proof that a check was made against this password.
+    pub revision: u64,
+}
+
+/// Digits that only the user knows, in case a telephone or token is stolen.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Pin {
+    /// The argon2id hash in PHC format, sealed for the user's id.
+    pub hash: Sealed,
+    /// How many digits it has. Nodes need this if the user types it after a password.
+    pub digits: u8,
+    /// Log index of the change that set it.
+    pub revision: u64,
+    /// The time of that change.
+    pub set: Timestamp,
+    /// Whether somebody else has chosen it, and the user must choose another.
+    pub is_temporary: bool,
+    /// Number of the first attempt that may go on with a new PIN. An earlier attempt relied on a
+    /// password that was changed since, or on a device that was revoked.
+    pub renewable_from: u64,
+    /// The hashes of earlier PINs, the latest first.
+    pub earlier: Arc<[Sealed]>,
+}
+
+/// Every attempt of a blocked user is refused.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Block {
+    /// The reason.
+    pub reason: Arc<str>,
+    /// The administrator who has blocked the user.
+    pub by: Arc<str>,
+    /// When the block began.
+    pub since: Timestamp,
+    /// When it ends. `None`: when an administrator unblocks the user.
+    pub until: Option<Timestamp>,
+}
+
+/// Permission for one login without second factor.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Bypass {
+    /// The reason.
+    pub reason: Arc<str>,
+    /// The administrator who has granted it.
+    pub by: Arc<str>,
+    /// When it expires, used or not.
+    pub until: Timestamp,
+    /// Log index of the grant: proof that an attempt relies on this one.
+    pub revision: u64,
+}
+
+impl Pin {
+    /// Whether the user must change it at `now`. The settings say how long a PIN is valid.
+    pub fn has_expired(&self, now: Timestamp, settings: &Settings) -> bool {
+        let days = settings.pin_days();
+        self.is_temporary || (days > 0 && now.ms_since(self.set) >= days * 86_400_000)
+    }
+
+    /// The hashes of this PIN and of the earlier ones, the latest first.
+    pub fn hashes(&self) -> impl Iterator<Item = &Sealed> {
+        std::iter::once(&self.hash).chain(self.earlier.iter())
+    }
+}
+
+impl User {
+    /// The block that is active at `now`.
+    pub fn block_at(&self, now: Timestamp) -> Option<&Block> {
+        self.block.as_deref().filter(|block| block.until.is_none_or(|until| until > now))
+    }
+
+    /// The bypass that is valid at `now`.
+    pub fn bypass_at(&self, now: Timestamp) -> Option<&Bypass> {
+        self.bypass.as_deref().filter(|bypass| bypass.until > now)
+    }
+}
+
+/// A user and its id, as look-ups return it.
+pub type UserEntry<'a> = (UserId, &'a Arc<User>);

@@ -1,0 +1,358 @@
+//! All names of people.
+//!
+//! A person may have several names: `ann`, `ann@corp.example`, `CORP\ann`, `a.smith`. A name with a
+//! domain belongs to one person. A name without its domain means a person only while nobody else
+//! has the same; otherwise both people must type the domain. As long as one person alone has the
+//! bare name, the domain does not matter.
+//!
+//! A domain has two names, one for Windows and one for the Internet. Usually the one is the first
+//! part of the other, so `CORP\ann` is `ann@corp.example` unless somebody has that very name.
+//!
+//! [`User::name`](crate::user::User::name) is the name by which others see a person. It has a domain
+//! only if somebody else had the bare name first. All further names are here.
+
+use std::fmt;
+use std::ops::Bound;
+
+use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
+use unicode_normalization::UnicodeNormalization;
+
+use crate::command::{Countable, Refusal, check_count};
+use crate::id::UserId;
+use crate::limits::USER_NAMES_MAX;
+use crate::normalize::plain;
+use crate::persistent_map::OrdMap;
+use crate::state::State;
+use crate::user::UserEntry;
+use crate::user::name::{NameError, UserName};
+
+/// A name in canonical form, with its domain if it has one.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct FullName {
+    /// The name without the domain.
+    user: UserName,
+    /// The domain of `DOMAIN\user` or `user@domain`; empty if there is none.
+    domain: SmolStr,
+}
+
+impl FullName {
+    /// Makes `presented` canonical.
+    ///
+    /// # Errors
+    /// As [`UserName::canonical`].
+    pub fn canonical(presented: &str) -> Result<Self, NameError> {
+        let user = UserName::canonical(presented)?;
+        // A name that is only a domain has no other one.
+        let is_domain = user.as_str().contains(['@', '\\']);
+        let domain = if is_domain { SmolStr::default() } else { domain_of(presented) };
+        Ok(Self { user, domain })
+    }
+
+    /// Whether it has a domain.
+    pub fn has_domain(&self) -> bool {
+        !self.domain.is_empty()
+    }
+
+    /// The name without the domain.
+    pub fn bare(&self) -> &UserName {
+        &self.user
+    }
+
+    /// Whether both may be names of one person: they are the same, or differ in a domain that one
+    /// of them lacks.
+    pub fn may_be(&self, other: &Self) -> bool {
+        let is_whole = self.has_domain() && other.has_domain();
+        self.user == other.user && (!is_whole || self.is_beside(other))
+    }
+
+    /// Whether both names have the same domain, as far as one can tell.
+    fn is_beside(&self, other: &Self) -> bool {
+        let (one, other) = (&*self.domain, &*other.domain);
+        let first = |domain: &str| domain.split('.').next().unwrap_or_default().to_owned();
+        match one.contains('.') == other.contains('.') {
+            true => one == other,
+            false => first(one) == first(other),
+        }
+    }
+
+    /// The whole name as the name of a user, who shares the bare name with somebody else.
+    pub fn to_user_name(&self) -> UserName {
+        UserName::whole(self.to_string().into())
+    }
+}
+
+impl fmt::Display for FullName {
+    /// Windows domains come first, and those of the Internet last.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { user, domain } = self;
+        match (self.has_domain(), domain.contains('.')) {
+            (false, _) => write!(f, "{user}"),
+            (true, true) => write!(f, "{user}@{domain}"),
+            (true, false) => write!(f, "{domain}\\{user}"),
+        }
+    }
+}
+
+impl fmt::Debug for FullName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{self}")
+    }
+}
+
+/// The domain in `presented`, in the same form for all spellings. Empty if there is none, or if it
+/// can be none.
+fn domain_of(presented: &str) -> SmolStr {
+    let is_plain = presented.is_ascii();
+    if is_plain && !presented.contains(['@', '\\']) {
+        return SmolStr::default();
+    }
+    let text = if is_plain { presented.to_owned() } else { plain(presented).nfkc().collect() };
+    let text = text.trim();
+    let (before, name) = match text.rsplit_once('\\') {
+        Some((before, name)) if !name.is_empty() => (before, name),
+        _ => ("", text),
+    };
+    let domain = match name.split_once('@') {
+        Some((user, domain)) if !user.trim().is_empty() => domain,
+        _ => before.rsplit('\\').next().unwrap_or_default(),
+    };
+    // Domains are folded like names, and end with a dot or not.
+    let domain = UserName::canonical(domain).map(|domain| domain.text()).unwrap_or_default();
+    let domain = domain.trim_end_matches(['.', ' ']);
+    // A backslash would be read as the end of another domain.
+    if domain.contains('\\') { SmolStr::default() } else { domain.into() }
+}
+
+/// The names of people besides those of their records.
+#[derive(Clone, Default)]
+pub(crate) struct Names {
+    holders: OrdMap<FullName, UserId>,
+    by_user: OrdMap<(UserId, FullName), ()>,
+}
+
+impl Names {
+    /// All names, in order.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&FullName, UserId)> {
+        self.holders.iter().map(|(name, id)| (name, *id))
+    }
+
+    pub(crate) fn by_user(&self) -> &OrdMap<(UserId, FullName), ()> {
+        &self.by_user
+    }
+
+    pub(crate) fn insert(&mut self, name: FullName, id: UserId) {
+        self.by_user.insert((id, name.clone()), ());
+        self.holders.insert(name, id);
+    }
+
+    pub(crate) fn remove(&mut self, name: &FullName) {
+        if let Some(id) = self.holders.remove(name) {
+            self.by_user.remove(&(id, name.clone()));
+        }
+    }
+
+    /// The names of one person, in order.
+    fn of(&self, id: UserId) -> impl Iterator<Item = &FullName> {
+        let first = FullName { user: UserName::whole(SmolStr::default()), domain: "".into() };
+        let names = self.by_user.range_from(Bound::Included(&(id, first)));
+        names.take_while(move |((user, _), ())| *user == id).map(|((_, name), ())| name)
+    }
+
+    /// All names that are `user` without their domain, and who has them.
+    fn like(&self, user: &UserName) -> impl Iterator<Item = (&FullName, UserId)> {
+        let first = FullName { user: user.clone(), domain: SmolStr::default() };
+        let names = self.holders.range_from(Bound::Included(&first));
+        names.take_while(move |(name, _)| name.user == first.user).map(|(name, id)| (name, *id))
+    }
+}
+
+impl State {
+    /// The user whom `presented` names, in any spelling.
+    ///
+    /// # Errors
+    /// When it can be no name, or several people have it and it lacks the domain.
+    pub fn find_user(&self, presented: &str) -> Result<Option<UserId>, NameError> {
+        self.holder(&FullName::canonical(presented)?)
+    }
+
+    /// The user whom `presented` names, if one does.
+    pub fn named(&self, presented: &str) -> Option<UserEntry<'_>> {
+        let id = self.find_user(presented).ok()??;
+        Some((id, self.user(id)?))
+    }
+
+    /// The user whom `name` names.
+    pub(crate) fn holder(&self, name: &FullName) -> Result<Option<UserId>, NameError> {
+        if name.has_domain() {
+            let beside = || self.names.like(&name.user).filter(|(other, _)| other.is_beside(name));
+            let holder = self.names.holders.get(name).copied();
+            if let Some(id) = holder.or_else(|| only(beside().map(|(_, id)| id)).ok().flatten()) {
+                return Ok(Some(id));
+            }
+        }
+        only(self.holders(&name.user))
+    }
+
+    /// Who has `user` as a name, with any domain or none. Some may come twice.
+    fn holders(&self, user: &UserName) -> impl Iterator<Item = UserId> {
+        self.user_id(user).into_iter().chain(self.names.like(user).map(|(_, id)| id))
+    }
+
+    /// The further names of a user, in order.
+    pub fn other_names(&self, id: UserId) -> impl Iterator<Item = &FullName> {
+        let shown = self.user(id).map(|user| user.name.clone());
+        self.names.of(id).filter(move |name| Some(name.to_user_name()) != shown)
+    }
+
+    /// Whether `id` has this name, but is known to be from another domain. A domain may have one name
+    /// for Windows and others for the Internet, so only names of the same kind tell it.
+    pub fn is_from_elsewhere(&self, id: UserId, name: &FullName) -> bool {
+        let theirs = || self.names.of(id).filter(|one| one.user == name.user && one.has_domain());
+        let is_alike = |one: &FullName| one.domain.contains('.') == name.domain.contains('.');
+        name.has_domain() && theirs().any(is_alike) && !theirs().any(|one| one.is_beside(name))
+    }
+
+    /// The name that means this user and nobody else. Others see it.
+    pub fn own_name(&self, id: UserId) -> SmolStr {
+        let Some(user) = self.user(id) else { return SmolStr::default() };
+        if only(self.holders(&user.name)).is_ok() {
+            return user.name.text();
+        }
+        let whole = self.names.of(id).find(|one| one.user == user.name && one.has_domain());
+        whole.map_or_else(|| user.name.text(), |name| name.to_string().into())
+    }
+
+    /// Everybody who has the bare name of `name`, each by the name that means nobody else.
+    pub fn called_alike(&self, name: &FullName) -> Vec<SmolStr> {
+        let mut alike: Vec<_> = self.holders(&name.user).map(|id| self.own_name(id)).collect();
+        alike.sort_unstable();
+        alike.dedup();
+        alike
+    }
+
+    /// Whether somebody else has a name of this user, with another domain. A directory that knows
+    /// only the bare name may then mean the other one.
+    pub fn shares_name(&self, id: UserId) -> bool {
+        let shown = self.user(id).and_then(|user| FullName::canonical(user.name.as_str()).ok());
+        let mut names = shown.iter().chain(self.names.of(id));
+        names.any(|name| self.holders(&name.user).any(|other| other != id))
+    }
+
+    /// Checks that `name` may become a name of `id`, who may be new. Afterwards everybody must still
+    /// have a name that means nobody else.
+    pub(crate) fn check_name(&self, id: UserId, name: &FullName) -> Result<(), Refusal> {
+        let mut others = self.holders(&name.user).filter(|other| *other != id);
+        let Some(other) = others.find(|other| self.may_be_called(*other, name)) else {
+            return Ok(());
+        };
+        let name_text = name.to_string();
+        match name.has_domain() && !self.has_domain(other, &name.user) {
+            true => {
+                let other = self.user(other).map(|user| user.name.text()).unwrap_or_default();
+                Err(Refusal::NameShared { name: name_text.into(), other })
+            }
+            false => Err(Refusal::UserExists(name_text.into())),
+        }
+    }
+
+    /// The user who is called `name`, or may be: nobody knows the domain of some users.
+    pub fn namesake(&self, name: &FullName) -> Option<UserId> {
+        self.holders(&name.user).find(|id| self.may_be_called(*id, name))
+    }
+
+    /// Whether `id`, who has the bare name, may be the person whom `name` means.
+    fn may_be_called(&self, id: UserId, name: &FullName) -> bool {
+        let mut theirs = self.names.of(id).filter(|one| one.user == name.user);
+        !name.has_domain()
+            || !self.has_domain(id, &name.user)
+            || theirs.any(|one| one.has_domain() && one.is_beside(name))
+    }
+
+    /// Whether `id` has the bare name with a domain, too.
+    fn has_domain(&self, id: UserId, bare: &UserName) -> bool {
+        self.names.of(id).any(|one| one.user == *bare && one.has_domain())
+    }
+
+    /// Gives `id` a further name.
+    pub(crate) fn add_name(&mut self, id: UserId, name: &FullName) -> Result<(), Refusal> {
+        self.check_name(id, name)?;
+        let is_shown = self.user(id).is_some_and(|user| user.name == name.to_user_name());
+        if is_shown && !name.has_domain() {
+            return Ok(());
+        }
+        let names = self.names.of(id).filter(|other| *other != name).count();
+        check_count(names + 1, USER_NAMES_MAX, Countable::Names)?;
+        self.names.insert(name.clone(), id);
+        Ok(())
+    }
+
+    /// Takes a further name away.
+    pub(crate) fn take_name(&mut self, id: UserId, name: &FullName) -> Result<(), Refusal> {
+        let user = self.user(id).ok_or(Refusal::UserUnknown)?;
+        if self.names.holders.get(name) != Some(&id) || user.name == name.to_user_name() {
+            return Err(Refusal::NameUnknown(name.to_string().into()));
+        }
+        let has_another = self.names.of(id).any(|other| other != name && other.has_domain());
+        if name.has_domain() && !has_another && self.shares_name(id) {
+            return Err(Refusal::NameNeeded(name.to_string().into()));
+        }
+        self.names.remove(name);
+        Ok(())
+    }
+
+    /// Forgets the names of a user who is gone.
+    pub(crate) fn forget_names(&mut self, id: UserId) {
+        let names: Vec<_> = self.names.of(id).cloned().collect();
+        names.iter().for_each(|name| self.names.remove(name));
+    }
+}
+
+/// The one user among `holders`, each of whom may come several times.
+fn only(mut holders: impl Iterator<Item = UserId>) -> Result<Option<UserId>, NameError> {
+    let holder = holders.next();
+    match holders.any(|other| Some(other) != holder) {
+        true => Err(NameError::Shared),
+        false => Ok(holder),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn canonical(text: &str) -> String {
+        FullName::canonical(text).expect("a name").to_string()
+    }
+
+    #[test]
+    fn a_domain_has_one_form() {
+        for (typed, name) in [
+            ("Ann", "ann"),
+            ("ann@Corp.Example.", "ann@corp.example"),
+            ("CORP\\Ann", "corp\\ann"),
+            ("ａｎｎ＠corp.example", "ann@corp.example"),
+            ("CORP\\ann@corp.example", "ann@corp.example"),
+            ("ann@corp", "corp\\ann"),
+            ("ann@", "ann"),
+            ("\\ann", "ann"),
+            ("@corp.example", "@corp.example"),
+            ("ann@\0", "ann"),
+            ("ann@. .@", "ann"),
+        ] {
+            assert_eq!(canonical(typed), name, "{typed:?}");
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn a_whole_name_stays_the_same_name(text in "[ -~äßÉ\u{301}＠]{0,30}") {
+            if let Ok(name) = FullName::canonical(&text) {
+                prop_assert_eq!(Ok(name.user.clone()), UserName::canonical(&text));
+                prop_assert_eq!(FullName::canonical(&name.to_string()), Ok(name));
+            }
+        }
+    }
+}

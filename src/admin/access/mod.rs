@@ -1,0 +1,450 @@
+//! Keys of programs, sessions of people, and who shows one of them.
+
+pub(crate) mod requester;
+pub(crate) mod role;
+
+use std::sync::Arc;
+
+use data_encoding::BASE64URL_NOPAD;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use smol_str::SmolStr;
+use watchword_base::{clock, compiled_here};
+use watchword_core::access::actor::Actor;
+use watchword_core::access::permission::Permission;
+use watchword_core::access::{Access, Holder};
+use watchword_core::client::{CONSOLE, PORTAL};
+use watchword_core::command::{NewKey, NewSession};
+use watchword_core::id::{AccessId, ClientId, RequestId, UserId};
+use watchword_core::limits::KEY_MS;
+use watchword_core::login::attempt::Asker;
+use watchword_core::state::State;
+use watchword_core::time::Timestamp;
+use watchword_core::{Command, Refusal};
+use zeroize::Zeroizing;
+
+use super::certificate::parse_authorities;
+use super::client::find_client;
+use super::login::{LoginView, SignIn, view};
+use super::{Admin, AdminError, rfc3339};
+use watchword_auth::{ProgramLogin, Standing, Typed};
+
+/// How the secret of a key begins, so that people and scanners recognise one that was published.
+const KEY_MARK: &str = "wwk";
+/// How the secret of a session begins.
+const SESSION_MARK: &str = "wws";
+/// Octets of a secret.
+const SECRET_BYTES: usize = 24;
+/// How long an administrator's session lasts, in milliseconds: a working day.
+const SESSION_MS: u64 = 12 * 60 * 60 * 1000;
+/// How often the use of a key is recorded, in milliseconds.
+const USE_MS: u64 = 24 * 60 * 60 * 1000;
+
+/// A key for a program.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct KeySpec {
+    /// A name for people.
+    #[schemars(transform = crate::json_schema::line)]
+    pub label: String,
+    /// What the program may do, such as `users.see`. Absent: have users authenticated.
+    #[schemars(transform = crate::json_schema::permissions)]
+    pub permissions: Option<Vec<String>>,
+    /// The groups whose users the key covers. Empty: it covers everybody.
+    #[schemars(transform = crate::json_schema::groups)]
+    pub groups: Vec<String>,
+    /// How long it counts, in seconds. Absent: until somebody removes it.
+    #[schemars(range(min = *KEY_MS.start() / 1000, max = *KEY_MS.end() / 1000))]
+    pub seconds: Option<u64>,
+    /// A certificate, in PEM, that the program shows in place of a secret. This works at the address
+    /// `sdk_listen` of a node.
+    pub certificate: Option<String>,
+}
+
+/// A key that was made. The secret is shown once.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+pub struct MadeKey {
+    /// The key.
+    pub key: KeyView,
+    /// What the program shows: as a bearer token, or as the password of HTTP Basic. Absent if it shows
+    /// a certificate.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub secret: Option<String>,
+}
+
+/// A key as shown.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct KeyView {
+    /// Id.
+    pub id: String,
+    /// The client that has it.
+    pub client: String,
+    /// A name for people.
+    pub label: String,
+    /// What it allows.
+    pub permissions: Vec<String>,
+    /// The groups whose users it covers. Empty: it covers everybody.
+    pub groups: Vec<String>,
+    /// When it was made.
+    pub created: String,
+    /// When it ends.
+    pub expires: Option<String>,
+    /// When it was used last, to a day.
+    pub used: Option<String>,
+}
+
+/// A session as shown.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct SessionView {
+    /// Id.
+    pub id: String,
+    /// The user's name.
+    pub username: String,
+    /// The address from which the user has signed in.
+    pub from: String,
+    /// When.
+    pub since: String,
+    /// When it ends.
+    pub expires: String,
+}
+
+/// Whoever calls, as the nodes know the caller.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct CallerView {
+    /// The name that the records of changes show.
+    pub name: String,
+    /// What the caller may do, to some users at least.
+    pub permissions: Vec<String>,
+    /// Those of them that are limited to some groups.
+    #[serde(default)]
+    pub limited: Vec<String>,
+}
+
+/// The result of a sign-in.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+pub struct SignedIn {
+    /// How the login stands. If it is open, it goes on with its id.
+    pub login: LoginView,
+    /// What the person shows from now on, as a bearer token. Shown once.
+    pub secret: Option<String>,
+    /// When it ends.
+    pub expires: Option<String>,
+}
+
+/// A secret that somebody shows.
+struct Shown {
+    id: AccessId,
+    digest: [u8; 32],
+}
+
+impl Shown {
+    /// The digest of a certificate. It begins with the id of the key.
+    fn certificate(digest: [u8; 32]) -> Self {
+        let id = std::array::from_fn(|at| digest.get(at).copied().unwrap_or_default());
+        Self { id: AccessId(id), digest }
+    }
+
+    /// Reads the secret of a key or session.
+    fn parse(secret: &str) -> Option<Self> {
+        let (mark, rest) = secret.trim().split_once('_')?;
+        let (id, _) = rest.split_once('_')?;
+        let id = id.parse().ok().filter(|_| [KEY_MARK, SESSION_MARK].contains(&mark))?;
+        Some(Self { id, digest: digest(secret.trim()) })
+    }
+}
+
+fn digest(secret: &str) -> [u8; 32] {
+    Sha256::digest(secret).into()
+}
+
+impl Admin {
+    /// Gives a program a key. The client must be of the kind `sdk`.
+    ///
+    /// # Errors
+    /// When there is no such client, or the caller lacks what the key should allow.
+    pub async fn add_key(&self, client: &str, spec: KeySpec) -> Result<MadeKey, AdminError> {
+        let state = self.state().await?;
+        let (client, _) = find_client(&state, client)?;
+        let permissions = match &spec.permissions {
+            None => vec![Permission::LogUsersIn],
+            Some(names) => names.iter().map(|name| permission(name)).collect::<Result<_, _>>()?,
+        };
+        let general = permissions.iter().find(|one| !one.is_about_users());
+        if let Some(general) = general.filter(|_| !spec.groups.is_empty()) {
+            return Err(AdminError::Invalid(format!(
+                "{} is not about users, and a key for groups cannot have it; make another key for it",
+                general.name()
+            )));
+        }
+        let (shown, secret) = match &spec.certificate {
+            Some(certificate) => (Shown::certificate(parse_certificate(certificate)?), None),
+            None => {
+                let (id, secret) = self.new_secret(KEY_MARK)?;
+                (Shown { id, digest: digest(&secret) }, Some(secret))
+            }
+        };
+        let id = shown.id;
+        let key = NewKey {
+            id,
+            digest: shown.digest,
+            client,
+            label: spec.label.trim().into(),
+            permissions,
+            groups: spec.groups.iter().map(|group| group.trim().into()).collect(),
+            for_ms: spec.seconds.map(|seconds| seconds.saturating_mul(1000)),
+        };
+        self.propose(Command::AddKey(key)).await?;
+        let state = self.state().await?;
+        let key = state.accesses().get(id).ok_or(Refusal::AccessUnknown)?;
+        Ok(MadeKey { key: key_view(&state, id, key), secret })
+    }
+
+    /// All keys of programs.
+    ///
+    /// # Errors
+    /// When no fresh state can be read.
+    pub async fn keys(&self) -> Result<Vec<KeyView>, AdminError> {
+        let state = self.see(Permission::SeeClients).await?;
+        let keys = state.accesses().iter().filter(|(_, access)| access.person().is_none());
+        let mut keys: Vec<_> = keys.map(|(id, key)| key_view(&state, id, key)).collect();
+        keys.sort_by(|one, other| {
+            (&one.client, &one.created).cmp(&(&other.client, &other.created))
+        });
+        Ok(keys)
+    }
+
+    /// Ends a key or a session.
+    ///
+    /// # Errors
+    /// When there is none with this id.
+    pub async fn end_access(&self, id: &str) -> Result<(), AdminError> {
+        let unknown = || AdminError::NotFound { what: "key or session", name: id.to_owned() };
+        let access = id.parse().map_err(|_| unknown())?;
+        match self.propose(Command::EndAccess { access }).await {
+            Err(AdminError::Refused(Refusal::AccessUnknown)) => Err(unknown()),
+            ended => ended,
+        }
+    }
+
+    /// The sessions of people.
+    ///
+    /// # Errors
+    /// When no fresh state can be read.
+    pub async fn sessions(&self) -> Result<Vec<SessionView>, AdminError> {
+        let state = self.see(Permission::SeeAdministrators).await?;
+        let sessions = state.accesses().iter();
+        Ok(sessions.filter_map(|(id, access)| session_view(&state, id, access)).collect())
+    }
+
+    /// The sessions of one person.
+    pub(super) fn sessions_of(&self, state: &State, user: UserId) -> Vec<SessionView> {
+        let sessions = state.accesses().sessions_of(user);
+        let open = sessions.filter_map(|id| Some((id, state.accesses().get(id)?)));
+        open.filter_map(|(id, access)| session_view(state, id, access)).collect()
+    }
+
+    /// Ends all sessions of a user.
+    ///
+    /// # Errors
+    /// When there is no such user.
+    pub async fn end_sessions(&self, name: &str) -> Result<(), AdminError> {
+        let (user, _) = self.find_visible(&self.state().await?, Permission::HelpUsers, name)?;
+        self.propose(Command::EndSessions { user }).await
+    }
+
+    /// Signs somebody in, or goes on with a sign-in. The policy of the client `console` applies.
+    ///
+    /// # Errors
+    /// When nothing could be decided, or sessions are not known yet in the cluster.
+    #[compiled_here]
+    pub async fn sign_in(&self, sign_in: SignIn) -> Result<SignedIn, AdminError> {
+        let level = watchword_core::command::EXACT_FEATURE_LEVEL;
+        if self.cluster.look(State::feature_level) < level {
+            return Err(Refusal::FeatureDisabled(level).into());
+        }
+        let from = self.by.from.as_str();
+        let (id, timeout) = (RequestId(self.draw()?), sign_in.timeout());
+        let username = sign_in.username.as_str().into();
+        let client = if sign_in.portal { PORTAL } else { CONSOLE };
+        let (asker, remote, text) = (Asker::Client(client), from.into(), SmolStr::default());
+        let login = ProgramLogin { asker, id, username, remote, text };
+        let [password, passcode] =
+            [sign_in.password, sign_in.passcode].map(|typed| typed.map(Zeroizing::new));
+        let said = (Typed { password, passcode }, sign_in.passkey);
+        let standing = self.go_on(&login, sign_in.login.as_deref(), said, timeout).await?;
+        let standing = standing.ok_or_else(|| AdminError::NotFound {
+            what: "login",
+            name: sign_in.login.unwrap_or_default(),
+        })?;
+        let shown = view(&standing, false);
+        let Standing::Accepted { attempt, .. } = standing else {
+            return Ok(SignedIn { login: shown, secret: None, expires: None });
+        };
+        let state = self.state().await?;
+        let attempt_record = state.attempts().get(attempt).and_then(|attempt| attempt.user);
+        let user = attempt_record.ok_or(AdminError::UnexpectedResult)?;
+        let (secret, expires) = self.open_session(user, attempt, client).await?;
+        Ok(SignedIn { login: shown, secret: Some(secret), expires: Some(rfc3339(expires)) })
+    }
+
+    async fn open_session(
+        &self,
+        user: UserId,
+        attempt: u64,
+        client: ClientId,
+    ) -> Result<(String, Timestamp), AdminError> {
+        let (id, secret) = self.new_secret(SESSION_MARK)?;
+        let (digest, from) = (digest(&secret), self.by.from.as_str().into());
+        let for_ms = self.cluster.look(|state| match state.user(user) {
+            Some(user) if client == PORTAL => state.settings().portal_session_ms(user),
+            _ => SESSION_MS,
+        });
+        let session = NewSession { id, digest, user, attempt, from, for_ms, client };
+        self.propose(Command::OpenSession(session)).await?;
+        Ok((secret, clock::now().plus_ms(for_ms)))
+    }
+
+    /// Who asks, and what that one may do.
+    ///
+    /// # Errors
+    /// When no fresh state can be read.
+    pub async fn caller(&self) -> Result<CallerView, AdminError> {
+        let state = self.state().await?;
+        let allowed = |one: &Permission| state.check_some(&self.by.actor, *one).is_ok();
+        let permissions = Permission::ALL.into_iter().filter(allowed);
+        let limited = permissions.clone().filter(|one| !self.sees(&state, *one, None));
+        let name = |one: Permission| one.name().to_owned();
+        Ok(CallerView {
+            name: self.shown_as(&state).to_string(),
+            permissions: permissions.map(name).collect(),
+            limited: limited.map(name).collect(),
+        })
+    }
+
+    /// Ends the session of whoever asks.
+    ///
+    /// # Errors
+    /// When the caller has none.
+    pub async fn sign_out(&self) -> Result<(), AdminError> {
+        let Actor::Session { session, .. } = self.by.actor else {
+            return Err(AdminError::Invalid("only somebody who has signed in can sign out".into()));
+        };
+        // The node's own word is enough: the session may end in any case.
+        self.propose_alone(Command::EndAccess { access: session }).await
+    }
+
+    /// Who shows `secret`, as a key or a session. `None`: nobody.
+    ///
+    /// # Errors
+    /// When no fresh state can be read.
+    pub async fn holder(&self, secret: &str) -> Result<Option<Actor>, AdminError> {
+        match Shown::parse(secret) {
+            Some(shown) => self.holder_of(shown).await,
+            None => Ok(None),
+        }
+    }
+
+    /// Who shows the certificate with this SHA-256 digest. `None`: nobody has a key for it.
+    ///
+    /// # Errors
+    /// When no fresh state can be read.
+    pub async fn holder_of_certificate(
+        &self,
+        digest: [u8; 32],
+    ) -> Result<Option<Actor>, AdminError> {
+        self.holder_of(Shown::certificate(digest)).await
+    }
+
+    async fn holder_of(&self, shown: Shown) -> Result<Option<Actor>, AdminError> {
+        let find = |state: &State| {
+            let access = state.accesses().get(shown.id)?;
+            let is_open = access.is_open(clock::now().max(state.time()));
+            (is_open && access.digest == shown.digest).then(|| access.clone())
+        };
+        let mut found = self.cluster.look(find);
+        if found.is_none() {
+            // Another node may have made it a moment ago.
+            found = find(&self.state().await?);
+        }
+        let Some(access) = found else { return Ok(None) };
+        self.note_use(shown.id, &access);
+        Ok(Some(match access.holder {
+            Holder::Application { client, .. } => Actor::Application { client, key: shown.id },
+            Holder::Person { user, .. } => Actor::Session { user, session: shown.id },
+        }))
+    }
+
+    /// Records that a key is used, once a day.
+    fn note_use(&self, id: AccessId, access: &Arc<Access>) {
+        let is_noted = access.used.is_some_and(|used| clock::now().ms_since(used) < USE_MS);
+        if access.person().is_some() || is_noted || !self.uses.begin(id) {
+            return;
+        }
+        let one = self.clone();
+        tokio::spawn(async move {
+            if let Err(error) = one.propose_alone(Command::NoteUse { access: id }).await {
+                tracing::debug!(%error, "the use of a key was not recorded");
+            }
+            one.uses.end(id);
+        });
+    }
+
+    fn new_secret(&self, mark: &str) -> Result<(AccessId, String), AdminError> {
+        let id = AccessId(self.draw()?);
+        let secret = BASE64URL_NOPAD.encode(&self.draw::<SECRET_BYTES>()?);
+        // The letters of base64 include the separator, which is why the id comes first.
+        Ok((id, format!("{mark}_{id}_{secret}")))
+    }
+}
+
+/// The digest of the first certificate in a text.
+fn parse_certificate(text: &str) -> Result<[u8; 32], AdminError> {
+    let certificates = parse_authorities(&[text.to_owned()])?;
+    let first = certificates
+        .first()
+        .ok_or_else(|| AdminError::Invalid("this holds no certificate in PEM".to_owned()))?;
+    Ok(Sha256::digest(first).into())
+}
+
+fn permission(name: &str) -> Result<Permission, AdminError> {
+    Permission::parse(name.trim()).ok_or_else(|| {
+        let known = Permission::ALL.map(Permission::name).join(", ");
+        AdminError::Invalid(format!("{name:?} is no permission; there are {known}"))
+    })
+}
+
+fn key_view(state: &State, id: AccessId, key: &Access) -> KeyView {
+    let (client, permissions, groups) = match &key.holder {
+        Holder::Application { client, permissions, groups } => {
+            let client = state.client(*client).map(|client| client.name.to_string());
+            let permissions = permissions.iter().map(|one| one.name().to_owned()).collect();
+            let groups = groups.iter().map(ToString::to_string).collect();
+            (client.unwrap_or_default(), permissions, groups)
+        }
+        Holder::Person { .. } => Default::default(),
+    };
+    KeyView {
+        id: id.to_string(),
+        client,
+        label: key.label.to_string(),
+        permissions,
+        groups,
+        created: rfc3339(key.since),
+        expires: key.until.map(rfc3339),
+        used: key.used.map(rfc3339),
+    }
+}
+
+/// `None`: it is a key, or has ended.
+fn session_view(state: &State, id: AccessId, session: &Access) -> Option<SessionView> {
+    let is_open = session.is_open(clock::now().max(state.time()));
+    let user = session.person().filter(|_| is_open)?;
+    Some(SessionView {
+        id: id.to_string(),
+        username: state.own_name(user).to_string(),
+        from: session.label.to_string(),
+        since: rfc3339(session.since),
+        expires: session.until.map(rfc3339).unwrap_or_default(),
+    })
+}

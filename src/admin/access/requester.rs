@@ -1,0 +1,165 @@
+//! Who asks for an operation. Each change carries it into the log.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use smol_str::SmolStr;
+use watchword_base::random;
+use watchword_cluster::Cluster;
+use watchword_core::access::actor::Actor;
+use watchword_core::command::{Change, EXACT_FEATURE_LEVEL, RecordDigest};
+use watchword_core::history::Digest;
+use watchword_core::history::event::BY_USER;
+use watchword_core::id::{RequestId, UserId};
+use watchword_core::node::NodeId;
+use watchword_core::state::State;
+use watchword_core::{Command, Refusal};
+
+use crate::{Admin, AdminError, find_user};
+
+/// Who asks, from where, and by which request.
+#[derive(Clone, Debug)]
+pub struct By {
+    pub(crate) actor: Actor,
+    pub(crate) from: SmolStr,
+    request: Option<RequestId>,
+    /// How many changes this request has made. Each has an id of its own.
+    made: Arc<AtomicU64>,
+    /// How many ids and secrets were drawn for it.
+    drawn: Arc<AtomicU64>,
+    /// The version that the record must have.
+    expected: Option<RecordDigest>,
+}
+
+impl Admin {
+    /// This node.
+    pub fn node(&self) -> NodeId {
+        self.cluster.status().node_id
+    }
+
+    /// Who asks, as people read it.
+    pub(crate) fn shown_as(&self, state: &State) -> Arc<str> {
+        match &self.by.actor {
+            Actor::Administrator { user, through } if through.is_empty() => {
+                state.own_name(*user).to_string().into()
+            }
+            Actor::Administrator { user, through } => {
+                format!("{} ({through})", state.own_name(*user)).into()
+            }
+            Actor::Local { name, .. } => name.as_str().into(),
+            Actor::User(_) => BY_USER.into(),
+            Actor::Session { user, .. } => state.own_name(*user).to_string().into(),
+            Actor::Application { client, .. } => {
+                state.client(*client).map(|client| client.name.clone()).unwrap_or_default()
+            }
+            Actor::Node(node) => format!("node {node}").into(),
+        }
+    }
+
+    /// The id of the user called `name`.
+    ///
+    /// # Errors
+    /// When there is none.
+    pub async fn id_of(&self, name: &str) -> Result<UserId, AdminError> {
+        Ok(find_user(&self.state().await?, name)?.0)
+    }
+}
+
+impl By {
+    /// A request of `actor`, who is at the address `from`. The same `request` makes the same
+    /// changes once, whichever node gets it, and however often.
+    pub fn new(actor: Actor, from: &str, request: Option<RequestId>) -> Self {
+        Self {
+            actor,
+            from: from.into(),
+            request,
+            made: Arc::default(),
+            drawn: Arc::default(),
+            expected: None,
+        }
+    }
+
+    /// The request that somebody has made with `key`, to do `what`.
+    pub fn request(key: RequestId, what: &str) -> RequestId {
+        shortened(Digest::default().then(&key.0).then(what.as_bytes()))
+    }
+
+    /// The same request, for a record of this version.
+    pub(crate) fn expecting(self, version: RecordDigest) -> Self {
+        Self { expected: Some(version), ..self }
+    }
+
+    pub(crate) fn expected(&self) -> Option<RecordDigest> {
+        self.expected
+    }
+
+    /// Whether `state` has the next change of this request already, because it was sent before.
+    pub(crate) fn is_repeated(&self, state: &State) -> bool {
+        let next = self.request.map(|one| part_of(one, self.made.load(Ordering::Relaxed)));
+        next.is_some_and(|next| state.has_made(next))
+    }
+
+    /// From what the next id or secret of this request is drawn, if it may be sent again.
+    pub(crate) fn next_seed(&self) -> Option<[u8; 16]> {
+        let number = self.drawn.fetch_add(1, Ordering::Relaxed);
+        self.request.map(|request| part_of(request, u64::MAX - number).0)
+    }
+
+    /// A node that does something by itself.
+    pub fn node(node: NodeId) -> Self {
+        Self::new(Actor::Node(node), "", None)
+    }
+
+    /// Puts a change into its envelope, if the cluster knows such envelopes. `ahead` counts the
+    /// changes of the same request that are proposed along with this one, before it.
+    pub(crate) fn sign(
+        &self,
+        cluster: &Cluster,
+        command: Command,
+        ahead: u64,
+    ) -> Result<Command, AdminError> {
+        let since = *cluster.changes().borrow();
+        let is_known = |state: &State| {
+            let level = command.feature_level();
+            if level > state.feature_level() {
+                // There may be nodes that cannot read it.
+                return Err(Refusal::FeatureDisabled(level));
+            }
+            if !command.is_change() {
+                return Ok(false);
+            }
+            state.check_change(&self.actor, &command)?;
+            match state.is_exact() {
+                // Nothing would keep the change from being made twice.
+                false if self.request.is_some() => {
+                    Err(Refusal::FeatureDisabled(EXACT_FEATURE_LEVEL))
+                }
+                is_exact => Ok(is_exact),
+            }
+        };
+        if !cluster.look(is_known)? {
+            return Ok(command);
+        }
+        let request = match self.request {
+            Some(request) => part_of(request, self.made.load(Ordering::Relaxed) + ahead),
+            None => RequestId(random::bytes()?),
+        };
+        let (actor, from) = (self.actor.clone(), self.from.clone());
+        Ok(Command::Change(Box::new(Change { request, since, actor, from, command })))
+    }
+
+    /// Notes that `changes` were made.
+    pub(crate) fn count(&self, changes: u64) {
+        self.made.fetch_add(changes, Ordering::Relaxed);
+    }
+}
+
+/// The id of one of several changes of a request. A change that was refused, and is made again on a
+/// newer state, keeps its number.
+fn part_of(request: RequestId, number: u64) -> RequestId {
+    shortened(Digest::default().then(&request.0).then(&number.to_be_bytes()))
+}
+
+fn shortened(digest: Digest) -> RequestId {
+    RequestId(std::array::from_fn(|at| digest.0.get(at).copied().unwrap_or_default()))
+}

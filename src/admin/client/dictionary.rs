@@ -1,0 +1,174 @@
+//! Dictionaries: the names of RADIUS attributes.
+//!
+//! All dictionaries must agree with each other. This module checks that, against the revision for
+//! which it proposes the change. The state only keeps the texts.
+
+use std::sync::Arc;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_core::Command;
+use watchword_core::access::permission::Permission;
+use watchword_core::command::PutDictionary;
+use watchword_core::limits::DICTIONARY_BYTES_MAX;
+use watchword_core::state::State;
+
+use crate::{Admin, AdminError};
+use watchword_base::text::with_plain_ends;
+use watchword_radius::dictionary::{Definition, Dictionary, Note};
+
+/// Attributes that one search finds.
+const FOUND_MAX: usize = 500;
+
+/// A dictionary to add, or the replacement for the one with this name.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DictionarySpec {
+    /// Unique name.
+    #[schemars(transform = crate::json_schema::name)]
+    pub name: String,
+    /// Its text, in the syntax of FreeRADIUS.
+    #[schemars(length(min = 1, max = DICTIONARY_BYTES_MAX))]
+    pub text: String,
+}
+
+/// A dictionary as shown.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct DictionaryView {
+    /// Name.
+    pub name: String,
+    /// Its length.
+    pub bytes: usize,
+    /// The lines that were ignored, and why.
+    pub notes: Vec<String>,
+    /// Its text, if the request asked for it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub text: Option<String>,
+}
+
+/// An attribute as shown.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct AttributeView {
+    /// Name.
+    pub name: String,
+    /// Its number: `11`, `26.9.1`, `241.1`.
+    pub number: String,
+    /// The vendor's name.
+    pub vendor: Option<String>,
+    /// The type of its value.
+    pub data_type: String,
+    /// The named values that may be written for it, with their numbers.
+    pub values: Vec<(String, u64)>,
+}
+
+impl Admin {
+    /// Adds a dictionary, or replaces the one with its name.
+    ///
+    /// # Errors
+    /// When a line is not understood, or contradicts another dictionary.
+    pub async fn put_dictionary(&self, spec: DictionarySpec) -> Result<DictionaryView, AdminError> {
+        // Check this before reading anything of the text.
+        if spec.text.len() > DICTIONARY_BYTES_MAX {
+            return Err(watchword_core::Refusal::DictionaryTooLong.into());
+        }
+        let name = spec.name.trim();
+        // A program that has failed leaves such a file.
+        if spec.text.trim().is_empty() {
+            return Err(AdminError::Invalid(format!(
+                "the dictionary is empty; if nobody needs it, run: watchword dictionary remove {name}"
+            )));
+        }
+        let state = self.state().await?;
+        // So line numbers are those that an editor shows.
+        let text = with_plain_ends(&spec.text);
+        let (_, notes) = read(texts(&state, name).chain([(name, &*text)]))?;
+        let put = PutDictionary {
+            name: name.into(),
+            text: text.as_str().into(),
+            if_revision: state.dictionaries_revision(),
+        };
+        self.propose(Command::PutDictionary(put)).await?;
+        Ok(view(name, &text, &notes))
+    }
+
+    /// All dictionaries, by name.
+    ///
+    /// # Errors
+    /// When no fresh state can be read.
+    pub async fn dictionaries(&self) -> Result<Vec<DictionaryView>, AdminError> {
+        let state = self.see(Permission::SeeClients).await?;
+        let (_, notes) = read(texts(&state, ""))?;
+        Ok(texts(&state, "").map(|(name, text)| view(name, text, &notes)).collect())
+    }
+
+    /// The dictionary called `name`, with its text.
+    ///
+    /// # Errors
+    /// When there is none.
+    pub async fn dictionary(&self, name: &str) -> Result<DictionaryView, AdminError> {
+        let state = self.see(Permission::SeeClients).await?;
+        let found = state.dictionary(name).ok_or_else(|| unknown(name))?;
+        Ok(DictionaryView { text: Some(found.text.to_string()), ..view(name, &found.text, &[]) })
+    }
+
+    /// Removes a dictionary. Settings that were written with its names stay as they are.
+    ///
+    /// # Errors
+    /// When there is no such dictionary, or another one builds on it.
+    pub async fn remove_dictionary(&self, name: &str) -> Result<(), AdminError> {
+        let state = self.state().await?;
+        state.dictionary(name).ok_or_else(|| unknown(name))?;
+        read(texts(&state, name))
+            .map_err(|error| AdminError::Conflict(format!("{name} is still needed: {error}")))?;
+        let if_revision = state.dictionaries_revision();
+        self.propose(Command::RemoveDictionary { name: name.into(), if_revision }).await
+    }
+
+    /// The attributes whose names hold `text`, by name.
+    ///
+    /// # Errors
+    /// When no fresh state can be read.
+    pub async fn find_attributes(&self, text: &str) -> Result<Vec<AttributeView>, AdminError> {
+        let dictionary = names(&self.see(Permission::SeeClients).await?);
+        let found = dictionary.find(text).take(FOUND_MAX);
+        Ok(found.map(|definition| attribute_view(&dictionary, definition)).collect())
+    }
+}
+
+/// The names in the dictionaries of `state`. If this release does not understand them, it uses the
+/// built-in table alone, and shows some attributes by their numbers.
+pub(crate) fn names(state: &State) -> Dictionary {
+    read(texts(state, "")).or_else(|_| read([])).map(|(names, _)| names).unwrap_or_default()
+}
+
+fn read<'a>(
+    files: impl IntoIterator<Item = (&'a str, &'a str)>,
+) -> Result<(Dictionary, Vec<Note>), AdminError> {
+    Dictionary::read(files).map_err(|error| AdminError::Invalid(error.to_string()))
+}
+
+/// Name and text of all dictionaries except one.
+fn texts<'a>(state: &'a State, but: &'a str) -> impl Iterator<Item = (&'a str, &'a str)> {
+    let all = state.dictionaries().map(|(name, dictionary)| (&**name, &*dictionary.text));
+    all.filter(move |(name, _)| *name != but)
+}
+
+fn unknown(name: &str) -> AdminError {
+    AdminError::NotFound { what: "dictionary", name: name.to_owned() }
+}
+
+fn view(name: &str, text: &str, notes: &[Note]) -> DictionaryView {
+    let notes = notes.iter().filter(|note| note.file == name).map(ToString::to_string);
+    DictionaryView { name: name.to_owned(), bytes: text.len(), notes: notes.collect(), text: None }
+}
+
+fn attribute_view(dictionary: &Dictionary, definition: &Arc<Definition>) -> AttributeView {
+    let vendor = definition.number.vendor.and_then(|number| dictionary.vendor(number));
+    AttributeView {
+        name: definition.name.clone(),
+        number: definition.number.to_string(),
+        vendor: vendor.map(str::to_owned),
+        data_type: definition.data_type.name(),
+        values: definition.value_names().map(|(number, name)| (name.to_owned(), number)).collect(),
+    }
+}

@@ -1,0 +1,204 @@
+//! Reply rules and filters, as administrators write them: attributes that an accept carries in
+//! addition.
+//!
+//! This module reads names by the dictionaries of this moment; the state keeps bytes.
+
+use std::sync::Arc;
+
+use watchword_core::client::ClientPolicy;
+use watchword_core::client::reply_rule::{AttributeId, ReplyFilter, ReplyRule};
+
+use crate::AdminError;
+use watchword_radius::dictionary::{Dictionary, Number, PairError, Shown, VendorFormat};
+
+/// Stands between a group and its attribute.
+const GROUP_END: &str = ": ";
+/// Shown in place of a value that is hidden on the wire.
+const SECRET: &str = "(secret)";
+
+/// The rules in `texts`, one attribute each: `NAME=VALUE` for everybody, `GROUP: NAME=VALUE` for a
+/// group. Empty texts are ignored.
+pub(crate) fn parse_rules(
+    names: &Dictionary,
+    texts: &[String],
+) -> Result<Arc<[ReplyRule]>, AdminError> {
+    let mut rules: Vec<(Option<&str>, Vec<u8>)> = Vec::new();
+    for text in texts.iter().map(|text| text.trim()).filter(|text| !text.is_empty()) {
+        let (group, bytes) = parse_rule(names, text)?;
+        match rules.last_mut() {
+            Some((last, attributes)) if *last == group => attributes.extend(bytes),
+            _ => rules.push((group, bytes)),
+        }
+    }
+    let rule = |(group, attributes): (Option<&str>, Vec<u8>)| ReplyRule {
+        group: group.map(Into::into),
+        attributes: attributes.into(),
+    };
+    Ok(rules.into_iter().map(rule).collect())
+}
+
+fn parse_rule<'t>(
+    names: &Dictionary,
+    text: &'t str,
+) -> Result<(Option<&'t str>, Vec<u8>), AdminError> {
+    let invalid = |error: PairError| AdminError::Invalid(error.to_string());
+    // A value may contain `: ` as well. But then the text begins with the name of an attribute.
+    match (names.parse(text), text.split_once(GROUP_END)) {
+        (Err(PairError::Unknown(_) | PairError::Tag(_)), Some((group, attribute))) => {
+            let bytes = names.parse(attribute).map_err(invalid)?;
+            Ok((Some(group.trim()), bytes))
+        }
+        (parsed, _) => Ok((None, parsed.map_err(invalid)?)),
+    }
+}
+
+/// The rules as [`parse_rules`] reads them, without secrets.
+pub(crate) fn rules_text(names: &Dictionary, policy: &ClientPolicy) -> Vec<String> {
+    let text = |rule: &ReplyRule| {
+        let group = rule.group.as_ref().map(|group| format!("{group}{GROUP_END}"));
+        let group = group.unwrap_or_default();
+        let show = |shown: Shown| match shown.is_secret {
+            true => format!("{group}{} = {SECRET}", shown.name),
+            false => format!("{group}{shown}"),
+        };
+        names.show(&rule.attributes).into_iter().map(show).collect::<Vec<_>>()
+    };
+    policy.reply_rules.iter().flat_map(text).collect()
+}
+
+/// `all`, or `only:` or `except:` and names of attributes with commas between.
+pub(crate) fn parse_filter(names: &Dictionary, text: &str) -> Result<ReplyFilter, AdminError> {
+    let ids = |list: &str| -> Result<Arc<[AttributeId]>, AdminError> {
+        let mut ids = Vec::new();
+        for name in list.split(',').map(str::trim).filter(|name| !name.is_empty()) {
+            let number = names.number(name);
+            let number = number.map_err(|error| AdminError::Invalid(error.to_string()))?;
+            ids.push(attribute_id(names, name, &number)?);
+        }
+        Ok(ids.into())
+    };
+    match text.trim().split_once(':') {
+        None if text.trim() == "all" => Ok(ReplyFilter::All),
+        Some(("only", list)) => Ok(ReplyFilter::Only(ids(list)?)),
+        Some(("except", list)) => Ok(ReplyFilter::AllBut(ids(list)?)),
+        _ => Err(AdminError::Invalid(format!(
+            "{text:?} is no filter; write all, only:NAME,NAME or except:NAME,NAME"
+        ))),
+    }
+}
+
+fn attribute_id(
+    names: &Dictionary,
+    name: &str,
+    number: &Number,
+) -> Result<AttributeId, AdminError> {
+    let id = match (number.vendor, number.path.as_slice()) {
+        (None, [kind]) => u8::try_from(*kind).ok().map(AttributeId::Standard),
+        (Some(vendor), [kind]) if names.format(vendor) == VendorFormat::USUAL => {
+            u8::try_from(*kind).ok().map(|kind| AttributeId::Vendor { vendor, kind })
+        }
+        _ => None,
+    };
+    id.ok_or_else(|| {
+        AdminError::Invalid(format!(
+            "{name} cannot be filtered: it stands within another attribute"
+        ))
+    })
+}
+
+/// The filter as [`parse_filter`] reads it.
+pub(crate) fn filter_text(names: &Dictionary, filter: &ReplyFilter) -> String {
+    let name = |id: &AttributeId| {
+        let (vendor, kind) = match *id {
+            AttributeId::Standard(kind) => (None, kind),
+            AttributeId::Vendor { vendor, kind } => (Some(vendor), kind),
+        };
+        names.name(&Number { vendor, path: vec![kind.into()] })
+    };
+    let list = filter.attributes().iter().map(name).collect::<Vec<_>>().join(",");
+    match filter {
+        ReplyFilter::All => "all".to_owned(),
+        ReplyFilter::Only(_) => format!("only:{list}"),
+        ReplyFilter::AllBut(_) => format!("except:{list}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use watchword_core::client::FirstFactor;
+
+    use super::*;
+
+    fn names() -> Dictionary {
+        Dictionary::read([]).expect("reads").0
+    }
+
+    #[test]
+    fn rules_are_read_and_shown_by_group() {
+        let texts = [
+            "",
+            "Filter-Id=vpn",
+            "Reply-Message=\"staff: hello\"",
+            "staff: Class=staff",
+            "staff: Tunnel-Password:1=x",
+            "CN=vpn,DC=corp: Tunnel-Type:1=VLAN",
+            "staff: Class=0x01",
+        ];
+        let rules = parse_rules(&names(), &texts.map(str::to_owned)).expect("reads");
+        let groups: Vec<_> = rules.iter().map(|rule| rule.group.as_deref()).collect();
+        assert_eq!(groups, [None, Some("staff"), Some("CN=vpn,DC=corp"), Some("staff")]);
+        assert_eq!(rules[1].attributes[..], *b"\x19\x07staff\x45\x04\x01x");
+        let policy = ClientPolicy { reply_rules: rules, ..ClientPolicy::new(FirstFactor::local()) };
+        let shown = [
+            "Filter-Id = \"vpn\"",
+            "Reply-Message = \"staff: hello\"",
+            "staff: Class = 0x7374616666",
+            "staff: Tunnel-Password:1 = (secret)",
+            "CN=vpn,DC=corp: Tunnel-Type:1 = VLAN",
+            "staff: Class = 0x01",
+        ];
+        assert_eq!(rules_text(&names(), &policy), shown);
+        for (text, message) in [
+            (
+                "staff: Classs=x",
+                "no dictionary has an attribute \"Classs\"; look names up with: watchword dictionary find TEXT",
+            ),
+            (
+                "Filter-Id:1=x",
+                "Filter-Id takes no such tag; tags are 0 to 31, for the attributes of tunnels",
+            ),
+            ("staff", "\"staff\" is no attribute; write NAME=VALUE"),
+        ] {
+            let error = parse_rules(&names(), &[text.to_owned()]).expect_err(text);
+            assert_eq!(error.to_string(), message);
+        }
+    }
+
+    #[test]
+    fn filters_are_read_and_shown() {
+        let names = names();
+        for (text, shown) in [
+            ("all", "all"),
+            ("only:filter-id, Class", "only:Filter-Id,Class"),
+            ("only:", "only:"),
+            ("except:Cisco-AVPair,Attr-26.99999.7", "except:Cisco-AVPair,Attr-26.99999.7"),
+        ] {
+            let filter = parse_filter(&names, text).expect(text);
+            assert_eq!(filter_text(&names, &filter), shown);
+        }
+        for (text, message) in [
+            ("none", "\"none\" is no filter; write all, only:NAME,NAME or except:NAME,NAME"),
+            (
+                "only:Filter",
+                "no dictionary has an attribute \"Filter\"; look names up with: watchword dictionary find TEXT",
+            ),
+            (
+                "except:IPv6-6rd-Prefix",
+                "IPv6-6rd-Prefix cannot be filtered: it stands within another attribute",
+            ),
+        ] {
+            let error = parse_filter(&names, text).expect_err(text);
+            assert_eq!(error.to_string(), message);
+        }
+    }
+}

@@ -1,0 +1,59 @@
+//! Compares how long a client waits with the time that users have to answer on their phones.
+
+use watchword_core::client::{Client, ClientKind};
+use watchword_core::factor::Factor;
+use watchword_core::limits::CLIENT_TIMEOUT_MS;
+use watchword_core::provider::Medium;
+use watchword_core::state::State;
+
+/// Seconds that the time-out should be longer than the users' time: the answer has to travel, too.
+const MARGIN: u64 = 10;
+
+/// Warns if a client waits for too short a time, and names the command that corrects this.
+pub(super) fn advice(state: &State, client: &Client) -> Option<String> {
+    // A program does not wait for its users.
+    if client.kind == ClientKind::Sdk {
+        return None;
+    }
+    let (settings, policy) = (state.settings(), &client.policy);
+    let may_ask = |factor| {
+        let groups = policy.second_factor_of.iter().map(|(_, demanded)| demanded);
+        groups.chain([&policy.second_factor]).any(|demanded| demanded.allows(factor))
+    };
+    let has = |medium| !state.carriers(medium).is_empty();
+    // The login shows a number as a challenge. A client does not wait for the answer to that.
+    let asks_app = may_ask(Factor::App) && !policy.number_matching;
+    let has_apps = has(Medium::Push) || !settings.app_url().is_empty();
+    let ways = [
+        (asks_app && has_apps, "approve in the app", "app.seconds", settings.app_seconds()),
+        (
+            may_ask(Factor::Call) && has(Medium::Call),
+            "answer a call",
+            "call.seconds",
+            settings.call_seconds(),
+        ),
+    ];
+    let waits = client.pace.patience_ms / 1000;
+    let late = ways.into_iter().filter(|(is_used, .., seconds)| *is_used && *seconds > waits);
+    let (_, how, key, seconds) = late.max_by_key(|(.., seconds)| *seconds)?;
+    let (name, most) = (&client.name, CLIENT_TIMEOUT_MS.end() / 1000);
+    let mend = match waits < most {
+        true => {
+            let timeout = (seconds + MARGIN).min(most);
+            let name = quoted(name);
+            format!(
+                "set its own time-out to {timeout} s, and run watchword client edit {name} --timeout {timeout}s"
+            )
+        }
+        false => format!("run watchword settings set {key} {most}"),
+    };
+    Some(format!(
+        "client {name} waits for {waits} s, but users have {seconds} s to {how} ({key}): {mend}"
+    ))
+}
+
+/// The name, quoted for a shell if it needs that.
+fn quoted(name: &str) -> String {
+    let is_plain = name.chars().all(|it| it.is_ascii_alphanumeric() || "-_.".contains(it));
+    if is_plain { name.to_owned() } else { format!("'{}'", name.replace('\'', r"'\''")) }
+}

@@ -1,0 +1,66 @@
+//! The nodes' clocks, and how an administrator confirms that they are right.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_core::state::State;
+
+use watchword_core::access::permission::Permission;
+
+use crate::{Admin, AdminError, rfc3339};
+use watchword_base::clock;
+
+/// The times of the clocks.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ClocksView {
+    /// The clocks of this node and of the members that answer it, its own first.
+    pub clocks: Vec<ClockView>,
+    /// The members that do not answer.
+    #[serde(default)]
+    pub silent: Vec<u64>,
+    /// The state's time. Everything that expires does so by this time.
+    pub latest_entry: String,
+    /// Why this node does not use its clock; `None` if it does.
+    pub problem: Option<String>,
+}
+
+/// The time of one node's clock.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ClockView {
+    /// The node.
+    pub node: u64,
+    /// Its time.
+    pub time: String,
+}
+
+impl Admin {
+    /// Returns the times of the clocks, as far as this node knows. This also works when the cluster
+    /// can decide nothing.
+    pub fn clocks(&self) -> ClocksView {
+        let (status, now) = (self.cluster.status(), clock::now());
+        let own = ClockView { node: status.node_id, time: rfc3339(now) };
+        // Nodes that have left are remembered for a while.
+        let members = || status.voters.iter().chain(&status.learners);
+        let is_member = |id| members().any(|member| member.id == id);
+        let peers = status.peers.iter().filter(|peer| peer.is_up() && is_member(peer.id));
+        let others = peers.map(|peer| {
+            let offset = now.0.saturating_add_signed(peer.clock_offset_ms);
+            ClockView { node: peer.id, time: rfc3339(watchword_core::time::Timestamp(offset)) }
+        });
+        ClocksView {
+            clocks: [own].into_iter().chain(others).collect(),
+            silent: status.down().into_iter().filter(|id| *id != status.node_id).collect(),
+            latest_entry: rfc3339(self.cluster.look(State::time)),
+            problem: status.unfit,
+        }
+    }
+
+    /// Makes the nodes use the time that the clocks of a majority show.
+    ///
+    /// # Errors
+    /// When they do not agree, or this node's clock shows another time, or nobody can lead.
+    pub async fn accept_time(&self) -> Result<ClocksView, AdminError> {
+        self.allow(Permission::EditNodes)?;
+        self.cluster.accept_time().await?;
+        Ok(self.clocks())
+    }
+}

@@ -1,0 +1,555 @@
+//! The nodes of the cluster: which belong to it, which may join, and which leads.
+
+use std::iter;
+use std::sync::Arc;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_cluster::{
+    AddressError, Bearer, Caller, Member, Status, TransferError, Without, node_name,
+};
+use watchword_core::access::permission::Permission;
+use watchword_core::command::{Admit, Found, NodeChange};
+use watchword_core::id::TokenId;
+use watchword_core::limits::{NODES_MAX, TOKEN_MS_MAX};
+use watchword_core::node::{Authority, Node, NodeId};
+use watchword_core::state::State;
+use watchword_core::time::Timestamp;
+use watchword_core::{Applied, Command, Refusal};
+
+use crate::cluster::reachability;
+use crate::{Admin, AdminError, rfc3339};
+use watchword_base::clock;
+use watchword_keys::Owner;
+use watchword_keys::pki::{self, PkiError, Token};
+use watchword_keys::proof_of_possession::Claim;
+
+/// A member as shown.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct MemberView {
+    /// Its id.
+    pub node: NodeId,
+    /// The address for its peers.
+    pub address: String,
+    /// `leader`, `voter`, `learner`, `joining` or `leaving`; `down` for a member that does not
+    /// answer the asked node or has stopped.
+    pub role: String,
+    /// Whether its vote is counted, up or down.
+    #[serde(default)]
+    pub votes: bool,
+    /// If several nodes can lead, the one with the highest priority does.
+    pub priority: u8,
+    /// Its term.
+    pub term: Option<u64>,
+    /// Entries of the asked node's log that are not in its state yet.
+    pub lag: Option<u64>,
+    /// The release that it runs.
+    pub version: Option<String>,
+    /// Milliseconds by which its clock is ahead of the asked node's.
+    pub clock_offset_ms: Option<i64>,
+    /// Milliseconds since it last answered the asked node.
+    pub last_contact_ms: Option<u64>,
+    /// When it was admitted.
+    pub admitted: String,
+    /// `ready`, `not ready`, `drained` or `down`; `up` for a member of the first release that
+    /// answers.
+    #[serde(default)]
+    pub state: String,
+    /// Why it is not ready, or not reached.
+    #[serde(default)]
+    pub problem: Option<String>,
+}
+
+/// A token as listed: never the token itself.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct TokenView {
+    /// Its id.
+    pub id: String,
+    /// When it expires.
+    pub expires: String,
+    /// Nodes that it may still admit.
+    pub uses_left: u32,
+}
+
+/// A token to make.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct TokenSpec {
+    /// How long it is valid.
+    #[schemars(range(min = 1, max = TOKEN_MS_MAX / 1000))]
+    pub seconds: u64,
+    /// How many nodes it admits.
+    #[schemars(range(min = 1, max = NODES_MAX))]
+    pub uses: u32,
+}
+
+/// A new token.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+pub struct NewToken {
+    /// The token: shown once, stored nowhere.
+    pub token: String,
+    /// Its id, to revoke it.
+    pub id: String,
+    /// When it expires.
+    pub expires: String,
+}
+
+impl std::fmt::Debug for NewToken {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("NewToken").field("id", &self.id).finish_non_exhaustive()
+    }
+}
+
+/// A node that wants to join.
+#[derive(Clone, Debug)]
+pub struct JoinSpec {
+    /// The address for its peers.
+    pub address: String,
+    /// The key for its certificate, a DER SubjectPublicKeyInfo.
+    pub public_key: Vec<u8>,
+    /// False if it only follows.
+    pub votes: bool,
+    /// Proof that it holds the private half of the key: a signature of its [`Claim`].
+    pub proof: Vec<u8>,
+}
+
+/// The data for an admitted node.
+pub struct Admitted {
+    /// Its id.
+    pub node: NodeId,
+    /// The cluster.
+    pub authority: Arc<Authority>,
+    /// Its certificate, DER.
+    pub certificate: Vec<u8>,
+    /// The cluster's epoch.
+    pub epoch: u64,
+    /// The cluster's data keys.
+    pub data_keys: zeroize::Zeroizing<Vec<u8>>,
+}
+
+impl std::fmt::Debug for Admitted {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Admitted").field("node", &self.node).finish_non_exhaustive()
+    }
+}
+
+/// Changes to a node. Absent fields stay as they are.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MemberEdit {
+    /// The address for its peers.
+    pub address: Option<String>,
+    /// If several nodes can lead, the one with the highest priority does.
+    pub priority: Option<u8>,
+}
+
+/// The result of a removal.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RemovalView {
+    /// Whether the node is out of the membership. Until it is, its vote may be needed.
+    pub left: bool,
+}
+
+/// The leader.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct LeaderView {
+    /// Its id.
+    pub leader: Option<NodeId>,
+}
+
+/// The result of taking a node out of service, or putting it back.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct DrainView {
+    /// The leader's id.
+    pub leader: Option<NodeId>,
+    /// Whether the others could decide something without the node, if it stopped now.
+    pub can_stop: bool,
+    /// Whether another node is ready for clients. If none is, nobody can log in while this one is
+    /// out of service.
+    #[serde(default = "yes")]
+    pub others_serve: bool,
+}
+
+impl DrainView {
+    /// What an administrator must know about a node that is out of service now.
+    pub fn warnings(&self) -> Vec<&'static str> {
+        let alone = "no other node is ready, so nobody can log in now; to put this one back into \
+                     service: watchword drain --undo";
+        let needed = "do not stop it: without it too few of the voters answer, and nobody can log \
+                      in until it is back";
+        let all = [(self.others_serve, alone), (self.can_stop, needed)];
+        all.into_iter().filter(|(harmless, _)| !harmless).map(|(_, warning)| warning).collect()
+    }
+}
+
+impl Admin {
+    /// Writes the founder of the cluster and its authority into the log, unless they are there.
+    ///
+    /// # Errors
+    /// When they cannot be proposed.
+    pub async fn found(&self, found: Found) -> Result<(), AdminError> {
+        if self.cluster.state().nodes().authority().is_some() {
+            return Ok(());
+        }
+        match self.propose(Command::Found(Box::new(found))).await {
+            Err(AdminError::Refused(Refusal::FoundedAlready)) => Ok(()),
+            founded => founded,
+        }
+    }
+
+    /// All members, by id.
+    ///
+    /// # Errors
+    /// When no fresh state can be read.
+    pub async fn members(&self) -> Result<Vec<MemberView>, AdminError> {
+        Ok(self.members_in(&self.see(Permission::SeeNodes).await?))
+    }
+
+    /// Returns the members that this node knows. The list may be out of date. This works even if
+    /// the cluster can decide nothing.
+    ///
+    /// # Errors
+    /// When this node was removed. Then it no longer knows anything about the others.
+    pub fn known_members(&self) -> Result<Vec<MemberView>, AdminError> {
+        self.allow(Permission::SeeNodes)?;
+        match self.cluster.is_removed() {
+            true => Err(AdminError::Removed),
+            false => Ok(self.members_in(&self.cluster.state())),
+        }
+    }
+
+    fn members_in(&self, state: &State) -> Vec<MemberView> {
+        let status = self.cluster.status();
+        let members = state.nodes().iter();
+        members.filter_map(|(id, node)| self.member(&status, id, node)).collect()
+    }
+
+    /// A node as shown; `None` for one that has left.
+    fn member(&self, status: &Status, id: NodeId, node: &Node) -> Option<MemberView> {
+        let behind = |applied: u64| status.last_log.unwrap_or(0).saturating_sub(applied);
+        let present = |list: &[Member]| list.iter().any(|one| one.id == id);
+        let votes = present(&status.voters);
+        let role = match (votes, present(&status.learners)) {
+            (false, false) if node.removed.is_some() => return None,
+            _ if node.removed.is_some() => "leaving",
+            (true, _) if status.leader == Some(id) => "leader",
+            (true, _) | (_, true) if !status.up.contains(&id) => "down",
+            (true, _) => "voter",
+            (false, true) => "learner",
+            (false, false) => "joining",
+        };
+        let peer = status.peers.iter().find(|peer| peer.id == id);
+        let (state, problem) = match peer {
+            _ if id == status.node_id => condition(status.drained, status.unready()),
+            Some(peer) if peer.is_up() => match &peer.not_ready {
+                Some(reason) => {
+                    condition(peer.drained, Some(reason.clone()).filter(|it| !it.is_empty()))
+                }
+                None => ("up", None),
+            },
+            _ => ("down", self.cluster.trouble(id)),
+        };
+        let mut member = MemberView {
+            node: id,
+            address: node.address.to_string(),
+            role: role.to_owned(),
+            votes,
+            priority: node.priority,
+            term: None,
+            lag: None,
+            version: None,
+            clock_offset_ms: None,
+            last_contact_ms: None,
+            admitted: rfc3339(node.admitted),
+            state: state.to_owned(),
+            problem,
+        };
+        if id == status.node_id {
+            member.term = Some(status.term);
+            member.lag = Some(behind(status.applied.unwrap_or(0)));
+            member.version = Some(env!("CARGO_PKG_VERSION").to_owned());
+            member.clock_offset_ms = Some(0);
+            member.last_contact_ms = Some(0);
+        } else if let Some(peer) = peer {
+            member.term = Some(peer.term);
+            member.lag = Some(behind(peer.applied));
+            member.version = Some(peer.version.clone());
+            member.clock_offset_ms = Some(peer.clock_offset_ms);
+            member.last_contact_ms =
+                Some(u64::try_from(peer.silence.as_millis()).unwrap_or(u64::MAX));
+        }
+        Some(member)
+    }
+
+    /// Makes a token.
+    ///
+    /// # Errors
+    /// When the state machine refuses, or the token cannot be proposed.
+    pub async fn create_token(&self, spec: TokenSpec) -> Result<NewToken, AdminError> {
+        let state = self.state().await?;
+        let authority = state.nodes().authority().ok_or(AdminError::NotFounded)?;
+        let token = Token::create(self.draw()?, &authority.certificate);
+        let id = TokenId(self.draw()?);
+        let command = Command::CreateToken {
+            token: id,
+            public_key: token.key()?.public_key().into(),
+            for_ms: spec.seconds.saturating_mul(1000),
+            uses: spec.uses,
+        };
+        self.propose(command).await?;
+        let state = self.cluster.state();
+        let expires = state.nodes().token(id).map(|token| rfc3339(token.expires));
+        let expires = expires.ok_or(AdminError::UnexpectedResult)?;
+        Ok(NewToken { token: token.text().to_string(), id: id.to_string(), expires })
+    }
+
+    /// The tokens that still admit nodes.
+    ///
+    /// # Errors
+    /// When no fresh state can be read.
+    pub async fn tokens(&self) -> Result<Vec<TokenView>, AdminError> {
+        let state = self.see(Permission::SeeNodes).await?;
+        let now = clock::now().max(state.time());
+        let open = state.nodes().tokens().filter(|(_, token)| token.is_open(now));
+        let view = |(id, token): (TokenId, &watchword_core::node::JoinToken)| TokenView {
+            id: id.to_string(),
+            expires: rfc3339(token.expires),
+            uses_left: token.uses_left,
+        };
+        Ok(open.map(view).collect())
+    }
+
+    /// Revokes a token.
+    ///
+    /// # Errors
+    /// When there is no such token.
+    pub async fn revoke_token(&self, id: &str) -> Result<(), AdminError> {
+        let unknown = || AdminError::NotFound { what: "token", name: id.to_owned() };
+        let token = id.parse().map_err(|_| unknown())?;
+        self.propose(Command::RevokeToken { token }).await
+    }
+
+    /// Admits a node for a caller that has shown a token.
+    ///
+    /// # Errors
+    /// When the caller does not hold the node's key, the token is used up or has expired, or the
+    /// node cannot be admitted.
+    pub async fn admit(&self, caller: Caller, spec: JoinSpec) -> Result<Admitted, AdminError> {
+        let Caller::Token(bearer) = caller else {
+            return Err(AdminError::Invalid("only a token admits a node".to_owned()));
+        };
+        self.check_proof(bearer, &spec)?;
+        reachability::check(&spec.address, bearer.source).await?;
+        let admit = Admit {
+            token: bearer.token,
+            address: spec.address.into(),
+            public_key: spec.public_key.into(),
+            votes: spec.votes,
+        };
+        // Try this before anything is written: a node whose key cannot be certified is not
+        // admitted.
+        let authority = self.authority()?;
+        authority.1.certify("probe", &admit.public_key, clock::now())?;
+        let public_key = admit.public_key.clone();
+        let node = match self.cluster.propose(Command::AdmitNode(Box::new(admit))).await? {
+            Applied::Admitted(node) => node,
+            Applied::Refused(refusal) => return Err(refusal.into()),
+            _ => return Err(AdminError::UnexpectedResult),
+        };
+        tracing::info!(node, "a node was admitted");
+        let name = node_name(authority.0.cluster, node);
+        let certificate = authority.1.certify(&name, &public_key, self.cluster.time()?)?.to_vec();
+        // The state after the admission: no other data key comes into force before the new node
+        // holds it.
+        let state = self.cluster.state();
+        let data_keys = self.keys.export(state.data_keys())?;
+        let epoch = state.nodes().epoch();
+        Ok(Admitted { node, authority: authority.0, certificate, epoch, data_keys })
+    }
+
+    /// Checks that the caller holds the key that it wants certified. The answer is meant for the
+    /// holder of that key only, and everybody can see a member's public key.
+    fn check_proof(&self, bearer: Bearer, spec: &JoinSpec) -> Result<(), AdminError> {
+        let state = self.cluster.state();
+        let authority = state.nodes().authority().ok_or(AdminError::NotFounded)?;
+        let token = state.nodes().token(bearer.token).ok_or(Refusal::TokenUnknown)?;
+        let claim = Claim {
+            token: &token.public_key,
+            authority: pki::authority_hash(&authority.certificate),
+            connection: bearer.connection.0,
+            public_key: &spec.public_key,
+        };
+        Ok(claim.check(&spec.proof)?)
+    }
+
+    /// The authority as the state holds it, and the same ready to sign.
+    fn authority(&self) -> Result<(Arc<Authority>, pki::Authority), AdminError> {
+        let state = self.cluster.state();
+        let authority = state.nodes().authority().ok_or(AdminError::NotFounded)?.clone();
+        let key = self.keys.open(Owner::AuthorityKey(authority.cluster), &authority.key)?;
+        let certificate = authority.certificate.to_vec().into();
+        let signer = pki::Authority::open(authority.cluster, certificate, &key)?;
+        Ok((authority, signer))
+    }
+
+    /// A new certificate for this node.
+    ///
+    /// # Errors
+    /// When the authority cannot be used.
+    pub fn certify_self(
+        &self,
+        node: NodeId,
+        public_key: &[u8],
+        now: Timestamp,
+    ) -> Result<Vec<u8>, AdminError> {
+        let (authority, signer) = self.authority()?;
+        Ok(signer.certify(&node_name(authority.cluster, node), public_key, now)?.to_vec())
+    }
+
+    /// Removes a node for ever, and waits a moment for it to leave the membership.
+    ///
+    /// # Errors
+    /// When it is unknown or the last voter, or when nobody could log in any more: the voters that
+    /// stay could decide nothing, or none of the nodes that stay is ready.
+    pub async fn remove_node(&self, node: NodeId) -> Result<RemovalView, AdminError> {
+        self.allow(Permission::EditNodes)?;
+        let without = self.cluster.without(node).await;
+        if !without.can_leave {
+            return Err(AdminError::Conflict(match &self.cluster.status().voters[..] {
+                [_] => format!(
+                    "node {node} is the only one that votes; let another join, and wait until it votes"
+                ),
+                _ => format!(
+                    "without node {node} too few of the voters answer to decide anything: bring the \
+                     silent ones back; if they are lost for good, run on a node that is left: watchword recover"
+                ),
+            }));
+        }
+        if without.serves && !without.others_serve {
+            return Err(AdminError::Conflict(format!(
+                "node {node} is the only one that is ready, so nobody could log in without it; \
+                 `members` tells why the others are not"
+            )));
+        }
+        self.propose(Command::RemoveNode { node }).await?;
+        Ok(RemovalView { left: self.cluster.wait_until_left(node).await })
+    }
+
+    /// Changes the address of a node, or its priority as the leader.
+    ///
+    /// # Errors
+    /// When it is unknown, was removed, or does not answer at that address.
+    pub async fn edit_node(&self, node: NodeId, edit: MemberEdit) -> Result<(), AdminError> {
+        // Before the node tries the address.
+        let state = self.see(Permission::EditNodes).await?;
+        let known = state.nodes().get(node).filter(|known| known.removed.is_none());
+        if let (Some(known), Some(address)) = (known, &edit.address)
+            && *known.address != **address
+        {
+            self.cluster.try_address(node, address).await?;
+        }
+        let change = NodeChange { address: edit.address.map(Into::into), priority: edit.priority };
+        self.propose(Command::EditNode { node, change }).await
+    }
+
+    /// The node's address, as far as this node knows.
+    pub fn recorded_address(&self, node: NodeId) -> Option<String> {
+        self.cluster.state().nodes().get(node).map(|node| node.address.to_string())
+    }
+
+    /// Hands leadership to `heir`, or to the best of the voters that would lead: by priority, then
+    /// by how much of the log they have.
+    ///
+    /// # Errors
+    /// When this node does not lead, or the other does not take over.
+    pub async fn transfer(&self, heir: Option<NodeId>) -> Result<LeaderView, AdminError> {
+        self.allow(Permission::EditNodes)?;
+        Ok(LeaderView { leader: Some(self.cluster.transfer(heir).await?) })
+    }
+
+    /// Takes this node out of service, or puts it back. Out of service, it is not ready and does
+    /// not lead.
+    ///
+    /// # Errors
+    /// When no other node takes over the leadership. Then this node is still out of service, and
+    /// hands leadership over as soon as another node can take it.
+    pub async fn drain(&self, drained: bool) -> Result<DrainView, AdminError> {
+        self.allow(Permission::EditNodes)?;
+        if self.cluster.is_removed() {
+            return Err(AdminError::Removed);
+        }
+        // Ask before another node takes over the lead: for a moment after that, none is ready.
+        let without = self.cluster.without(self.cluster.status().node_id).await;
+        let handed_over = self.cluster.drain(drained).await;
+        // All nodes may have been taken out of service at the same time.
+        self.cluster.ask_members().await;
+        let status = self.cluster.status();
+        let is_left = status.peers.iter().any(|peer| peer.is_up() && !peer.drained);
+        let Without { can_stop, others_serve, .. } = without;
+        let others_serve = others_serve && is_left;
+        let view = DrainView { leader: status.leader, can_stop, others_serve };
+        handed_over.map(|()| view).map_err(|error| {
+            let leads = format!("it is out of service, but leads on: {error}");
+            let told: Vec<_> = iter::once(&*leads).chain(view.warnings()).collect();
+            AdminError::Conflict(told.join("; "))
+        })
+    }
+}
+
+/// For answers of a release that does not tell.
+fn yes() -> bool {
+    true
+}
+
+/// How a node is that answers, and why it is not ready.
+fn condition(drained: bool, not_ready: Option<String>) -> (&'static str, Option<String>) {
+    match not_ready {
+        None => ("ready", None),
+        // That says it all.
+        Some(_) if drained => ("drained", None),
+        reason => ("not ready", reason),
+    }
+}
+
+impl From<PkiError> for AdminError {
+    fn from(error: PkiError) -> Self {
+        match error {
+            PkiError::Random(error) => Self::Random(error),
+            error => Self::Invalid(error.to_string()),
+        }
+    }
+}
+
+impl From<AddressError> for AdminError {
+    fn from(error: AddressError) -> Self {
+        match error {
+            AddressError::Malformed(_) => Self::Invalid(error.to_string()),
+            AddressError::Unreached { .. } | AddressError::Copy { .. } => {
+                Self::Conflict(error.to_string())
+            }
+        }
+    }
+}
+
+impl From<TransferError> for AdminError {
+    fn from(error: TransferError) -> Self {
+        Self::Conflict(error.to_string())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn whoever_takes_a_node_out_of_service_is_told_what_ends_with_it() {
+        let warnings = |can_stop, others_serve| {
+            DrainView { leader: Some(1), can_stop, others_serve }.warnings().join("; ")
+        };
+        assert_eq!(warnings(true, true), "");
+        assert!(warnings(false, true).starts_with("do not stop it"));
+        assert!(warnings(true, false).contains("nobody can log in now"));
+        let released: DrainView =
+            serde_json::from_str(r#"{"leader":1,"can_stop":true}"#).expect("read");
+        assert!(released.warnings().is_empty());
+    }
+}

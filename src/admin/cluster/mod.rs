@@ -1,0 +1,10 @@
+//! Operations on the cluster and its nodes.
+
+pub(crate) mod backup;
+pub(crate) mod clock;
+pub(crate) mod member;
+pub(crate) mod per_node;
+pub(crate) mod reachability;
+pub(crate) mod rekey;
+pub(crate) mod status;
+pub(crate) mod upgrade;

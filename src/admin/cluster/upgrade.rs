@@ -1,0 +1,108 @@
+//! The end of an upgrade: when every node runs the new release, an administrator lets the cluster
+//! use its new features.
+//!
+//! Until then, nodes of both releases decide alike, and going back to the old release is possible.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_core::Command;
+use watchword_core::access::permission::Permission;
+use watchword_core::command::FEATURE_LEVEL;
+use watchword_core::node::NodeId;
+
+use crate::{Admin, AdminError};
+
+/// How far an upgrade is.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct UpgradeView {
+    /// The current feature level.
+    pub feature_level: u32,
+    /// The highest that the asked node understands.
+    pub newest: u32,
+    /// The release of each node.
+    pub nodes: Vec<NodeRelease>,
+}
+
+/// The request to finish an upgrade; there is nothing to choose.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct UpgradeEnd {}
+
+/// The release of a node.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct NodeRelease {
+    /// Its id.
+    pub node: NodeId,
+    /// The release, once it has answered.
+    pub version: Option<String>,
+    /// The highest feature level that it understands, once it has answered.
+    pub feature_level: Option<u32>,
+}
+
+impl Admin {
+    /// How far the upgrade is.
+    ///
+    /// # Errors
+    /// When no fresh state can be read.
+    pub async fn upgrade(&self) -> Result<UpgradeView, AdminError> {
+        let state = self.see(Permission::SeeNodes).await?;
+        let status = self.cluster.status();
+        let members = status.voters.iter().chain(&status.learners).map(|member| member.id);
+        let release = |node: NodeId| {
+            if node == status.node_id {
+                let version = Some(env!("CARGO_PKG_VERSION").to_owned());
+                return NodeRelease { node, version, feature_level: Some(FEATURE_LEVEL) };
+            }
+            // If a node does not answer now, its earlier release says nothing about the one that it
+            // will run.
+            let peer = status.peers.iter().find(|peer| peer.id == node && peer.is_up());
+            NodeRelease {
+                node,
+                version: peer.map(|peer| peer.version.clone()),
+                feature_level: peer.map(|peer| peer.feature_level),
+            }
+        };
+        Ok(UpgradeView {
+            feature_level: state.feature_level(),
+            newest: FEATURE_LEVEL,
+            nodes: members.map(release).collect(),
+        })
+    }
+
+    /// Enables the newest feature level. Nodes of an earlier release could not follow, so there
+    /// must be none.
+    ///
+    /// # Errors
+    /// When a node does not understand the level, or has not answered yet.
+    pub async fn finish_upgrade(&self) -> Result<UpgradeView, AdminError> {
+        self.cluster.ask_members().await;
+        let view = self.upgrade().await?;
+        for NodeRelease { node, version, feature_level } in &view.nodes {
+            match (version, feature_level) {
+                (Some(version), Some(level)) if *level < FEATURE_LEVEL => {
+                    return Err(AdminError::Conflict(format!(
+                        "node {node} runs release {version}, which understands feature level {level} only; \
+                         install this release there first"
+                    )));
+                }
+                (Some(_), Some(_)) => {}
+                _ => {
+                    return Err(AdminError::Conflict(format!(
+                        "node {node} does not answer, so nobody knows which release it runs; start it, or remove \
+                         it with: watchword remove {node}"
+                    )));
+                }
+            }
+        }
+        if view.feature_level < FEATURE_LEVEL {
+            self.enable_newest().await?;
+        }
+        self.upgrade().await
+    }
+
+    /// Makes the cluster decide by the newest rules: for a new cluster, and for one whose nodes all
+    /// know them.
+    pub async fn enable_newest(&self) -> Result<(), AdminError> {
+        self.propose(Command::EnableFeature { level: FEATURE_LEVEL }).await
+    }
+}

@@ -1,0 +1,157 @@
+//! Finds attempts that this node no longer has in memory, in its archive.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::{ControlFlow, Range};
+use std::sync::Arc;
+
+use watchword_cluster::{Cluster, HistoryError, Order};
+use watchword_core::history::record::{Glance, Record};
+use watchword_core::limits::CHALLENGE_MS_MAX;
+use watchword_core::login::attempt::{Attempt, Verdict};
+use watchword_core::state::State;
+
+use crate::history::attempt::{AttemptQuery, AttemptView, Wanted, in_words, view};
+use crate::history::audit::{first_since, visit_places};
+use crate::history::statistics::{Sample, Tallied};
+use crate::history::user_records::Whose;
+
+/// A search in the archive. Its methods block.
+pub(crate) struct Archived<'a> {
+    pub(crate) cluster: &'a Cluster,
+    pub(crate) tallied: &'a Tallied,
+    pub(crate) state: &'a State,
+    pub(crate) wanted: &'a Wanted<'a>,
+}
+
+/// What a search has read.
+#[derive(Default)]
+struct Found {
+    attempts: Vec<(u64, Attempt)>,
+    /// What later records say about attempts, by their numbers.
+    went_on: BTreeSet<u64>,
+    texts: BTreeMap<u64, Arc<str>>,
+}
+
+impl Found {
+    fn went_on(&self, number: u64, attempt: &Attempt) -> bool {
+        attempt.is_superseded() || self.went_on.contains(&number)
+    }
+}
+
+impl Archived<'_> {
+    /// The latest `limit` attempts, the oldest first.
+    pub(crate) fn latest(&self, limit: usize) -> Result<Vec<AttemptView>, HistoryError> {
+        let end = self.state.attempts().first().min(self.wanted.query.before.unwrap_or(u64::MAX));
+        let mut found = self.read(0..end, Order::NewestFirst, limit)?;
+        found.attempts.reverse();
+        Ok(self.views(&found))
+    }
+
+    /// At most `limit` attempts from number `from` on, and the number with which the search goes on.
+    pub(crate) fn first_from(
+        &self,
+        from: u64,
+        limit: usize,
+    ) -> Result<(Vec<AttemptView>, u64), HistoryError> {
+        let end = self.state.attempts().first();
+        let found = self.read(from..end, Order::OldestFirst, limit)?;
+        let last = found.attempts.last().filter(|_| found.attempts.len() == limit);
+        let next = last.map_or(end, |(number, _)| number + 1);
+        let mut views = self.views(&found);
+        // Only a later record has told that an attempt was a step, which is neither accepted nor refused.
+        views.retain(|view| !view.continued || self.wanted.query.accepted.is_none());
+        Ok((views, next))
+    }
+
+    /// Reads up to `limit` wanted attempts with these numbers, and the records about them.
+    fn read(&self, numbers: Range<u64>, order: Order, limit: usize) -> Result<Found, HistoryError> {
+        let Self { cluster, state, wanted, .. } = self;
+        let mut found = Found::default();
+        let see = |_, record| {
+            match record {
+                Record::Attempt { number, attempt } if found.attempts.len() < limit => {
+                    if wanted.takes(state, &attempt, || found.went_on(number, &attempt)) {
+                        found.attempts.push((number, attempt));
+                    }
+                }
+                Record::Attempt { attempt, .. } => {
+                    // A login goes on soon, or never.
+                    let is_later = |(_, last): &(u64, Attempt)| {
+                        attempt.time.ms_since(last.time) > CHALLENGE_MS_MAX
+                    };
+                    if order == Order::NewestFirst || found.attempts.last().is_some_and(is_later) {
+                        return ControlFlow::Break(());
+                    }
+                }
+                Record::WentOn { attempt, .. } => drop(found.went_on.insert(attempt)),
+                Record::Explained { attempt, text, .. } => drop(found.texts.insert(attempt, text)),
+                Record::Event(_) | Record::Signed(_) => {}
+            }
+            ControlFlow::Continue(())
+        };
+        let key = wanted.whose.as_ref().and_then(Whose::key);
+        let may_be_wanted =
+            |login: &Glance<'_>| numbers.contains(&login.number) && wanted.may_be(login);
+        let mut places = self.places(&numbers, key.is_some());
+        if order == Order::NewestFirst {
+            places.reverse();
+        }
+        visit_places(cluster, places, order, key, may_be_wanted, see)?;
+        Ok(found)
+    }
+
+    /// The records among which the wanted attempts with these numbers are, the oldest first.
+    fn places(&self, numbers: &Range<u64>, is_of_user: bool) -> Vec<Range<u64>> {
+        let history = self.state.history();
+        let before =
+            history.segments().take_while(|(_, segment)| segment.attempts <= numbers.start);
+        let begun = before.last().map_or(0, |(first, _)| first);
+        let since = self.wanted.query.since.map_or(0, |since| first_since(history, Some(since)));
+        let behind = history.segments().find(|(_, segment)| segment.attempts >= numbers.end);
+        let records = begun.max(since)..behind.map_or(history.next(), |(first, _)| first);
+        let name = self.wanted.whose.as_ref().map(Whose::bare_name);
+        // The archive's own index finds the few records of one user sooner.
+        match self.tallied.as_it_is().filter(|_| !is_of_user) {
+            Some(tally) => tally.places_of(records, name, |sample| self.wanted.may_be_like(sample)),
+            None => vec![records],
+        }
+    }
+
+    fn views(&self, found: &Found) -> Vec<AttemptView> {
+        let view = |(number, attempt): &(u64, Attempt)| {
+            let text = found.texts.get(number).map(|text| &**text);
+            view(self.state, (*number, attempt), found.went_on(*number, attempt), text)
+        };
+        found.attempts.iter().map(view).collect()
+    }
+}
+
+impl Wanted<'_> {
+    /// Whether this attempt may be wanted, so that it is worth reading.
+    fn may_be(&self, login: &Glance<'_>) -> bool {
+        let AttemptQuery { since, until, accepted, .. } = self.query;
+        since.is_none_or(|since| login.time.0 >= since)
+            // A later one shows that the page has ended.
+            && until.is_none_or(|until| login.time.0 < until.saturating_add(CHALLENGE_MS_MAX + 1))
+            && accepted.is_none_or(|accepted| accepted == login.is_accepted)
+            && self.client.is_none_or(|client| login.client == Some(client))
+            && self.whose.as_ref().is_none_or(|whose| whose.may_be(login.username))
+    }
+
+    /// Whether attempts like this one may be wanted.
+    fn may_be_like(&self, Sample { asker, verdict }: &Sample) -> bool {
+        let AttemptQuery { events, accepted, reason, .. } = self.query;
+        let is_accepted = matches!(verdict, Verdict::Accepted(_));
+        // The reason of an accepted attempt may end with the id of a device, and the sample has only one of them.
+        let may_name_device = |words: &str| {
+            let last = words.rsplit(' ').next().unwrap_or_default();
+            is_accepted && last.bytes().all(|byte| byte.is_ascii_hexdigit())
+        };
+        let may_have =
+            |words: &str| in_words(*verdict, *asker).contains(words) || may_name_device(words);
+        asker.is_login() != *events
+            && accepted.is_none_or(|wanted| wanted == is_accepted)
+            && self.client.is_none_or(|client| asker.client() == Some(client))
+            && reason.as_deref().is_none_or(may_have)
+    }
+}

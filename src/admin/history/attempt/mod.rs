@@ -1,0 +1,364 @@
+//! The record of attempts, as administrators read it.
+
+mod archived;
+
+use archived::Archived;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_core::access::permission::Permission;
+use watchword_core::id::{ClientId, UserId};
+use watchword_core::login::attempt::{Asker, Attempt, Reason, Verdict};
+use watchword_core::state::State;
+
+use crate::client::find_client;
+use crate::history::user_records::Whose;
+use crate::login::refusal_advice::advice;
+use crate::{Admin, AdminError, rfc3339};
+
+/// A selection of attempts.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct AttemptQuery {
+    /// Only the attempts of this user, who may have been deleted, or under a name that no user has.
+    #[schemars(transform = crate::json_schema::user_name)]
+    pub user: Option<String>,
+    /// Only attempts decided at this time or later, in milliseconds since 1970.
+    pub since: Option<u64>,
+    /// Only attempts decided before this time, in milliseconds since 1970.
+    pub until: Option<u64>,
+    /// Only attempts at this client.
+    pub client: Option<String>,
+    /// Only attempts with these words in the reason.
+    pub reason: Option<String>,
+    /// Only accepted attempts, or only refused ones.
+    pub accepted: Option<bool>,
+    /// Only attempts from this number on. If it is absent, the latest.
+    pub from: Option<u64>,
+    /// Without `from`: the latest attempts before this number.
+    pub before: Option<u64>,
+    /// At most so many attempts.
+    pub limit: Option<usize>,
+    /// What users have confirmed or declined in place of logins: events, new methods, and their second
+    /// factor in the portal.
+    pub events: bool,
+    /// If there is no attempt yet, wait for one, for at most so many seconds, and no longer than a
+    /// minute.
+    pub wait_seconds: Option<u64>,
+}
+
+/// One page of attempts.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct AttemptsPage {
+    /// The attempts, oldest first.
+    pub attempts: Vec<AttemptView>,
+    /// The beginning of the next page.
+    pub next: u64,
+    /// Whether there may be more at once.
+    #[serde(skip)]
+    pub is_full: bool,
+    /// How many records this node is still fetching from others. Some attempts may be among them.
+    #[serde(skip)]
+    pub missing: u64,
+}
+
+impl AttemptsPage {
+    /// Attempts on one page at most.
+    pub const MAX: usize = 1_000;
+}
+
+/// An attempt as shown.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct AttemptView {
+    /// Number in the record.
+    pub number: u64,
+    /// The time of the decision.
+    pub time: String,
+    /// The user name as presented.
+    pub username: String,
+    /// Name of the client, or `console`.
+    pub client: String,
+    /// The application to which the user logs in: that of the client, or the client's name if it
+    /// has none.
+    pub application: String,
+    /// The user's address, as the client says.
+    pub remote: String,
+    /// Whether the user got in, or has confirmed the event.
+    pub accepted: bool,
+    /// Whether the login went on with another request, which is an attempt of its own.
+    pub continued: bool,
+    /// The basis of the decision.
+    pub reason: String,
+    /// The request.
+    pub request: String,
+    /// What the program has told the user; empty if it has said nothing.
+    #[serde(default)]
+    pub text: String,
+    /// The reason without the id of a device, as reports count it.
+    #[serde(default)]
+    pub basis: String,
+    /// What a help desk does about a refusal. Empty if there is nothing to do.
+    #[serde(default)]
+    pub advice: String,
+}
+
+impl Admin {
+    /// Attempts, filtered.
+    ///
+    /// # Errors
+    /// When nobody is or was called so, or no fresh state can be read.
+    pub async fn attempts(&self, query: AttemptQuery) -> Result<AttemptsPage, AdminError> {
+        let wait = std::time::Duration::from_secs(query.wait_seconds.unwrap_or(0).min(60));
+        let mut changes = self.cluster.changes();
+        let deadline = tokio::time::Instant::now() + wait;
+        let from = query.from;
+        loop {
+            let state = self.see(Permission::SeeLogins).await?;
+            self.check_whose(&state, Permission::SeeLogins, query.user.as_deref())?;
+            let page = self.attempts_page(&state, &query, Readers::Permitted).await?;
+            let waits = from.is_some_and(|from| state.attempts().next() <= from);
+            if !page.attempts.is_empty() || !waits {
+                return Ok(page);
+            }
+            let changed = self.stop.run_until_cancelled(changes.changed());
+            match tokio::time::timeout_at(deadline, changed).await {
+                Ok(Some(Ok(()))) => {}
+                // The time is over, or the node stops: the answer is an empty page.
+                Ok(Some(Err(_)) | None) | Err(_) => return Ok(page),
+            }
+        }
+    }
+
+    /// One page, from memory and from the archive.
+    pub(crate) async fn attempts_page(
+        &self,
+        state: &State,
+        query: &AttemptQuery,
+        readers: Readers,
+    ) -> Result<AttemptsPage, AdminError> {
+        let (one, state, query) = (self.clone(), state.clone(), query.clone());
+        let reading = watchword_cluster::off_thread(move || {
+            let page = one.read_attempts(&state, &query, &readers)?;
+            if let Some(name) = &query.user
+                && page.attempts.is_empty()
+            {
+                let any = AttemptQuery { user: query.user.clone(), ..AttemptQuery::default() };
+                let has_any = || {
+                    let any = AttemptQuery { limit: Some(1), ..any };
+                    let any = one.read_attempts(&state, &any, &readers);
+                    any.is_ok_and(|page| !page.attempts.is_empty())
+                };
+                Whose::called(&state, name)?.check(has_any)?;
+            }
+            let is_full = query.from.is_some() && page.attempts.len() == limit_of(&query);
+            Ok(AttemptsPage { is_full, missing: one.cluster.missing_history(), ..page })
+        });
+        reading.await.map_err(|_| AdminError::UnexpectedResult)?
+    }
+
+    /// Reads the page. Blocks.
+    fn read_attempts(
+        &self,
+        state: &State,
+        query: &AttemptQuery,
+        readers: &Readers,
+    ) -> Result<AttemptsPage, AdminError> {
+        let is_visible = |user| self.reads(state, readers, user);
+        let mut wanted = Wanted::new(state, query, &is_visible)?;
+        if let Readers::Themselves(user) = readers {
+            wanted.only = Some(*user);
+        }
+        let archive =
+            Archived { cluster: &self.cluster, tallied: &self.tallied, state, wanted: &wanted };
+        let (kept, limit) = (state.attempts().first(), limit_of(query));
+        let Some(mut from) = query.from else {
+            let mut page = page(state, &wanted, None, limit);
+            if page.attempts.len() < limit && kept > 0 {
+                page.attempts.splice(..0, archive.latest(limit - page.attempts.len())?);
+            }
+            return Ok(page);
+        };
+        let mut attempts = Vec::new();
+        while from < kept && attempts.len() < limit {
+            let (found, next) = archive.first_from(from, limit - attempts.len())?;
+            attempts.extend(found);
+            from = next;
+        }
+        if attempts.len() < limit {
+            let rest = page(state, &wanted, Some(from), limit - attempts.len());
+            attempts.extend(rest.attempts);
+            from = rest.next;
+        }
+        Ok(AttemptsPage { attempts, next: from, is_full: false, missing: 0 })
+    }
+}
+
+/// Who reads attempts.
+pub(crate) enum Readers {
+    /// Somebody who may see logins.
+    Permitted,
+    /// This user, who sees only their own.
+    Themselves(UserId),
+}
+
+/// What was asked for, with everything looked up.
+struct Wanted<'a> {
+    query: &'a AttemptQuery,
+    whose: Option<Whose>,
+    client: Option<ClientId>,
+    /// Nobody else's are wanted.
+    only: Option<UserId>,
+    is_visible: &'a (dyn Fn(Option<UserId>) -> bool + Sync),
+}
+
+impl<'a> Wanted<'a> {
+    fn new(
+        state: &State,
+        query: &'a AttemptQuery,
+        is_visible: &'a (dyn Fn(Option<UserId>) -> bool + Sync),
+    ) -> Result<Self, AdminError> {
+        let whose = query.user.as_ref().map(|name| Whose::called(state, name)).transpose()?;
+        let client = query.client.as_deref().map(|name| find_client(state, name)).transpose()?;
+        Ok(Self { query, whose, client: client.map(|(id, _)| id), only: None, is_visible })
+    }
+
+    /// Whether the attempt is one of those that are asked for. The last attempt of a login says how
+    /// it ended, so an earlier one is neither accepted nor refused.
+    fn takes(&self, state: &State, attempt: &Attempt, went_on: impl FnOnce() -> bool) -> bool {
+        let Self { query, whose, client, is_visible, only: _ } = self;
+        let is_accepted = matches!(attempt.verdict, Verdict::Accepted(_));
+        let is_its = |client: &ClientId| attempt.asker.client() == Some(*client);
+        let is_event = !attempt.asker.is_login();
+        let is_erased = attempt.user.is_some() && attempt.username.is_empty();
+        is_event == query.events
+            && !is_erased
+            && whose.as_ref().is_none_or(|whose| whose.is(state, attempt.user, &attempt.username))
+            && client.as_ref().is_none_or(is_its)
+            && query.since.is_none_or(|since| attempt.time.0 >= since)
+            && query.until.is_none_or(|until| attempt.time.0 < until)
+            && query.accepted.is_none_or(|wanted| wanted == is_accepted && !went_on())
+            && query.reason.as_ref().is_none_or(|words| reason_of(attempt).contains(&**words))
+            // This takes longest.
+            && is_visible(attempt.user)
+    }
+}
+
+/// Attempts that this node has in memory: the latest.
+fn page(state: &State, wanted: &Wanted<'_>, from: Option<u64>, limit: usize) -> AttemptsPage {
+    let record = state.attempts();
+    let is_wanted =
+        |number: u64, attempt: &Attempt| wanted.takes(state, attempt, || state.went_on(number));
+    let (numbers, next) = match from {
+        Some(from) => {
+            let numbers: Vec<u64> = record
+                .iter_from(from)
+                .filter(|(number, attempt)| is_wanted(*number, attempt))
+                .map(|(number, _)| number)
+                .take(limit)
+                .collect();
+            let full = numbers.len() == limit;
+            let next = numbers.last().filter(|_| full).map_or(record.next(), |last| last + 1);
+            (numbers, next)
+        }
+        // Few are the user's. To look at the users alone, one after the other, is quickest.
+        None if wanted.only.is_some() => {
+            let theirs =
+                record.iter_from(record.first()).filter(|(_, one)| one.user == wanted.only);
+            let theirs = theirs.filter(|(number, one)| is_wanted(*number, one));
+            let mut numbers: Vec<u64> = theirs.map(|(number, _)| number).collect();
+            numbers.drain(..numbers.len().saturating_sub(limit));
+            (numbers, record.next())
+        }
+        None => {
+            let newest_first =
+                (record.first()..record.next().min(wanted.query.before.unwrap_or(u64::MAX))).rev();
+            let mut numbers: Vec<u64> = newest_first
+                .filter(|&number| record.get(number).is_some_and(|one| is_wanted(number, one)))
+                .take(limit)
+                .collect();
+            numbers.reverse();
+            (numbers, record.next())
+        }
+    };
+    let attempts = numbers
+        .into_iter()
+        .filter_map(|number| {
+            let text = state.explanation(number).map(|text| &**text);
+            Some(view(state, (number, record.get(number)?), state.went_on(number), text))
+        })
+        .collect();
+    AttemptsPage { attempts, next, is_full: false, missing: 0 }
+}
+
+fn limit_of(query: &AttemptQuery) -> usize {
+    query.limit.unwrap_or(100).clamp(1, AttemptsPage::MAX)
+}
+
+/// The basis of a decision, in words.
+fn reason_of(attempt: &Attempt) -> String {
+    in_words(attempt.verdict, attempt.asker)
+}
+
+fn in_words(verdict: Verdict, asker: Asker) -> String {
+    match (verdict, asker) {
+        (Verdict::Accepted(acceptance), _) => acceptance.to_string(),
+        (Verdict::Refused(reason), Asker::Event(_)) => refused_event(reason),
+        (Verdict::Refused(reason), _) => reason.to_string(),
+    }
+}
+
+/// Why an event was not confirmed. Only an app can confirm one.
+pub(crate) fn refused_event(reason: Reason) -> String {
+    match reason {
+        Reason::DeviceMissing | Reason::FactorNotAllowed => "user has no app".to_owned(),
+        reason => reason.to_string(),
+    }
+}
+
+pub(crate) fn view(
+    state: &State,
+    (number, attempt): (u64, &Attempt),
+    continued: bool,
+    text: Option<&str>,
+) -> AttemptView {
+    let (client, application) = match attempt.asker.client() {
+        None => ("console".to_owned(), None),
+        Some(id) => match state.client(id) {
+            Some(client) => (client.name.to_string(), Some(client.policy.application.to_string())),
+            None => (format!("removed ({id})"), None),
+        },
+    };
+    let application = application.filter(|text| !text.is_empty()).unwrap_or_else(|| client.clone());
+    let (basis, advice) = match attempt.verdict {
+        Verdict::Accepted(by) => (by.name().to_owned(), ""),
+        Verdict::Refused(_) if continued || !attempt.asker.is_login() => (reason_of(attempt), ""),
+        Verdict::Refused(reason) => (reason.to_string(), advice(reason)),
+    };
+    AttemptView {
+        number,
+        time: rfc3339(attempt.time),
+        username: printable(&attempt.username),
+        client,
+        application,
+        remote: printable(&attempt.remote),
+        accepted: matches!(attempt.verdict, Verdict::Accepted(_)),
+        continued,
+        reason: reason_of(attempt),
+        // Whoever knows the request of a login at our own pages could ask for its session.
+        request: match attempt.asker.is_at_own_pages() {
+            true => String::new(),
+            false => attempt.request.to_string(),
+        },
+        text: text.unwrap_or_default().to_owned(),
+        basis,
+        advice: advice.to_owned(),
+    }
+}
+
+/// Escapes control characters, so that the text can be shown on a terminal: outsiders wrote it.
+fn printable(text: &str) -> String {
+    let escaped = text.chars().map(|c| match c.is_control() {
+        true => c.escape_default().to_string(),
+        false => c.to_string(),
+    });
+    escaped.collect()
+}

@@ -1,0 +1,393 @@
+//! The record of changes, as administrators read it.
+
+use std::iter::once;
+use std::ops::{ControlFlow, Range};
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_cluster::{Cluster, Flaw, FlawKind, HistoryError, Key, Order, statement};
+use watchword_core::access::actor::Actor;
+use watchword_core::access::permission::Permission;
+use watchword_core::access::role::Reach;
+use watchword_core::history::History;
+use watchword_core::history::record::{Change, Event, Glance, Record, Signed};
+use watchword_core::node::NodeId;
+use watchword_core::state::State;
+use watchword_core::time::Timestamp;
+use watchword_keys::pki::verify;
+
+use crate::history::statistics::ChangeFilter;
+use crate::history::user_records::Whose;
+use crate::{Admin, AdminError, rfc3339};
+
+/// Events on one page at most.
+const PAGE_MAX: usize = 1_000;
+
+/// A selection of changes.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct AuditQuery {
+    /// Only what concerns this user.
+    #[schemars(transform = crate::json_schema::user_name)]
+    pub user: Option<String>,
+    /// Only what somebody of this name has done.
+    pub by: Option<String>,
+    /// Only actions that begin so, such as `client` or `user.block`.
+    pub action: Option<String>,
+    /// Only changes at this time or later, in milliseconds since 1970.
+    pub since: Option<u64>,
+    /// Only changes before this time, in milliseconds since 1970.
+    pub until: Option<u64>,
+    /// Only changes from this number on. If it is absent, the latest.
+    pub from: Option<u64>,
+    /// Only changes before this number.
+    pub before: Option<u64>,
+    /// At most so many changes.
+    pub limit: Option<usize>,
+    /// If there is no such change yet, wait for one, for at most so many seconds, and no longer than
+    /// a minute.
+    pub wait_seconds: Option<u64>,
+}
+
+/// One page of changes.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct AuditPage {
+    /// The changes, oldest first.
+    pub changes: Vec<AuditView>,
+    /// The beginning of the next page.
+    pub next: u64,
+    /// How many records this node is still fetching from others. Some changes may be among them.
+    pub missing: u64,
+    /// Whether there may be more at once.
+    #[serde(skip)]
+    pub is_full: bool,
+}
+
+/// A change as shown.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct AuditView {
+    /// Number in the history.
+    pub number: u64,
+    /// The time.
+    pub time: String,
+    /// Who has made it.
+    pub by: String,
+    /// How: `local`, `administrator`, `application`, `user` or `node`.
+    pub actor: String,
+    /// From where; empty for the node's own host.
+    pub from: String,
+    /// What was done, such as `user.block`.
+    pub action: String,
+    /// The record that was changed.
+    pub about: String,
+    /// The fields that have changed.
+    pub fields: Vec<FieldView>,
+    /// The request.
+    pub request: String,
+}
+
+/// A field that has changed.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct FieldView {
+    /// Its name.
+    pub field: String,
+    /// The value before.
+    pub before: Option<String>,
+    /// The value after.
+    pub after: Option<String>,
+}
+
+impl FieldView {
+    /// Whether people want to read it. A new record has many values only because nobody has chosen one.
+    pub fn tells(&self) -> bool {
+        let is_nothing = matches!(
+            self.after.as_deref(),
+            None | Some("" | "-" | "0" | "no" | "1970-01-01T00:00:00Z")
+        );
+        self.before.is_some() || !is_nothing
+    }
+}
+
+/// Whether a node's record of logins and changes is whole.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct IntegrityView {
+    /// How many records there are.
+    pub records: u64,
+    /// How many of them this node is still fetching from others.
+    pub missing: u64,
+    /// How many of the records were signed by a majority.
+    pub signed: u64,
+    /// The nodes that have signed them.
+    pub signed_by: Vec<u64>,
+    /// Each segment that is not whole, and each wrong signature, with the reason.
+    pub flaws: Vec<String>,
+}
+
+impl Admin {
+    /// Changes, filtered.
+    ///
+    /// # Errors
+    /// When there is no such user, or the history cannot be read.
+    pub async fn audit(&self, query: AuditQuery) -> Result<AuditPage, AdminError> {
+        let wait = std::time::Duration::from_secs(query.wait_seconds.unwrap_or(0).min(60));
+        let mut changes = self.cluster.changes();
+        let deadline = tokio::time::Instant::now() + wait;
+        loop {
+            let state = self.see(Permission::SeeChanges).await?;
+            self.check_whose(&state, Permission::SeeChanges, query.user.as_deref())?;
+            let page = self.audit_page(state, query.clone()).await?;
+            if !page.changes.is_empty() || query.from.is_none() {
+                return Ok(page);
+            }
+            let changed = self.stop.run_until_cancelled(changes.changed());
+            match tokio::time::timeout_at(deadline, changed).await {
+                Ok(Some(Ok(()))) => {}
+                Ok(Some(Err(_)) | None) | Err(_) => return Ok(page),
+            }
+        }
+    }
+
+    async fn audit_page(&self, state: State, query: AuditQuery) -> Result<AuditPage, AdminError> {
+        let whose = query.user.as_deref().map(|name| Whose::called(&state, name)).transpose()?;
+        let end = state.history().next().min(query.before.unwrap_or(u64::MAX));
+        let limit = query.limit.unwrap_or(100).clamp(1, PAGE_MAX);
+        let since = first_since(state.history(), query.since);
+        let first = query.from.map_or(since, |from| from.max(since));
+        let order = if query.from.is_some() { Order::OldestFirst } else { Order::NewestFirst };
+        let one = self.clone();
+        let read = watchword_cluster::off_thread(move || {
+            let mut found = Vec::new();
+            let is_about = |whose: &Whose, event: &Event| {
+                event.user.is_some() && whose.is(&state, event.user, &event.about)
+            };
+            let wanted = |event: &Event| {
+                whose.as_ref().is_none_or(|whose| is_about(whose, event))
+                    && query.by.as_deref().is_none_or(|by| *event.by == *by)
+                    && query.action.as_deref().is_none_or(|action| event.action.starts_with(action))
+                    && query.since.is_none_or(|since| event.time.0 >= since)
+                    && query.until.is_none_or(|until| event.time.0 < until)
+                    && one.sees(&state, Permission::SeeChanges, event.user)
+            };
+            let see = |number, record| {
+                if let Record::Event(event) = record
+                    && wanted(&event)
+                {
+                    found.push(view(number, &event));
+                }
+                match found.len() < limit {
+                    true => ControlFlow::Continue(()),
+                    false => ControlFlow::Break(()),
+                }
+            };
+            let key = whose.as_ref().and_then(Whose::key);
+            // The archive's own index finds the few records of one user sooner.
+            let is_plain = key.is_none()
+                && (query.since, query.until) == (None, None)
+                && state.reach(&one.by.actor, Permission::SeeChanges) == Ok(Reach::Everybody);
+            let tally = is_plain.then(|| one.tallied.as_it_is()).flatten();
+            let sought = ChangeFilter {
+                action: query.action.as_deref().unwrap_or_default(),
+                by: query.by.as_deref(),
+                about: whose.as_ref().map(Whose::bare_name),
+            };
+            // Changes about people who were erased are left out, so there must be some to spare.
+            let known = tally.map(|tally| tally.changes(sought, &(first..end), order, 2 * limit));
+            let places = places(first..end, order, known, 2 * limit);
+            visit_places(&one.cluster, places, order, key, |_login| false, see)?;
+            if order == Order::NewestFirst {
+                found.reverse();
+            }
+            Ok::<_, HistoryError>(found)
+        });
+        let changes = read.await.map_err(|_| AdminError::UnexpectedResult)??;
+        // A full page that was read from the front ends in the middle.
+        let full = changes.last().filter(|_| changes.len() == limit && order == Order::OldestFirst);
+        let (next, is_full) = full.map_or((end, false), |last| (last.number + 1, true));
+        Ok(AuditPage { changes, next, missing: self.cluster.missing_history(), is_full })
+    }
+
+    /// Compares this node's record of logins and changes with what all nodes know of it.
+    ///
+    /// # Errors
+    /// When the caller may not see it.
+    pub async fn verify_audit(&self) -> Result<IntegrityView, AdminError> {
+        let state = self.see(Permission::SeeChanges).await?;
+        let (cluster, missing) = (self.cluster.clone(), self.cluster.missing_history());
+        let verified = watchword_cluster::off_thread(move || {
+            let (flaws, records) = cluster.verify_history();
+            let mut flaws: Vec<_> = flaws.iter().map(described).collect();
+            let signed = last_signed(&cluster, state.history().next())?;
+            let (mut count, mut signed_by) = (0, Vec::new());
+            if let Some(signed) = signed {
+                if cluster.digest_of_history(signed.records) != Some(signed.digest) {
+                    let count = signed.records;
+                    flaws.push(format!("the first {count} records are not those that were signed"));
+                }
+                count = signed.records;
+                for (node, signature) in &signed.signatures {
+                    match is_signature(&state, &signed, *node, signature) {
+                        true => signed_by.push(*node),
+                        false => flaws.push(format!("node {node} has not signed what is there")),
+                    }
+                }
+            }
+            Ok::<_, HistoryError>(IntegrityView {
+                records,
+                missing,
+                signed: count,
+                signed_by,
+                flaws,
+            })
+        });
+        Ok(verified.await.map_err(|_| AdminError::UnexpectedResult)??)
+    }
+}
+
+/// Where to look for changes among `records`, in this order. `known` are the first `limit` of them, as far
+/// as the tally has read. It spares a search through millions of logins.
+fn places(
+    records: Range<u64>,
+    order: Order,
+    known: Option<(Vec<u64>, u64)>,
+    limit: usize,
+) -> Vec<Range<u64>> {
+    let Some((numbers, read)) = known else { return vec![records] };
+    let read = read.clamp(records.start.min(records.end), records.end);
+    let last = numbers.last().copied().filter(|_| numbers.len() == limit);
+    let singles = numbers.into_iter().map(|number| number..number + 1);
+    match order {
+        Order::OldestFirst => {
+            singles.chain(once(last.map_or(read, |last| last + 1)..records.end)).collect()
+        }
+        Order::NewestFirst => once(read..records.end)
+            .chain(singles)
+            .chain(last.map(|last| records.start..last))
+            .collect(),
+    }
+}
+
+/// As [`Cluster::visit_some_history`], for several ranges of records, one after the other.
+pub(crate) fn visit_places(
+    cluster: &Cluster,
+    places: Vec<Range<u64>>,
+    order: Order,
+    key: Option<Key>,
+    wanted: impl Fn(&Glance<'_>) -> bool,
+    mut see: impl FnMut(u64, Record) -> ControlFlow<()>,
+) -> Result<(), HistoryError> {
+    let mut flow = ControlFlow::Continue(());
+    for place in places {
+        cluster.visit_some_history(place, order, key, &wanted, |number, record| {
+            flow = see(number, record);
+            flow
+        })?;
+        if flow.is_break() {
+            break;
+        }
+    }
+    Ok(())
+}
+
+/// The latest signatures.
+fn last_signed(cluster: &Cluster, end: u64) -> Result<Option<Box<Signed>>, HistoryError> {
+    let mut found = None;
+    let no_login = |_: &Glance<'_>| false;
+    cluster.visit_some_history(
+        0..end,
+        Order::NewestFirst,
+        None,
+        no_login,
+        |_, record| match record {
+            Record::Signed(signed) => {
+                found = Some(signed);
+                ControlFlow::Break(())
+            }
+            Record::Attempt { .. }
+            | Record::WentOn { .. }
+            | Record::Event(_)
+            | Record::Explained { .. } => ControlFlow::Continue(()),
+        },
+    )?;
+    Ok(found)
+}
+
+/// Whether `node` has made this signature.
+fn is_signature(state: &State, signed: &Signed, node: NodeId, signature: &[u8]) -> bool {
+    let message = statement(state.nodes().cluster(), signed.records, signed.digest);
+    let key = state.nodes().get(node).map(|node| node.public_key.clone());
+    key.is_some_and(|key| verify(&key, &message, signature).is_ok())
+}
+
+/// The number of the first record that may be from `since` or later.
+pub(crate) fn first_since(history: &History, since: Option<u64>) -> u64 {
+    let Some(since) = since.map(Timestamp) else { return 0 };
+    let before = history.segments().take_while(|(_, segment)| segment.since <= since);
+    before.last().map_or(0, |(first, _)| first)
+}
+
+fn described(flaw: &Flaw) -> String {
+    let problem = match flaw.kind {
+        FlawKind::Missing => "is missing",
+        FlawKind::WrongLength => "has lost records, or has got others",
+        FlawKind::Changed => "was changed",
+        FlawKind::Unreadable => "cannot be read",
+        FlawKind::Unexpected => "does not belong there",
+    };
+    format!("{} {problem}", flaw.file.display())
+}
+
+/// A change as people read it.
+pub(crate) fn view(number: u64, event: &Event) -> AuditView {
+    let (actor, through) = match &event.actor {
+        Actor::Node(_) => ("node", ""),
+        Actor::Local { .. } => ("local", ""),
+        Actor::Administrator { through, .. } => ("administrator", through.as_str()),
+        Actor::User(_) => ("user", ""),
+        Actor::Session { .. } => ("administrator", ""),
+        Actor::Application { .. } => ("application", ""),
+    };
+    let by = match &event.actor {
+        Actor::Node(node) => format!("node {node}"),
+        _ if through.is_empty() => event.by.to_string(),
+        _ => format!("{} ({through})", event.by),
+    };
+    let value = |value: &Option<std::sync::Arc<str>>| value.as_deref().map(shown);
+    let field = |change: &Change| FieldView {
+        field: change.field.to_string(),
+        before: value(&change.before),
+        after: value(&change.after),
+    };
+    AuditView {
+        number,
+        time: rfc3339(event.time),
+        by,
+        actor: actor.to_owned(),
+        from: event.from.to_string(),
+        action: event.action.to_string(),
+        about: event.about.to_string(),
+        fields: event.changes.iter().map(field).collect(),
+        request: event.request.map(|request| request.to_string()).unwrap_or_default(),
+    }
+}
+
+/// A value, with times as people write them.
+fn shown(value: &str) -> String {
+    match value.strip_prefix('@').and_then(|ms| ms.parse().ok()) {
+        Some(ms) => rfc3339(Timestamp(ms)),
+        None => value.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_the_tally_does_not_know_is_searched() {
+        let at = |order, numbers: &[u64]| places(10..100, order, Some((numbers.to_vec(), 80)), 2);
+        assert_eq!(at(Order::OldestFirst, &[20]), [20..21, 80..100]);
+        assert_eq!(at(Order::OldestFirst, &[20, 30]), [20..21, 30..31, 31..100]);
+        assert_eq!(at(Order::NewestFirst, &[30]), [80..100, 30..31]);
+        assert_eq!(at(Order::NewestFirst, &[30, 20]), [80..100, 30..31, 20..21, 10..20]);
+    }
+}

@@ -1,0 +1,9 @@
+//! Reads the history of logins and changes: searches, reports and exports.
+
+pub(crate) mod attempt;
+pub(crate) mod audit;
+pub(crate) mod event;
+pub(crate) mod statistics;
+pub(crate) mod syslog;
+pub(crate) mod usage_report;
+pub(crate) mod user_records;

@@ -1,0 +1,111 @@
+//! How many logins have ended in which way, hour by hour.
+
+use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::ops::Range;
+
+use watchword_core::history::record::Record;
+use watchword_core::limits::CHALLENGE_MS_MAX;
+use watchword_core::login::attempt::{Acceptance, Attempt, Reason, Verdict};
+use watchword_core::state::State;
+use watchword_core::time::Timestamp;
+use watchword_core::user::device::Phone;
+
+use crate::user::phone_number::calling_code;
+
+pub(crate) const HOUR_MS: u64 = 3_600_000;
+/// A login that goes on after so many attempts of others counts twice. They take 6 MB.
+const RECENT_MAX: usize = 131_071;
+
+/// How a login has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Ending {
+    /// The name of its basis, or why it was refused.
+    pub(crate) verdict: Result<&'static str, Reason>,
+    /// The calling code of the telephone, if one was texted or called.
+    pub(crate) country: Option<u16>,
+}
+
+/// How many logins have ended in which way, by hours since 1970.
+#[derive(Default)]
+pub(crate) struct Hours {
+    counts: BTreeMap<u64, HashMap<Ending, u64>>,
+    /// The latest attempts, each with its number. If the login goes on, the attempt does not count.
+    recent: VecDeque<(u64, Timestamp, Option<Ending>)>,
+}
+
+impl Hours {
+    /// Takes the records in their order.
+    pub(crate) fn see(&mut self, state: &State, record: &Record) {
+        match record {
+            Record::Attempt { number, attempt }
+                if attempt.asker.is_login() && !attempt.is_superseded() =>
+            {
+                let ending = Ending::of(state, attempt);
+                *self.count(attempt.time, ending) += 1;
+                self.recent.push_back((*number, attempt.time, Some(ending)));
+                while let Some((_, time, _)) = self.recent.front()
+                    && (attempt.time.ms_since(*time) > CHALLENGE_MS_MAX
+                        || self.recent.len() > RECENT_MAX)
+                {
+                    self.recent.pop_front();
+                }
+            }
+            Record::WentOn { attempt, .. } => {
+                let at = self.recent.binary_search_by_key(attempt, |(number, ..)| *number);
+                if let Some((_, time, ending)) = at.ok().and_then(|at| self.recent.get_mut(at))
+                    && let (time, Some(ending)) = (*time, ending.take())
+                {
+                    *self.count(time, ending) -= 1;
+                }
+            }
+            Record::Attempt { .. }
+            | Record::Event(_)
+            | Record::Signed(_)
+            | Record::Explained { .. } => {}
+        }
+    }
+
+    fn count(&mut self, time: Timestamp, ending: Ending) -> &mut u64 {
+        self.counts.entry(time.0 / HOUR_MS).or_default().entry(ending).or_default()
+    }
+
+    /// Each of these hours with how many logins have ended in one way.
+    pub(crate) fn within(&self, hours: Range<u64>) -> impl Iterator<Item = (u64, Ending, u64)> {
+        let hours = self.counts.range(hours.start..hours.end.max(hours.start));
+        let all = hours.flat_map(|(hour, counts)| {
+            counts.iter().map(|(ending, count)| (*hour, *ending, *count))
+        });
+        all.filter(|(.., count)| *count > 0)
+    }
+
+    /// The first hour with a login.
+    pub(crate) fn first(&self) -> Option<u64> {
+        self.counts.keys().next().copied()
+    }
+}
+
+impl Ending {
+    fn of(state: &State, attempt: &Attempt) -> Self {
+        let phone: Option<&Phone> = match attempt.verdict {
+            Verdict::Accepted(
+                Acceptance::Texted(id) | Acceptance::Called(id) | Acceptance::Replied(id),
+            ) => state.device(id).and_then(|device| device.phone()),
+            // The record does not name the telephone. Few people have several in different countries.
+            Verdict::Refused(reason) if reason.is_unreached() || reason == Reason::TextLost => {
+                let user = attempt.user.and_then(|user| state.user(user));
+                user.and_then(|user| state.devices_of(user).find_map(|(_, device)| device.phone()))
+            }
+            Verdict::Accepted(_) | Verdict::Refused(_) => None,
+        };
+        let verdict = without_device(attempt.verdict);
+        Self { verdict, country: phone.and_then(|phone| calling_code(&phone.number)) }
+    }
+}
+
+/// The name of a verdict's basis, or why it is a refusal.
+pub(crate) fn without_device(verdict: Verdict) -> Result<&'static str, Reason> {
+    match verdict {
+        Verdict::Accepted(by) => Ok(by.name()),
+        Verdict::Refused(reason) => Err(reason),
+    }
+}

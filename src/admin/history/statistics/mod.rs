@@ -1,0 +1,262 @@
+//! What a node has learned from reading its whole archive once: how logins have ended in each hour,
+//! when each user has last logged in, and where the changes and the rare kinds of logins are.
+//!
+//! Ten million logins take some seconds to read, and a page must not. So the node reads them when
+//! somebody first asks, and from then on only what is new. The tally grows with the hours and the
+//! users, and by about a thousandth of the archive.
+
+mod block_index;
+mod by_group;
+mod by_hour;
+mod change_index;
+mod name_index;
+
+use std::collections::HashMap;
+use std::ops::{ControlFlow, Range};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
+use std::time::Duration;
+
+use block_index::Blocks;
+pub(crate) use block_index::Sample;
+use by_group::GroupCounts;
+pub(crate) use by_hour::{HOUR_MS, Hours};
+pub(crate) use change_index::ChangeFilter;
+use change_index::Changes;
+use name_index::Names;
+use watchword_base::error_chain::chain;
+use watchword_cluster::{Cluster, HistoryError, Order, off_thread};
+use watchword_core::history::record::Record;
+use watchword_core::id::UserId;
+use watchword_core::login::attempt::{Attempt, Reason, Verdict};
+use watchword_core::state::State;
+use watchword_core::time::Timestamp;
+use watchword_core::user::name::UserName;
+
+use crate::{Admin, AdminError};
+
+/// Records that are read at once. A request reads so many itself, and does not wait for more.
+const STEP: u64 = 20_000;
+/// Pause between two readings that nobody has asked for.
+const PAUSE: Duration = Duration::from_secs(10);
+/// The actions by which users say that somebody else has used their accounts.
+const FRAUDS: [&str; 2] = ["user.report_fraud", "user.object"];
+
+/// What the first records of the archive say.
+#[derive(Default)]
+pub(crate) struct Tally {
+    /// The first record that was not read.
+    next: u64,
+    pub(crate) hours: Hours,
+    blocks: Blocks,
+    names: Names,
+    last_logins: HashMap<UserId, Timestamp>,
+    changes: Changes,
+    /// When users have reported a fraud.
+    pub(crate) frauds: Vec<(Timestamp, UserId)>,
+}
+
+impl Tally {
+    /// When the user has last got in. Zero: never, as far as the archive goes back.
+    pub(crate) fn last_login(&self, user: UserId) -> Timestamp {
+        self.last_logins.get(&user).copied().unwrap_or(Timestamp(0))
+    }
+
+    /// The first `limit` changes among `records`, in this order, that may be `sought`. Also returns the
+    /// first record that the tally has not read.
+    pub(crate) fn changes(
+        &self,
+        sought: ChangeFilter<'_>,
+        records: &Range<u64>,
+        order: Order,
+        limit: usize,
+    ) -> (Vec<u64>, u64) {
+        (self.changes.find(sought, records, order, limit), self.next)
+    }
+
+    /// The parts of `records` in which there may be attempts like a `wanted` one, the oldest first.
+    /// With a `name`, only attempts under that name are wanted.
+    pub(crate) fn places_of(
+        &self,
+        records: Range<u64>,
+        name: Option<&UserName>,
+        wanted: impl Fn(&Sample) -> bool,
+    ) -> Vec<Range<u64>> {
+        let may_be_there = name.is_none_or(|name| self.names.may_have(name));
+        self.blocks.places_of(records, self.next, |sample| may_be_there && wanted(sample))
+    }
+
+    /// Reads one step further. Returns whether there is more to read. Blocks.
+    fn read_on(&mut self, cluster: &Cluster) -> Result<bool, HistoryError> {
+        let state = cluster.state();
+        let (first, end) = (self.next.max(state.history().first()), state.history().next());
+        let records = first..end.min(first + STEP);
+        // Records that come later from other nodes would never be counted.
+        if cluster.lacks_history(&records) {
+            return Ok(false);
+        }
+        cluster.visit_history(records.clone(), Order::OldestFirst, None, |number, record| {
+            self.see(&state, number, &record);
+            self.next = number + 1;
+            ControlFlow::Continue(())
+        })?;
+        self.next = self.next.max(records.end);
+        Ok(self.next < end)
+    }
+
+    fn see(&mut self, state: &State, number: u64, record: &Record) {
+        self.hours.see(state, record);
+        self.blocks.see(number, record);
+        if let Record::Attempt { attempt, .. } = record {
+            self.names.add(&attempt.username);
+        }
+        match record {
+            Record::Attempt {
+                attempt: Attempt { user: Some(user), time, verdict, asker, .. },
+                ..
+            } => match verdict {
+                Verdict::Accepted(_) if asker.is_login() => {
+                    self.last_logins.insert(*user, *time);
+                }
+                Verdict::Refused(Reason::FraudReported) => self.frauds.push((*time, *user)),
+                Verdict::Accepted(_) | Verdict::Refused(_) => {}
+            },
+            Record::Event(event) => {
+                self.changes.add(number, event);
+                let user = event.user.filter(|_| FRAUDS.contains(&event.action.as_str()));
+                self.frauds.extend(user.map(|user| (event.time, user)));
+            }
+            Record::Attempt { .. }
+            | Record::WentOn { .. }
+            | Record::Signed(_)
+            | Record::Explained { .. } => {}
+        }
+    }
+}
+
+/// The tally of this node.
+#[derive(Default)]
+pub(crate) struct Tallied {
+    tally: RwLock<Tally>,
+    pub(crate) of_groups: GroupCounts,
+    /// Whether a task reads on, because there is too much for a request.
+    is_reading: AtomicBool,
+    /// Whether a task keeps it up to date.
+    is_kept: AtomicBool,
+}
+
+impl Tallied {
+    /// Returns whether there is more to read. Blocks.
+    fn read_on(&self, cluster: &Cluster) -> Result<bool, HistoryError> {
+        self.tally.write().unwrap_or_else(PoisonError::into_inner).read_on(cluster)
+    }
+
+    /// The tally as it is, unless a task is busy with it.
+    pub(crate) fn as_it_is(&self) -> Option<RwLockReadGuard<'_, Tally>> {
+        let read = || self.tally.read().unwrap_or_else(PoisonError::into_inner);
+        (!self.is_reading.load(Ordering::Relaxed)).then(read)
+    }
+}
+
+impl Admin {
+    /// Does `work` on a thread that may block, with the tally. It gets none while the node still reads
+    /// its archive.
+    pub(crate) async fn with_tally<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(Option<&Tally>) -> Result<T, AdminError> + Send + 'static,
+    ) -> Result<T, AdminError> {
+        if !self.tallied.is_kept.swap(true, Ordering::Relaxed) {
+            tokio::spawn(self.stop.clone().run_until_cancelled_owned(self.clone().keep_tally()));
+        }
+        let is_whole = self.update_tally().await?;
+        let tallied = self.tallied.clone();
+        let done =
+            off_thread(move || work(is_whole.then(|| tallied.as_it_is()).flatten().as_deref()));
+        done.await.map_err(|_| AdminError::UnexpectedResult)?
+    }
+
+    /// Reads what is new from time to time, so that the first page of a morning need not.
+    async fn keep_tally(self) {
+        loop {
+            tokio::time::sleep(PAUSE).await;
+            if let Err(error) = self.update_tally().await {
+                tracing::debug!(error = chain(&error), "the logins are counted later");
+            }
+        }
+    }
+
+    /// Returns whether the tally is up to date. If not, a task goes on with it.
+    async fn update_tally(&self) -> Result<bool, AdminError> {
+        if self.tallied.is_reading.load(Ordering::Relaxed) {
+            return Ok(false);
+        }
+        let end = self.cluster.look(|state| state.history().next());
+        if !read_on(&self.tallied, &self.cluster).await? {
+            return Ok(!self.cluster.lacks_history(&(0..end)));
+        }
+        if !self.tallied.is_reading.swap(true, Ordering::Relaxed) {
+            let (tallied, cluster, stop) =
+                (self.tallied.clone(), self.cluster.clone(), self.stop.clone());
+            tokio::spawn(async move {
+                let reading = async {
+                    while !stop.is_cancelled() && read_on(&tallied, &cluster).await? {}
+                    Ok::<_, AdminError>(())
+                };
+                if let Err(error) = reading.await {
+                    tracing::warn!(error = chain(&error), "the logins are not counted");
+                }
+                tallied.is_reading.store(false, Ordering::Relaxed);
+            });
+        }
+        Ok(false)
+    }
+}
+
+async fn read_on(tallied: &Arc<Tallied>, cluster: &Cluster) -> Result<bool, AdminError> {
+    let (tallied, cluster) = (tallied.clone(), cluster.clone());
+    Ok(off_thread(move || tallied.read_on(&cluster))
+        .await
+        .map_err(|_| AdminError::UnexpectedResult)??)
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use watchword_core::client::PORTAL;
+    use watchword_core::id::RequestId;
+    use watchword_core::login::attempt::{Acceptance, Asker};
+
+    use super::*;
+
+    pub(crate) fn login(number: u64, hour: u64, asker: Asker, verdict: Verdict) -> Record {
+        let (time, request, user) =
+            (Timestamp(hour * HOUR_MS), RequestId([0; 16]), Some(UserId([1; 16])));
+        let (username, remote) = Default::default();
+        let attempt =
+            Attempt { time, request, asker, username, user, remote, verdict, has_reply: false };
+        Record::Attempt { number, attempt }
+    }
+
+    #[test]
+    fn a_login_counts_once_by_its_last_attempt_and_a_confirmation_is_no_login() {
+        let (state, mut tally) = (State::default(), Tally::default());
+        let records = [
+            login(0, 5, Asker::Client(PORTAL), Verdict::Refused(Reason::PinExpired)),
+            login(1, 5, Asker::Client(PORTAL), Verdict::Refused(Reason::PinWrong)),
+            Record::WentOn { attempt: 0, user: None },
+            login(2, 6, Asker::Client(PORTAL), Verdict::Accepted(Acceptance::NewPin)),
+            // A gateway has missed the answer, and asks again.
+            Record::WentOn { attempt: 2, user: None },
+            login(3, 6, Asker::Client(PORTAL), Verdict::Accepted(Acceptance::NewPin)),
+            login(4, 6, Asker::Client(PORTAL), Verdict::Refused(Reason::Superseded)),
+            login(5, 7, Asker::Event(PORTAL), Verdict::Accepted(Acceptance::NewPin)),
+        ];
+        (0..).zip(&records).for_each(|(number, record)| tally.see(&state, number, record));
+        let counted =
+            tally.hours.within(0..9).map(|(hour, ending, count)| (hour, ending.verdict, count));
+        assert_eq!(
+            counted.collect::<Vec<_>>(),
+            [(5, Err(Reason::PinWrong), 1), (6, Ok("new PIN"), 1)]
+        );
+        assert_eq!(tally.last_login(UserId([1; 16])), Timestamp(6 * HOUR_MS));
+    }
+}

@@ -1,0 +1,173 @@
+//! Sends all logins and changes to a syslog server: RFC 5424 over TLS (RFC 5425).
+//!
+//! The leader reads them from its archive, and the log records how far it has come. The next leader
+//! goes on from there. So a record may arrive twice, with the same number, but none is left out.
+//!
+//! Syslog has no acknowledgement. So each batch has a connection of its own, and counts as delivered
+//! when the server has answered its end (RFC 5425 section 4.4).
+
+use std::io;
+use std::ops::{ControlFlow, Range};
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use watchword_base::compiled_here;
+use watchword_base::error_chain::chain;
+use watchword_cluster::{Cluster, HistoryError, Order, off_thread};
+use watchword_core::Command;
+use watchword_core::directory::Trust;
+use watchword_core::history::record::Record;
+use watchword_core::settings::Settings;
+use watchword_core::state::State;
+
+use crate::certificate::parse_digests;
+use crate::history::{attempt, audit};
+use crate::{Admin, AdminError, host_and_port, rfc3339};
+
+pub(crate) const SYSLOG_PORT: u16 = 6514;
+/// Pause between two batches, unless there is more to send.
+const PAUSE: Duration = Duration::from_secs(2);
+/// Records of one batch at most.
+const BATCH: u64 = 50_000;
+/// How long the server may take for a batch.
+const TIMEOUT: Duration = Duration::from_secs(30);
+/// How long the server must keep the connection open behind a batch.
+const LINGER: Duration = Duration::from_millis(500);
+/// The facility `authpriv`, and the severities `notice` and `info` (RFC 5424 section 6.2.1).
+const NOTICE: u8 = 10 * 8 + 5;
+const INFO: u8 = 10 * 8 + 6;
+
+/// Why the server has not taken the last batch of this node.
+#[derive(Default)]
+pub(crate) struct Syslog(Mutex<Option<String>>);
+
+impl Syslog {
+    pub(crate) fn failure(&self) -> Option<String> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    fn note(&self, failure: Option<String>) {
+        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let (None, Some(error)) = (&*known, &failure) {
+            tracing::warn!(error, "the syslog server gets its records later");
+        }
+        *known = failure;
+    }
+}
+
+impl Admin {
+    /// Sends records until the node stops.
+    #[compiled_here]
+    pub async fn send_to_syslog(self) {
+        let sending = async {
+            loop {
+                match self.forward().await {
+                    Ok(true) => continue,
+                    Ok(false) => {}
+                    Err(error) => {
+                        tracing::debug!(error = chain(&error), "records may go to syslog twice")
+                    }
+                }
+                tokio::time::sleep(PAUSE).await;
+            }
+        };
+        self.stop.run_until_cancelled(sending).await;
+    }
+
+    /// Sends one batch. Returns whether there is more to send now.
+    async fn forward(&self) -> Result<bool, AdminError> {
+        let (next, end) = self.cluster.look(|state| (state.forwarded(), state.history().next()));
+        let Some(next) = next.filter(|_| self.leads()) else {
+            self.syslog.note(None);
+            return Ok(false);
+        };
+        let settings = self.cluster.look(|state| state.settings().clone());
+        let records = next..end.min(next + BATCH);
+        if records.is_empty() || self.cluster.lacks_history(&records) {
+            return Ok(false);
+        }
+        let (cluster, node, batch) = (self.cluster.clone(), self.node(), records.clone());
+        let frames = off_thread(move || frames(&cluster, node, batch)).await;
+        let sent = match frames.map_err(|_| AdminError::UnexpectedResult)? {
+            Ok(frames) if frames.is_empty() => Ok(()),
+            Ok(frames) => {
+                match tokio::time::timeout(TIMEOUT, self.deliver(&settings, &frames)).await {
+                    Ok(sent) => sent.map_err(|error| chain(&error)),
+                    Err(_) => Err("it takes too long".to_owned()),
+                }
+            }
+            Err(error) => Err(chain(&error)),
+        };
+        self.syslog.note(sent.clone().err());
+        if sent.is_ok() {
+            self.propose_alone(Command::NoteForwarded { next: records.end }).await?;
+        }
+        Ok(sent.is_ok() && records.end < end)
+    }
+
+    async fn deliver(&self, settings: &Settings, frames: &[u8]) -> io::Result<()> {
+        let (server, fingerprint) = (settings.syslog_server(), settings.syslog_fingerprint());
+        let (host, port) =
+            host_and_port(&server, SYSLOG_PORT).ok_or(io::ErrorKind::InvalidInput)?;
+        let trust = match &*fingerprint {
+            "" => Trust::System,
+            digest => {
+                Trust::Fingerprints(parse_digests(&[digest.to_owned()]).map_err(io::Error::other)?)
+            }
+        };
+        let mut wire = self.reach.deliveries.open(host, port, &trust).await?;
+        wire.write_all(frames).await?;
+        wire.flush().await?;
+        // An end that comes before ours is no answer: the server is full, or stops.
+        if tokio::time::timeout(LINGER, wire.read(&mut [0])).await.is_ok() {
+            return Err(io::Error::other("it has ended the connection early"));
+        }
+        wire.shutdown().await?;
+        // A server that closes without having read everything resets the connection.
+        match wire.read(&mut [0]).await {
+            Ok(0) => Ok(()),
+            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(()),
+            Ok(_) => Err(io::Error::other("it does not speak syslog")),
+            Err(error) => Err(error),
+        }
+    }
+}
+
+/// The messages for these records, each behind its length. Blocks.
+fn frames(cluster: &Cluster, node: u64, records: Range<u64>) -> Result<Vec<u8>, HistoryError> {
+    let (state, mut frames) = (cluster.state(), Vec::new());
+    cluster.visit_history(records, Order::OldestFirst, None, |number, record| {
+        if let Some((priority, time, kind, content)) = parts(&state, number, &record) {
+            let json = json!({"record": number, kind: content});
+            let message = format!("<{priority}>1 {time} node-{node} watchword - {kind} - {json}");
+            frames.extend(format!("{} {message}", message.len()).bytes());
+        }
+        ControlFlow::Continue(())
+    })?;
+    Ok(frames)
+}
+
+/// Priority, time, kind and content of the message for a record.
+fn parts(state: &State, number: u64, record: &Record) -> Option<(u8, String, &'static str, Value)> {
+    Some(match record {
+        Record::Attempt { number, attempt } => {
+            let view = attempt::view(state, (*number, attempt), false, None);
+            let priority = if view.accepted { INFO } else { NOTICE };
+            let kind = if attempt.asker.is_login() { "login" } else { "confirmation" };
+            let view = attempt::AttemptView { advice: String::new(), ..view };
+            (priority, rfc3339(attempt.time), kind, json!(view))
+        }
+        Record::Event(event) => {
+            (NOTICE, rfc3339(event.time), "change", json!(audit::view(number, event)))
+        }
+        Record::WentOn { attempt, .. } => {
+            (INFO, "-".to_owned(), "continued", json!({"number": attempt}))
+        }
+        Record::Explained { attempt, text, .. } => {
+            (INFO, "-".to_owned(), "explained", json!({"number": attempt, "text": text}))
+        }
+        Record::Signed(_) => return None,
+    })
+}

@@ -1,0 +1,125 @@
+//! How many logins there were, how they ended, and how often telephones were reached.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_base::{clock, compiled_here};
+use watchword_core::access::permission::Permission;
+use watchword_core::access::role::Reach;
+use watchword_core::login::attempt::Reason;
+use watchword_core::time::Timestamp;
+
+use crate::history::statistics::{HOUR_MS, Hours};
+use crate::search::covered;
+use crate::user::phone_number::country_of;
+use crate::{Admin, AdminError, rfc3339};
+
+/// Periods of one report at most.
+const PERIODS_MAX: u32 = 3_660;
+
+/// Which logins to count.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct UsageQuery {
+    /// Count the last so many periods, the present one included: 1 to 3,660. Absent: 24. Another number
+    /// counts as the nearest of these.
+    pub periods: Option<u32>,
+    /// Count by days, which begin at midnight UTC. Otherwise by hours.
+    pub daily: bool,
+}
+
+/// How many logins there were. A login that took several attempts counts once.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct UsageReport {
+    /// The periods, the oldest first.
+    pub periods: Vec<PeriodCount>,
+    /// The refused logins, by their reasons.
+    pub reasons: BTreeMap<String, u64>,
+    /// The logins by text or call, by the country of the telephone, such as `GB +44`.
+    pub countries: BTreeMap<String, DeliveryCount>,
+    /// Whether this node has read all logins. Until then the report is empty.
+    pub is_complete: bool,
+}
+
+/// The logins of an hour or a day.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PeriodCount {
+    /// When it begins.
+    pub since: String,
+    /// How many were accepted.
+    pub accepted: u64,
+    /// How many were refused.
+    pub refused: u64,
+    /// The accepted ones, by what the user has shown.
+    pub methods: BTreeMap<String, u64>,
+}
+
+/// Logins that needed a text or a call.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct DeliveryCount {
+    /// The user got in by it.
+    pub reached: u64,
+    /// No provider has taken it, or the text did not arrive.
+    pub undelivered: u64,
+    /// The telephone rang, and nobody confirmed.
+    pub unanswered: u64,
+}
+
+impl Admin {
+    /// Counts the logins that the caller may see.
+    ///
+    /// # Errors
+    /// When the caller may see none, or the archive cannot be read.
+    #[compiled_here]
+    pub async fn count_logins(&self, query: UsageQuery) -> Result<UsageReport, AdminError> {
+        let state = self.see(Permission::SeeLogins).await?;
+        let reach = state.reach(&self.by.actor, Permission::SeeLogins)?;
+        let step = if query.daily { 24 } else { 1 };
+        let end = (clock::now().max(state.time()).0 / HOUR_MS / step + 1) * step;
+        let periods = u64::from(query.periods.unwrap_or(24).clamp(1, PERIODS_MAX));
+        let hours = end.saturating_sub(periods * step)..end;
+        if reach == Reach::Everybody {
+            let counted = self.with_tally(move |tally| {
+                Ok(tally.map(|tally| report(&tally.hours, hours, step)).unwrap_or_default())
+            });
+            return counted.await;
+        }
+        let (one, index) = (self.clone(), self.index.of(&state));
+        let counted = watchword_cluster::off_thread(move || {
+            let (users, since) = (covered(&state, index.as_deref(), &reach), hours.start * HOUR_MS);
+            let sum_up = |counted: &Hours| report(counted, hours, step);
+            let groups = &one.tallied.of_groups;
+            let report = groups.look((&one.cluster, &state), (&reach, &users), since, sum_up)?;
+            Ok(report.unwrap_or_default())
+        });
+        counted.await.map_err(|_| AdminError::UnexpectedResult)?
+    }
+}
+
+/// Sums up `hours` in periods of `step` hours.
+fn report(counted: &Hours, hours: Range<u64>, step: u64) -> UsageReport {
+    let mut report = UsageReport { is_complete: true, ..UsageReport::default() };
+    for first in (hours.start / step..hours.end / step).map(|period| period * step) {
+        let mut period =
+            PeriodCount { since: rfc3339(Timestamp(first * HOUR_MS)), ..PeriodCount::default() };
+        for (_, ending, count) in counted.within(first..first + step) {
+            let (all, some) = match ending.verdict {
+                Ok(method) => (&mut period.accepted, period.methods.entry(method.to_owned())),
+                Err(reason) => (&mut period.refused, report.reasons.entry(reason.to_string())),
+            };
+            *all += count;
+            *some.or_default() += count;
+            let Some(code) = ending.country else { continue };
+            let country = report.countries.entry(country_of(code)).or_default();
+            match ending.verdict {
+                Ok(_) => country.reached += count,
+                Err(Reason::Undelivered | Reason::TextLost) => country.undelivered += count,
+                Err(_) => country.unanswered += count,
+            }
+        }
+        report.periods.push(period);
+    }
+    report
+}

@@ -1,0 +1,206 @@
+//! Events that programs have their users confirm, such as payments.
+//!
+//! The app shows what the program says about the event. The answer is recorded beside the logins, and
+//! lets nobody in.
+
+use std::time::Duration;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_base::compiled_here;
+use watchword_core::access::permission::Permission;
+use watchword_core::client::CONSOLE;
+use watchword_core::id::RequestId;
+use watchword_core::login::attempt::Asker;
+
+use crate::history::attempt::refused_event;
+use crate::login::{checked_text, timeout};
+use crate::{Admin, AdminError, rfc3339};
+use watchword_auth::{OpenLogin, ProgramLogin, Standing, Typed};
+
+/// An event to confirm.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ConfirmationSpec {
+    /// The user's name.
+    pub username: String,
+    /// What the user confirms, such as `Pay 1,200.00 EUR to Miller Ltd`. The app shows it.
+    #[schemars(transform = crate::json_schema::name)]
+    pub text: String,
+    /// The address from which the user comes.
+    #[serde(default)]
+    pub remote: String,
+}
+
+/// How a confirmation stands.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ConfirmationView {
+    /// `confirmed`, `refused` or `open`.
+    pub status: String,
+    /// Names an open confirmation in the next request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub id: Option<String>,
+    /// The number that the user must enter in the app, if a help desk verifies its caller.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub number: Option<u8>,
+    /// When it is too late to answer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expires: Option<String>,
+    /// Why it was refused, for programs that may see logins.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// When it was decided.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time: Option<String>,
+    /// Number in the record of logins.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub attempt: Option<u64>,
+}
+
+impl Admin {
+    /// Asks a user to confirm an event in the app.
+    ///
+    /// # Errors
+    /// When the caller is no program that may ask for this, or the user cannot be asked now.
+    #[compiled_here]
+    pub async fn confirm(&self, spec: ConfirmationSpec) -> Result<ConfirmationView, AdminError> {
+        let client = self.program()?;
+        self.covers_login(&spec.username)?;
+        if !spec.text.chars().any(char::is_alphanumeric) {
+            let reason = "say in `text` what the user confirms".to_owned();
+            return Err(AdminError::Field { name: "text", reason });
+        }
+        let event = ProgramLogin {
+            asker: Asker::Event(client),
+            id: RequestId(self.draw()?),
+            username: spec.username.as_str().into(),
+            remote: spec.remote.as_str().into(),
+            text: checked_text(&spec.text)?,
+        };
+        let standing = self.logins.begin(&event, Typed::default()).await?;
+        Ok(self.shown_event(&standing))
+    }
+
+    /// How a confirmation stands. Waits for an open one.
+    ///
+    /// # Errors
+    /// When there is no such confirmation of the caller.
+    #[compiled_here]
+    pub async fn confirmation(
+        &self,
+        id: &str,
+        wait_seconds: u64,
+    ) -> Result<ConfirmationView, AdminError> {
+        let asker = Asker::Event(self.program()?);
+        self.known_event(self.awaited(asker, id, timeout(wait_seconds)).await?, id)
+    }
+
+    /// Ends an open confirmation, because the program does not need it any more.
+    ///
+    /// # Errors
+    /// When there is no such confirmation of the caller.
+    #[compiled_here]
+    pub async fn cancel_confirmation(&self, id: &str) -> Result<ConfirmationView, AdminError> {
+        let asker = Asker::Event(self.program()?);
+        self.known_event(self.logins.cancel(asker, id).await?, id)
+    }
+
+    /// Asks a user in the app whether they are the one who is calling the help desk. The help desk reads
+    /// a number to the caller, which the app asks for.
+    ///
+    /// # Errors
+    /// When the caller may not help this user, or the user cannot be asked now.
+    #[compiled_here]
+    pub async fn verify_caller(&self, name: &str) -> Result<ConfirmationView, AdminError> {
+        let state = self.state().await?;
+        let (user, _) = self.find_visible(&state, Permission::HelpUsers, name)?;
+        let asker: String = self.shown_as(&state).chars().take(48).collect();
+        let event = ProgramLogin {
+            asker: Asker::Event(CONSOLE),
+            id: RequestId(self.draw()?),
+            username: state.own_name(user).to_string().into(),
+            remote: Default::default(),
+            text: checked_text(&format!("Are you speaking to {asker} of the help desk?"))?,
+        };
+        Ok(self.shown_event(&self.logins.begin(&event, Typed::default()).await?))
+    }
+
+    /// How that stands. Waits for the user.
+    ///
+    /// # Errors
+    /// When this user was not asked under this id.
+    #[compiled_here]
+    pub async fn verification(
+        &self,
+        name: &str,
+        id: &str,
+        wait_seconds: u64,
+    ) -> Result<ConfirmationView, AdminError> {
+        let state = self.state().await?;
+        let (user, _) = self.find_visible(&state, Permission::HelpUsers, name)?;
+        let asked =
+            id.parse().ok().and_then(|request| match state.open_challenges().of_request(request) {
+                Some(open) => open.unanswered.user,
+                None => state.attempts().of_request(request)?.1.user,
+            });
+        let unknown = || AdminError::NotFound { what: "verification", name: id.to_owned() };
+        // Otherwise what one person has confirmed would count for another.
+        if asked != Some(user) {
+            return Err(unknown());
+        }
+        let standing = self.awaited(Asker::Event(CONSOLE), id, timeout(wait_seconds)).await?;
+        Ok(self.shown_event(&standing.ok_or_else(unknown)?))
+    }
+
+    /// How a login or an event stands. Waits for its user. A node that stops answers at once, so that
+    /// the program asks another.
+    pub(crate) async fn awaited(
+        &self,
+        asker: Asker,
+        id: &str,
+        timeout: Duration,
+    ) -> Result<Option<Standing>, AdminError> {
+        let standing = self.logins.standing(asker, id, timeout);
+        Ok(match self.stop.run_until_cancelled(standing).await {
+            Some(standing) => standing?,
+            None => self.logins.standing(asker, id, Duration::ZERO).await?,
+        })
+    }
+
+    fn known_event(
+        &self,
+        standing: Option<Standing>,
+        id: &str,
+    ) -> Result<ConfirmationView, AdminError> {
+        Ok(self.shown_event(&self.known(standing, ("confirmation", id))?))
+    }
+
+    fn shown_event(&self, standing: &Standing) -> ConfirmationView {
+        let decided = |status: &str, reason: Option<String>, attempt: u64| ConfirmationView {
+            status: status.to_owned(),
+            id: None,
+            number: None,
+            expires: None,
+            reason: reason.filter(|_| self.may_know()),
+            time: self
+                .cluster
+                .look(|state| state.attempts().get(attempt).map(|one| rfc3339(one.time))),
+            attempt: Some(attempt),
+        };
+        match standing {
+            Standing::Accepted { attempt, .. } => decided("confirmed", None, *attempt),
+            Standing::Refused { reason, attempt } => {
+                decided("refused", Some(refused_event(*reason)), *attempt)
+            }
+            Standing::Open(OpenLogin { name, expires, number, .. }) => ConfirmationView {
+                status: "open".to_owned(),
+                id: Some(name.clone()),
+                number: *number,
+                expires: Some(rfc3339(*expires)),
+                reason: None,
+                time: None,
+                attempt: None,
+            },
+        }
+    }
+}

@@ -1,0 +1,79 @@
+//! What a help desk does next when a login was refused.
+
+use watchword_core::login::attempt::Reason;
+
+/// One or two sentences for somebody who has the user on the telephone.
+pub(crate) fn advice(reason: Reason) -> &'static str {
+    use Reason::*;
+    match reason {
+        UserUnknown | UserNameMalformed => {
+            "Nobody has this name. Ask how it was typed, or add the person."
+        }
+        NameShared => "Several people have this name. Ask the person to type the domain, too.",
+        UserDisabled => {
+            "An administrator has disabled the person. Find out why before you enable them."
+        }
+        UserBlocked => "Read why the person is blocked. Verify the caller before you unblock.",
+        PasswordLocked => {
+            "Too many passwords were wrong. Look for a device that still has an old one, verify the caller, then unlock."
+        }
+        PasscodeLocked => "Too many codes were wrong. Verify the caller, then unlock.",
+        PasswordWrong => {
+            "Ask about the keyboard's layout, and whether the password was changed lately."
+        }
+        PasswordMissing => {
+            "No directory of this application knows the person, and there is no password here. Set one, or check the application."
+        }
+        PasswordExpired | PasswordMustChange => {
+            "The person must choose a new password in the directory first."
+        }
+        DirectoryDisabled | DirectoryExpired | DirectoryLocked | DirectoryRestricted => {
+            "The directory refuses the account. Its administrator can change that; nothing here helps."
+        }
+        PasswordUncheckable => {
+            "The gateway sends the password in a form that no directory can check. Set it to PAP."
+        }
+        IdentityDiffers => "The directory knows somebody else by this name. Check its filter.",
+        PasscodeWrong => {
+            "If the person has typed it right, the token's clock or counter may be off: resync it."
+        }
+        PasscodeOutsideWindow => "The token's clock or counter is off: resync it.",
+        PasscodeUsed => "Each code works once. Ask the person to wait for the next one.",
+        PasscodeMissing => {
+            "This gateway cannot ask for a code. The person types it behind the password and a comma."
+        }
+        PinWrong => "The PIN was wrong or missing. Verify the caller, then set a new one.",
+        PinExpired => "The person must choose a new PIN, and can do so in the portal.",
+        AnswerWrong => "Verify the caller in another way, then give a one-time bypass.",
+        DeviceMissing => "The person has no method yet. Send an invitation.",
+        FactorNotAllowed => {
+            "The application takes none of the person's methods. Invite them to add one that it takes."
+        }
+        DeviceRevoked => "The method was removed. The person uses another, or needs an invitation.",
+        ChallengeExpired | ChallengeAnswered | ChallengeUnknown | RequestReplayed => {
+            "The answer came too late, or twice. Ask the person to begin again."
+        }
+        ClientRemoved => "The application was removed at this moment.",
+        Declined => "The person has declined. Ask whether somebody else has tried to sign in.",
+        FraudReported => "Somebody else knows the password. Have it changed before you unblock.",
+        NumberWrong => "The person must enter the number in the app that the sign-in shows.",
+        Unanswered => {
+            "Ask whether the phone has a connection and allows notifications. If it is not at hand, give a one-time bypass."
+        }
+        TooManyQuestions => {
+            "Earlier sign-ins still wait. Ask the person to answer them, or to wait a minute."
+        }
+        Undelivered => {
+            "No provider has taken the text or the call. Test the telephone; if that fails too, give a one-time bypass."
+        }
+        TextLost => "Check the number, and test it. A call may get through where a text does not.",
+        PhoneBusy | PhoneUnanswered | PhoneMachine => {
+            "Nobody took the call. Check the number, and ask the person to keep the line free."
+        }
+        PhoneHungUp | PhoneSilent | PhoneWrongKeys => {
+            "The person must listen to the call, and press the key that it names."
+        }
+        Abandoned => "The gateway gave up before the person approved. Let it wait longer.",
+        Superseded | Cancelled => "",
+    }
+}

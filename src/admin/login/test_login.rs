@@ -1,0 +1,120 @@
+//! Test logins by an administrator, step by step.
+
+use std::time::Duration;
+
+use data_encoding::BASE64;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_core::access::permission::Permission;
+use watchword_core::client::{ClientPolicy, FirstFactor};
+use watchword_core::id::RequestId;
+use watchword_core::login::attempt::Asker;
+use watchword_core::state::State;
+use zeroize::Zeroizing;
+
+use crate::client::find_client;
+use crate::{Admin, AdminError};
+use watchword_auth::{Credential, Outcome, Relayed, Request, Trace};
+use watchword_base::random;
+
+/// How long a test may take, in addition to the time that the user has for a call and in an app.
+const TIMEOUT: Duration = Duration::from_secs(10);
+
+/// A login to try. It is a real one: a right passcode is used up, a wrong one counts.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TestLogin {
+    /// The user.
+    pub username: String,
+    /// The input of the user.
+    pub credential: String,
+    /// The challenge that this answers, from the earlier report.
+    #[serde(default)]
+    pub challenge: Option<String>,
+    /// The client whose policy applies; absent: password and passcode are both checked here.
+    #[serde(default)]
+    pub client: Option<String>,
+}
+
+/// The result.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct TestReport {
+    /// The findings of the node, in order.
+    pub steps: Vec<String>,
+    /// `accept`, `reject` or `challenge`.
+    pub outcome: String,
+    /// The reason, or the question for the user.
+    pub detail: String,
+    /// The challenge to answer.
+    pub challenge: Option<String>,
+}
+
+impl Admin {
+    /// Tries a login.
+    ///
+    /// # Errors
+    /// When the caller may not help this user, there is no such client, or nothing could be decided.
+    pub async fn test_login(&self, login: TestLogin) -> Result<TestReport, AdminError> {
+        // Wrong passwords lock the user.
+        let state = self.see(Permission::HelpUsers).await?;
+        // This is the user whom the login will find, also by a wrong domain. A name that finds nobody
+        // takes a role for everybody: the steps tell what is wrong with it, and so who exists.
+        let user = state.named(&login.username).map(|(id, _)| id);
+        state.check_permission(&self.by.actor, Permission::HelpUsers, user)?;
+        let policy = match &login.client {
+            Some(name) => find_client(&state, name)?.1.policy.clone(),
+            // The administrator can read a number on the screen.
+            None => {
+                ClientPolicy { number_matching: true, ..ClientPolicy::new(FirstFactor::local()) }
+            }
+        };
+        // A user who cannot be called may be asked in an app.
+        let asking =
+            |state: &State| state.settings().call_seconds() + state.settings().app_seconds();
+        let asking = Duration::from_secs(self.cluster.look(asking));
+        let challenge = match &login.challenge {
+            Some(text) => Some(
+                BASE64
+                    .decode(text.as_bytes())
+                    .map_err(|_| AdminError::Invalid("the challenge is not base64".to_owned()))?
+                    .into(),
+            ),
+            None => None,
+        };
+        let trace = Trace::default();
+        let request = Request {
+            id: RequestId(random::bytes()?),
+            session: None,
+            asker: Asker::Console,
+            text: "".into(),
+            client_revision: 0,
+            policy,
+            username: login.username.as_str().into(),
+            credential: Credential::Typed(Zeroizing::new(login.credential.into_bytes())),
+            relayed: Relayed::default(),
+            challenge,
+            remote: "console".into(),
+            is_remote_signed: false,
+            is_signed: true,
+            timeout: TIMEOUT + asking,
+            trace: Some(trace.clone()),
+            comes_back: false,
+            answers: Default::default(),
+        };
+        let outcome = self.logins.authenticate(request).await?;
+        let (outcome, detail, challenge) = match outcome {
+            Outcome::Accept { attempt, .. } => ("accept", format!("attempt {attempt}"), None),
+            Outcome::Reject { reason, attempt, .. } => {
+                ("reject", format!("{reason} (attempt {attempt})"), None)
+            }
+            Outcome::Challenge { token, prompt, .. } => {
+                ("challenge", prompt.to_string(), Some(BASE64.encode(&token)))
+            }
+            Outcome::Asks { token, said } => {
+                let asked = said.map(|said| said.message()).unwrap_or_default();
+                ("challenge", asked, Some(BASE64.encode(&token)))
+            }
+        };
+        Ok(TestReport { steps: trace.steps(), outcome: outcome.to_owned(), detail, challenge })
+    }
+}

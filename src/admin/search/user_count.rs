@@ -1,0 +1,235 @@
+//! Counts users by what is true of them, and by group.
+
+use std::collections::{BTreeMap, HashSet};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_base::{clock, compiled_here};
+use watchword_core::access::permission::Permission;
+use watchword_core::access::role::Reach;
+use watchword_core::id::UserId;
+use watchword_core::state::State;
+use watchword_core::time::Timestamp;
+use watchword_core::user::User;
+
+use super::index::{Ids, Index, Line};
+use super::user_flag::{INACTIVE_MS, Marks, UserStatus};
+use crate::history::statistics::Tally;
+use crate::{Admin, AdminError};
+
+/// How many users there are.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PeopleReport {
+    /// All users whom the caller may see.
+    pub all: PeopleCount,
+    /// The same for each group.
+    pub groups: BTreeMap<String, PeopleCount>,
+    /// Whether this node has read all logins. Until then it counts nobody as `inactive`.
+    pub is_complete: bool,
+}
+
+/// How many users there are, and of how many of them something is true.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PeopleCount {
+    /// All of them.
+    pub total: u64,
+    /// By the `status` with which the list of users finds them.
+    pub status: BTreeMap<String, u64>,
+}
+
+impl PeopleCount {
+    /// Of how many this is true.
+    pub fn of(&self, status: UserStatus) -> u64 {
+        self.status.get(status.name()).copied().unwrap_or(0)
+    }
+
+    fn add(&mut self, marks: Marks, count: u64) {
+        self.total += count;
+        for status in UserStatus::ALL {
+            let count = if marks.has(status) { count } else { 0 };
+            *self.status.entry(status.name().to_owned()).or_default() += count;
+        }
+    }
+}
+
+/// Finds out what is true of users now.
+pub(super) struct Marker<'a> {
+    state: &'a State,
+    now: Timestamp,
+    invited: Ids,
+    /// `None`: the logins of the last weeks are not known.
+    tally: Option<&'a Tally>,
+}
+
+impl<'a> Marker<'a> {
+    pub(super) fn new(state: &'a State, tally: Option<&'a Tally>) -> Self {
+        let now = clock::now().max(state.time());
+        // After a restore, or with a short history, a login of three weeks ago is not known.
+        let begun = state.history().segments().next().map(|(_, segment)| segment.since);
+        let tally = tally.filter(|_| begun.is_some_and(|begun| now.ms_since(begun) >= INACTIVE_MS));
+        let invited = state.activations().iter().filter(|one| one.expires > now);
+        Self { state, now, invited: invited.map(|one| one.user).collect(), tally }
+    }
+
+    pub(super) fn of_user(&self, id: UserId, user: &User) -> Marks {
+        let marks = Marks::of(self.state, user, self.now);
+        self.completed(id, marks, |tally| tally.last_login(id).max(user.created))
+    }
+
+    /// The same from the index, for a user who has not changed since it was written.
+    pub(super) fn of_line(&self, line: &Line) -> Marks {
+        if line.marks.may_expire() {
+            return self.state.user(line.id).map_or(line.marks, |user| self.of_user(line.id, user));
+        }
+        // To look up a million users would take too long. Most have logged in lately, and stay active
+        // for weeks.
+        self.completed(line.id, line.marks, |tally| {
+            let known = Timestamp(line.active.load(Ordering::Relaxed));
+            if self.now.ms_since(known) < INACTIVE_MS {
+                return known;
+            }
+            let last = tally.last_login(line.id).max(known);
+            line.active.store(last.0, Ordering::Relaxed);
+            last
+        })
+    }
+
+    fn completed(&self, id: UserId, marks: Marks, last: impl Fn(&Tally) -> Timestamp) -> Marks {
+        let is_inactive = !marks.has(UserStatus::Disabled)
+            && self.tally.is_some_and(|tally| self.now.ms_since(last(tally)) >= INACTIVE_MS);
+        marks
+            .with(UserStatus::Invited, self.invited.contains(id))
+            .with(UserStatus::Inactive, is_inactive)
+    }
+}
+
+/// Whether `reach` covers the users who are in these groups.
+pub(super) fn covers(reach: &Reach, groups: &[Arc<str>]) -> bool {
+    match reach {
+        Reach::Everybody => true,
+        Reach::Groups(covered) => groups.iter().any(|group| covered.contains(group)),
+    }
+}
+
+impl Admin {
+    /// Counts the users whom the caller may see.
+    ///
+    /// # Errors
+    /// When the caller may see nobody, or no fresh state can be read.
+    #[compiled_here]
+    pub async fn count_people(&self) -> Result<PeopleReport, AdminError> {
+        let state = self.see(Permission::SeeUsers).await?;
+        let reach = state.reach(&self.by.actor, Permission::SeeUsers)?;
+        let index = self.index.of(&state);
+        self.with_tally(move |tally| {
+            let report = count(&Marker::new(&state, tally), index.as_deref(), &reach);
+            Ok(PeopleReport { is_complete: tally.is_some(), ..report })
+        })
+        .await
+    }
+}
+
+fn count(marker: &Marker<'_>, index: Option<&Index>, reach: &Reach) -> PeopleReport {
+    // Few users differ in their groups and marks.
+    let mut alike: BTreeMap<&[Arc<str>], Vec<(Marks, u64)>> = BTreeMap::new();
+    let add = |counts: &mut Vec<(Marks, u64)>, marks| match counts
+        .iter_mut()
+        .find(|(one, _)| *one == marks)
+    {
+        Some((_, count)) => *count += 1,
+        None => counts.push((marks, 1)),
+    };
+    if let Some(index) = index {
+        let mut counts = vec![Vec::new(); index.groups().len()];
+        for line in index.unchanged() {
+            if let Some(counts) = counts.get_mut(line.groups as usize) {
+                add(counts, marker.of_line(line));
+            }
+        }
+        alike.extend(index.groups().iter().map(|groups| &**groups).zip(counts));
+    }
+    for (id, user) in super::index::unindexed(marker.state, index) {
+        add(alike.entry(&user.profile.groups).or_default(), marker.of_user(id, user));
+    }
+    let mut report = PeopleReport::default();
+    report.all.add(Marks::default(), 0);
+    for (groups, counts) in alike.into_iter().filter(|(groups, _)| covers(reach, groups)) {
+        for (marks, count) in counts {
+            report.all.add(marks, count);
+            // Of another group, the caller would see only some.
+            for group in groups.iter().filter(|group| covers(reach, std::slice::from_ref(group))) {
+                report.groups.entry(group.to_string()).or_default().add(marks, count);
+            }
+        }
+    }
+    report
+}
+
+/// The users whom `reach` covers. Blocks.
+pub(crate) fn covered(state: &State, index: Option<&Index>, reach: &Reach) -> HashSet<UserId> {
+    let others = super::index::unindexed(state, index).filter(|(_, user)| reach.covers(Some(user)));
+    let mut covered: HashSet<_> = others.map(|(id, _)| id).collect();
+    if let Some(index) = index {
+        let is_covered = index.by_groups(|groups| covers(reach, groups));
+        covered.extend(index.unchanged().filter(|line| is_covered(line)).map(|line| line.id));
+    }
+    covered
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+    use watchword_core::command::{Command, Entry, NewUser, UserChange};
+    use watchword_core::user::Profile;
+    use watchword_core::user::name::UserName;
+
+    use super::*;
+
+    fn command(state: &State, number: u8, what: u8) -> Command {
+        let (user, reason, by) = (UserId([number; 16]), "test".into(), "test".into());
+        let groups: Arc<[Arc<str>]> =
+            ["a", "b"].iter().skip(usize::from(what % 3)).map(|&one| one.into()).collect();
+        let change = |change| Command::ChangeUser { user, change };
+        match what {
+            _ if state.user(user).is_none() => Command::AddUser(Box::new(NewUser {
+                id: user,
+                name: UserName::canonical(&format!("user{number}")).expect("a name"),
+                profile: Profile { groups, ..Profile::default() },
+                password: None,
+                enabled: true,
+                devices: Vec::new(),
+            })),
+            0 => Command::DeleteUser { user },
+            // By the clock of the reader, this one has ended.
+            1 => Command::BlockUser { user, reason, by, for_ms: Some(60_000) },
+            2 => Command::BlockUser { user, reason, by, for_ms: None },
+            3 => change(UserChange { enabled: Some(false), ..UserChange::default() }),
+            _ => change(UserChange { groups: Some(groups), ..UserChange::default() }),
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn the_index_counts_what_a_look_at_everybody_counts(
+            changes in prop::collection::vec((0_u8..12, 0_u8..7), 1..60),
+        ) {
+            let (mut state, tally) = (State::default(), Tally::default());
+            let mut index = Index::write(&state);
+            for (entry, (number, what)) in (1..).zip(changes) {
+                let command = command(&state, number, what);
+                state.apply(entry, &Entry { time: Timestamp(1), command });
+                index = index.followed_by(state.people()).unwrap_or_else(|| Index::write(&state));
+                let marker = Marker::new(&state, Some(&tally));
+                for reach in [Reach::Everybody, Reach::Groups(["a".into()].into())] {
+                    let counted = count(&marker, Some(&index), &reach);
+                    let ids = covered(&state, Some(&index), &reach);
+                    prop_assert_eq!(counted.all.total, ids.len() as u64);
+                    prop_assert_eq!(counted, count(&marker, None, &reach));
+                    prop_assert_eq!(ids, covered(&state, None, &reach));
+                }
+            }
+        }
+    }
+}

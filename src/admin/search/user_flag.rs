@@ -1,0 +1,114 @@
+//! What a help desk looks for in a list of users, and counts.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_core::history::event::BY_USER;
+use watchword_core::state::State;
+use watchword_core::time::Timestamp;
+use watchword_core::user::User;
+
+/// After so many milliseconds without a login, a user counts as inactive.
+pub(super) const INACTIVE_MS: u64 = 30 * 24 * 3_600 * 1_000;
+
+/// Something that is true of some users.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum UserStatus {
+    /// The user may log in.
+    Enabled,
+    /// An administrator has disabled the user.
+    Disabled,
+    /// An administrator has blocked the user, or the user has reported a fraud.
+    Blocked,
+    /// Too many passwords or passcodes were wrong.
+    Locked,
+    /// The user is blocked after reporting a fraud.
+    Fraud,
+    /// The user is not disabled, and has no method for every day.
+    Unenrolled,
+    /// The user is not disabled, and has no method for every day but texts and calls.
+    Telephone,
+    /// The user has a bypass.
+    Bypassed,
+    /// The user has the code of an invitation.
+    Invited,
+    /// The user is not disabled, and has not logged in for 30 days. Nobody is while the history is shorter.
+    Inactive,
+}
+
+impl UserStatus {
+    /// All of them.
+    pub const ALL: [Self; 10] = [
+        Self::Enabled,
+        Self::Disabled,
+        Self::Blocked,
+        Self::Locked,
+        Self::Fraud,
+        Self::Unenrolled,
+        Self::Telephone,
+        Self::Bypassed,
+        Self::Invited,
+        Self::Inactive,
+    ];
+
+    /// Its name in requests and answers.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Enabled => "enabled",
+            Self::Disabled => "disabled",
+            Self::Blocked => "blocked",
+            Self::Locked => "locked",
+            Self::Fraud => "fraud",
+            Self::Unenrolled => "unenrolled",
+            Self::Telephone => "telephone",
+            Self::Bypassed => "bypassed",
+            Self::Invited => "invited",
+            Self::Inactive => "inactive",
+        }
+    }
+}
+
+/// A set of [`UserStatus`].
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Marks(u16);
+
+impl Marks {
+    /// What the user's own record says at `now`. Invitations and logins are recorded elsewhere.
+    pub(super) fn of(state: &State, user: &User, now: Timestamp) -> Self {
+        let block = user.block_at(now);
+        let lockouts = [&user.password_lockout, &user.passcode_lockout];
+        let status = if !user.enabled {
+            UserStatus::Disabled
+        } else if block.is_some() {
+            UserStatus::Blocked
+        } else if lockouts.iter().any(|lockout| lockout.locked_until(now).is_some()) {
+            UserStatus::Locked
+        } else {
+            UserStatus::Enabled
+        };
+        let everyday = || state.devices_of(user).filter(|(_, device)| device.is_everyday());
+        let has_none = everyday().next().is_none();
+        let has_phones_only = !has_none && everyday().all(|(_, device)| device.phone().is_some());
+        Self::default()
+            .with(status, true)
+            .with(UserStatus::Fraud, block.is_some_and(|block| *block.by == *BY_USER))
+            .with(UserStatus::Unenrolled, user.enabled && has_none)
+            .with(UserStatus::Telephone, user.enabled && has_phones_only)
+            .with(UserStatus::Bypassed, user.bypass_at(now).is_some())
+    }
+
+    /// Whether they change when time passes, although the record stays as it is.
+    pub(super) fn may_expire(self) -> bool {
+        let timed =
+            [UserStatus::Blocked, UserStatus::Locked, UserStatus::Fraud, UserStatus::Bypassed];
+        timed.into_iter().any(|status| self.has(status))
+    }
+
+    pub(super) fn with(self, status: UserStatus, is_true: bool) -> Self {
+        Self(self.0 | u16::from(is_true) << status as u16)
+    }
+
+    pub(super) fn has(self, status: UserStatus) -> bool {
+        self.0 & 1 << status as u16 != 0
+    }
+}

@@ -1,0 +1,507 @@
+//! What people see and change of their own accounts.
+//!
+//! Nobody needs a role for this, only a session. `apply` decides what is offered, and whether the
+//! second factor was shown lately: see [`watchword_core::user::self_service`].
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_base::{clock, compiled_here};
+use watchword_core::access::Holder;
+use watchword_core::access::actor::Actor;
+use watchword_core::access::permission::Permission;
+use watchword_core::command::{NewDevice, UserChange};
+use watchword_core::factor::digits;
+use watchword_core::history::event::BY_USER;
+use watchword_core::id::{AccessId, ClientId, DeviceId, RequestId, UserId};
+use watchword_core::login::attempt::{Asker, Verdict};
+use watchword_core::state::State;
+use watchword_core::time::Timestamp;
+use watchword_core::user::device::{Contact, Device, Kind};
+use watchword_core::user::self_service::Offer;
+use watchword_core::{Command, Refusal};
+use zeroize::Zeroizing;
+
+use crate::history::attempt::Readers;
+use crate::login::{LoginView, PasskeySignature, timeout, view};
+use crate::user::device::parse_id;
+use crate::user::{check_method, parse_language, parse_method};
+use crate::{
+    Admin, AdminError, AttemptQuery, AttemptView, CodesSpec, QuestionsSpec, SessionView, Sheet,
+    rfc3339,
+};
+use watchword_auth::{ProgramLogin, Standing, Typed};
+
+/// Recovery codes on a sheet that somebody makes without saying how many.
+const CODES: usize = 10;
+
+/// An own account.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct AccountView {
+    /// The name with which the person signs in.
+    pub username: String,
+    /// The full name.
+    pub full_name: String,
+    /// The language of messages and pages, if the person has chosen one.
+    pub language: Option<String>,
+    /// How the person wants to be asked: `app`, `call`, `text` or `passcode`.
+    pub method: Option<String>,
+    /// The methods, in the order in which they were added.
+    pub methods: Vec<MethodView>,
+    /// What an administrator lets the person do here, as far as the nodes are set up for it.
+    pub offers: Vec<String>,
+    /// Which of the offers everybody should take, the most important first.
+    pub suggests: Vec<String>,
+    /// Security questions to propose.
+    pub questions: Vec<String>,
+    /// How long a one-time bypass lasts, in seconds.
+    pub bypass_seconds: u64,
+    /// How long it may last if the person asks for more.
+    pub bypass_seconds_max: u64,
+    /// Whether there is a PIN.
+    pub has_pin: bool,
+    /// Whether methods can be changed now. If not, show the second factor again first.
+    pub may_change: bool,
+    /// Until when the next login needs no second factor.
+    pub bypass_until: Option<String>,
+    /// The id of this session.
+    pub session: String,
+}
+
+/// One of somebody's own methods.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct MethodView {
+    /// Id.
+    pub id: String,
+    /// `app`, `passkey`, `text`, `call`, `reply`, `authenticator`, `token`, `codes` or `questions`.
+    pub kind: String,
+    /// The name that the person has given it.
+    pub label: String,
+    /// The last digits of its number (telephone), or its serial number (token).
+    pub number: Option<String>,
+    /// Codes that are left (recovery codes).
+    pub codes_left: Option<usize>,
+    /// When it was added.
+    pub added: String,
+    /// When it was used last, as far as the nodes have that in memory.
+    pub used: Option<String>,
+}
+
+/// A change of an own account. Absent fields stay as they are.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct AccountEdit {
+    /// The language by two letters; `any` leaves it to the settings.
+    #[schemars(regex(pattern = "^([a-z]{2}|any)$"))]
+    pub language: Option<String>,
+    /// How to be asked: `app`, `call`, `text` or `passcode`; `any` leaves that open.
+    #[schemars(regex(pattern = "^(app|call|text|passcode|any)$"))]
+    pub method: Option<String>,
+    /// A new PIN.
+    pub pin: Option<String>,
+}
+
+/// Shows the second factor again.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct Reassurance {
+    /// A passcode, or how to be asked: `app`, `call` or `text`. If it is absent, the nodes ask.
+    pub passcode: Option<String>,
+    /// A signature of a passkey.
+    pub passkey: Option<PasskeySignature>,
+    /// The id of the confirmation, to go on with it.
+    pub login: Option<String>,
+    /// How long to wait for an open confirmation, in seconds.
+    pub wait_seconds: u64,
+}
+
+/// Lets the person in once without second factor.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct OwnBypass {
+    /// How long the bypass lasts, in seconds. If it is absent, the settings decide.
+    #[schemars(range(min = 10, max = 86_400))]
+    pub seconds: Option<u64>,
+}
+
+/// How the portal looks, and what people need to know before they sign in.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct PortalView {
+    /// The organisation's name.
+    pub name: String,
+    /// The colour of buttons and links, such as `#0a5a8c`. Empty: the usual one.
+    pub colour: String,
+    /// The organisation's logo as a `data:` URI. Empty: the usual one.
+    #[serde(default)]
+    pub logo: String,
+    /// Whom people turn to if they cannot sign in. May be empty.
+    pub help: String,
+    /// The language of people who have chosen none, by two letters.
+    pub language: String,
+    /// The time of the nodes, by which logins expire.
+    pub time: String,
+}
+
+/// The person who calls, with the session.
+#[derive(Clone, Copy)]
+pub(crate) struct SessionHolder {
+    pub(crate) user: UserId,
+    pub(crate) session: AccessId,
+    /// The client at which the person has signed in.
+    pub(crate) client: ClientId,
+}
+
+impl Admin {
+    /// The person who calls.
+    pub(crate) fn signed_in(&self) -> Result<SessionHolder, AdminError> {
+        let Actor::Session { user, session } = self.by.actor else {
+            return Err(AdminError::Invalid(
+                "only somebody who has signed in has an account".into(),
+            ));
+        };
+        let client = self.cluster.look(|state| match state.accesses().get(session)?.holder {
+            Holder::Person { client, .. } => Some(client),
+            Holder::Application { .. } => None,
+        });
+        let client = client.ok_or(Refusal::AccessUnknown)?;
+        Ok(SessionHolder { user, session, client })
+    }
+
+    /// How the portal looks. An answer also shows that this node reaches the others.
+    ///
+    /// # Errors
+    /// When no fresh state can be read.
+    pub async fn portal(&self) -> Result<PortalView, AdminError> {
+        let state = self.state().await?;
+        let settings = state.settings();
+        Ok(PortalView {
+            name: settings.portal_name().to_string(),
+            colour: settings.portal_colour().to_string(),
+            logo: settings.portal_logo().to_string(),
+            help: settings.portal_help().to_string(),
+            language: settings.user_language().to_string(),
+            time: rfc3339(clock::now()),
+        })
+    }
+
+    /// The account of the caller.
+    ///
+    /// # Errors
+    /// When nobody has signed in, or no fresh state can be read.
+    #[compiled_here]
+    pub async fn account(&self) -> Result<AccountView, AdminError> {
+        let (SessionHolder { user, session, .. }, state) = (self.signed_in()?, self.state().await?);
+        let record = state.user(user).ok_or(Refusal::AccessUnknown)?;
+        let used = last_uses(&state, user);
+        let method = |(id, device): (DeviceId, &std::sync::Arc<Device>)| {
+            let used = used.get(&id).map(|at| rfc3339(*at));
+            MethodView { used, ..method_view(id, device) }
+        };
+        let settings = state.settings();
+        let mut offers = settings.offers(record);
+        offers.retain(|offer| is_set_up(&state, *offer));
+        let suggests = settings.suggestions(record).into_iter().filter(|one| offers.contains(one));
+        let questions = settings.portal_questions(settings.language_of(record));
+        let now = clock::now().max(state.time());
+        Ok(AccountView {
+            username: state.own_name(user).to_string(),
+            full_name: record.profile.full_name.to_string(),
+            language: record.profile.language.map(|language| language.to_string()),
+            method: record.method.map(|method| method.name().to_owned()),
+            methods: state.devices_of(record).map(method).collect(),
+            suggests: suggests.map(|offer| offer.name().to_owned()).collect(),
+            questions: questions.split(';').map(|one| one.trim().to_owned()).collect(),
+            bypass_seconds: settings.bypass_seconds(),
+            bypass_seconds_max: settings.own_bypass_seconds_max(record),
+            offers: offers.iter().map(|offer| offer.name().to_owned()).collect(),
+            has_pin: record.pin.is_some(),
+            may_change: state.may_change_methods(user, session),
+            bypass_until: record.bypass_at(now).map(|bypass| rfc3339(bypass.until)),
+            session: session.to_string(),
+        })
+    }
+
+    /// Changes the account of the caller.
+    ///
+    /// # Errors
+    /// When a value is refused, or the second factor must be shown again first.
+    #[compiled_here]
+    pub async fn edit_account(&self, edit: AccountEdit) -> Result<AccountView, AdminError> {
+        let (SessionHolder { user, .. }, state) = (self.signed_in()?, self.state().await?);
+        let record = state.user(user).ok_or(Refusal::AccessUnknown)?;
+        let method = edit.method.as_deref().map(parse_method).transpose()?;
+        if let Some(Some(method)) = method {
+            check_method(&state, record, method)?;
+        }
+        let language = edit.language.as_deref().map(parse_language).transpose()?;
+        let pin = match edit.pin {
+            Some(typed) => {
+                // Whether a PIN is one of the earlier ones is for its user alone.
+                self.check_offer(&state, Offer::Pin)?;
+                let malformed = || AdminError::Invalid("a PIN is made of digits".to_owned());
+                let pin = Zeroizing::new(digits(&typed).ok_or_else(malformed)?);
+                if let Err(unfit) = self.logins.try_pin(user, &pin).await? {
+                    return Err(AdminError::Field { name: "pin", reason: unfit.to_string() });
+                }
+                let new = self.logins.hashed_pin(user, &pin, false).await?;
+                Some(UserChange { pin: Some(Some(new)), ..UserChange::default() })
+            }
+            None => None,
+        };
+        // Each is a change of its own, because each may be allowed or not.
+        let method = method.map(|method| UserChange { method: Some(method), ..Default::default() });
+        let language =
+            language.map(|language| UserChange { language: Some(language), ..Default::default() });
+        for change in [method, language, pin].into_iter().flatten() {
+            self.propose(Command::ChangeUser { user, change }).await?;
+        }
+        self.account().await
+    }
+
+    /// Refuses what is not offered to the caller, or needs the second factor first.
+    pub(crate) fn check_offer(
+        &self,
+        state: &State,
+        offer: Offer,
+    ) -> Result<SessionHolder, AdminError> {
+        let caller = self.signed_in()?;
+        let record = state.user(caller.user).ok_or(Refusal::AccessUnknown)?;
+        if !state.settings().offers(record).contains(&offer) {
+            return Err(Refusal::NotOffered.into());
+        }
+        match state.may_change_methods(caller.user, caller.session) {
+            true => Ok(caller),
+            false => Err(Refusal::SecondFactorNeeded.into()),
+        }
+    }
+
+    /// Shows the second factor of the caller again, so that methods can be changed.
+    ///
+    /// # Errors
+    /// When nothing could be decided.
+    #[compiled_here]
+    pub async fn reassure(&self, shown: Reassurance) -> Result<LoginView, AdminError> {
+        let SessionHolder { user, session, client } = self.signed_in()?;
+        let username = self.cluster.look(|state| state.own_name(user));
+        let (asker, id) = (Asker::Again(client), RequestId(self.draw()?));
+        let (remote, text) = (self.by.from.clone(), Default::default());
+        let login = ProgramLogin { asker, id, username, remote, text };
+        let typed = Typed { password: None, passcode: shown.passcode.map(Zeroizing::new) };
+        let (name, timeout) = (shown.login.as_deref(), timeout(shown.wait_seconds));
+        let standing = self.go_on(&login, name, (typed, shown.passkey), timeout).await?;
+        let unknown = || AdminError::NotFound {
+            what: "confirmation",
+            name: shown.login.clone().unwrap_or_default(),
+        };
+        let standing = standing.ok_or_else(unknown)?;
+        if let Standing::Accepted { attempt, .. } = standing {
+            self.propose_alone(Command::ShowAgain { session, attempt }).await?;
+        }
+        Ok(view(&standing, false))
+    }
+
+    /// Removes a method of the caller. The last one is removed only if it `is_lost`.
+    ///
+    /// # Errors
+    /// When there is no such method, or the second factor must be shown again first.
+    pub async fn remove_own(&self, id: &str, is_lost: bool) -> Result<(), AdminError> {
+        let (SessionHolder { user, .. }, state) = (self.signed_in()?, self.state().await?);
+        let device = parse_id(id)?;
+        let own = state.device(device).filter(|device| device.user == Some(user));
+        let own =
+            own.ok_or_else(|| AdminError::NotFound { what: "method", name: id.to_owned() })?;
+        self.propose(match is_lost {
+            true => Command::LoseDevice { device },
+            false if own.serial.is_empty() => Command::RevokeDevice { device },
+            false => Command::AssignDevice { device, user: None },
+        })
+        .await
+    }
+
+    /// Makes recovery codes for the caller. Earlier ones end.
+    ///
+    /// # Errors
+    /// When this is not offered, or the second factor must be shown again first.
+    #[compiled_here]
+    pub async fn own_codes(&self) -> Result<Sheet, AdminError> {
+        let state = self.state().await?;
+        let SessionHolder { user, .. } = self.check_offer(&state, Offer::Codes)?;
+        self.codes_for(user, CodesSpec { count: CODES }, renewal).await
+    }
+
+    /// Sets the questions of the caller. Earlier ones end.
+    ///
+    /// # Errors
+    /// When this is not offered, an answer is too short, or the second factor must be shown again first.
+    #[compiled_here]
+    pub async fn own_questions(&self, spec: QuestionsSpec) -> Result<(), AdminError> {
+        let state = self.state().await?;
+        let SessionHolder { user, .. } = self.check_offer(&state, Offer::Questions)?;
+        self.questions_for(user, spec, renewal).await.map(drop)
+    }
+
+    /// Lets the caller in once without second factor.
+    ///
+    /// # Errors
+    /// When this is not offered, or the second factor must be shown again first.
+    pub async fn own_bypass(&self, spec: OwnBypass) -> Result<AccountView, AdminError> {
+        let (SessionHolder { user, .. }, state) = (self.signed_in()?, self.state().await?);
+        let seconds = spec.seconds.unwrap_or(state.settings().bypass_seconds());
+        if !(10..=86_400).contains(&seconds) {
+            let reason = "a bypass lasts between 10 and 86400 seconds".to_owned();
+            return Err(AdminError::Field { name: "seconds", reason });
+        }
+        let (reason, by, for_ms) = ("by the user".into(), BY_USER.into(), seconds * 1000);
+        self.propose(Command::GrantBypass { user, reason, by, for_ms }).await?;
+        self.account().await
+    }
+
+    /// Takes that back.
+    ///
+    /// # Errors
+    /// When nobody has signed in.
+    pub async fn end_own_bypass(&self) -> Result<AccountView, AdminError> {
+        let SessionHolder { user, .. } = self.signed_in()?;
+        let (reason, by) = ("withdrawn".into(), BY_USER.into());
+        self.propose(Command::GrantBypass { user, reason, by, for_ms: 0 }).await?;
+        self.account().await
+    }
+
+    /// The latest logins of the caller, the latest first.
+    ///
+    /// # Errors
+    /// When no fresh state can be read.
+    #[compiled_here]
+    pub async fn own_logins(&self, limit: usize) -> Result<Vec<AttemptView>, AdminError> {
+        let (SessionHolder { user, .. }, state) = (self.signed_in()?, self.state().await?);
+        let (name, limit) = (state.own_name(user).to_string(), Some(limit.clamp(1, 100)));
+        let query = AttemptQuery { user: Some(name), limit, ..AttemptQuery::default() };
+        let page = self.attempts_page(&state, &query, Readers::Themselves(user)).await?;
+        let mut logins = page.attempts;
+        // The steps of a login are one login for its user.
+        logins.retain(|login| !login.continued);
+        logins.reverse();
+        Ok(logins)
+    }
+
+    /// The caller was not the one who logged in: ends all other sessions, and tells administrators.
+    ///
+    /// # Errors
+    /// When there is no such login.
+    #[compiled_here]
+    pub async fn disown_login(&self, number: u64) -> Result<(), AdminError> {
+        let SessionHolder { user, session, .. } = self.signed_in()?;
+        let logins = self.own_logins(100).await?;
+        let login = logins
+            .iter()
+            .find(|login| login.number == number)
+            .ok_or_else(|| AdminError::NotFound { what: "login", name: number.to_string() })?;
+        let reason = format!("login {number} to {} at {}", login.client, login.time).into();
+        self.propose(Command::DisownLogin { user, session, reason }).await?;
+        self.logins.tell_of_fraud(&login.username, &login.application, &login.remote);
+        Ok(())
+    }
+
+    /// The sessions of the caller.
+    ///
+    /// # Errors
+    /// When no fresh state can be read.
+    pub async fn own_sessions(&self) -> Result<Vec<SessionView>, AdminError> {
+        let (SessionHolder { user, .. }, state) = (self.signed_in()?, self.state().await?);
+        Ok(self.sessions_of(&state, user))
+    }
+
+    /// Ends another session of the caller.
+    ///
+    /// # Errors
+    /// When there is none with this id.
+    pub async fn end_own_session(&self, id: &str) -> Result<(), AdminError> {
+        let unknown = || AdminError::NotFound { what: "session", name: id.to_owned() };
+        let (SessionHolder { user, .. }, access) =
+            (self.signed_in()?, id.parse().map_err(|_| unknown())?);
+        let state = self.state().await?;
+        if !state.accesses().sessions_of(user).any(|session| session == access) {
+            return Err(unknown());
+        }
+        match self.propose(Command::EndAccess { access }).await {
+            Err(AdminError::Refused(Refusal::AccessUnknown)) => Err(unknown()),
+            ended => ended,
+        }
+    }
+
+    /// Refuses a caller who may not see logins, unless they are the caller's own.
+    pub(crate) fn reads(&self, state: &State, readers: &Readers, user: Option<UserId>) -> bool {
+        match readers {
+            Readers::Permitted => self.sees(state, Permission::SeeLogins, user),
+            Readers::Themselves(own) => user == Some(*own),
+        }
+    }
+}
+
+/// Whether the nodes have what it takes: an address for phones and passkeys, or a provider.
+fn is_set_up(state: &State, offer: Offer) -> bool {
+    match offer {
+        Offer::App | Offer::Passkey => !state.settings().app_url().is_empty(),
+        Offer::Text => !state.carriers(Contact::Text.into()).is_empty(),
+        Offer::Call => !state.carriers(Contact::Call.into()).is_empty(),
+        Offer::Authenticator
+        | Offer::Token
+        | Offer::Codes
+        | Offer::Questions
+        | Offer::Pin
+        | Offer::Method
+        | Offer::Language
+        | Offer::Bypass => true,
+    }
+}
+
+/// When each method was used last, among the latest logins.
+fn last_uses(state: &State, user: UserId) -> BTreeMap<DeviceId, Timestamp> {
+    let attempts = state.attempts();
+    let latest = attempts.iter_from(attempts.next().saturating_sub(LOOKED_THROUGH));
+    let theirs = latest.filter(|(_, attempt)| attempt.user == Some(user));
+    // A later use takes the place of an earlier one.
+    let uses = theirs.filter_map(|(_, attempt)| match attempt.verdict {
+        Verdict::Accepted(by) => Some((by.device()?, attempt.time)),
+        Verdict::Refused(_) => None,
+    });
+    uses.collect()
+}
+
+/// Logins that are looked through for the last use of a method. With ten logins a second, these are the
+/// last half hour.
+const LOOKED_THROUGH: u64 = 16_384;
+
+pub(crate) fn method_view(id: DeviceId, device: &Device) -> MethodView {
+    let (kind, number) = match &device.kind {
+        Kind::App { .. } => ("app", None),
+        Kind::Passkey(_) => ("passkey", None),
+        Kind::Phone(phone) => {
+            let kind = match phone.contact {
+                Contact::Text => "text",
+                Contact::Call => "call",
+                Contact::Reply => "reply",
+            };
+            (kind, Some(phone.hint()))
+        }
+        Kind::Oath { .. } if device.serial.is_empty() => ("authenticator", None),
+        Kind::Oath { .. } => ("token", Some(device.serial.to_string())),
+        Kind::Codes(_) => ("codes", None),
+        Kind::Questions(_) => ("questions", None),
+    };
+    MethodView {
+        id: id.to_string(),
+        kind: kind.to_owned(),
+        label: device.label.to_string(),
+        number,
+        codes_left: device.codes().map(<[_]>::len),
+        added: rfc3339(device.created),
+        used: None,
+    }
+}
+
+/// Codes or questions in place of the earlier ones.
+fn renewal(user: UserId, device: NewDevice) -> Command {
+    Command::RenewSheet { user, device }
+}

@@ -1,0 +1,447 @@
+//! Methods that people add themselves. Each is tried first: see [`watchword_core::user::enrolment`].
+//!
+//! Any node goes on with an enrolment, because the log has it. What its user must do next is in the
+//! answer to each request.
+
+use data_encoding::{BASE32_NOPAD, BASE64URL_NOPAD};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_auth::{self as auth, ProgramLogin, Standing, Typed, new_passkey};
+use watchword_base::{clock, compiled_here};
+use watchword_core::command::{NewDevice, NewEnrolment, NewMethod};
+use watchword_core::id::{DeviceId, EnrolmentId, RequestId, UserId};
+use watchword_core::login::attempt::{Asker, Verdict};
+use watchword_core::state::State;
+use watchword_core::user::device::{Contact, Kind};
+use watchword_core::user::enrolment::Enrolment;
+use watchword_core::user::self_service::Offer;
+use watchword_core::{Command, Refusal};
+use zeroize::Zeroizing;
+
+use crate::login::{LoginView, PasskeySignature, reply, timeout, view};
+use crate::self_service::account::SessionHolder;
+use crate::user::device::parse_id;
+use crate::user::invitation::activation_url;
+use crate::user::phone_number::{Country, parse_phone};
+use crate::user::token_key::otpauth_uri;
+use crate::{Admin, AdminError, DeviceKind, DeviceSpec, PhoneSpec, rfc3339};
+
+/// A method to add.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+#[schemars(extend("required" = ["kind"]))]
+pub struct EnrolmentSpec {
+    /// `app`, `passkey`, `text`, `call`, `authenticator` or `token`.
+    #[schemars(regex(pattern = "^(app|passkey|text|call|authenticator|token)$"))]
+    pub kind: String,
+    /// The telephone's number, or the serial number on a token.
+    pub number: String,
+    /// The digits to dial when somebody has answered a call.
+    pub extension: String,
+    /// The country of a number that does not name its own, by two letters. Absent: `portal.country`.
+    pub country: String,
+    /// A name for people.
+    #[schemars(transform = crate::json_schema::line)]
+    pub label: String,
+    /// The ids of methods that it replaces, as soon as it has worked.
+    pub replaces: Vec<String>,
+    /// The passkey that the browser has made.
+    pub passkey: Option<CreatedPasskey>,
+}
+
+/// A passkey, as a browser has made it. All fields are in base64url.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CreatedPasskey {
+    /// `clientDataJSON`.
+    pub client_data: String,
+    /// `attestationObject`.
+    pub attestation: String,
+}
+
+/// How the enrolment of a method stands.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct EnrolmentView {
+    /// Names it in the next request.
+    pub id: String,
+    /// What comes next: `connect` the app by the code, `type` a passcode that the device shows, `try` it as
+    /// `login` says; or `done`.
+    pub next: String,
+    /// The trial, if one is open. Answer it here.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub login: Option<LoginView>,
+    /// Whether the last answer was wrong, or nobody has answered.
+    pub failed: bool,
+    /// Why the user could not be asked, such as `the phone was busy`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// The code that connects the app. Shown once.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub code: Option<String>,
+    /// The link that opens the app on a phone, with the code. Shown once.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub url: Option<String>,
+    /// The key of an authenticator app in base32. Shown once.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key: Option<String>,
+    /// The same as an `otpauth://` URI, for a QR code. Shown once.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub uri: Option<String>,
+    /// The ids of the methods that it will replace.
+    pub replaces: Vec<String>,
+    /// When it is forgotten.
+    pub expires: String,
+}
+
+/// An answer to the trial of a method.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct EnrolmentAnswer {
+    /// The login that asks for it, as the enrolment names it.
+    pub login: Option<String>,
+    /// The passcode.
+    pub answer: Option<String>,
+    /// A signature of the passkey.
+    pub passkey: Option<PasskeySignature>,
+}
+
+/// What a browser needs to make a passkey.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct PasskeyOptions {
+    /// The domain to which it will belong.
+    pub domain: String,
+    /// What the browser must repeat, in base64url.
+    pub challenge: String,
+    /// The id of the user, in base64url.
+    pub user: String,
+    /// The user's name.
+    pub username: String,
+    /// The passkeys that the user has already, in base64url.
+    pub known: Vec<String>,
+}
+
+/// What a new method is shown with, once.
+#[derive(Default)]
+struct Secrets {
+    code: Option<String>,
+    url: Option<String>,
+    key: Option<String>,
+    uri: Option<String>,
+}
+
+impl Admin {
+    /// What a browser needs to make a passkey for the caller.
+    ///
+    /// # Errors
+    /// When passkeys are not offered, or the nodes have no public address.
+    pub async fn passkey_options(&self) -> Result<PasskeyOptions, AdminError> {
+        let state = self.state().await?;
+        let SessionHolder { user, .. } = self.check_offer(&state, Offer::Passkey)?;
+        let record = state.user(user).ok_or(Refusal::AccessUnknown)?;
+        let passkeys = state.devices_of(record).filter_map(|(_, device)| device.passkey());
+        Ok(PasskeyOptions {
+            domain: passkey_domain(&state)?,
+            challenge: self.creation_challenge(&self.signed_in()?)?,
+            user: BASE64URL_NOPAD.encode(&user.0),
+            username: state.own_name(user).to_string(),
+            known: passkeys.map(|one| BASE64URL_NOPAD.encode(&one.credential)).collect(),
+        })
+    }
+
+    /// Whoever has the session may make passkeys in it, so they may all repeat the same.
+    fn creation_challenge(&self, caller: &SessionHolder) -> Result<String, AdminError> {
+        Ok(BASE64URL_NOPAD.encode(&self.keys.digest("new passkey", &[&caller.session.0])?))
+    }
+
+    /// Begins to add a method for the caller.
+    ///
+    /// # Errors
+    /// When it is not offered, a value is refused, or the second factor must be shown again first.
+    #[compiled_here]
+    pub async fn enrol(&self, spec: EnrolmentSpec) -> Result<EnrolmentView, AdminError> {
+        let state = self.state().await?;
+        let caller = self.check_offer(&state, offer(&spec.kind)?)?;
+        let (method, secrets) = self.new_method(&state, &caller, &spec)?;
+        let replaces = spec.replaces.iter().map(|id| parse_id(id)).collect::<Result<_, _>>()?;
+        let SessionHolder { user, session, .. } = caller;
+        let new = NewEnrolment { user, session, method, replaces };
+        let id = new.id();
+        self.propose(Command::BeginEnrolment(Box::new(new))).await?;
+        let Secrets { code, url, key, uri } = secrets;
+        Ok(EnrolmentView { code, url, key, uri, ..self.enrolment_of(id, 0, true).await? })
+    }
+
+    fn new_method(
+        &self,
+        state: &State,
+        caller: &SessionHolder,
+        spec: &EnrolmentSpec,
+    ) -> Result<(NewMethod, Secrets), AdminError> {
+        let device = |kind: Kind| -> Result<_, AdminError> {
+            let (id, serial) = (DeviceId(self.draw()?), "".into());
+            let label = match (spec.label.trim(), &kind) {
+                ("", Kind::Phone(phone)) => phone.hint().into(),
+                ("", _) => spec.kind.as_str().into(),
+                (label, _) => label.into(),
+            };
+            Ok((NewMethod::Device(NewDevice { id, serial, label, kind }), Secrets::default()))
+        };
+        let wrong = |name, reason: String| AdminError::Field { name, reason };
+        match spec.kind.as_str() {
+            "app" => {
+                let (code, digest) = auth::new_activation(&self.keys, &self.draw()?)?;
+                let url = activation_url(state, &code);
+                let secrets = Secrets { code: Some(code), url, ..Secrets::default() };
+                Ok((NewMethod::App(digest), secrets))
+            }
+            "text" | "call" => {
+                let contact = if spec.kind == "call" { Contact::Call } else { Contact::Text };
+                let (number, extension) = (spec.number.clone(), spec.extension.clone());
+                let phone = PhoneSpec { number, extension, contact, label: String::new() };
+                let usual = || state.settings().country_of(state.user(caller.user)?).parse().ok();
+                let country = spec.country.parse::<Country>().ok().or_else(usual);
+                let phone = parse_phone(&phone, country);
+                device(Kind::Phone(phone.map_err(|error| wrong("number", error.to_string()))?))
+            }
+            "authenticator" => {
+                let label = match spec.label.trim() {
+                    "" => spec.kind.clone(),
+                    label => label.to_owned(),
+                };
+                let token = DeviceSpec { label, ..DeviceSpec::new(DeviceKind::Totp) };
+                let (device, key) = self.new_device(&token)?;
+                let name = state.own_name(caller.user);
+                let uri = otpauth_uri(&state.settings().oath_issuer(), &name, &token, &key);
+                let (key, uri) = (Some(BASE32_NOPAD.encode(&key)), Some(uri));
+                Ok((NewMethod::Device(device), Secrets { key, uri, ..Secrets::default() }))
+            }
+            "token" => {
+                self.count_trial(caller.user)?;
+                let serial = spec.number.trim();
+                let token =
+                    state.device_by_serial(serial).filter(|(_, token)| token.user.is_none());
+                let unknown = || {
+                    let reason = "no free token has this number; the help desk can look it up";
+                    wrong("number", reason.to_owned())
+                };
+                Ok((NewMethod::Stock(token.ok_or_else(unknown)?.0), Secrets::default()))
+            }
+            _ => {
+                let made = spec.passkey.as_ref();
+                let missing = || wrong("passkey", "the browser has made no passkey".to_owned());
+                let made = made.ok_or_else(missing)?;
+                let expected = (&*self.creation_challenge(caller)?, &*passkey_domain(state)?);
+                let passkey = new_passkey(&made.client_data, &made.attestation, expected);
+                let refused = |error| wrong("passkey", format!("the passkey was refused: {error}"));
+                device(Kind::Passkey(passkey.map_err(refused)?))
+            }
+        }
+    }
+
+    /// How an enrolment of the caller stands. Waits for a change for some seconds.
+    ///
+    /// # Errors
+    /// When there is none with this id, or it has ended.
+    #[compiled_here]
+    pub async fn enrolment(&self, id: &str, wait: u64) -> Result<EnrolmentView, AdminError> {
+        let id = id.parse().map_err(|_| Refusal::EnrolmentUnknown)?;
+        self.enrolment_of(id, wait, false).await
+    }
+
+    /// Takes an answer to the trial of a method. Without an answer, the user wants to try it again.
+    ///
+    /// # Errors
+    /// When there is no such enrolment, or nothing could be decided.
+    #[compiled_here]
+    pub async fn answer_enrolment(
+        &self,
+        id: &str,
+        answer: EnrolmentAnswer,
+    ) -> Result<EnrolmentView, AdminError> {
+        let id = id.parse().map_err(|_| Refusal::EnrolmentUnknown)?;
+        let (user, enrolment) = self.own_enrolment(id).await?;
+        if enrolment.added.is_some() {
+            return Ok(seen(id, &enrolment, "done"));
+        }
+        let trial = self.trial(id, user, &enrolment)?;
+        let login = ProgramLogin { id: RequestId(self.draw()?), ..trial.clone() };
+        let name = answer.login.clone().unwrap_or_else(|| trial.id.to_string());
+        let is_known = self.logins.standing(trial.asker, &name, timeout(0)).await?;
+        let passcode = answer.answer.map(Zeroizing::new);
+        let standing = match reply(passcode.clone(), answer.passkey) {
+            None => return self.enrolment_of(id, 0, true).await,
+            Some(answer) if is_known.is_some() => {
+                self.logins.answer_program(&login, &name, answer).await?
+            }
+            Some(_) => Some(self.logins.begin(&login, Typed { password: None, passcode }).await?),
+        };
+        let failed = matches!(standing, Some(Standing::Refused { .. }));
+        let known = self.enrolment_of(id, 0, false).await?;
+        Ok(EnrolmentView { failed: failed || known.failed, ..known })
+    }
+
+    /// Gives a method up that was not tried.
+    ///
+    /// # Errors
+    /// When there is none with this id.
+    pub async fn cancel_enrolment(&self, id: &str) -> Result<(), AdminError> {
+        let enrolment = id.parse().map_err(|_| Refusal::EnrolmentUnknown)?;
+        self.own_enrolment(enrolment).await?;
+        self.propose(Command::CancelEnrolment { enrolment }).await
+    }
+
+    async fn own_enrolment(&self, id: EnrolmentId) -> Result<(UserId, Enrolment), AdminError> {
+        let SessionHolder { user, .. } = self.signed_in()?;
+        let find = |state: &State| {
+            let enrolment = state.enrolments().get(id).filter(|one| one.user == user)?;
+            (enrolment.until > clock::now()).then(|| Enrolment::clone(enrolment))
+        };
+        let known = self.cluster.look(find);
+        let found = match known {
+            Some(found) => Some(found),
+            None => find(&self.state().await?),
+        };
+        Ok((user, found.ok_or(Refusal::EnrolmentUnknown)?))
+    }
+
+    /// The login by which a method is tried. Each node knows it by the same id. After a failure there is
+    /// another.
+    fn trial(
+        &self,
+        id: EnrolmentId,
+        user: UserId,
+        enrolment: &Enrolment,
+    ) -> Result<ProgramLogin, AdminError> {
+        let (username, text) = self.cluster.look(|state| {
+            let language = state.user(user).map(|user| state.settings().language_of(user));
+            let language = language.unwrap_or_else(|| state.settings().user_language());
+            (state.own_name(user), state.settings().app_trial_message(language))
+        });
+        let number = enrolment.failures.to_be_bytes();
+        let request = RequestId(self.keys.short_digest("trial", &[&id.0, &number])?);
+        let (asker, remote) = (Asker::Trial(id), self.by.from.clone());
+        Ok(ProgramLogin { asker, id: request, username, remote, text: (&*text).into() })
+    }
+
+    /// How an enrolment stands. After a failure, the user decides whether to try again (`again`): a text
+    /// costs something.
+    async fn enrolment_of(
+        &self,
+        id: EnrolmentId,
+        wait: u64,
+        again: bool,
+    ) -> Result<EnrolmentView, AdminError> {
+        let until = tokio::time::Instant::now() + timeout(wait);
+        let mut changes = self.cluster.changes();
+        let (user, enrolment) = loop {
+            let (user, enrolment) = self.own_enrolment(id).await?;
+            let waits = enrolment.added.is_none() && enrolment.method.is_none();
+            if !waits {
+                break (user, enrolment);
+            }
+            let changed = self.stop.run_until_cancelled(changes.changed());
+            match tokio::time::timeout_at(until, changed).await {
+                Ok(Some(Ok(()))) => {}
+                _ => return Ok(seen(id, &enrolment, "connect")),
+            }
+        };
+        let Some((_, device)) = enrolment.method.as_ref().filter(|_| enrolment.added.is_none())
+        else {
+            return Ok(seen(id, &enrolment, "done"));
+        };
+        if let Kind::Oath { .. } = device.kind {
+            return Ok(seen(id, &enrolment, "type"));
+        }
+        let trial = self.trial(id, user, &enrolment)?;
+        let left = until.saturating_duration_since(tokio::time::Instant::now());
+        let name = trial.id.to_string();
+        let standing = match self.awaited(trial.asker, &name, left).await? {
+            Some(standing) => standing,
+            None if again || enrolment.failures == 0 => {
+                if device.phone().is_some() {
+                    self.count_trial(user)?;
+                }
+                self.end_trials(user, trial.asker).await?;
+                self.logins.begin(&trial, Typed::default()).await?
+            }
+            None => return self.failed(id, user, &enrolment),
+        };
+        match standing {
+            Standing::Open(_) => {
+                let login = Some(view(&standing, false));
+                Ok(EnrolmentView { login, ..seen(id, &enrolment, "try") })
+            }
+            Standing::Accepted { .. } => Ok(seen(id, &enrolment, "done")),
+            Standing::Refused { .. } => {
+                let (user, enrolment) = self.own_enrolment(id).await?;
+                Ok(EnrolmentView { failed: true, ..self.failed(id, user, &enrolment)? })
+            }
+        }
+    }
+
+    /// Ends the questions of earlier trials. Only a few may wait for one user, and somebody who has
+    /// mistyped a number never answers them.
+    async fn end_trials(&self, user: UserId, but: Asker) -> Result<(), AdminError> {
+        let open: Vec<_> = self.cluster.look(|state| {
+            let open = state.open_challenges().asking(user);
+            open.map(|open| (open.unanswered.asker, open.unanswered.request)).collect()
+        });
+        for (asker, request) in open {
+            if matches!(asker, Asker::Trial(_)) && asker != but {
+                self.logins.cancel(asker, &request.to_string()).await?;
+            }
+        }
+        Ok(())
+    }
+
+    fn count_trial(&self, user: UserId) -> Result<(), AdminError> {
+        let refused =
+            || AdminError::Conflict("too many numbers were tried; wait an hour".to_owned());
+        self.logins.admits_trial(user).then_some(()).ok_or_else(refused)
+    }
+
+    /// An enrolment whose last trial has failed. Whoever could not be asked learns why.
+    fn failed(
+        &self,
+        id: EnrolmentId,
+        user: UserId,
+        enrolment: &Enrolment,
+    ) -> Result<EnrolmentView, AdminError> {
+        let failures = enrolment.failures.saturating_sub(1);
+        let last = self.trial(id, user, &Enrolment { failures, ..enrolment.clone() })?;
+        let verdict =
+            self.cluster.look(|state| Some(state.attempts().of_request(last.id)?.1.verdict));
+        let reason = match verdict {
+            Some(Verdict::Refused(reason)) if reason.is_unreached() => Some(reason.to_string()),
+            _ => None,
+        };
+        Ok(EnrolmentView { reason, ..seen(id, enrolment, "try") })
+    }
+}
+
+fn seen(id: EnrolmentId, enrolment: &Enrolment, next: &str) -> EnrolmentView {
+    EnrolmentView {
+        id: id.to_string(),
+        next: next.to_owned(),
+        failed: enrolment.failures > 0 && next != "done",
+        replaces: enrolment.replaces.iter().map(ToString::to_string).collect(),
+        expires: rfc3339(enrolment.until),
+        ..EnrolmentView::default()
+    }
+}
+
+fn offer(kind: &str) -> Result<Offer, AdminError> {
+    let known =
+        [Offer::App, Offer::Passkey, Offer::Text, Offer::Call, Offer::Authenticator, Offer::Token];
+    known.into_iter().find(|offer| offer.name() == kind).ok_or_else(|| {
+        let known = known.map(Offer::name).join(", ");
+        AdminError::Field { name: "kind", reason: format!("{kind:?} is none of {known}") }
+    })
+}
+
+fn passkey_domain(state: &State) -> Result<String, AdminError> {
+    auth::passkey_domain(state.settings()).ok_or_else(|| {
+        let reason = "passkeys need the setting app.url: they belong to that address";
+        AdminError::Conflict(reason.to_owned())
+    })
+}

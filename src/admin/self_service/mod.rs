@@ -1,0 +1,5 @@
+//! What people see and change of their own accounts.
+
+pub(crate) mod account;
+pub(crate) mod enrolment;
+pub(crate) mod notice;

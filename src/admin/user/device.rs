@@ -1,0 +1,596 @@
+//! Devices: enrol tokens, telephones and recovery codes, revoke, resynchronise.
+
+use data_encoding::BASE32_NOPAD;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_core::Command;
+use watchword_core::access::permission::Permission;
+use watchword_core::command::{NewDevice, Seen};
+use watchword_core::factor::question::normal;
+use watchword_core::factor::recovery::RecoveryCode;
+use watchword_core::factor::{
+    Algorithm, DIGITS_MAX, DIGITS_MIN, Passcode, hotp, is_same_key, totp,
+};
+use watchword_core::id::{DeviceId, UserId};
+use watchword_core::limits::{PHONE_DIGITS, QUESTIONS_MAX, RECOVERY_CODES_MAX};
+use watchword_core::state::State;
+use watchword_core::user::User;
+use watchword_core::user::device::{Contact, Device, Kind, Oath, Question, Totp};
+use zeroize::Zeroizing;
+
+use crate::user::phone_number::parse_phone;
+use crate::user::token_key::{otpauth_uri, parse_key};
+use crate::{Admin, AdminError, find_user, rfc3339};
+use watchword_auth as auth;
+use watchword_base::clock;
+use watchword_base::random;
+use watchword_keys::{KeyError, Owner};
+
+/// Fewest letters and digits of an answer to a question.
+const ANSWER_LETTERS_MIN: usize = 3;
+
+/// The kind of an OATH token.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum DeviceKind {
+    /// RFC 6238.
+    Totp,
+    /// RFC 4226.
+    Hotp,
+}
+
+/// A device to enrol.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DeviceSpec {
+    /// The kind.
+    pub kind: DeviceKind,
+    /// The serial number that is printed on it. No other device has the same.
+    #[serde(default)]
+    #[schemars(transform = crate::json_schema::line)]
+    pub serial: String,
+    /// A name for people.
+    #[serde(default)]
+    #[schemars(transform = crate::json_schema::line)]
+    pub label: String,
+    /// The shared key in base32 or hexadecimal, or an `otpauth://` URI, whose parameters
+    /// then count. Absent: Watchword makes a new key.
+    #[serde(default)]
+    pub key: Option<String>,
+    /// Hash function; absent: SHA-1, which every authenticator app knows.
+    #[serde(default = "DeviceSpec::algorithm")]
+    #[schemars(with = "crate::json_schema::Algorithm")]
+    pub algorithm: Algorithm,
+    /// Digits of a passcode.
+    #[serde(default = "DeviceSpec::digits")]
+    #[schemars(range(min = DIGITS_MIN, max = DIGITS_MAX))]
+    pub digits: u8,
+    /// Seconds of a time step (TOTP).
+    #[serde(default = "DeviceSpec::period_seconds")]
+    pub period_seconds: u32,
+    /// First counter to accept (HOTP).
+    #[serde(default)]
+    pub counter: u64,
+    /// Steps by which its clock is known to be ahead (TOTP).
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub drift_steps: i32,
+    /// The last step whose passcode was accepted elsewhere (TOTP).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_step: Option<u64>,
+}
+
+fn is_zero(steps: &i32) -> bool {
+    *steps == 0
+}
+
+impl DeviceSpec {
+    fn algorithm() -> Algorithm {
+        Algorithm::Sha1
+    }
+
+    fn digits() -> u8 {
+        DIGITS_MIN
+    }
+
+    fn period_seconds() -> u32 {
+        30
+    }
+
+    /// A device of `kind` with a new key and the parameters that every authenticator app knows.
+    pub fn new(kind: DeviceKind) -> Self {
+        Self {
+            kind,
+            serial: String::new(),
+            label: String::new(),
+            key: None,
+            algorithm: Self::algorithm(),
+            digits: Self::digits(),
+            period_seconds: Self::period_seconds(),
+            counter: 0,
+            drift_steps: 0,
+            last_step: None,
+        }
+    }
+}
+
+/// A device that was enrolled, with its key: shown once.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+pub struct Enrolled {
+    /// The device.
+    pub device: DeviceView,
+    /// The shared key in base32.
+    pub key: String,
+    /// The key and all parameters as an `otpauth://` URI, for a QR code.
+    pub uri: String,
+}
+
+/// A telephone to enrol.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PhoneSpec {
+    /// The number with its country's code, in any spelling. An extension may follow it.
+    #[schemars(length(min = *PHONE_DIGITS.start()))]
+    pub number: String,
+    /// The digits to dial when somebody has answered a call.
+    #[serde(default)]
+    #[schemars(regex(pattern = "^[0-9*#, ]*$"))]
+    pub extension: String,
+    /// `text` or `call`.
+    #[schemars(with = "crate::json_schema::Contact")]
+    pub contact: Contact,
+    /// A name for people.
+    #[serde(default)]
+    #[schemars(transform = crate::json_schema::line)]
+    pub label: String,
+}
+
+/// Questions that only the user can answer.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct QuestionsSpec {
+    /// Each with its answer.
+    #[schemars(length(min = 1, max = QUESTIONS_MAX))]
+    pub questions: Vec<QuestionSpec>,
+}
+
+/// One of them.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct QuestionSpec {
+    /// As the user is asked.
+    #[schemars(transform = crate::json_schema::name)]
+    pub text: String,
+    /// The answer. Letters and digits count, whatever their case.
+    #[schemars(with = "String", length(min = ANSWER_LETTERS_MIN))]
+    pub answer: Zeroizing<String>,
+}
+
+/// Recovery codes to make.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CodesSpec {
+    /// How many.
+    #[schemars(range(min = 1, max = RECOVERY_CODES_MAX))]
+    pub count: usize,
+}
+
+/// Recovery codes that were made: shown once.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+pub struct Sheet {
+    /// The device that they are.
+    pub device: DeviceView,
+    /// The codes.
+    pub codes: Vec<String>,
+}
+
+/// Two consecutive passcodes of a device.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ResyncSpec {
+    /// The first.
+    #[schemars(length(min = DIGITS_MIN))]
+    pub first: String,
+    /// The one right after it.
+    #[schemars(length(min = DIGITS_MIN))]
+    pub second: String,
+}
+
+/// A device as shown.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct DeviceView {
+    /// Id.
+    pub id: String,
+    /// `totp`, `hotp`, `app`, `text`, `call`, `recovery`, `questions` or `passkey`.
+    pub kind: String,
+    /// The serial number that is printed on it, if known.
+    pub serial: Option<String>,
+    /// Name for people.
+    pub label: String,
+    /// Hash function (OATH).
+    #[schemars(with = "Option<crate::json_schema::Algorithm>")]
+    pub algorithm: Option<Algorithm>,
+    /// Digits of a passcode (OATH).
+    pub digits: Option<u8>,
+    /// Seconds of a time step (TOTP).
+    pub period_seconds: Option<u32>,
+    /// Steps by which its clock is ahead (TOTP).
+    pub drift_steps: Option<i32>,
+    /// The next counter (HOTP).
+    pub next_counter: Option<u64>,
+    /// Whether a passcode of it has been used (OATH).
+    pub used: Option<bool>,
+    /// Its number (telephone).
+    pub number: Option<String>,
+    /// The digits to dial when somebody has answered (telephone).
+    pub extension: Option<String>,
+    /// How its user is asked (telephone).
+    #[schemars(with = "Option<crate::json_schema::Contact>")]
+    pub contact: Option<Contact>,
+    /// Codes that are left (recovery codes).
+    pub codes_left: Option<usize>,
+    /// The questions, without the answers.
+    pub questions: Option<Vec<String>>,
+    /// When its key was last handed out.
+    pub exported: Option<String>,
+    /// The administrator who got it.
+    pub exported_to: Option<String>,
+    /// When it was enrolled.
+    pub created: String,
+}
+
+impl DeviceView {
+    pub(crate) fn new(id: DeviceId, device: &Device) -> Self {
+        let view = Self {
+            id: id.to_string(),
+            kind: device.factor().name().to_owned(),
+            serial: Some(device.serial.to_string()).filter(|serial| !serial.is_empty()),
+            label: device.label.to_string(),
+            algorithm: device.oath().map(Oath::algorithm),
+            digits: device.oath().map(Oath::digits),
+            period_seconds: None,
+            drift_steps: None,
+            next_counter: None,
+            used: None,
+            number: device.phone().map(|phone| phone.number.to_string()),
+            extension: device
+                .phone()
+                .map(|phone| phone.extension.to_string())
+                .filter(|extension| !extension.is_empty()),
+            contact: device.phone().map(|phone| phone.contact),
+            codes_left: device.codes().map(<[_]>::len),
+            questions: device
+                .questions()
+                .map(|all| all.iter().map(|question| question.text.to_string()).collect()),
+            exported: device.exported.as_ref().map(|export| rfc3339(export.at)),
+            exported_to: device.exported.as_ref().map(|export| export.by.to_string()),
+            created: rfc3339(device.created),
+        };
+        match device.oath() {
+            Some(Oath::Totp(token)) => Self {
+                period_seconds: Some(token.period_seconds),
+                drift_steps: Some(token.drift),
+                used: Some(token.last_step.is_some()),
+                ..view
+            },
+            Some(Oath::Hotp(token)) => Self {
+                next_counter: Some(token.next_counter),
+                used: Some(token.next_counter > 0),
+                ..view
+            },
+            None => view,
+        }
+    }
+}
+
+impl Admin {
+    /// Enrols a device and returns it with its key.
+    ///
+    /// # Errors
+    /// When there is no such user, or a parameter is refused.
+    pub async fn add_device(&self, name: &str, spec: DeviceSpec) -> Result<Enrolled, AdminError> {
+        let spec = spec.resolved()?;
+        let state = self.state().await?;
+        let (_, record) = self.find_visible(&state, Permission::EditUsers, name)?;
+        let (device, key) = self.new_device(&spec)?;
+        let id = device.id;
+        let issuer = state.settings().oath_issuer();
+        let uri = otpauth_uri(&issuer, record.name.as_str(), &spec, &key);
+        self.change(|state| {
+            let (user, record) = find_user(state, name)?;
+            // It is there if the request is sent again.
+            if state.device(id).is_none() {
+                self.check_new_key(state, record, (&key, spec.algorithm))?;
+            }
+            let add = Command::AddDevice { user: Some(user), device: device.clone() };
+            Ok((Seen::devices(state, user), add))
+        })
+        .await?;
+        Ok(Enrolled { device: self.device_view(id).await?, key: BASE32_NOPAD.encode(&key), uri })
+    }
+
+    /// Enrols a telephone.
+    ///
+    /// # Errors
+    /// When there is no such user, or it is no telephone number.
+    pub async fn add_phone(&self, name: &str, spec: PhoneSpec) -> Result<DeviceView, AdminError> {
+        let phone = parse_phone(&spec, None)?;
+        let (user, _) = self.find_visible(&self.state().await?, Permission::EditUsers, name)?;
+        self.add_other(user, &spec.label, |_| Ok(Kind::Phone(phone)), addition).await
+    }
+
+    /// Makes recovery codes. Codes of earlier sheets work until an administrator revokes them.
+    ///
+    /// # Errors
+    /// When there is no such user, or these are too many.
+    pub async fn add_codes(&self, name: &str, spec: CodesSpec) -> Result<Sheet, AdminError> {
+        let (user, _) = self.find_visible(&self.state().await?, Permission::EditUsers, name)?;
+        self.codes_for(user, spec, addition).await
+    }
+
+    pub(crate) async fn codes_for(
+        &self,
+        user: UserId,
+        spec: CodesSpec,
+        command: fn(UserId, NewDevice) -> Command,
+    ) -> Result<Sheet, AdminError> {
+        if !(1..=RECOVERY_CODES_MAX).contains(&spec.count) {
+            let reason = format!("a sheet has 1 to {RECOVERY_CODES_MAX} recovery codes");
+            return Err(AdminError::Invalid(reason));
+        }
+        let codes = std::iter::repeat_with(|| Ok(BASE32_NOPAD.encode(&self.draw::<10>()?)));
+        let codes: Vec<String> = codes.take(spec.count).collect::<Result<_, AdminError>>()?;
+        let digests = |id| {
+            let digests = codes
+                .iter()
+                .filter_map(|code| RecoveryCode::parse(code))
+                .map(|code| code.digest(id));
+            Ok(Kind::Codes(digests.collect()))
+        };
+        let device = self.add_other(user, "recovery codes", digests, command).await?;
+        Ok(Sheet { device, codes: codes.iter().map(|code| auth::in_groups(code)).collect() })
+    }
+
+    /// Enrols questions that only the user can answer.
+    ///
+    /// # Errors
+    /// When there is no such user, or an answer is too short.
+    pub async fn add_questions(
+        &self,
+        name: &str,
+        spec: QuestionsSpec,
+    ) -> Result<DeviceView, AdminError> {
+        let (user, _) = self.find_visible(&self.state().await?, Permission::EditUsers, name)?;
+        self.questions_for(user, spec, addition).await
+    }
+
+    pub(crate) async fn questions_for(
+        &self,
+        user: UserId,
+        spec: QuestionsSpec,
+        command: fn(UserId, NewDevice) -> Command,
+    ) -> Result<DeviceView, AdminError> {
+        let state = self.state().await?;
+        let asked = state.settings().questions_asked();
+        if (spec.questions.len() as u64) < asked {
+            let reason = format!("give more questions: a login asks {asked} (questions.asked)");
+            return Err(AdminError::Invalid(reason));
+        }
+        let answers: Vec<_> =
+            spec.questions.iter().map(|one| Zeroizing::new(normal(&one.answer))).collect();
+        if answers.iter().any(|answer| answer.chars().count() < ANSWER_LETTERS_MIN) {
+            let reason = format!("an answer has {ANSWER_LETTERS_MIN} letters and digits at least");
+            return Err(AdminError::Invalid(reason));
+        }
+        let hashing =
+            move || answers.iter().map(|answer| auth::hash_password(answer.as_bytes())).collect();
+        let hashes: Result<Vec<_>, _> = watchword_cluster::off_thread(hashing)
+            .await
+            .map_err(|_| AdminError::UnexpectedResult)?;
+        let hashes = hashes?;
+        let questions = |id| {
+            let sealed = spec.questions.iter().zip(&hashes).map(|(one, hash)| {
+                let answer = self.keys.seal(Owner::DeviceKey(id), hash.as_bytes())?;
+                Ok(Question { text: one.text.trim().into(), answer })
+            });
+            Ok(Kind::Questions(sealed.collect::<Result<_, KeyError>>()?))
+        };
+        self.add_other(user, "questions", questions, command).await
+    }
+
+    /// Enrols something that shares no key.
+    async fn add_other(
+        &self,
+        user: UserId,
+        label: &str,
+        kind: impl FnOnce(DeviceId) -> Result<Kind, AdminError>,
+        command: fn(UserId, NewDevice) -> Command,
+    ) -> Result<DeviceView, AdminError> {
+        let id = DeviceId(self.draw()?);
+        let (serial, label) = ("".into(), label.trim().into());
+        let device = NewDevice { id, serial, label, kind: kind(id)? };
+        self.propose(command(user, device)).await?;
+        self.device_view(id).await
+    }
+
+    /// Refuses a key that a device of the user has already: each passcode would work twice.
+    pub(crate) fn check_new_key(
+        &self,
+        state: &State,
+        user: &User,
+        key: (&[u8], Algorithm),
+    ) -> Result<(), AdminError> {
+        if self.has_key(state, user, key)? { Err(same_key()) } else { Ok(()) }
+    }
+
+    /// Whether the user has a token with the key in `spec`. True if `spec` has no key.
+    pub(crate) fn holds(
+        &self,
+        state: &State,
+        user: &User,
+        spec: DeviceSpec,
+    ) -> Result<bool, AdminError> {
+        let spec = spec.resolved()?;
+        let key = spec.key.as_deref().map(parse_key).transpose()?;
+        key.map_or(Ok(true), |key| self.has_key(state, user, (&key, spec.algorithm)))
+    }
+
+    fn has_key(
+        &self,
+        state: &State,
+        user: &User,
+        (key, algorithm): (&[u8], Algorithm),
+    ) -> Result<bool, AdminError> {
+        for (id, device) in state.devices_of(user) {
+            let Some((held, oath)) = device.key().zip(device.oath()) else { continue };
+            let held = self.keys.open(Owner::DeviceKey(id), held)?;
+            if is_same_key((&held, oath.algorithm()), (key, algorithm)) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Returns the command's data for `spec`, and the key before it was sealed.
+    pub(crate) fn new_device(
+        &self,
+        spec: &DeviceSpec,
+    ) -> Result<(NewDevice, Zeroizing<Vec<u8>>), AdminError> {
+        let id = DeviceId(self.draw()?);
+        let key = match &spec.key {
+            Some(text) => parse_key(text)?,
+            // As long as the hash, which RFC 4226 section 4 and RFC 6238 section 3 advise.
+            None => Zeroizing::new(match spec.algorithm {
+                Algorithm::Sha1 => self.draw::<20>()?.to_vec(),
+                Algorithm::Sha256 => self.draw::<32>()?.to_vec(),
+                Algorithm::Sha512 => self.draw::<64>()?.to_vec(),
+            }),
+        };
+        if !(DIGITS_MIN..=DIGITS_MAX).contains(&spec.digits) {
+            return Err(AdminError::Invalid("a passcode has 6, 7 or 8 digits".to_owned()));
+        }
+        if spec.kind == DeviceKind::Totp && !matches!(spec.period_seconds, 30 | 60) {
+            return Err(AdminError::Invalid("a time step has 30 or 60 seconds".to_owned()));
+        }
+        let sealed = self.keys.seal(Owner::DeviceKey(id), &key)?;
+        let &DeviceSpec { algorithm, digits, period_seconds, counter, .. } = spec;
+        let kind = match spec.kind {
+            DeviceKind::Totp => {
+                let now = totp::step(clock::now(), period_seconds);
+                // A step in the future cannot be a time step: the other program has counted
+                // something else.
+                let last_step = spec.last_step.filter(|last| (1..=now).contains(last));
+                let drift = spec.drift_steps;
+                let totp = Totp { algorithm, digits, period_seconds, drift, last_step };
+                Kind::Oath { key: sealed, oath: Oath::Totp(totp) }
+            }
+            DeviceKind::Hotp => Kind::hotp(sealed, algorithm, digits, counter),
+        };
+        let (serial, label) = (spec.serial.trim().into(), spec.label.trim().into());
+        Ok((NewDevice { id, serial, label, kind }, key))
+    }
+
+    /// A device by its id or serial number. For a role for some groups, those of other users are not there.
+    pub(crate) fn find_visible_device(
+        &self,
+        state: &State,
+        name: &str,
+    ) -> Result<DeviceId, AdminError> {
+        let id = find_device(state, name)?;
+        let owner = state.device(id).and_then(|device| state.user(device.user?));
+        match owner.zip(state.reach(&self.by.actor, Permission::HelpUsers).ok()) {
+            Some((owner, reach)) if !reach.covers(Some(owner)) => Err(unknown(name)),
+            Some(_) | None => Ok(id),
+        }
+    }
+
+    /// Removes a device.
+    ///
+    /// # Errors
+    /// When there is no such device.
+    pub async fn revoke_device(&self, name: &str) -> Result<(), AdminError> {
+        let device = self.find_visible_device(&self.state().await?, name)?;
+        self.propose(Command::RevokeDevice { device }).await
+    }
+
+    /// Moves a device to where two consecutive passcodes show it to be. Both are used up.
+    ///
+    /// # Errors
+    /// When there is no such device, or the passcodes are not two in a row within the window.
+    pub async fn resync_device(
+        &self,
+        name: &str,
+        spec: ResyncSpec,
+    ) -> Result<DeviceView, AdminError> {
+        let state = self.state().await?;
+        let device = self.find_visible_device(&state, name)?;
+        let record = state.device(device).ok_or_else(|| unknown(name))?;
+        // Before the answer shows whether the passcodes are right.
+        state.check_permission(&self.by.actor, Permission::HelpUsers, record.user)?;
+        let passcode = |text: &str| {
+            let reason = || AdminError::Invalid("a passcode has 6 to 8 digits".to_owned());
+            Passcode::parse(text).ok_or_else(reason)
+        };
+        let (first, second) = (passcode(&spec.first)?, passcode(&spec.second)?);
+        let Kind::Oath { key, oath } = &record.kind else {
+            return Err(AdminError::Invalid("only a token can be brought in step".to_owned()));
+        };
+        let generator = auth::generator(&self.keys, device, key, oath)?;
+        let settings = state.settings();
+        let found = match oath {
+            Oath::Hotp(token) => {
+                let window = settings.hotp_resync_counters();
+                hotp::resynchronise(&generator, &first, &second, token.next_counter, window)
+            }
+            Oath::Totp(token) => {
+                let window = u32::try_from(settings.totp_resync_steps()).unwrap_or(u32::MAX);
+                let current = totp::step(clock::now(), token.period_seconds);
+                let steps = totp::window(current, 0, window);
+                let after = token.last_step.map_or(0, |last| last.saturating_add(1));
+                let steps = *steps.start().max(&after)..=*steps.end();
+                totp::resynchronise(&generator, &first, &second, steps)
+            }
+        };
+        let first = found.ok_or_else(|| {
+            let reason = "these are not two new passcodes of this device in a row";
+            AdminError::Invalid(reason.to_owned())
+        })?;
+        self.propose(Command::ResyncDevice { device, first }).await?;
+        let state = self.state().await?;
+        let record = state.device(device).ok_or_else(|| unknown(name))?;
+        Ok(DeviceView::new(device, record))
+    }
+}
+
+/// A telephone to enrol along with its user.
+pub(crate) fn new_phone(spec: &PhoneSpec) -> Result<NewDevice, AdminError> {
+    let kind = Kind::Phone(parse_phone(spec, None)?);
+    let label = spec.label.trim().into();
+    Ok(NewDevice { id: DeviceId(random::bytes()?), serial: "".into(), label, kind })
+}
+
+/// A device by its id or serial number.
+pub(crate) fn find_device(state: &State, name: &str) -> Result<DeviceId, AdminError> {
+    let id = parse_id(name);
+    if id.as_ref().is_ok_and(|id| state.device(*id).is_some()) {
+        return id;
+    }
+    state.device_by_serial(name).map_or(id, |(id, _)| Ok(id))
+}
+
+pub(crate) fn parse_id(id: &str) -> Result<DeviceId, AdminError> {
+    id.parse().map_err(|_| unknown(id))
+}
+
+/// With two devices of one key, each passcode would work twice.
+pub(crate) fn same_key() -> AdminError {
+    AdminError::Invalid("the user has a device with this key".to_owned())
+}
+
+fn unknown(id: &str) -> AdminError {
+    AdminError::NotFound { what: "device", name: id.to_owned() }
+}
+
+/// One more device.
+fn addition(user: UserId, device: NewDevice) -> Command {
+    Command::AddDevice { user: Some(user), device }
+}

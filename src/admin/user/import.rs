@@ -1,0 +1,192 @@
+//! Users from a table.
+//!
+//! The administrator's program reads the file (`table/`), and sends the rows to the node in
+//! batches. Adding a row that exists already changes nothing. So after an interrupted import, the
+//! administrator runs it again.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_core::access::permission::Permission;
+use watchword_core::command::Entry;
+use watchword_core::user::name_index::FullName;
+use watchword_core::{Applied, Command, Refusal, State};
+
+use crate::user::device::new_phone;
+use crate::{Admin, AdminError, ImportRow};
+use watchword_base::clock;
+
+/// Rows that one request may carry.
+pub const BATCH_ROWS_MAX: usize = 1_000;
+
+/// The result for one row.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum RowOutcome {
+    /// The user was added.
+    Added,
+    /// There is a user of this name; nothing was changed.
+    Exists,
+    /// The row was refused; nothing was changed.
+    Refused(String),
+}
+
+/// Refuses a request that carries too many rows.
+pub(crate) fn check_batch<T>(rows: &[T]) -> Result<(), AdminError> {
+    match rows.len() <= BATCH_ROWS_MAX {
+        true => Ok(()),
+        false => Err(AdminError::Invalid(format!("at most {BATCH_ROWS_MAX} rows at once"))),
+    }
+}
+
+impl Admin {
+    /// Adds the users of `rows`, in order, each on its own. With `dry_run`, only finds out what the
+    /// result would be. Answers in order.
+    ///
+    /// # Errors
+    /// When they could not be proposed, or nobody knows whether they were: run the import again.
+    pub async fn import_users(
+        &self,
+        rows: Vec<ImportRow>,
+        dry_run: bool,
+    ) -> Result<Vec<RowOutcome>, AdminError> {
+        check_batch(&rows)?;
+        let state = self.state().await?;
+        // A role for some groups adds nobody, and must not learn from the rows who exists.
+        state.check_permission(&self.by.actor, Permission::EditUsers, None)?;
+        let bare = |name: &str| FullName::canonical(name).map(|name| name.bare().clone());
+        let names: Vec<_> = rows.iter().map(|row| bare(&row.user.username)).collect();
+        let mut prepared = Vec::with_capacity(rows.len());
+        // The key that the first row of each user holds.
+        let mut keys: Vec<(FullName, Option<String>)> = Vec::new();
+        for row in rows {
+            let key = row.device.as_ref().and_then(|device| device.key.clone());
+            let mut is_shared = false;
+            let is_other = FullName::canonical(&row.user.username).is_ok_and(|name| {
+                is_shared = keys.iter().any(|(other, _)| other.bare() == name.bare());
+                let first = keys.iter().find(|(other, _)| other.may_be(&name));
+                let is_other = first.is_some_and(|(_, first)| key.is_some() && *first != key);
+                if first.is_none() {
+                    keys.push((name, key));
+                }
+                is_other
+            });
+            // The log would only answer that the user exists, and the second key would be lost.
+            prepared.push(match is_other {
+                true => Err(without_token(&row.user.username)),
+                false => self.prepare(&state, row, is_shared).await,
+            });
+        }
+        // The refusal may also be about an alias that is somebody else's.
+        let is_there = |row: usize, refusal: &Refusal| {
+            let taken = match refusal {
+                Refusal::UserExists(name) => &**name,
+                Refusal::NameShared { name, .. } => name.as_str(),
+                _ => return false,
+            };
+            names.get(row) == Some(&bare(taken))
+        };
+        self.propose_rows(prepared, is_there, dry_run.then_some(state)).await
+    }
+
+    /// Proposes the commands that were made of rows, and answers in order. `is_there` recognises
+    /// the refusal of a row, by its place, that was imported before. A bad row does not stop the others; any other
+    /// error is returned before anything is proposed. With a state to `try_on`, the commands are
+    /// applied to that state, and nothing is proposed.
+    pub(crate) async fn propose_rows(
+        &self,
+        prepared: impl IntoIterator<Item = Result<Command, AdminError>>,
+        is_there: impl Fn(usize, &Refusal) -> bool,
+        try_on: Option<State>,
+    ) -> Result<Vec<RowOutcome>, AdminError> {
+        let refused = |row: usize, refusal: &Refusal| match is_there(row, refusal) {
+            true => RowOutcome::Exists,
+            false => RowOutcome::Refused(refusal.to_string()),
+        };
+        let (mut outcomes, mut commands) = (Vec::new(), Vec::new());
+        for (row, command) in prepared.into_iter().enumerate() {
+            outcomes.push(match command {
+                Ok(command) => {
+                    commands.push(command);
+                    None
+                }
+                Err(AdminError::Refused(refusal)) => Some(refused(row, &refusal)),
+                Err(
+                    error @ (AdminError::Invalid(_)
+                    | AdminError::Name(_)
+                    | AdminError::Hash(_)
+                    | AdminError::NotFound { .. }),
+                ) => Some(RowOutcome::Refused(error.to_string())),
+                Err(error) => return Err(error),
+            });
+        }
+        let applied = match try_on {
+            None => {
+                let signed = (0..).zip(commands);
+                let signed = signed.map(|(ahead, one)| self.by.sign(&self.cluster, one, ahead));
+                let signed = signed.collect::<Result<Vec<_>, _>>()?;
+                let count = signed.len() as u64;
+                let applied = self.cluster.propose_many(signed).await?;
+                self.by.count(count);
+                applied
+            }
+            Some(mut state) => {
+                commands.iter().try_for_each(|command| self.check(&state, command))?;
+                let time = clock::now();
+                let entries = commands.into_iter().map(|command| Entry { time, command });
+                entries.map(|entry| state.apply(u64::MAX, &entry)).collect()
+            }
+        };
+        let mut applied = applied.into_iter();
+        let outcomes = outcomes.into_iter().enumerate().map(|(row, outcome)| match outcome {
+            Some(outcome) => Ok(outcome),
+            None => match applied.next() {
+                Some(Applied::Done) => Ok(RowOutcome::Added),
+                Some(Applied::Refused(refusal)) => Ok(refused(row, &refusal)),
+                _ => Err(AdminError::UnexpectedResult),
+            },
+        });
+        outcomes.collect()
+    }
+
+    async fn prepare(
+        &self,
+        state: &State,
+        row: ImportRow,
+        is_shared: bool,
+    ) -> Result<Command, AdminError> {
+        let name = FullName::canonical(&row.user.username)?;
+        // Look the user up first, so that running an import again does not hash every password
+        // again.
+        if let Some(user) = state.namesake(&name).and_then(|id| state.user(id)) {
+            let is_held = |spec| self.holds(state, user, spec);
+            return match row.device.map(is_held).transpose()? {
+                Some(false) => Err(without_token(user.name.as_str())),
+                _ => Err(Refusal::UserExists(name.bare().as_str().into()).into()),
+            };
+        }
+        let device = row.device.map(|spec| self.new_device(&spec.resolved()?)).transpose()?;
+        let phone = row.phone.map(|spec| new_phone(&spec)).transpose()?;
+        let devices = device.map(|(device, _key)| device).into_iter().chain(phone).collect();
+        Ok(self.addition(state, row.user, devices, is_shared).await?.1)
+    }
+}
+
+/// The user exists, so the row is skipped; but then its key must not be lost silently.
+fn without_token(name: &str) -> AdminError {
+    AdminError::Invalid(format!(
+        "user {name:?} is there already, and has no token with this key; add it with `watchword device import`"
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::RowOutcome;
+
+    #[test]
+    fn programs_of_the_first_release_can_read_the_answer() {
+        let outcomes =
+            [RowOutcome::Added, RowOutcome::Exists, RowOutcome::Refused("why".to_owned())];
+        let text = serde_json::to_string(&outcomes).expect("JSON");
+        assert_eq!(text, r#"["added","exists",{"refused":"why"}]"#);
+    }
+}

@@ -1,0 +1,204 @@
+//! Compares the rows of an import with the users who are there already.
+//!
+//! An import adds users and changes none. If somebody has corrected the file, the administrator must
+//! hear which corrections have no effect: a group that was taken away there still counts here.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_core::State;
+use watchword_core::access::permission::Permission;
+use watchword_core::user::device::Kind;
+use watchword_core::user::name_index::FullName;
+use watchword_core::user::{User, UserEntry};
+
+use crate::user::import::{BATCH_ROWS_MAX, check_batch};
+use crate::user::phone_number::parse_phone;
+use crate::{Admin, AdminError, ImportRow};
+use watchword_keys::Owner;
+
+/// Rows of a table whose users are there already.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Comparison {
+    /// Our names of the columns that the table has. The rows say nothing about others.
+    pub columns: Vec<String>,
+    /// The rows.
+    #[schemars(length(max = BATCH_ROWS_MAX))]
+    pub rows: Vec<ImportRow>,
+}
+
+impl Admin {
+    /// Returns for each row, in order, how its user differs from it, in words. A row without a user
+    /// has no differences.
+    ///
+    /// Passwords in the clear are compared with nothing: that takes as long as a login for each row.
+    /// So only a missing password is a difference.
+    ///
+    /// # Errors
+    /// When no fresh state can be read.
+    pub async fn compare_users(
+        &self,
+        comparison: Comparison,
+    ) -> Result<Vec<Vec<String>>, AdminError> {
+        let Comparison { columns, rows } = comparison;
+        check_batch(&rows)?;
+        let state = self.see(Permission::EditUsers).await?;
+        let compare = |row: &ImportRow| -> Result<_, AdminError> {
+            let name = FullName::canonical(&row.user.username)?;
+            let id = state.namesake(&name);
+            let Some((id, user)) = id.and_then(|id| Some((id, state.user(id)?))) else {
+                return Ok(Vec::new());
+            };
+            if !self.sees(&state, Permission::EditUsers, Some(id)) {
+                return Ok(Vec::new());
+            }
+            let mut found = differences(&state, (id, user), row, &columns);
+            if let (Some(hash), Some(password)) = (&row.user.password_hash, &user.password) {
+                let held = self.keys.open(Owner::UserPassword(id), &password.hash)?;
+                let is_same = held.as_slice() == hash.as_bytes();
+                found.extend((!is_same).then(|| "another password hash".to_owned()));
+            }
+            Ok(found)
+        };
+        rows.iter().map(compare).collect()
+    }
+}
+
+/// How `user` differs from `row`, apart from the content of passwords.
+fn differences(
+    state: &State,
+    (id, user): UserEntry<'_>,
+    row: &ImportRow,
+    columns: &[String],
+) -> Vec<String> {
+    let spec = &row.user;
+    let profile = &user.profile;
+    let has = |names: &[&str]| columns.iter().any(|column| names.contains(&&**column));
+    let mut found = Vec::new();
+    let mut text = |what: &str, names: &[&str], here: &str, there: &str| {
+        if has(names) && here != there.trim() {
+            found.push(format!("{what} {here:?}, not {:?}", there.trim()));
+        }
+    };
+    text(
+        "full name",
+        &["full_name", "first_name", "last_name"],
+        &profile.full_name,
+        &spec.full_name,
+    );
+    text("mail address", &["mail"], &profile.mail, &spec.mail);
+    let mut groups: Vec<&str> = spec.groups.iter().map(|group| group.trim()).collect();
+    groups.sort_unstable();
+    groups.dedup();
+    text("groups", &["groups"], &profile.groups.join(";"), &groups.join(";"));
+    if let Some(language) = &spec.language {
+        let here = profile.language.map_or_else(String::new, |language| language.to_string());
+        text("language", &["language"], &here, language);
+    }
+    match (user.enabled, spec.disabled) {
+        (true, true) => found.push("enabled, not disabled".to_owned()),
+        (false, false) if has(&["disabled"]) => found.push("disabled, not enabled".to_owned()),
+        _ => {}
+    }
+    let is_called = |name: &String| state.find_user(name).is_ok_and(|found| found == Some(id));
+    let others = spec.aliases.iter().filter(|name| !is_called(name));
+    found.extend(others.map(|name| format!("no further name {name:?}")));
+    found.extend(lacks_phone(state, user, row).map(|number| format!("no telephone {number}")));
+    let has_secret = spec.password.is_some() || spec.password_hash.is_some();
+    if has_secret && user.password.is_none() {
+        found.push("no password".to_owned());
+    }
+    let has_nt_hash = user.password.as_ref().is_some_and(|password| password.nt_hash.is_some());
+    if (spec.mschap || spec.nt_hash.is_some()) && !has_nt_hash {
+        found.push("no password for MS-CHAPv2".to_owned());
+    }
+    found
+}
+
+/// The number of a telephone that the row enrols and the user does not have.
+fn lacks_phone(state: &State, user: &User, row: &ImportRow) -> Option<String> {
+    let phone = parse_phone(row.phone.as_ref()?, None).ok()?;
+    let is_it = |kind: &Kind| matches!(kind, Kind::Phone(held) if held.number == phone.number);
+    let has_it = state.devices_of(user).any(|(_, device)| is_it(&device.kind));
+    (!has_it).then(|| phone.number.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use watchword_core::command::{Entry, NewUser};
+    use watchword_core::id::UserId;
+    use watchword_core::time::Timestamp;
+    use watchword_core::user::Profile;
+    use watchword_core::user::name::UserName;
+    use watchword_core::{Applied, Command};
+
+    use super::*;
+    use crate::user::device::new_phone;
+    use crate::{Reading, read_rows};
+
+    fn rows(text: &str) -> (Vec<String>, Vec<ImportRow>) {
+        let rows = read_rows(text.as_bytes(), &Reading::default()).expect("a heading");
+        (rows.columns(), rows.map(|(_, row)| row.expect("a row")).collect())
+    }
+
+    /// A state with the users of a table.
+    fn imported(text: &str) -> State {
+        let mut state = State::default();
+        for (number, row) in (1..).zip(rows(text).1) {
+            let groups = row.user.groups.iter().map(|group| group.as_str().into()).collect();
+            let full_name = row.user.full_name.as_str().into();
+            let profile = Profile { full_name, groups, ..Profile::default() };
+            let user = NewUser {
+                id: UserId([number; 16]),
+                name: UserName::canonical(&row.user.username).expect("a name"),
+                profile,
+                password: None,
+                enabled: !row.user.disabled,
+                devices: row.phone.iter().map(|phone| new_phone(phone).expect("valid")).collect(),
+            };
+            let command = Command::AddUser(Box::new(user));
+            let entry = Entry { time: Timestamp(0), command };
+            assert!(matches!(state.apply(number.into(), &entry), Applied::Done));
+        }
+        state
+    }
+
+    fn compared(before: &str, after: &str) -> Vec<Vec<String>> {
+        let (state, (columns, rows)) = (imported(before), rows(after));
+        let compare = |row: &ImportRow| {
+            let user = state.named(&row.user.username).expect("the user is there");
+            differences(&state, user, row, &columns)
+        };
+        rows.iter().map(compare).collect()
+    }
+
+    const STAFF: &str = "username,full_name,groups,phone,disabled\n\
+                         akoch,Anna Koch,vpn;staff,+49 171 2345678,no\nbwolf,Bert Wolf,vpn,,yes\n";
+
+    #[test]
+    fn the_same_rows_again_differ_in_nothing() {
+        assert_eq!(compared(STAFF, STAFF), [[""; 0], [""; 0]]);
+        let other_columns = "username;Office\nakoch;\nbwolf;\n";
+        assert_eq!(compared(STAFF, other_columns), [[""; 0], [""; 0]], "they say nothing");
+        let reordered = "groups,username\nstaff;vpn;vpn,AKOCH\n";
+        assert_eq!(compared(STAFF, reordered), [[""; 0]]);
+    }
+
+    #[test]
+    fn corrections_are_told_one_by_one() {
+        let corrected = "username,full_name,groups,phone,disabled,password\n\
+                         akoch,Anna Wolf,vpn,+49 171 2345679,yes,correct horse\n\
+                         bwolf,Bert Wolf,,,no,\n";
+        let expected = [
+            &[
+                "full name \"Anna Koch\", not \"Anna Wolf\"",
+                "groups \"staff;vpn\", not \"vpn\"",
+                "enabled, not disabled",
+                "no telephone +491712345679",
+                "no password",
+            ][..],
+            &["groups \"vpn\", not \"\"", "disabled, not enabled"],
+        ];
+        assert_eq!(compared(STAFF, corrected), expected);
+    }
+}

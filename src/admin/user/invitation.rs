@@ -1,0 +1,199 @@
+//! Invitations: codes by which users enrol apps, printed or sent by mail.
+
+use std::time::Duration;
+
+use chrono::{DateTime, Datelike, Local, Offset, TimeZone};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_core::access::permission::Permission;
+use watchword_core::language::Language;
+use watchword_core::limits::ACTIVATION_MS;
+use watchword_core::provider::Medium;
+use watchword_core::state::State;
+use watchword_core::time::Timestamp;
+use watchword_core::user::User;
+use watchword_core::{Command, Refusal};
+
+use crate::{Admin, AdminError, UserView, rfc3339};
+use watchword_auth as auth;
+use watchword_base::clock;
+use watchword_base::error_chain::chain;
+use watchword_delivery::Message;
+
+/// How long an administrator waits for an invitation to be sent.
+const MAIL_TIMEOUT: Duration = Duration::from_secs(10);
+/// The months in German; chrono knows them in English.
+const MONTHS: [&str; 12] = [
+    "Januar",
+    "Februar",
+    "März",
+    "April",
+    "Mai",
+    "Juni",
+    "Juli",
+    "August",
+    "September",
+    "Oktober",
+    "November",
+    "Dezember",
+];
+
+/// How long an activation code is valid, and how the user gets it.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct InvitationSpec {
+    /// Seconds.
+    #[serde(default = "InvitationSpec::seconds")]
+    #[schemars(range(min = *ACTIVATION_MS.start() / 1000, max = *ACTIVATION_MS.end() / 1000))]
+    pub seconds: u64,
+    /// Whether the link goes to the user's mail address, too.
+    #[serde(default)]
+    pub mail: bool,
+    /// The id of the user's old phone. It is switched off when the new one is there.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replaces: Option<String>,
+}
+
+impl InvitationSpec {
+    fn seconds() -> u64 {
+        600
+    }
+}
+
+/// A code by which a user enrols an app: shown once.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+pub struct Invitation {
+    /// The code.
+    pub code: String,
+    /// When it expires. It can be used once.
+    pub expires: String,
+    /// The link that opens the app on a phone and fills in the code. Absent if the settings do not
+    /// say where phones reach the nodes.
+    pub url: Option<String>,
+    /// Why the mail was not sent, if the administrator asked for one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unsent: Option<String>,
+}
+
+impl Admin {
+    /// Makes a code with which the user can enrol an app. It replaces an earlier code. It is valid
+    /// even if no mail server accepts the mail with the link.
+    ///
+    /// # Errors
+    /// When there is no such user, the code would be valid for too short or too long a time, or a
+    /// mail is wanted but the user's address or the link is missing.
+    pub async fn invite_app(
+        &self,
+        name: &str,
+        spec: InvitationSpec,
+    ) -> Result<Invitation, AdminError> {
+        let state = self.state().await?;
+        let (user, record) = self.find_visible(&state, Permission::HelpUsers, name)?;
+        let missing = match spec.mail {
+            true if record.profile.mail.is_empty() => Some("the user has no mail address"),
+            true if state.settings().app_url().is_empty() => {
+                Some("setting app.url does not say where phones reach the nodes")
+            }
+            _ => None,
+        };
+        if let Some(missing) = missing {
+            return Err(AdminError::Invalid(format!("no invitation can be written: {missing}")));
+        }
+        let (code, digest) = auth::new_activation(&self.keys, &self.draw()?)?;
+        let for_ms = spec.seconds.saturating_mul(1000);
+        if !ACTIVATION_MS.contains(&for_ms) {
+            return Err(Refusal::ActivationTooLong.into());
+        }
+        let url = activation_url(&state, &code);
+        let expires = clock::now().plus_ms(for_ms);
+        let by = self.shown_as(&state);
+        let old = spec.replaces.as_deref().map(crate::user::device::parse_id).transpose()?;
+        let invitation = match old {
+            Some(old) => Command::InviteInstead { digest, user, by, for_ms, old },
+            None => Command::InviteApp { digest, user, by, for_ms },
+        };
+        self.propose(invitation).await?;
+        let unsent = match url.as_ref().filter(|_| spec.mail) {
+            Some(url) => self.mail_link(&state, record, url, expires).await.err(),
+            None => None,
+        };
+        Ok(Invitation { code, expires: rfc3339(expires), url, unsent })
+    }
+
+    /// Ends the user's invitation, if there is one: its code and its link no longer work.
+    ///
+    /// # Errors
+    /// When there is no such user, or the cluster still behaves as the first release.
+    pub async fn withdraw_invitation(&self, name: &str) -> Result<UserView, AdminError> {
+        let state = self.state().await?;
+        let (user, _) = self.find_visible(&state, Permission::HelpUsers, name)?;
+        let command = Command::WithdrawInvitation { user };
+        self.check(&state, &command)?;
+        if state.activations().invites(user, state.time()) {
+            self.propose(command).await?;
+        }
+        self.user_by_id(user).await
+    }
+
+    /// Mails the link of an invitation to its user. The error says why no mail server accepted it.
+    async fn mail_link(
+        &self,
+        state: &State,
+        user: &User,
+        url: &str,
+        expires: Timestamp,
+    ) -> Result<(), String> {
+        let settings = state.settings();
+        let language = settings.language_of(user);
+        let text = settings.app_invitation_message(language).replace("{url}", url);
+        let text = text.replace("{until}", &in_words(expires, &Local, language));
+        let (to, subject) = (user.profile.mail.clone(), settings.oath_issuer().to_string());
+        let mail = Message::Mail { to, subject, text };
+        let carriers = state.carriers(Medium::Mail);
+        let sent = self.reach.deliveries.send(&carriers, &mail, MAIL_TIMEOUT).await;
+        sent.map(drop).map_err(|error| chain(&error))
+    }
+}
+
+/// A moment in words, in the time zone `zone`.
+fn in_words(time: Timestamp, zone: &impl TimeZone, language: Language) -> String {
+    let time = i64::try_from(time.0).ok().and_then(DateTime::from_timestamp_millis);
+    let time = time.unwrap_or_default().with_timezone(zone).fixed_offset();
+    let date = match language {
+        Language::ENGLISH => time.format("%-d %B %Y").to_string(),
+        Language::GERMAN => {
+            let month = MONTHS.get(time.month0() as usize).copied().unwrap_or_default();
+            format!("{}. {month} {}", time.day(), time.year())
+        }
+        _ => time.format("%Y-%m-%d").to_string(),
+    };
+    // Many hosts use UTC, but few people do.
+    let zone = if time.offset().fix().local_minus_utc() == 0 { " UTC" } else { "" };
+    format!("{date}, {}{zone}", time.format("%H:%M"))
+}
+
+/// The link that opens the app with a code. `None`: the settings do not say where the nodes are.
+pub(crate) fn activation_url(state: &State, code: &str) -> Option<String> {
+    let url = state.settings().app_url();
+    // A browser never sends the part after the number sign to a server.
+    let link = format!("{}{}#{code}", url.trim_end_matches('/'), auth::APP_PAGE);
+    (!url.is_empty()).then_some(link)
+}
+
+#[cfg(test)]
+mod tests {
+    use chrono::{FixedOffset, Utc};
+
+    use super::*;
+
+    #[test]
+    fn the_end_of_an_invitation_is_said_as_its_user_would_say_it() {
+        let time = Timestamp(1_797_899_795_000);
+        let berlin = FixedOffset::east_opt(3_600).expect("an offset");
+        let french = "fr".parse().expect("a language");
+        assert_eq!(in_words(time, &berlin, Language::ENGLISH), "22 December 2026, 01:36");
+        assert_eq!(in_words(time, &berlin, Language::GERMAN), "22. Dezember 2026, 01:36");
+        assert_eq!(in_words(time, &berlin, french), "2026-12-22, 01:36");
+        assert_eq!(in_words(time, &Utc, Language::ENGLISH), "22 December 2026, 00:36 UTC");
+    }
+}

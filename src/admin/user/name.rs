@@ -1,0 +1,93 @@
+//! The names of people: how a typed name becomes one, and further names.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_core::access::permission::Permission;
+use watchword_core::access::role::Reach;
+use watchword_core::id::UserId;
+use watchword_core::user::name::UserName;
+use watchword_core::user::name_index::FullName;
+use watchword_core::{Command, State};
+
+use crate::{Admin, AdminError, UserView};
+
+/// A change of a user's further names.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct NamesEdit {
+    /// Names to add.
+    #[schemars(transform = crate::json_schema::user_names)]
+    pub add: Vec<String>,
+    /// Names to take away.
+    #[schemars(transform = crate::json_schema::user_names)]
+    pub remove: Vec<String>,
+}
+
+/// The names of a new user.
+pub(crate) struct NewNames {
+    /// The name by which others see the user.
+    pub(crate) shown: UserName,
+    /// Further names, with their domains.
+    pub(crate) others: Vec<FullName>,
+}
+
+impl Admin {
+    /// Gives a user further names, or takes them away.
+    ///
+    /// # Errors
+    /// When there is no such user, or somebody else has one of the names.
+    pub async fn edit_names(&self, name: &str, edit: NamesEdit) -> Result<UserView, AdminError> {
+        let state = self.state().await?;
+        let (user, _) = self.find_visible(&state, Permission::EditUsers, name)?;
+        let names = |typed: &[String]| {
+            typed.iter().map(|name| FullName::canonical(name)).collect::<Result<Vec<_>, _>>()
+        };
+        let (add, remove) = (names(&edit.add)?, names(&edit.remove)?);
+        self.propose(Command::ChangeNames { user, add, remove }).await?;
+        self.user_by_id(user).await
+    }
+}
+
+/// The names of a new user who is called `typed` and has these `aliases`. `is_shared`: somebody else
+/// who is added along with this one has the name, too.
+pub(crate) fn new_names(
+    state: &State,
+    typed: &str,
+    aliases: &[String],
+    is_shared: bool,
+) -> Result<NewNames, AdminError> {
+    let name = FullName::canonical(typed)?;
+    let others = aliases.iter().map(|alias| FullName::canonical(alias));
+    let mut others = others.collect::<Result<Vec<_>, _>>()?;
+    // The first release knows names without domains only.
+    if !state.is_exact() || !name.has_domain() {
+        return Ok(NewNames { shown: name.bare().clone(), others });
+    }
+    let shown = match state.find_user(name.bare().as_str()) {
+        Ok(None) if !is_shared => name.bare().clone(),
+        Ok(_) | Err(_) => name.to_user_name(),
+    };
+    others.insert(0, name);
+    Ok(NewNames { shown, others })
+}
+
+/// The name by which others will see the user `id`, who is to be called `typed`.
+pub(crate) fn shown_name(state: &State, id: UserId, typed: &str) -> Result<UserName, AdminError> {
+    let name = FullName::canonical(typed)?;
+    let is_free =
+        state.find_user(name.bare().as_str()).is_ok_and(|one| one.is_none_or(|one| one == id));
+    Ok(if is_free || !name.has_domain() { name.bare().clone() } else { name.to_user_name() })
+}
+
+/// The user name after which a page of users begins: `name` is the last of the page before.
+pub(crate) fn first_after(
+    state: &State,
+    reach: &Reach,
+    name: &str,
+) -> Result<UserName, AdminError> {
+    Ok(match state.named(name).filter(|(_, user)| reach.covers(Some(user))) {
+        Some((_, user)) => user.name.clone(),
+        // The user was deleted meanwhile, or the caller must not learn whose name this is.
+        None => FullName::canonical(name)?.to_user_name(),
+    })
+}

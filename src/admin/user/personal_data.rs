@@ -1,0 +1,183 @@
+//! What the nodes know of one person: to hand it out, and to erase it.
+
+use std::ops::ControlFlow;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_cluster::Order;
+use watchword_core::Command;
+use watchword_core::access::permission::Permission;
+use watchword_core::history::record::Record;
+use watchword_core::id::UserId;
+use watchword_core::state::State;
+use watchword_core::user::name_index::FullName;
+
+use crate::{
+    Admin, AdminError, AttemptQuery, AttemptView, AuditQuery, AuditView, SessionView, UserView,
+    rfc3339,
+};
+
+/// Records that are read at once.
+const PAGE: usize = 1_000;
+
+/// All that the nodes know of one person.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct PersonalData {
+    /// Names the person in requests, also when a namesake is there now.
+    pub id: String,
+    /// The user, if there still is one.
+    pub user: Option<UserView>,
+    /// Where the person is signed in.
+    pub sessions: Vec<SessionView>,
+    /// Logins, oldest first.
+    pub logins: Vec<AttemptView>,
+    /// Events that the person has confirmed or declined, oldest first.
+    pub confirmations: Vec<AttemptView>,
+    /// What was changed about the person, oldest first.
+    pub changes: Vec<AuditView>,
+    /// Former users who were called the same. Ask for each by the id.
+    pub namesakes: Vec<FormerUser>,
+}
+
+/// Somebody who was deleted.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct FormerUser {
+    /// Names the person in requests.
+    pub id: String,
+    /// The name at the end.
+    pub username: String,
+    /// When the user was deleted.
+    pub deleted: String,
+}
+
+impl Admin {
+    /// All that the nodes know of a present or former user.
+    ///
+    /// # Errors
+    /// When nobody is or was called so, or the caller may not see all of it.
+    pub async fn personal_data(&self, name: &str) -> Result<PersonalData, AdminError> {
+        let state = self.see(Permission::EditUsers).await?;
+        let id = self.person(&state, name).await?;
+        let user = match state.user(id) {
+            Some(_) => Some(self.user(&state.own_name(id)).await?),
+            None => None,
+        };
+        // Former users are in no group.
+        let namesakes = match user.is_some() && self.sees(&state, Permission::EditUsers, None) {
+            true => self.former_users(state.clone(), name).await?,
+            false => Vec::new(),
+        };
+        let (sessions, whose) = (self.sessions_of(&state, id), id.to_string());
+        Ok(PersonalData {
+            user,
+            sessions,
+            logins: self.all_attempts(&whose, false).await?,
+            confirmations: self.all_attempts(&whose, true).await?,
+            changes: self.all_changes(&whose).await?,
+            namesakes,
+            id: whose,
+        })
+    }
+
+    /// The person whom a name or an id means. A present user comes first.
+    async fn person(&self, state: &State, name: &str) -> Result<UserId, AdminError> {
+        let unknown = || AdminError::NotFound { what: "user", name: name.to_owned() };
+        match self.find_visible(state, Permission::EditUsers, name) {
+            Ok((id, _)) => return Ok(id),
+            Err(AdminError::NotFound { .. }) => {}
+            Err(error) => return Err(error),
+        }
+        match self.former_users(state.clone(), name).await?.as_slice() {
+            [] => Err(unknown()),
+            [one] => one.id.parse().map_err(|_| unknown()),
+            several => {
+                let listed = several
+                    .iter()
+                    .map(|one| format!("{} ({}, deleted {})", one.id, one.username, one.deleted));
+                Err(AdminError::Conflict(format!(
+                    "several former users were called {name}; name one by the id: {}",
+                    listed.collect::<Vec<_>>().join(", ")
+                )))
+            }
+        }
+    }
+
+    async fn all_attempts(&self, name: &str, events: bool) -> Result<Vec<AttemptView>, AdminError> {
+        let (mut all, mut from) = (Vec::new(), 0);
+        loop {
+            let query = AttemptQuery {
+                user: Some(name.to_owned()),
+                events,
+                from: Some(from),
+                limit: Some(PAGE),
+                ..AttemptQuery::default()
+            };
+            let page = self.attempts(query).await?;
+            all.extend(page.attempts);
+            if !page.is_full {
+                return Ok(all);
+            }
+            from = page.next;
+        }
+    }
+
+    async fn all_changes(&self, name: &str) -> Result<Vec<AuditView>, AdminError> {
+        let (mut all, mut from) = (Vec::new(), 0);
+        loop {
+            let query = AuditQuery {
+                user: Some(name.to_owned()),
+                from: Some(from),
+                limit: Some(PAGE),
+                ..AuditQuery::default()
+            };
+            let page = self.audit(query).await?;
+            all.extend(page.changes);
+            if !page.is_full {
+                return Ok(all);
+            }
+            from = page.next;
+        }
+    }
+
+    /// Deletes a user, and has the nodes erase their records about the person. The same for somebody
+    /// who was deleted earlier.
+    ///
+    /// # Errors
+    /// When nobody is or was called so, or several former users were.
+    pub async fn erase_person(&self, name: &str) -> Result<(), AdminError> {
+        let state = self.see(Permission::EditUsers).await?;
+        let user = self.person(&state, name).await?;
+        self.propose(Command::ErasePerson { user }).await
+    }
+
+    /// Former users who had this name when they were deleted, or this id.
+    async fn former_users(&self, state: State, name: &str) -> Result<Vec<FormerUser>, AdminError> {
+        let (typed, cluster) = (name.to_owned(), self.cluster.clone());
+        let name = FullName::canonical(name)?;
+        let read = watchword_cluster::off_thread(move || {
+            let mut found = Vec::new();
+            let see = |_, record| {
+                if let Record::Event(event) = record
+                    && let Some(user) = event.user
+                    && event.action == "user.delete"
+                    && state.user(user).is_none()
+                {
+                    let last = FullName::canonical(&event.about);
+                    if last.is_ok_and(|last| last.may_be(&name)) || user.to_string() == typed {
+                        found.push(FormerUser {
+                            id: user.to_string(),
+                            username: event.about.to_string(),
+                            deleted: rfc3339(event.time),
+                        });
+                    }
+                }
+                ControlFlow::Continue(())
+            };
+            let end = state.history().next();
+            let read =
+                cluster.visit_some_history(0..end, Order::OldestFirst, None, |_login| false, see);
+            read.map(|()| found)
+        });
+        Ok(read.await.map_err(|_| AdminError::UnexpectedResult)??)
+    }
+}

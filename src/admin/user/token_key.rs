@@ -1,0 +1,176 @@
+//! Keys that tokens share with the cluster, as people copy them and as authenticator apps read
+//! them.
+
+use data_encoding::{BASE32_NOPAD, HEXUPPER};
+use watchword_core::factor::{Algorithm, KEY_BYTES_MAX, KEY_BYTES_MIN};
+use watchword_delivery::percent_encoded;
+use zeroize::Zeroizing;
+
+use crate::table::read_algorithm;
+use crate::{AdminError, DeviceKind, DeviceSpec};
+
+const URI_SCHEME: &str = "otpauth://";
+
+/// A key in base32 (RFC 4648 section 6) or hexadecimal, as people copy it: any case, spaces,
+/// hyphens, padding.
+///
+/// # Errors
+/// When it is neither, has another length than keys have, or may be either. `0x` in front says that
+/// it is hexadecimal, `=` at its end that it is base32.
+pub fn parse_key(text: &str) -> Result<Zeroizing<Vec<u8>>, AdminError> {
+    let invalid = |reason: &str| Err(AdminError::Invalid(reason.to_owned()));
+    // Somebody may have copied the key from a URI, with its padding.
+    let text = Zeroizing::new(text.trim().to_ascii_uppercase().replace("%3D", "="));
+    let told = text.strip_prefix("0X");
+    let compact: String = told
+        .unwrap_or(&text)
+        .chars()
+        .filter(|letter| !letter.is_whitespace() && !matches!(letter, '-' | '='))
+        .collect();
+    let compact = Zeroizing::new(compact);
+    let base32 = BASE32_NOPAD.decode(compact.as_bytes()).ok().filter(|_| told.is_none());
+    let hexadecimal = HEXUPPER.decode(compact.as_bytes()).ok().filter(|_| !text.contains('='));
+    let length = base32.as_ref().or(hexadecimal.as_ref()).map(Vec::len);
+    let read = [base32, hexadecimal].into_iter().flatten().map(Zeroizing::new);
+    let mut keys = read.filter(|key| (KEY_BYTES_MIN..=KEY_BYTES_MAX).contains(&key.len()));
+    match (keys.next(), keys.next()) {
+        (Some(key), None) => Ok(key),
+        (Some(_), Some(_)) => invalid(
+            "the key may be base32 or hexadecimal; write 0x in front of hexadecimal digits, or = behind base32",
+        ),
+        (None, _) => match length {
+            Some(length) => invalid(&format!(
+                "a key has {KEY_BYTES_MIN} to {KEY_BYTES_MAX} bytes, and this one has {length}"
+            )),
+            None => invalid("the key is neither base32 nor hexadecimal"),
+        },
+    }
+}
+
+impl DeviceSpec {
+    /// If the key is a whole `otpauth://` URI, as authenticator apps export it, takes the
+    /// parameters from the URI.
+    ///
+    /// # Errors
+    /// When the URI is for another kind of token, or has a parameter with a senseless value.
+    pub(crate) fn resolved(mut self) -> Result<Self, AdminError> {
+        let Some(uri) = self.key.as_deref().map(str::trim) else { return Ok(self) };
+        let is_uri =
+            uri.get(..URI_SCHEME.len()).is_some_and(|it| it.eq_ignore_ascii_case(URI_SCHEME));
+        if !is_uri {
+            return Ok(self);
+        }
+        let uri = Zeroizing::new(uri.to_owned());
+        let invalid = |what: &str| AdminError::Invalid(format!("the otpauth:// URI {what}"));
+        let rest = uri.get(URI_SCHEME.len()..).unwrap_or_default();
+        let (path, query) = rest.split_once('?').ok_or_else(|| invalid("holds no key"))?;
+        let kind = match path.split('/').next().unwrap_or_default().to_ascii_lowercase().as_str() {
+            "totp" => DeviceKind::Totp,
+            "hotp" => DeviceKind::Hotp,
+            _ => return Err(invalid("is of neither a TOTP nor a HOTP token")),
+        };
+        if kind != self.kind {
+            return Err(invalid("is of another kind of token"));
+        }
+        self.key = None;
+        for (name, value) in query.split('&').filter_map(|pair| pair.split_once('=')) {
+            let senseless = || invalid(&format!("has a {name} that makes no sense"));
+            match name.to_ascii_lowercase().as_str() {
+                "secret" => self.key = Some(format!("{value}=")),
+                "algorithm" => self.algorithm = read_algorithm(value).ok_or_else(senseless)?,
+                "digits" => self.digits = value.parse().map_err(|_| senseless())?,
+                "period" => self.period_seconds = value.parse().map_err(|_| senseless())?,
+                "counter" => self.counter = value.parse().map_err(|_| senseless())?,
+                _ => {}
+            }
+        }
+        if self.key.is_some() { Ok(self) } else { Err(invalid("holds no key")) }
+    }
+}
+
+/// The de-facto key URI of authenticator apps. They take the text before its first colon for the
+/// issuer, so neither name may have a colon.
+pub(crate) fn otpauth_uri(issuer: &str, user: &str, spec: &DeviceSpec, key: &[u8]) -> String {
+    let (kind, moving) = match spec.kind {
+        DeviceKind::Totp => ("totp", format!("period={}", spec.period_seconds)),
+        DeviceKind::Hotp => ("hotp", format!("counter={}", spec.counter)),
+    };
+    let algorithm = match spec.algorithm {
+        Algorithm::Sha1 => "SHA1",
+        Algorithm::Sha256 => "SHA256",
+        Algorithm::Sha512 => "SHA512",
+    };
+    let without_colon = |name: &str| {
+        let words: Vec<&str> = name.split([':', ' ']).filter(|word| !word.is_empty()).collect();
+        percent_encoded(&words.join(" "))
+    };
+    let (issuer, user) = (without_colon(issuer), without_colon(user));
+    let key = BASE32_NOPAD.encode(key);
+    let digits = spec.digits;
+    format!(
+        "otpauth://{kind}/{issuer}:{user}?secret={key}&issuer={issuer}\
+         &algorithm={algorithm}&digits={digits}&{moving}"
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn keys_are_read_as_people_copy_them() {
+        let key = parse_key("gezd gnbv-gy3t qojq GEZDGNBVGY3TQOJQ").expect("base32");
+        assert_eq!(**key, *b"12345678901234567890");
+        for text in ["", "GEZDGNBV", "GEZDGNBVGY3TQOJQ1", "not base 32 at all, really!"] {
+            assert!(parse_key(text).is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_key_that_may_be_read_in_two_ways_is_not_guessed() {
+        let digits = "3132333435363738393031323334353637383930";
+        assert_eq!(**parse_key(digits).expect("hexadecimal"), *b"12345678901234567890");
+        let either = "ABCDEF2345ABCDEF2345ABCDEF234567";
+        let error = parse_key(either).expect_err("either").to_string();
+        assert!(error.starts_with("the key may be base32 or hexadecimal"), "{error}");
+        let [hexadecimal, base32] = [format!("0x{either}"), format!("{either}=")]
+            .map(|key| parse_key(&key).expect("told").to_vec());
+        assert_eq!((hexadecimal.len(), base32.len()), (16, 20));
+    }
+
+    #[test]
+    fn a_whole_uri_is_as_good_as_its_key() {
+        let spec = |key: &str| DeviceSpec {
+            key: Some(key.to_owned()),
+            ..DeviceSpec::new(DeviceKind::Totp)
+        };
+        let uri = "otpauth://totp/Acme:jo?secret=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ%3D&issuer=Acme&algorithm=SHA256&digits=8&period=60";
+        let read = spec(uri).resolved().expect("reads");
+        assert_eq!((read.algorithm, read.digits, read.period_seconds), (Algorithm::Sha256, 8, 60));
+        let key = parse_key(read.key.as_deref().expect("a key")).expect("base32");
+        assert_eq!(**key, *b"12345678901234567890");
+        for uri in
+            ["otpauth://hotp/jo?secret=GEZD", "otpauth://totp/jo", "otpauth://totp/jo?digits=8"]
+        {
+            assert!(spec(uri).resolved().is_err(), "{uri}");
+        }
+    }
+
+    #[test]
+    fn the_uri_holds_every_parameter_and_escapes_names() {
+        let spec = DeviceSpec { digits: 8, ..DeviceSpec::new(DeviceKind::Totp) };
+        assert_eq!(
+            otpauth_uri("Example & Co", "jo", &spec, b"12345678901234567890"),
+            "otpauth://totp/Example%20%26%20Co:jo?secret=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ\
+             &issuer=Example%20%26%20Co&algorithm=SHA1&digits=8&period=30"
+        );
+    }
+
+    #[test]
+    fn names_with_a_colon_do_not_confuse_apps() {
+        let spec = DeviceSpec::new(DeviceKind::Totp);
+        let uri = otpauth_uri("Acme: VPN", "host:jo", &spec, b"12345678901234567890");
+        assert!(uri.starts_with("otpauth://totp/Acme%20VPN:host%20jo?"), "{uri}");
+        assert!(uri.contains("&issuer=Acme%20VPN&"), "{uri}");
+    }
+}

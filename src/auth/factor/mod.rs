@@ -1,0 +1,11 @@
+//! Checks what a user shows in the login itself: one file for each factor.
+
+pub(crate) mod app_token;
+pub(crate) mod credential_split;
+pub(crate) mod mschap;
+pub(crate) mod passcode;
+pub(crate) mod passkey;
+pub(crate) mod password;
+pub(crate) mod password_cache;
+pub(crate) mod pin;
+pub(crate) mod security_question;

@@ -1,0 +1,72 @@
+//! The first factor by MS-CHAPv2: a response to a challenge. It works for users whose NT hash is
+//! stored.
+//!
+//! The comparison takes microseconds, while a typed password costs an argon2 hash. CHAP and MS-CHAP
+//! version 1 are not supported: CHAP needs the password in the clear, and MS-CHAP version 1 does
+//! not prove to the user that the server knows the password.
+
+use std::sync::atomic::Ordering;
+
+use watchword_core::command::FirstProof;
+use watchword_core::login::attempt::Reason;
+use watchword_core::mutant::Mutant;
+use watchword_core::user::Password;
+
+use crate::examine::Examined;
+use crate::request_context::Subject;
+use crate::{Credential, Error, Logins, RelayedReply, Request};
+use watchword_keys::Owner;
+use watchword_radius::mschap::{Login, NtHash};
+
+impl Logins {
+    /// Compares the response that the user has sent. `None`: it is no MS-CHAPv2 response, or the
+    /// user has no NT hash.
+    pub(crate) async fn examine_response(
+        &self,
+        subject: &Subject<'_>,
+        password: &Password,
+    ) -> Result<Option<Examined>, Error> {
+        let Some(login) = login(subject.request) else { return Ok(None) };
+        let sealed = password.nt_hash.as_ref();
+        let opened = sealed.map(|sealed| self.keys.open(Owner::UserNtHash(subject.id), sealed));
+        let opened = opened.transpose().map_err(|source| subject.key_error(source))?;
+        let hash = opened.and_then(|bytes| NtHash::parse(&bytes));
+        let username = name(subject.request);
+        subject.compared.fetch_add(1, Ordering::Relaxed);
+        // A user without a hash must take the same time.
+        let answers = login.answers(username, hash.as_ref().unwrap_or(&NtHash::of("")));
+        let Some(hash) = hash else { return Ok(None) };
+        let right = answers || Mutant::SkipPassword.is_active();
+        subject.request.note(format_args!(
+            "first factor: the response by MS-CHAPv2 is {}",
+            if right { "right" } else { "wrong" },
+        ));
+        if !right {
+            return self.conclude_wrong(subject, None, Reason::PasswordWrong).await.map(Some);
+        }
+        let first = FirstProof::Password { revision: password.revision };
+        let said = RelayedReply::new(login.success(username, &hash.session_key()));
+        let examined = self.examine_passcode(subject, first, None, &[]).await?;
+        Ok(Some(examined.granting(Some(said))))
+    }
+}
+
+/// Takes as much time as a wrong response of a known user.
+pub(crate) fn compare_response_with_nobody(request: &Request) {
+    if let Some(login) = login(request) {
+        std::hint::black_box(login.answers(name(request), &NtHash::of("")));
+    }
+}
+
+/// The name from which the user's device has computed the response.
+fn name(request: &Request) -> &[u8] {
+    request.relayed.user_name().unwrap_or(request.username.as_bytes())
+}
+
+/// The MS-CHAPv2 login that the request contains, if there is one.
+fn login(request: &Request) -> Option<Login> {
+    match request.credential {
+        Credential::Sent { .. } => request.relayed.mschap_login(),
+        Credential::Typed(_) | Credential::Passkey(_) | Credential::Nothing => None,
+    }
+}

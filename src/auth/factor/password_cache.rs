@@ -1,0 +1,114 @@
+//! Remembers passwords that were right a moment ago. So a client that logs in again and again does
+//! not cost an argon2 comparison each time.
+//!
+//! It keeps only a digest of the password and of the hash that the password matched. The key of the
+//! digest never leaves this process. A lookup needs the user's present hash, so a password that was
+//! changed is not found any more.
+
+use std::collections::HashMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use aws_lc_rs::hmac::{self, HMAC_SHA256};
+use subtle::ConstantTimeEq;
+
+use watchword_base::random::{self, RandomError};
+
+/// How many passwords are remembered at most.
+const REMEMBERED_MAX: usize = 65_536;
+const DIGEST_BYTES: usize = 32;
+
+type Digest = [u8; DIGEST_BYTES];
+
+/// Passwords that were right.
+pub(crate) struct Remembered {
+    key: hmac::Key,
+    /// The key is the digest of the hash. The value is the digest of hash and password, and its
+    /// expiry on the clock that never jumps.
+    right: Mutex<HashMap<Digest, (Digest, Duration)>>,
+}
+
+impl Remembered {
+    /// Remembers no password yet.
+    ///
+    /// # Errors
+    /// When no key can be drawn.
+    pub(crate) fn new() -> Result<Self, RandomError> {
+        let key = random::bytes::<DIGEST_BYTES>()?;
+        Ok(Self { key: hmac::Key::new(HMAC_SHA256, &key), right: Mutex::default() })
+    }
+
+    /// Whether `password` has the hash `phc`. `None`: at `now`, no password is remembered for this
+    /// hash.
+    pub(crate) fn knows(&self, password: &[u8], phc: &[u8], now: Duration) -> Option<bool> {
+        let &(digest, until) = self.right().get(&self.digest(&[phc]))?;
+        (now < until).then(|| digest.ct_eq(&self.digest(&[phc, password])).into())
+    }
+
+    /// Remembers that `password` has the hash `phc` until the time `until`.
+    pub(crate) fn remember(&self, password: &[u8], phc: &[u8], now: Duration, until: Duration) {
+        let (by, digest) = (self.digest(&[phc]), self.digest(&[phc, password]));
+        let mut right = self.right();
+        if right.len() >= REMEMBERED_MAX {
+            right.retain(|_, (_, until)| now < *until);
+        }
+        if right.len() < REMEMBERED_MAX {
+            right.insert(by, (digest, until));
+        }
+    }
+
+    /// The digest of the parts, each with its length before it.
+    fn digest(&self, parts: &[&[u8]]) -> Digest {
+        let mut context = hmac::Context::with_key(&self.key);
+        for part in parts {
+            context.update(&(part.len() as u64).to_be_bytes());
+            context.update(part);
+        }
+        let tag = context.sign();
+        std::array::from_fn(|at| tag.as_ref().get(at).copied().unwrap_or_default())
+    }
+
+    fn right(&self) -> MutexGuard<'_, HashMap<Digest, (Digest, Duration)>> {
+        self.right.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const fn at(seconds: u64) -> Duration {
+        Duration::from_secs(seconds)
+    }
+
+    #[test]
+    fn a_right_password_is_known_for_a_while_and_with_its_hash_alone() {
+        let remembered = Remembered::new().expect("random numbers");
+        assert_eq!(remembered.knows(b"swordfish", b"hash", at(0)), None);
+        remembered.remember(b"swordfish", b"hash", at(0), at(60));
+        assert_eq!(remembered.knows(b"swordfish", b"hash", at(59)), Some(true));
+        assert_eq!(remembered.knows(b"swordfish", b"hash", at(60)), None, "it has lapsed");
+        assert_eq!(remembered.knows(b"swordfisi", b"hash", at(1)), Some(false));
+        assert_eq!(remembered.knows(b"swordfish", b"another hash", at(1)), None, "it was changed");
+        assert_eq!(
+            remembered.knows(b"hswordfish", b"has", at(1)),
+            None,
+            "no part is read as another"
+        );
+        let other = Remembered::new().expect("random numbers");
+        assert_ne!(other.digest(&[b"hash"]), remembered.digest(&[b"hash"]), "a key of its own");
+    }
+
+    #[test]
+    fn what_has_lapsed_gives_way() {
+        let remembered = Remembered::new().expect("random numbers");
+        for number in 0..REMEMBERED_MAX {
+            remembered.remember(b"x", &number.to_be_bytes(), at(0), at(60));
+        }
+        remembered.remember(b"late", b"hash", at(59), at(90));
+        assert_eq!(remembered.knows(b"late", b"hash", at(59)), None, "there is no room");
+        remembered.remember(b"late", b"hash", at(60), at(90));
+        assert_eq!(remembered.knows(b"late", b"hash", at(60)), Some(true));
+        assert_eq!(remembered.right().len(), 1);
+    }
+}

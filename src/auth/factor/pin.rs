@@ -1,0 +1,198 @@
+//! PINs: which ones a user may choose, and the login that continues when its user has chosen a new
+//! one.
+//!
+//! If the user must change the PIN, `apply` refuses the login and uses up its passcode. If the
+//! client can ask questions, the login continues: the user types a new PIN twice, and is accepted.
+
+use std::sync::Arc;
+
+use watchword_core::command::{Decision, Finding, NewPin, ShownBy};
+use watchword_core::factor::digits;
+use watchword_core::factor::pin::is_weak;
+use watchword_core::id::{ChallengeId, UserId};
+use watchword_core::limits::PIN_DIGITS;
+use watchword_core::login::attempt::Reason;
+use watchword_core::login::challenge::ChallengeRef;
+use watchword_core::settings::Settings;
+use watchword_core::{Applied, Command, Refusal};
+use zeroize::Zeroizing;
+
+use crate::examine::Examined;
+use crate::factor::passcode::{Pending, Sought, SoughtPin};
+use crate::prompt::{Words, prompt};
+use crate::request_context::Subject;
+use crate::{Error, Logins, Outcome, Request, hash_password};
+use watchword_keys::Owner;
+
+/// Why digits cannot be a user's next PIN.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum UnfitPin {
+    /// They are too few or too many.
+    #[error("a PIN has {min} to {max} digits")]
+    Length {
+        /// Fewest.
+        min: u64,
+        /// Most.
+        max: u8,
+    },
+    /// An attacker would guess them first.
+    #[error("a PIN has no three digits in a row or alike, and no four of the telephone number")]
+    Weak,
+    /// They are the present PIN, or an earlier one.
+    #[error("the user has had this PIN before")]
+    Used,
+}
+
+impl Logins {
+    /// Whether the settings allow `pin` as the user's next PIN.
+    ///
+    /// # Errors
+    /// When `pin` cannot be compared with earlier PINs.
+    pub async fn try_pin(&self, user: UserId, pin: &str) -> Result<Result<(), UnfitPin>, Error> {
+        let state = self.cluster.state();
+        let Some(record) = state.user(user) else { return Ok(Ok(())) };
+        let settings = state.settings();
+        let (min, max) = (settings.pin_digits_min(), *PIN_DIGITS.end());
+        if !(min..=u64::from(max)).contains(&(pin.len() as u64)) {
+            return Ok(Err(UnfitPin::Length { min, max }));
+        }
+        let phones = state.devices_of(record).filter_map(|(_, device)| device.phone());
+        if settings.pin_weak() == 0 && is_weak(pin, phones.map(|phone| &*phone.number)) {
+            return Ok(Err(UnfitPin::Weak));
+        }
+        // The present PIN is never allowed, whatever the settings say.
+        let known = usize::try_from(settings.pin_history()).unwrap_or(usize::MAX).saturating_add(1);
+        for hash in record.pin.iter().flat_map(|pin| pin.hashes()).take(known) {
+            let hash = self.keys.open(Owner::UserPin(user), hash).map_err(Error::Challenge)?;
+            let typed = Zeroizing::new(pin.as_bytes().to_vec());
+            if self.passwords.verify(typed, Some(hash)).await? {
+                return Ok(Err(UnfitPin::Used));
+            }
+        }
+        Ok(Ok(()))
+    }
+
+    /// Hashes and seals a PIN for the log.
+    ///
+    /// # Errors
+    /// When it cannot be hashed or sealed.
+    pub async fn hashed_pin(
+        &self,
+        user: UserId,
+        pin: &Zeroizing<String>,
+        is_temporary: bool,
+    ) -> Result<NewPin, Error> {
+        let clear = pin.clone();
+        let hash = watchword_cluster::off_thread(move || hash_password(clear.as_bytes())).await;
+        let hash = hash.ok().and_then(Result::ok).ok_or(Error::Password)?;
+        let hash = self.keys.seal(Owner::UserPin(user), hash.as_bytes());
+        let digits = u8::try_from(pin.len()).unwrap_or(u8::MAX);
+        Ok(NewPin { hash: hash.map_err(Error::Challenge)?, digits, is_temporary })
+    }
+
+    /// Asks for a new PIN, after a login that was refused because the PIN must be changed. `None`:
+    /// the login cannot continue any more.
+    pub(crate) fn ask_for_pin(
+        &self,
+        request: &Request,
+        decision: Decision,
+    ) -> Result<Option<Outcome>, Error> {
+        let found = self.cluster.look(|state| {
+            let attempt = state.attempts().get(decision.attempt)?;
+            let user = attempt.user?;
+            let old = state.user(user)?.pin.as_ref()?.revision;
+            let sought = Sought::Pin(SoughtPin { attempt: decision.attempt, old, typed: None });
+            let (cluster, challenge) = (state.nodes().cluster(), ChallengeRef::of_renewal(attempt));
+            let reply = decision.has_reply.then_some(request.id);
+            Some(Pending { reply, ..Pending::new(cluster, user, challenge, sought) })
+        });
+        let Some(login) = found else { return Ok(None) };
+        request.note(format_args!("the PIN must be changed; a new one is asked for"));
+        let prompt = self.cluster.look(|state| {
+            let user = state.user(login.user).map(Arc::as_ref);
+            prompt(state, request.asker, user, Settings::prompt_pin, &[])
+        });
+        self.asking(request, login, prompt).map(Some)
+    }
+
+    /// Examines the text that a user has typed as a new PIN.
+    pub(crate) async fn examine_new_pin(
+        &self,
+        subject: &Subject<'_>,
+        login: Pending,
+        sought: SoughtPin,
+    ) -> Result<Examined, Error> {
+        let (user, challenge) = (subject.id, Some(login.challenge));
+        let failed = || {
+            let finding = Finding::Failed(Reason::ChallengeExpired);
+            Examined::Conclude { user: Some(user), challenge, finding, said: None }
+        };
+        let present = subject.user.pin.as_ref().map(|pin| pin.revision);
+        if sought.typed.is_none() && present != Some(sought.old) {
+            // Somebody has set another PIN since. The login must not reveal whether the typed text
+            // is that PIN.
+            return Ok(failed());
+        }
+        let again = |typed, words: Words, values: &[(&str, &str)]| {
+            let login = Pending { sought: Sought::Pin(SoughtPin { typed, ..sought }), ..login };
+            let (asker, user) = (subject.request.asker, Some(&*subject.user));
+            let prompt = self.cluster.look(|state| prompt(state, asker, user, words, values));
+            Ok(Examined::Challenge { login, prompt, said: None })
+        };
+        let refused = |unfit| match unfit {
+            UnfitPin::Length { min, max } => {
+                let bounds = [("{min}", &*min.to_string()), ("{max}", &*max.to_string())];
+                again(None, Settings::prompt_pin_length, &bounds)
+            }
+            UnfitPin::Weak => again(None, Settings::prompt_pin_weak, &[]),
+            UnfitPin::Used => again(None, Settings::prompt_pin_used, &[]),
+        };
+        let typed = std::str::from_utf8(subject.request.credential.typed()).ok().and_then(digits);
+        let pin = Zeroizing::new(typed.unwrap_or_default());
+        let digest = self.new_pin_digest(login.challenge.id, &pin)?;
+        match sought.typed {
+            None => {
+                return match self.try_pin(user, &pin).await? {
+                    Ok(()) => again(Some(digest), Settings::prompt_pin_again, &[]),
+                    Err(unfit) => refused(unfit),
+                };
+            }
+            Some(first) if first != digest => {
+                return again(None, Settings::prompt_pin_differs, &[]);
+            }
+            Some(_) => {}
+        }
+        let Some(pin) = self.renew_pin(user, sought, &pin).await? else {
+            return Ok(failed());
+        };
+        let finding = Finding::Renewed { attempt: sought.attempt, pin };
+        let said = self.promised(&login).await?;
+        Ok(Examined::Conclude { user: Some(user), challenge, finding, said })
+    }
+
+    /// The digest of a new PIN. It is kept until the user types the PIN again.
+    pub(crate) fn new_pin_digest(&self, id: ChallengeId, pin: &str) -> Result<[u8; 16], Error> {
+        self.keys.short_digest("new PIN", &[&id.0, pin.as_bytes()]).map_err(Error::Challenge)
+    }
+
+    /// Records the PIN that a user has chosen, and returns its revision. `None`: another PIN was
+    /// set meanwhile, or a factor that the user has shown does not count any more.
+    async fn renew_pin(
+        &self,
+        user: UserId,
+        SoughtPin { attempt, old, .. }: SoughtPin,
+        pin: &Zeroizing<String>,
+    ) -> Result<Option<u64>, Error> {
+        let new = self.hashed_pin(user, pin, false).await?;
+        let shown_by = ShownBy::Attempt(attempt);
+        match self.propose(Command::RenewPin { user, old, shown_by, pin: new }).await? {
+            Applied::Done | Applied::Refused(Refusal::PinReplaced) => {}
+            _ => return Err(Error::UnexpectedResult),
+        }
+        // Another node may have recorded the PIN first, for a copy of the request.
+        let present = self.cluster.look(|state| state.user(user)?.pin.as_deref().cloned());
+        let Some(present) = present else { return Ok(None) };
+        let typed = Some(Zeroizing::new(pin.as_bytes().to_vec()));
+        Ok(self.is_pin(user, &present, typed).await?.then_some(present.revision))
+    }
+}

@@ -1,0 +1,112 @@
+//! Runs work when the processor is idle, so that an attacker who guesses passwords does not slow
+//! down the logins of users.
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::thread;
+use std::time::Duration;
+
+use rustix::process::setpriority_process;
+use thread_priority::{
+    NormalThreadSchedulePolicy, ThreadPriority, ThreadSchedulePolicy,
+    set_thread_priority_and_policy, thread_native_id,
+};
+use tokio::sync::Semaphore;
+use tokio::time::timeout;
+use watchword_cluster::off_thread;
+
+use watchword_base::error_chain::chain;
+
+/// How long work may take on an idle processor only. After that, it takes time from other threads.
+const IDLENESS: Duration = Duration::from_millis(250);
+/// Its nice(1) value from then on: it gets a tenth of the time that another thread gets.
+const NICENESS: i32 = 10;
+
+/// If the processor is seldom idle, two threads do the same work: one runs only when the processor
+/// is idle, the other does not wait for that. The first result counts.
+#[derive(Clone)]
+pub(crate) struct Leisure {
+    /// Limits the threads that wait for an idle processor. If all of them get no time, no further
+    /// ones are started.
+    idle: Arc<Semaphore>,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Manner {
+    /// `SCHED_IDLE` of sched(7): any other thread that wakes up goes first.
+    Idle,
+    Nice,
+}
+
+impl Leisure {
+    /// At most as many threads as there are `cores` wait for an idle processor.
+    pub(crate) fn new(cores: usize) -> Self {
+        Self { idle: Arc::new(Semaphore::new(cores)) }
+    }
+
+    /// Runs `work`. `None`: it returned nothing, no thread could be started, or it panicked.
+    pub(crate) async fn run<T: Send + 'static>(
+        &self,
+        work: impl FnOnce() -> Option<T> + Clone + Send + 'static,
+    ) -> Option<T> {
+        let nice = work.clone();
+        let nice = async || off_thread(|| alone(Manner::Nice, nice)).await.ok()?;
+        let Ok(idle) = self.idle.clone().try_acquire_owned() else { return nice().await };
+        let mut done = pin!(off_thread(move || {
+            let _idle = idle;
+            alone(Manner::Idle, work)
+        }));
+        if let Ok(done) = timeout(IDLENESS, &mut done).await {
+            return done.ok()?;
+        }
+        tokio::select! {
+            Ok(Some(done)) = done => Some(done),
+            Some(done) = nice() => Some(done),
+            else => None,
+        }
+    }
+}
+
+/// Runs `work` on a thread of its own, because a thread cannot raise its priority again.
+fn alone<T: Send>(manner: Manner, work: impl FnOnce() -> Option<T> + Send) -> Option<T> {
+    thread::scope(|scope| {
+        let work = || {
+            manner.adopt();
+            work()
+        };
+        thread::Builder::new().spawn_scoped(scope, work).ok()?.join().ok()?
+    })
+}
+
+impl Manner {
+    /// Lowers the priority of the calling thread only. If the system forbids it, the work takes
+    /// more time from other threads.
+    fn adopt(self) {
+        let adopted = match self {
+            Self::Idle => {
+                let idle = ThreadSchedulePolicy::Normal(NormalThreadSchedulePolicy::Idle);
+                set_thread_priority_and_policy(thread_native_id(), ThreadPriority::Min, idle)
+                    .map_err(|error| chain(&error))
+            }
+            Self::Nice => setpriority_process(None, NICENESS).map_err(|error| chain(&error)),
+        };
+        if let Err(error) = adopted {
+            tracing::debug!(error, manner = ?self, "a thread does not give way");
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn work_is_done_also_when_all_who_wait_starve() {
+        let leisure = Leisure::new(1);
+        assert_eq!(leisure.run(|| Some(7)).await, Some(7));
+        assert_eq!(leisure.run(|| None::<u8>).await, None);
+        let starving = leisure.idle.clone().acquire_owned().await;
+        assert_eq!(leisure.run(|| Some(7)).await, Some(7));
+        drop(starving);
+    }
+}

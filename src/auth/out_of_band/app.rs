@@ -1,0 +1,617 @@
+//! Logins that are approved in an app: what apps may ask and answer.
+//!
+//! The phone makes the app's key. The app signs its user's answers, so every node can check an
+//! answer and none can forge one.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED, UnparsedPublicKey};
+use data_encoding::BASE32_NOPAD;
+use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
+use tokio_util::sync::CancellationToken;
+use watchword_base::compiled_here;
+use watchword_cluster::{ProposeError, ReadError};
+use watchword_core::command::{ActivateApp, Decision, Report, Unreached};
+use watchword_core::factor::digits;
+use watchword_core::id::{ChallengeId, DeviceId, UserId};
+use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
+use watchword_core::login::open_challenge::{Approval, Asked, OpenChallenge};
+use watchword_core::mutant::Mutant;
+use watchword_core::provider::{Medium, ProviderEntry};
+use watchword_core::state::State;
+use watchword_core::time::Timestamp;
+use watchword_core::user::activation::CodeDigest;
+use watchword_core::user::device::{Kind, PublicKey};
+use watchword_core::{Applied, Command, Refusal};
+use zeroize::Zeroizing;
+
+use crate::limit::write_rate::without_effect;
+use crate::out_of_band::application;
+use crate::out_of_band::waiting::decision;
+use crate::request_context::TypedPin;
+use crate::{Error, Logins};
+use watchword_base::clock;
+use watchword_base::error_chain::chain;
+use watchword_base::random::RandomError;
+use watchword_delivery::{ProviderError, Subscription};
+use watchword_keys::{KeyError, Keyring};
+
+/// Where nodes serve the app for phones.
+pub const APP_PAGE: &str = "/MultiFactorAuthMobile/";
+/// Pause between two looks for logins that nobody has answered in time.
+const EXPIRY_LOOK: Duration = Duration::from_secs(1);
+/// How many unanswered logins are concluded at once.
+const CONCLUDED_MAX: usize = 512;
+/// Pause between two looks for a login, while a user's app waits for one. Thousands of apps may
+/// wait while thousands of entries a second are applied. If each app looked at each entry, the cost
+/// would be the product of both.
+const QUESTIONS_LOOK: Duration = Duration::from_millis(250);
+/// Longest address at which an app is woken, in bytes.
+const ENDPOINT_BYTES_MAX: usize = 700;
+/// How far an app's clock may be off when it asks, in milliseconds.
+const ASKED_AGO_MS_MAX: u64 = 120_000;
+/// Random bytes of an activation code: 16 letters and digits.
+const CODE_BYTES: usize = 10;
+
+/// Why a request of an app, or of a provider, fails.
+#[derive(Debug, thiserror::Error)]
+pub enum AppError {
+    /// There is no such app, or it has not signed the request.
+    #[error("the app is unknown, or was revoked")]
+    Unknown,
+    /// The time in the request is too far from this node's.
+    #[error("the phone's clock differs too much; set it by the network")]
+    Clock,
+    /// The number is not the one that the login shows. The login is over.
+    #[error("this is not the number that the login shows; log in anew")]
+    Number,
+    /// Too many activation codes like this one were wrong.
+    #[error("too many codes were tried; wait a moment")]
+    Hurry,
+    /// The phone has done the same too often.
+    #[error("this phone asks too often; wait a minute")]
+    Restless,
+    /// The PIN is wrong or missing.
+    #[error("this is not your PIN")]
+    Pin,
+    /// The PIN cannot be compared, or the answer by text cannot be processed.
+    #[error("it cannot be compared")]
+    Unable(#[source] Box<Error>),
+    /// The request makes no sense.
+    #[error("{0}")]
+    Malformed(&'static str),
+    /// `apply` refuses the command.
+    #[error("{0}")]
+    Refused(Refusal),
+    /// The log does not take it.
+    #[error("it could not be committed")]
+    Propose(#[from] ProposeError),
+    /// No fresh state can be read.
+    #[error("no fresh state can be read")]
+    Read(#[from] ReadError),
+    /// No keyed digest can be made.
+    #[error(transparent)]
+    Digest(#[from] KeyError),
+    /// Pushes cannot be signed.
+    #[error("pushes cannot be signed")]
+    Push(#[from] ProviderError),
+    /// No random numbers can be drawn.
+    #[error(transparent)]
+    Random(#[from] RandomError),
+    /// The log has answered with something else: an internal contradiction.
+    #[error("the log answered with something else")]
+    UnexpectedResult,
+}
+
+/// An app that was enrolled.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct EnrolledApp {
+    /// The id with which the app identifies itself.
+    pub device: DeviceId,
+    /// The name of its user.
+    pub username: SmolStr,
+    /// The issuer from the settings, which users know from their apps.
+    pub issuer: Arc<str>,
+}
+
+/// A login that a user may approve.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LoginQuestion {
+    /// Its challenge.
+    pub challenge: ChallengeId,
+    /// What the user is about to log in to, or the program that wants something confirmed.
+    pub application: SmolStr,
+    /// What the program says about it. May be empty. The app signs it with the answer.
+    pub text: Arc<str>,
+    /// Whether it is something else than a login, such as a payment.
+    pub is_event: bool,
+    /// Where the login comes from.
+    pub remote: SmolStr,
+    /// The time since which it waits.
+    pub opened: Timestamp,
+    /// The time until which the user can answer.
+    pub expires: Timestamp,
+    /// Whether an approval needs the number that the login shows.
+    pub needs_number: bool,
+    /// Whether it needs the user's PIN.
+    pub needs_pin: bool,
+    /// How many days a report of fraud blocks the user. Zero: it does not.
+    pub block_days: u64,
+}
+
+/// A user's answer in an app.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Word {
+    /// Let me in.
+    Approve,
+    /// Not now.
+    Decline,
+    /// That is not me.
+    Fraud,
+}
+
+impl Word {
+    /// The word that is signed.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Approve => "approve",
+            Self::Decline => "decline",
+            Self::Fraud => "fraud",
+        }
+    }
+}
+
+/// What an app signs when it asks at `time` for logins, or for the name of its user.
+pub fn question_text(device: DeviceId, time: Timestamp) -> String {
+    format!("watchword app 1\nask\n{device}\n{}", time.0)
+}
+
+/// What an app signs when it says at `time` how it wants to be woken.
+pub fn subscription_text(device: DeviceId, time: Timestamp, subscription: &Subscription) -> String {
+    let Subscription { endpoint, keys } = subscription;
+    let (p256dh, auth) = keys.as_ref().map_or(("", ""), |keys| (&*keys.p256dh, &*keys.auth));
+    format!("watchword app 1\nwake\n{device}\n{}\n{endpoint}\n{p256dh}\n{auth}", time.0)
+}
+
+/// What an app signs when its user answers. The text contains the challenge's expiry, so the answer
+/// fits no other challenge. It also contains what the program has said (`shown`), if that is anything.
+/// So nobody has shown the user another amount.
+pub fn answer_text(
+    device: DeviceId,
+    question: (ChallengeId, Timestamp),
+    word: Word,
+    number: Option<u8>,
+    shown: &str,
+) -> String {
+    let (challenge, expires) = question;
+    let number = number.map_or_else(|| "-".to_owned(), |number| number.to_string());
+    let word = word.name();
+    let answer =
+        format!("watchword app 1\nanswer\n{device}\n{challenge}\n{}\n{word}\n{number}", expires.0);
+    if shown.is_empty() { answer } else { format!("{answer}\n{shown}") }
+}
+
+/// The activation code made of these random bytes, in groups that are easy to copy, and its
+/// digest.
+pub fn new_activation(
+    keys: &Keyring,
+    drawn: &[u8; CODE_BYTES],
+) -> Result<(String, CodeDigest), KeyError> {
+    let code = BASE32_NOPAD.encode(drawn);
+    let digest = code_digest(keys, &code)?;
+    Ok((in_groups(&code), digest))
+}
+
+/// Splits a code of 16 letters into groups that are easy to copy.
+pub fn in_groups(code: &str) -> String {
+    let groups: Vec<_> = (0..4).filter_map(|group| code.get(4 * group..4 * group + 4)).collect();
+    groups.join("-")
+}
+
+/// The digest of a code. Hyphens, spaces and lower case make no difference.
+pub(crate) fn code_digest(keys: &Keyring, code: &str) -> Result<CodeDigest, KeyError> {
+    let letters = code.chars().filter(char::is_ascii_alphanumeric);
+    let code: String = letters.map(|letter| letter.to_ascii_uppercase()).collect();
+    keys.digest("activation code", &[code.as_bytes()])
+}
+
+impl Logins {
+    /// Enrols an app with its user's activation code.
+    ///
+    /// # Errors
+    /// When the code is wrong, used or expired, or the key is malformed.
+    #[compiled_here]
+    pub async fn activate_app(
+        &self,
+        code: &str,
+        public_key: &[u8],
+        label: &str,
+    ) -> Result<EnrolledApp, AppError> {
+        let public_key = PublicKey::new(public_key).ok_or(AppError::Malformed(
+            "a public key is an uncompressed point of P-256, 65 bytes",
+        ))?;
+        let digest = code_digest(&self.keys, code)?;
+        // An app that gets no answer asks again. It has the same id then, because the id depends
+        // only on code and key.
+        let parts = [&digest[..], public_key.as_bytes()];
+        let device = DeviceId(self.keys.short_digest("app", &parts)?);
+        // A wrong code costs no log entry. It does not delay others either: all who wait for a
+        // fresh state share one answer.
+        let known = self.find(|state| {
+            let is_enrolled = state.app(device).is_some();
+            let now = clock::now();
+            let is_invited = state.activations().get(&digest, now).is_some()
+                || state.enrols_app(&digest, now).is_some();
+            (is_enrolled || is_invited).then_some(is_enrolled)
+        });
+        let Some(is_enrolled) = known.await? else {
+            return Err(match self.bounds.is_hurried(code) {
+                true => AppError::Hurry,
+                false => AppError::Refused(Refusal::ActivationUnknown),
+            });
+        };
+        let label = label.trim().into();
+        let new = ActivateApp { digest, device, label, public_key };
+        let applied = match is_enrolled {
+            true => Applied::Done,
+            false => self.propose_if_apt(Command::ActivateApp(Box::new(new))).await?,
+        };
+        match applied {
+            Applied::Done => {}
+            Applied::Refused(refusal) => return Err(AppError::Refused(refusal)),
+            _ => return Err(AppError::UnexpectedResult),
+        }
+        self.enrolled_app(device)
+    }
+
+    /// The present name of an app's user.
+    ///
+    /// # Errors
+    /// When the app is unknown or has not signed this.
+    #[compiled_here]
+    pub async fn app_account(
+        &self,
+        device: DeviceId,
+        time: Timestamp,
+        signature: &[u8],
+    ) -> Result<EnrolledApp, AppError> {
+        check_time(time)?;
+        self.signed(device, signature, &question_text(device, time)).await?;
+        self.enrolled_app(device)
+    }
+
+    fn enrolled_app(&self, device: DeviceId) -> Result<EnrolledApp, AppError> {
+        let enrolled = self.cluster.look(|state| {
+            let user = state.user(state.app(device)?.user?)?;
+            Some(EnrolledApp {
+                device,
+                username: user.name.text(),
+                issuer: state.settings().oath_issuer(),
+            })
+        });
+        enrolled.ok_or(AppError::Unknown)
+    }
+
+    /// The logins that the user of an app may answer. If there is none, waits up to `timeout` for
+    /// one.
+    ///
+    /// # Errors
+    /// When the app is unknown or has not signed this.
+    #[compiled_here]
+    pub async fn login_questions(
+        &self,
+        device: DeviceId,
+        time: Timestamp,
+        signature: &[u8],
+        timeout: Duration,
+    ) -> Result<Vec<LoginQuestion>, AppError> {
+        check_time(time)?;
+        let user = self.signed(device, signature, &question_text(device, time)).await?;
+        let found = async {
+            loop {
+                // This comes first, so that an app that does not wait sees what is there already.
+                let questions = self.cluster.look(|state| questions(state, user, device));
+                if !questions.is_empty() {
+                    return questions;
+                }
+                tokio::time::sleep(QUESTIONS_LOOK).await;
+            }
+        };
+        Ok(tokio::time::timeout(timeout, found).await.unwrap_or_default())
+    }
+
+    /// Sets how an app is woken when a login waits for its user.
+    ///
+    /// # Errors
+    /// When the app is unknown or has not signed this, or the subscription cannot be used.
+    #[compiled_here]
+    pub async fn wake_app(
+        &self,
+        device: DeviceId,
+        time: Timestamp,
+        subscription: &Subscription,
+        signature: &[u8],
+    ) -> Result<(), AppError> {
+        check_time(time)?;
+        if !subscription.is_well_formed() || subscription.endpoint.len() > ENDPOINT_BYTES_MAX {
+            return Err(AppError::Malformed("this is no push subscription"));
+        }
+        let text = subscription_text(device, time, subscription);
+        self.signed(device, signature, &text).await?;
+        let is_served = |state: &State| {
+            let carriers = state.carriers(Medium::Push);
+            let reaches =
+                |(_, one): &ProviderEntry| subscription.is_reached_by(&one.fields.gateway);
+            // An app may be enrolled before there is a provider.
+            (carriers.is_empty() || carriers.iter().any(reaches)).then_some(())
+        };
+        if subscription.keys.is_some() && self.find(is_served).await?.is_none() {
+            return Err(AppError::Malformed(
+                "the nodes may not use this browser's push service; tell your administrator",
+            ));
+        }
+        self.subscribe(device, subscription).await
+    }
+
+    /// Takes a user's answer in an app. The first answer to a login counts, whichever node receives
+    /// it.
+    ///
+    /// # Errors
+    /// When the app has not signed this, the number is wrong, or the login was answered already.
+    #[compiled_here]
+    pub async fn answer_login(
+        &self,
+        device: DeviceId,
+        challenge: ChallengeId,
+        word: Word,
+        number: Option<u8>,
+        pin: TypedPin,
+        signature: &[u8],
+    ) -> Result<(), AppError> {
+        let open = self.find(|state| {
+            let waiting = state.open_challenges();
+            Some((waiting.get(challenge)?.clone(), waiting.explanation(challenge).cloned()))
+        });
+        let open = open.await?.ok_or(AppError::Refused(Refusal::ChallengeUnknown))?;
+        let (open, shown) = (open.0, open.1.unwrap_or_default());
+        let question = (challenge, open.expires);
+        let text = answer_text(device, question, word, number, &shown);
+        let user = self.signed(device, signature, &text).await?;
+        let is_its = self.cluster.look(|state| is_for(state, &open, device));
+        if open.unanswered.user != Some(user) || !is_its {
+            return Err(AppError::Refused(Refusal::ChallengeUnknown));
+        }
+        let shown = match open.asked {
+            Asked::App { number } => number,
+            Asked::Call { .. } | Asked::Text { .. } | Asked::Reply { .. } => {
+                return Err(AppError::Refused(Refusal::ChallengeUnknown));
+            }
+        };
+        if word == Word::Approve && shown.is_some() && shown != number {
+            self.answer_challenge(&open, Report::WrongNumber(device)).await?;
+            return Err(AppError::Number);
+        }
+        let answer = match word {
+            Word::Approve => {
+                let pin = self.approval_pin(user, device, &open, pin).await?;
+                Report::Approved(Approval { device, pin })
+            }
+            Word::Decline => Report::Declined(device),
+            Word::Fraud => Report::Fraud(device),
+        };
+        match self.answer_challenge(&open, answer).await? {
+            // The user may be locked, or the password may have changed.
+            Applied::Concluded(Decision { verdict: Verdict::Refused(reason), .. })
+                if word == Word::Approve && reason != Reason::PinExpired =>
+            {
+                Err(AppError::Refused(Refusal::ChallengeUnknown))
+            }
+            Applied::Done | Applied::Concluded(_) => Ok(()),
+            Applied::Refused(refusal) => Err(AppError::Refused(refusal)),
+            _ => Err(AppError::UnexpectedResult),
+        }
+    }
+
+    /// Proposes an answer to a challenge, from an app or a telephone.
+    pub(crate) async fn answer_challenge(
+        &self,
+        open: &OpenChallenge,
+        answer: Report,
+    ) -> Result<Applied, ProposeError> {
+        self.answer_by(open, answer, Command::AnswerChallenge { challenge: open.id, answer }).await
+    }
+
+    /// Proposes `command`, which contains `answer` to the challenge `open`.
+    pub(crate) async fn answer_by(
+        &self,
+        open: &OpenChallenge,
+        answer: Report,
+        command: Command,
+    ) -> Result<Applied, ProposeError> {
+        let applied = {
+            let _turn = self.bounds.answering(open).await;
+            match self.cluster.look(|state| without_effect(state, open, answer)) {
+                Some(applied) => applied,
+                // Each entry counts one wrong PIN, so it is never proposed twice.
+                None if matches!(answer, Report::WrongPin(_)) => {
+                    self.cluster.propose(command).await?
+                }
+                None => self.propose(command).await?,
+            }
+        };
+        if let Applied::Concluded(decision) = &applied {
+            self.meters.count(decision);
+        }
+        // The entry may have been proposed twice, because the fate of the first proposal was
+        // unknown.
+        let is_over =
+            matches!(applied, Applied::Refused(Refusal::ChallengeUnknown | Refusal::PinReplaced));
+        let earlier = self.decided_by(open, answer).filter(|_| is_over);
+        let applied = earlier.map_or(applied, Applied::Concluded);
+        if let Applied::Concluded(decision) = &applied {
+            self.notify(open, decision.verdict);
+        }
+        Ok(applied)
+    }
+
+    /// The decision on a login, if this answer has led to it.
+    fn decided_by(&self, open: &OpenChallenge, answer: Report) -> Option<Decision> {
+        let decision = decision(&self.cluster, open.unanswered.request)?;
+        let is_so = match (answer, decision.verdict) {
+            (
+                Report::Approved(by),
+                Verdict::Accepted(
+                    Acceptance::Approved(device)
+                    | Acceptance::Called(device)
+                    | Acceptance::Replied(device),
+                ),
+            ) => by.device == device,
+            (Report::Approved(_), Verdict::Refused(Reason::PinExpired))
+            | (Report::Declined(_), Verdict::Refused(Reason::Declined))
+            | (Report::Fraud(_), Verdict::Refused(Reason::FraudReported)) => true,
+            _ => false,
+        };
+        is_so.then_some(decision)
+    }
+
+    /// Checks the PIN that came with an approval, and returns its revision. A wrong PIN counts.
+    async fn approval_pin(
+        &self,
+        user: UserId,
+        device: DeviceId,
+        open: &OpenChallenge,
+        typed: TypedPin,
+    ) -> Result<Option<u64>, AppError> {
+        let pin = self.cluster.look(|state| state.user(user)?.pin.as_deref().cloned());
+        let Some(pin) = pin.filter(|_| needs_pin(open)) else { return Ok(None) };
+        self.bounds.compare_pin(device)?;
+        // Keyboards of phones may write other digits than ASCII.
+        let typed = typed.and_then(|typed| digits(std::str::from_utf8(&typed).ok()?));
+        let typed = typed.map(|typed| Zeroizing::new(typed.into_bytes()));
+        let is_right = self.is_pin(user, &pin, typed).await;
+        if is_right.map_err(|error| AppError::Unable(Box::new(error)))? {
+            return Ok(Some(pin.revision));
+        }
+        // Once the login is over, a wrong PIN is answered like the right one.
+        Err(match self.answer_challenge(open, Report::WrongPin(device)).await? {
+            Applied::Refused(refusal) => AppError::Refused(refusal),
+            Applied::Concluded(_) => AppError::Refused(Refusal::ChallengeUnknown),
+            _ => AppError::Pin,
+        })
+    }
+
+    /// The app's user, if the app has signed `text`.
+    pub(crate) async fn signed(
+        &self,
+        device: DeviceId,
+        signature: &[u8],
+        text: &str,
+    ) -> Result<UserId, AppError> {
+        let found = self.find(|state| {
+            let app = state.app(device)?;
+            let Kind::App { public_key, .. } = &app.kind else { return None };
+            Some((app.user?, public_key.clone()))
+        });
+        let (user, key) = found.await?.ok_or(AppError::Unknown)?;
+        let key = UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, key.as_bytes());
+        let is_signed = key.verify(text.as_bytes(), signature).is_ok();
+        if is_signed || Mutant::TrustAnyApp.is_active() { Ok(user) } else { Err(AppError::Unknown) }
+    }
+
+    /// Until `stop`, concludes logins that nobody has answered in time, and logins whose calling
+    /// node has ended. Only the leader does this.
+    #[compiled_here]
+    pub async fn conclude_unanswered(self, stop: CancellationToken) {
+        let mut look = tokio::time::interval(EXPIRY_LOOK);
+        loop {
+            tokio::select! {
+                () = stop.cancelled() => return,
+                _ = look.tick() => {}
+            }
+            // If one batch cannot take all of them, the rest does not wait for the next look.
+            while self.conclude_some().await {}
+        }
+    }
+
+    /// Concludes some of them. Returns whether there may be more.
+    async fn conclude_some(&self) -> bool {
+        let status = self.cluster.status();
+        if status.leader != Some(status.node_id) {
+            return false;
+        }
+        let now = clock::now();
+        let commands: Vec<_> = self.cluster.look(|state| {
+            let unanswered = state.open_challenges().expired(now).map(|id| (id, Report::None));
+            let abandoned = self.abandoned_calls(state);
+            let abandoned = abandoned.map(|id| (id, Report::Unreached(Unreached::Abandoned)));
+            let all = unanswered.chain(abandoned).take(CONCLUDED_MAX);
+            all.map(|(challenge, answer)| Command::AnswerChallenge { challenge, answer }).collect()
+        });
+        let is_full = commands.len() == CONCLUDED_MAX;
+        if commands.is_empty() {
+            return false;
+        }
+        match self.cluster.propose_many(commands).await {
+            Ok(applied) => {
+                for applied in &applied {
+                    if let Applied::Concluded(decision) = applied {
+                        self.meters.count(decision);
+                    }
+                }
+                is_full && applied.iter().any(|one| matches!(one, Applied::Concluded(_)))
+            }
+            Err(error) => {
+                let error = chain(&error);
+                tracing::debug!(error, "unanswered logins are not concluded yet");
+                false
+            }
+        }
+    }
+}
+
+/// Checks that a signed request is recent: nobody may use a recorded one for long.
+pub(crate) fn check_time(time: Timestamp) -> Result<(), AppError> {
+    let now = clock::now();
+    match now.ms_since(time).max(time.ms_since(now)) > ASKED_AGO_MS_MAX {
+        true => Err(AppError::Clock),
+        false => Ok(()),
+    }
+}
+
+/// The logins that `user` may answer in the app `device`.
+fn questions(state: &State, user: UserId, device: DeviceId) -> Vec<LoginQuestion> {
+    let now = clock::now();
+    let waiting = state.open_challenges().asking(user);
+    let waiting = waiting.filter(|open| open.expires > now && is_for(state, open, device));
+    let has_pin = state.user(user).is_some_and(|user| user.pin.is_some());
+    waiting.filter_map(|open| question(state, open, has_pin && needs_pin(open))).collect()
+}
+
+/// Whether the app `device` may answer this login. An app that is being tried answers only that.
+fn is_for(state: &State, open: &OpenChallenge, device: DeviceId) -> bool {
+    state.device_for(open.unanswered.asker, device).is_some()
+}
+
+/// Whether an approval needs the user's PIN, if there is one.
+fn needs_pin(open: &OpenChallenge) -> bool {
+    !matches!(open.unanswered.asker, Asker::Trial(_))
+}
+
+fn question(state: &State, open: &OpenChallenge, needs_pin: bool) -> Option<LoginQuestion> {
+    let Asked::App { number } = open.asked else { return None };
+    Some(LoginQuestion {
+        challenge: open.id,
+        application: application(state, open.unanswered.asker),
+        text: state.open_challenges().explanation(open.id).cloned().unwrap_or_default(),
+        is_event: matches!(open.unanswered.asker, Asker::Event(_) | Asker::Trial(_)),
+        remote: open.unanswered.remote.clone(),
+        opened: open.opened,
+        expires: open.expires,
+        needs_number: number.is_some(),
+        needs_pin,
+        block_days: state.settings().fraud_block_days(),
+    })
+}

@@ -1,0 +1,326 @@
+//! Logins that are approved in a call. `dialogue` says what the user hears, and what each key does.
+//!
+//! The node that has opened the challenge calls the user. If that node ends, no other node calls:
+//! the leader refuses the login, and the user must log in again. If the provider makes the call
+//! itself, the call goes on without the node; see `voice`.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+use watchword_base::compiled_here;
+use watchword_cluster::ProposeError;
+use watchword_core::Applied;
+use watchword_core::command::{Report, Unreached};
+use watchword_core::id::{ChallengeId, DeviceId, UserId};
+use watchword_core::language::Language;
+use watchword_core::login::attempt::Asker;
+use watchword_core::login::open_challenge::{self, OpenChallenge};
+use watchword_core::provider::{Gateway, Medium, ProviderEntry};
+use watchword_core::recording::Prompt;
+use watchword_core::state::State;
+use watchword_core::user::Pin;
+use watchword_core::user::device::{Contact, Device, Phone};
+
+use crate::Logins;
+use crate::out_of_band::call_dialogue::{Asked, Next, Talk, Turn};
+use crate::out_of_band::voice_webhook::page;
+use crate::out_of_band::waiting::wait_for;
+use watchword_base::clock;
+use watchword_base::error_chain::chain;
+use watchword_base::log_throttle;
+use watchword_base::random;
+use watchword_delivery::{Call, CallError, Called, Heard, Sound};
+
+/// How long a user may take to press a key after the message.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(6);
+/// How old a login must be before the leader checks whether the calling node still runs, in
+/// milliseconds.
+const HEARD_OF_MS: u64 = 10_000;
+/// How long a call waits for an earlier one to the same user. Most calls are shorter. There is a
+/// limit because a provider may never report the end of a call.
+const LINE_TIMEOUT: Duration = Duration::from_secs(60);
+/// How long calls may take to end when the node ends them.
+const PARTING: Duration = Duration::from_secs(1);
+
+/// The calls that this node makes.
+#[derive(Default)]
+pub(crate) struct Calls {
+    under_way: TaskTracker,
+    /// Ends the calls.
+    end: CancellationToken,
+}
+
+impl Calls {
+    /// Waits until the last call is over. A node that stops does this.
+    pub(crate) async fn ended(&self) {
+        self.under_way.wait().await;
+    }
+}
+
+/// The result of calling a user.
+pub(crate) enum Calling {
+    /// The login is over, or another node continues it.
+    Over,
+    /// A provider makes the call itself, and reports the result to the nodes.
+    Placed,
+    /// Nobody has answered any phone, for this reason. The challenge is still open.
+    InVain(Unreached),
+}
+
+/// Whom to call, and what to ask for.
+pub(crate) struct Callee {
+    pub(crate) open: Arc<OpenChallenge>,
+    pub(crate) user: UserId,
+    phones: Vec<(DeviceId, Phone)>,
+    pub(crate) pin: Option<Pin>,
+    /// Whether the user must choose a new PIN.
+    pub(crate) pin_has_expired: bool,
+    /// Whether a report of fraud blocks the user.
+    pub(crate) fraud_blocks: bool,
+    pub(crate) language: Language,
+}
+
+impl Logins {
+    /// Calls the user's telephones one after the other until somebody answers, and proposes the
+    /// answer to the challenge. Telephones that rang in vain are left out. `why` says why the
+    /// attempts before have failed.
+    pub(crate) async fn call_user(&self, challenge: ChallengeId, why: Unreached) -> Calling {
+        let calling = async {
+            let calling = self.call_phones(challenge, why);
+            if let Some(calling) = self.calls.end.run_until_cancelled(calling).await {
+                return calling;
+            }
+            self.unreached(challenge, Unreached::Abandoned).await;
+            Calling::Over
+        };
+        self.calls.under_way.track_future(calling).await
+    }
+
+    /// Waits until the calls of this node are over. After `timeout` it ends them.
+    #[compiled_here]
+    pub async fn finish_calls(&self, limit: Duration) {
+        let Calls { under_way, end } = &*self.calls;
+        under_way.close();
+        if timeout(limit, under_way.wait()).await.is_err() {
+            end.cancel();
+            drop(timeout(PARTING, under_way.wait()).await);
+        }
+    }
+
+    async fn call_phones(&self, challenge: ChallengeId, mut why: Unreached) -> Calling {
+        self.wait_for_line(challenge).await;
+        let Some(callee) = self.callee(challenge).await else { return Calling::Over };
+        let (carriers, settings) = self.cluster.look(|state| {
+            self.reach.deliveries.forget_all_but(state);
+            (state.carriers(Medium::Call), state.settings().clone())
+        });
+        if callee.phones.is_empty() && why == Unreached::Undelivered {
+            // The providers have not failed. Some clients accept users without a second factor if
+            // the providers fail, so this needs another reason.
+            why = Unreached::Refused;
+        }
+        let mut phones = callee.phones.iter().peekable();
+        while let Some((device, phone)) = phones.next() {
+            let page = page(&settings, (challenge, *device));
+            let left = Duration::from_millis(callee.open.expires.ms_since(clock::now()));
+            let called = self.reach.deliveries.call(&carriers, phone, &page, left).await;
+            why = match called {
+                Ok(Called::Answered(call)) => match self.talk(call, &callee, *device).await {
+                    Some(why) => why,
+                    None => return Calling::Over,
+                },
+                Ok(Called::Placed) => return Calling::Placed,
+                Err(error) => unanswered(&error, why),
+            };
+            // The login may be over, or another node has got the same report from a provider and
+            // makes the next call.
+            if phones.peek().is_some() && !self.may_call_next(&callee, *device).await {
+                return Calling::Over;
+            }
+        }
+        Calling::InVain(why)
+    }
+
+    /// Waits until no earlier call to the same user is under way. Otherwise the phone would be
+    /// busy.
+    async fn wait_for_line(&self, challenge: ChallengeId) {
+        let is_free = |state: &State| {
+            let all = state.open_challenges();
+            let waiting = all.get(challenge).and_then(|open| Some((open, open.unanswered.user?)));
+            let is_earlier = |open: &OpenChallenge, other: &OpenChallenge| {
+                matches!(other.asked, open_challenge::Asked::Call { .. })
+                    && (other.opened, other.id) < (open.opened, open.id)
+            };
+            let is_busy = waiting
+                .is_some_and(|(open, user)| all.asking(user).any(|other| is_earlier(open, other)));
+            (!is_busy).then_some(())
+        };
+        drop(timeout(LINE_TIMEOUT, wait_for(&self.cluster, is_free)).await);
+    }
+
+    /// Reports that `device` was called in vain. Returns whether this node calls the next
+    /// telephone.
+    pub(crate) async fn may_call_next(&self, callee: &Callee, device: DeviceId) -> bool {
+        let Ok(by) = random::bytes().map(u64::from_be_bytes) else { return false };
+        let in_vain = Report::RangInVain { phone: device, by };
+        self.answer(&callee.open, in_vain).await == Some(Applied::Done)
+    }
+
+    pub(crate) async fn callee(&self, challenge: ChallengeId) -> Option<Callee> {
+        let find = |state: &State| {
+            let open = state.open_challenges().get(challenge)?.clone();
+            let user = open.unanswered.user?;
+            // A call cannot answer a question that was asked in an app or by text.
+            let open_challenge::Asked::Call { .. } = open.asked else { return None };
+            let record = state.user(user)?;
+            let asker = open.unanswered.asker;
+            let devices = state.devices_for(asker, record).filter(|(id, _)| !missed(&open, *id));
+            let phones = devices.filter_map(|(id, device)| Some((id, called_at(device)?.clone())));
+            let phones = phones.collect();
+            let pin = record.pin.as_deref().filter(|_| !matches!(asker, Asker::Trial(_))).cloned();
+            let settings = state.settings();
+            let now = clock::now().max(state.time());
+            Some(Callee {
+                open,
+                user,
+                phones,
+                pin_has_expired: pin.as_ref().is_some_and(|pin| pin.has_expired(now, settings)),
+                pin,
+                fraud_blocks: settings.fraud_block_days() > 0,
+                language: settings.language_of(record),
+            })
+        };
+        self.find(find).await.ok().flatten()
+    }
+
+    /// The logins whose calling node has ended. If a provider makes calls itself, this returns
+    /// none: the state does not say which calls those are, and they go on without the node.
+    pub(crate) fn abandoned_calls(&self, state: &State) -> impl Iterator<Item = ChallengeId> {
+        let goes_on =
+            |(_, one): &ProviderEntry| matches!(one.fields.gateway, Gateway::Voice { .. });
+        let ends = !state.carriers(Medium::Call).iter().any(goes_on);
+        let now = clock::now();
+        // Within this time, the members hear of a new process.
+        let is_old = move |open: &OpenChallenge| now.ms_since(open.opened) >= HEARD_OF_MS;
+        let is_abandoned = move |open: &&OpenChallenge| match open.asked {
+            // After the user's approval, the end of the node changes nothing.
+            open_challenge::Asked::Call { by } => {
+                ends && open.approved.is_none() && is_old(open) && !self.cluster.may_run(by)
+            }
+            _ => false,
+        };
+        state.open_challenges().iter().filter(is_abandoned).map(|open| open.id)
+    }
+
+    /// Waits until a login is decided.
+    async fn decided(&self, challenge: ChallengeId) {
+        let is_over = |state: &State| state.open_challenges().get(challenge).is_none();
+        wait_for(&self.cluster, |state| is_over(state).then_some(())).await;
+    }
+
+    /// Speaks with the person who has answered. `Some`: probably nobody was there, for this reason.
+    async fn talk(&self, mut call: Call, callee: &Callee, phone: DeviceId) -> Option<Unreached> {
+        let sound = |prompt| self.cluster.look(|state| Sound::of(state, (callee.language, prompt)));
+        let (mut prompt, mut turn) = (callee.prompt(Asked::Login), Turn::FIRST);
+        // The reason if the call ends now. Answering machines hang up, too.
+        let mut ended_by = Unreached::HungUp;
+        loop {
+            let heard = tokio::select! {
+                heard = call.ask(sound(prompt), TIMEOUT) => heard,
+                // The login is over, probably because its time is up.
+                () = self.decided(callee.open.id) => {
+                    call.finish(sound(Prompt::Refused)).await;
+                    return None;
+                }
+            };
+            let keys = match heard {
+                Heard::End if ended_by == Unreached::Machine => return Some(ended_by),
+                Heard::End => {
+                    self.unreached(callee.open.id, ended_by).await;
+                    return None;
+                }
+                Heard::Nothing => Err(Unreached::Silent),
+                Heard::Speech => {
+                    ended_by = Unreached::Machine;
+                    Err(ended_by)
+                }
+                Heard::Keys(keys) => {
+                    ended_by = Unreached::HungUp;
+                    Ok(keys)
+                }
+            };
+            match self.hear(Talk { callee, phone, turn }, keys).await {
+                Next::Ask(next, then) => (prompt, turn) = (next, then),
+                Next::End(last) => {
+                    call.finish(sound(last)).await;
+                    return None;
+                }
+                Next::Leave(why) => {
+                    call.finish(sound(Prompt::Refused)).await;
+                    return Some(why);
+                }
+            }
+        }
+    }
+
+    /// Proposes an answer to a challenge. Returns the result, if it is known. If it is not, the
+    /// login is refused when its time is over.
+    pub(crate) async fn answer(&self, open: &OpenChallenge, answer: Report) -> Option<Applied> {
+        let answered = self.answer_challenge(open, answer).await;
+        let failed = |error: &ProposeError| {
+            log_throttle::once_a_second("answer", |suppressed| {
+                let error = chain(error);
+                tracing::warn!(error, suppressed, "what became of a question was not committed");
+            });
+        };
+        answered.inspect_err(failed).ok()
+    }
+}
+
+/// Whether a telephone was called in vain.
+pub(crate) fn missed(open: &OpenChallenge, phone: DeviceId) -> bool {
+    open.missed.iter().any(|(missed, _)| *missed == phone)
+}
+
+/// Whether all telephones of the challenge's user were called in vain.
+pub(crate) fn was_called_in_vain(state: &State, open: &OpenChallenge) -> bool {
+    let user = open.unanswered.user.and_then(|user| state.user(user));
+    user.is_none_or(|user| {
+        let devices = state.devices_for(open.unanswered.asker, user);
+        let mut phones = devices.filter(|(_, device)| called_at(device).is_some());
+        phones.all(|(phone, _)| missed(open, phone))
+    })
+}
+
+/// The device's telephone, if the user wants calls there.
+fn called_at(device: &Device) -> Option<&Phone> {
+    device.phone().filter(|phone| phone.contact == Contact::Call)
+}
+
+/// Why a call failed. `before` is the result of the call before: a phone that rang counts for more
+/// than a call that no provider put through.
+fn unanswered(error: &CallError, before: Unreached) -> Unreached {
+    match error {
+        CallError::Busy => Unreached::Busy,
+        CallError::Unanswered => Unreached::Unanswered,
+        // The phone has rung. Exchanges do not say whether the user or the network has declined the
+        // call.
+        CallError::Declined => Unreached::HungUp,
+        CallError::Mute => {
+            tracing::warn!("a call was answered in which no keys can be heard");
+            Unreached::Silent
+        }
+        CallError::Delivery(_) | CallError::Provider(_) => {
+            tracing::warn!(error = chain(error), "a user could not be called");
+            let is_unreachable =
+                matches!(error, CallError::Delivery(error) if error.is_unreachable());
+            match before {
+                Unreached::Undelivered if !is_unreachable => Unreached::Refused,
+                before => before,
+            }
+        }
+    }
+}

@@ -1,0 +1,57 @@
+//! Tells administrators by mail that a user has reported a fraud. The node that has received the
+//! report sends the mail.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use watchword_core::login::attempt::{Reason, Verdict};
+use watchword_core::login::open_challenge::OpenChallenge;
+use watchword_core::provider::Medium;
+
+use crate::Logins;
+use crate::out_of_band::application;
+use watchword_base::error_chain::chain;
+use watchword_delivery::Message;
+
+/// How long the node tries to send the mail. Some servers accept the first mail from an unknown
+/// sender only after minutes.
+const OF_USE: Duration = Duration::from_secs(3_600);
+
+impl Logins {
+    /// Sends the mail if `verdict` says that the user has reported a fraud.
+    pub(crate) fn notify(&self, open: &OpenChallenge, verdict: Verdict) {
+        if verdict == Verdict::Refused(Reason::FraudReported) {
+            let asking = &open.unanswered;
+            let application = self.cluster.look(|state| application(state, asking.asker));
+            self.tell_of_fraud(&asking.username, &application, &asking.remote);
+        }
+    }
+
+    /// Sends the mail about a login of `user` to `application`, from the address `remote`.
+    pub fn tell_of_fraud(&self, user: &str, application: &str, remote: &str) {
+        let (carriers, mails) = self.cluster.look(|state| {
+            let settings = state.settings();
+            let text = settings.notify_fraud_message(settings.user_language());
+            let text = text
+                .replace("{user}", user)
+                .replace("{application}", application)
+                .replace("{remote}", remote);
+            let to = settings.notify_mail();
+            let to = to.split(',').map(str::trim).filter(|address| !address.is_empty());
+            let mails = to.map(|address| Message::Mail {
+                to: Arc::from(address),
+                subject: format!("{}: fraud reported", settings.oath_issuer()),
+                text: text.clone(),
+            });
+            (state.carriers(Medium::Mail), mails.collect::<Vec<_>>())
+        });
+        let deliveries = self.reach.deliveries.clone();
+        tokio::spawn(async move {
+            for mail in &mails {
+                if let Err(error) = deliveries.send(&carriers, mail, OF_USE).await {
+                    tracing::error!(error = chain(&error), "nobody was told of a fraud");
+                }
+            }
+        });
+    }
+}

@@ -1,0 +1,348 @@
+//! Logins whose users are not asked in the login itself, but in an app, by text or in a call.
+//!
+//! First, an entry of the log opens the challenge. The node whose entry has opened it asks the
+//! user. Other requests of the login, such as a copy at another node, wait for the same answer.
+
+pub(crate) mod app;
+pub(crate) mod call;
+pub(crate) mod call_dialogue;
+pub(crate) mod fraud_mail;
+pub(crate) mod method_fallback;
+pub(crate) mod provider_callback;
+pub(crate) mod push;
+pub(crate) mod sms_reply;
+pub(crate) mod voice_webhook;
+pub(crate) mod waiting;
+
+use std::sync::Arc;
+use std::time::Duration;
+use std::vec;
+
+use smol_str::SmolStr;
+use watchword_cluster::ProposeError;
+use watchword_core::client::PORTAL;
+use watchword_core::command::{Decision, Finding, FirstProof, Open, Opened, Unreached};
+use watchword_core::history::event::BY_TEST;
+use watchword_core::id::{ChallengeId, UserId};
+use watchword_core::login::attempt::{Asker, Reason};
+use watchword_core::login::challenge::ChallengeRef;
+use watchword_core::login::open_challenge::{Asked, LoginMark, OpenChallenge, TextDigest};
+use watchword_core::mutant::Mutant;
+use watchword_core::settings::Settings;
+use watchword_core::state::State;
+use watchword_core::time::Timestamp;
+use watchword_core::{Applied, Command};
+
+use crate::factor::credential_split::Wish;
+use crate::factor::passcode::{Pending, Prompted, Sought};
+use crate::prompt::{passcode_prompt, prompt};
+use crate::request_context::Way;
+use crate::retry::pending_login;
+use crate::{Error, Logins, Outcome, RelayedReply, Request, Verdict, concluding};
+use method_fallback::{Plan, Reaching};
+use sms_reply::lost_texts;
+use waiting::{Awaited, wait_for};
+use watchword_base::clock;
+use watchword_base::random;
+
+/// How long the node waits for an entry whose fate is unknown.
+const OPENED_LATE: Duration = Duration::from_secs(30);
+
+/// A login that may have to show its user something.
+pub(super) struct Told {
+    pub(super) user: UserId,
+    pub(super) first: FirstProof,
+    /// The challenge that the request answers.
+    pub(super) challenge: Option<ChallengeRef>,
+    /// The attributes for the reply to an accepted user.
+    pub(super) said: Option<RelayedReply>,
+}
+
+/// A login whose user is asked elsewhere.
+pub(super) struct AskedElsewhere {
+    pub(super) user: UserId,
+    pub(super) first: FirstProof,
+    /// The ways to ask the user. The node tries the next one if it cannot reach the user in the
+    /// first.
+    pub(super) ways: vec::IntoIter<Way>,
+    /// How the user wants to be asked, if the user has typed that.
+    pub(super) wish: Option<Wish>,
+    /// The challenge that the request answers.
+    pub(super) challenge: Option<ChallengeRef>,
+    /// Whether the login continues with that challenge, which has shown a number. If not, the user
+    /// is asked anew.
+    pub(super) goes_on: bool,
+    /// The attributes for the reply when the user approves.
+    pub(super) said: Option<RelayedReply>,
+}
+
+impl Logins {
+    /// Asks the user, or continues to wait for the answer. `None`: the request must be examined
+    /// anew.
+    pub(super) async fn ask_elsewhere(
+        &self,
+        request: &Request,
+        received: Timestamp,
+        login: AskedElsewhere,
+    ) -> Result<Option<Outcome>, Error> {
+        let AskedElsewhere { user, first, mut ways, wish, challenge, goes_on, said } = login;
+        let Some(way) = ways.next() else { return Err(Error::UnexpectedResult) };
+        let has_token = ways.as_slice().iter().any(|way| matches!(way, Way::Passcode));
+        let continued = challenge.filter(|_| goes_on);
+        let id = continued.map_or_else(random_id, |challenge| Ok(challenge.id))?;
+        let shows_number = request.policy.number_matching && !goes_on && request.takes_challenge();
+        let reaching = Reaching {
+            id,
+            asker: request.asker,
+            until: received.plus_ms(clock::in_ms(request.timeout)),
+            shows_number,
+            ways,
+            why: Unreached::Undelivered,
+            lost: self.cluster.look(|state| lost_texts(state, user)),
+        };
+        let plan = self.plan(&reaching, way)?;
+        let asked = if reaching.has_way() { plan.asked_first() } else { plan.asked };
+        // The entry holds the attributes `said` only if it can lead to an accept. If the login
+        // shows the user something first, the attributes are kept for the request that continues
+        // it.
+        let exempts_undelivered =
+            request.policy.exemptions.undelivered && request.names_for_certain(first);
+        let is_answered = !asked.tells() || exempts_undelivered;
+        let reply = self.sealed_reply(request, said.as_ref().filter(|_| is_answered))?;
+        let finding = Finding::Failed(Reason::Unanswered);
+        let open = Open {
+            id,
+            unanswered: concluding(request, Some(user), challenge, finding, reply),
+            first,
+            asked,
+            mark: self.login_mark(request, user, Some((asked, wish)), challenge)?,
+            received,
+            for_ms: plan.for_ms,
+            exempts_undelivered,
+        };
+        // The client may give up before the entry is applied. The task goes on, and sends the text
+        // or makes the call. Otherwise a copy of the request would wait for an answer that never
+        // comes.
+        let text = request.text.clone();
+        let opening = tokio::spawn(self.clone().open(Box::new(open), text, plan, reaching));
+        let told = Told { user, first, challenge, said };
+        let opened = match opening.await.map_err(|_| Error::UnexpectedResult)?? {
+            Applied::Opened(opened) => opened,
+            Applied::Concluded(decision) => {
+                self.meters.count(&decision);
+                return self.answered(request, told, has_token, decision).await.map(Some);
+            }
+            Applied::Stale => {
+                self.cluster.catch_up().await?;
+                return Ok(None);
+            }
+            _ => return Err(Error::UnexpectedResult),
+        };
+        if opened.asked.tells() && !goes_on {
+            return self.tell(request, told, opened).await.map(Some);
+        }
+        request.note(format_args!("second factor: waiting for the user's answer"));
+        if request.comes_back {
+            return Err(Error::Unanswered);
+        }
+        match self.waiting.end(&self.cluster, request.id).await? {
+            Awaited::Decided(decision) => self.answered(request, told, has_token, decision).await,
+            Awaited::Turned(opened) => self.tell(request, told, opened).await,
+            Awaited::Approved => return Ok(None),
+        }
+        .map(Some)
+    }
+
+    /// The outcome of a login that was decided while its request waited. A user who could not be
+    /// reached is asked for a token's passcode, if there is a token.
+    async fn answered(
+        &self,
+        request: &Request,
+        told: Told,
+        has_token: bool,
+        decision: Decision,
+    ) -> Result<Outcome, Error> {
+        match decision.verdict {
+            // The failure may have locked the user. Then the answer must not depend on the
+            // password.
+            Verdict::Refused(reason)
+                if has_token
+                    && reason.is_unreached()
+                    && self.may_be_asked(request, Some(told.user)) =>
+            {
+                self.ask_for_token(request, told).await
+            }
+            _ => self.outcome(request, decision, told.said).await,
+        }
+    }
+
+    /// Opens the challenge. If this entry has opened it, the node also reaches the user. It returns
+    /// when a text has been sent, but does not wait for an app or a call.
+    async fn open(
+        self,
+        open: Box<Open>,
+        text: SmolStr,
+        plan: Plan,
+        mut reaching: Reaching,
+    ) -> Result<Applied, ProposeError> {
+        let (id, request, asked) = (open.id, open.unanswered.request, open.asked);
+        let goes_on = open.unanswered.challenge.is_some_and(|challenge| challenge.id == id);
+        let command = match text.as_str() {
+            "" => Command::OpenChallenge(open),
+            text => Command::OpenExplained { open, text: text.into() },
+        };
+        let applied = match self.propose(command).await {
+            Err(ProposeError::OutcomeUnknown) => self.opened_late(id).await?,
+            applied => applied?,
+        };
+        if let Applied::Opened(opened) = &applied
+            && Mutant::AskAgain.is_active()
+        {
+            reaching.id = opened.id;
+        }
+        // The state says whether this entry has opened the challenge. The result does not: it may
+        // belong to a second proposal, if the fate of the first was unknown, and the login may have
+        // continued with another request since.
+        let id = reaching.id;
+        if goes_on || self.open_challenge(id).is_none() {
+            return Ok(applied);
+        }
+        self.clone().reach(reaching, plan, asked).await;
+        // The login may have continued with another request since. Then this request is decided.
+        let decided = waiting::decision(&self.cluster, request).map(Applied::Concluded);
+        Ok(decided.or_else(|| self.opened(id)).unwrap_or(applied))
+    }
+
+    pub(super) fn open_challenge(&self, id: ChallengeId) -> Option<Arc<OpenChallenge>> {
+        self.cluster.look(|state| state.open_challenges().get(id).cloned())
+    }
+
+    fn opened(&self, id: ChallengeId) -> Option<Applied> {
+        self.open_challenge(id).map(|open| Applied::Opened(Opened::of(&open)))
+    }
+
+    /// Waits for the entry that opens the challenge `id`, because its fate is unknown. A copy of
+    /// the request at another node may wait for the user's answer already.
+    async fn opened_late(&self, id: ChallengeId) -> Result<Applied, ProposeError> {
+        let opened = |state: &State| {
+            state.open_challenges().get(id).map(|open| Applied::Opened(Opened::of(open)))
+        };
+        let found = tokio::time::timeout(OPENED_LATE, wait_for(&self.cluster, opened)).await;
+        found.ok().flatten().ok_or(ProposeError::OutcomeUnknown)
+    }
+
+    /// Asks the user for a token's passcode, because nobody can reach the user.
+    async fn ask_for_token(&self, request: &Request, told: Told) -> Result<Outcome, Error> {
+        let Told { user, first, challenge, said } = told;
+        let (cluster, seconds, prompt) = self.cluster.look(|state| {
+            let prompt = passcode_prompt(state, request.asker, state.user(user).map(Arc::as_ref));
+            (state.nodes().cluster(), state.settings().challenge_seconds(), prompt)
+        });
+        // The expiry of an earlier question still counts, because the password was not shown again.
+        let until = challenge.map(|before| before.expires);
+        let expires = until.unwrap_or_else(|| clock::now().plus_ms(seconds * 1000));
+        let challenge = ChallengeRef { id: ChallengeRef::going_on_from(request.id), expires };
+        let sought = Sought::Factor { first, prompted: Prompted::Passcode };
+        let login = Pending::new(cluster, user, challenge, sought);
+        let login = self.holding(request, login, said).await?;
+        request.note(format_args!(
+            "second factor: nobody can reach the user; a token's passcode is asked for"
+        ));
+        let asks = self.asking(request, login, prompt)?;
+        self.holding_question(request, asks).await
+    }
+
+    /// Answers with a challenge that tells the user what to do. The login continues when the user
+    /// has typed a passcode, or only pressed Enter.
+    pub(super) async fn tell(
+        &self,
+        request: &Request,
+        told: Told,
+        opened: Opened,
+    ) -> Result<Outcome, Error> {
+        let Told { user, first, said, .. } = told;
+        let (prompted, prompt) = match opened.asked {
+            Asked::Text { phone, .. } => {
+                request.note(format_args!("second factor: a passcode is texted"));
+                let prompt = self.cluster.look(|state| {
+                    let user = state.user(user).map(Arc::as_ref);
+                    let is_trial = matches!(request.asker, Asker::Trial(_));
+                    let words = match user.is_some_and(|user| user.pin.is_some() && !is_trial) {
+                        true => Settings::prompt_text_pin,
+                        false => Settings::prompt_text,
+                    };
+                    let phone = state.device_for(request.asker, phone);
+                    let hint = phone.and_then(|phone| Some(phone.phone()?.hint()));
+                    let to = [("{to}", &*hint.unwrap_or_default())];
+                    prompt(state, request.asker, user, words, &to)
+                });
+                (Prompted::Text, prompt)
+            }
+            Asked::App { number } => {
+                let number = number.unwrap_or_default();
+                request.note(format_args!("second factor: the app asks for the number {number}"));
+                let prompt = self.cluster.look(|state| {
+                    let user = state.user(user).map(Arc::as_ref);
+                    let number = [("{number}", &*number.to_string())];
+                    prompt(state, request.asker, user, Settings::prompt_app, &number)
+                });
+                (Prompted::Number, prompt)
+            }
+            Asked::Call { .. } | Asked::Reply { .. } => return Err(Error::UnexpectedResult),
+        };
+        let cluster = self.cluster.look(|state| state.nodes().cluster());
+        let challenge = ChallengeRef { id: opened.id, expires: opened.expires };
+        let login = Pending::new(cluster, user, challenge, Sought::Factor { first, prompted });
+        let login = self.holding(request, login, said).await?;
+        self.asking(request, login, prompt)
+    }
+
+    /// The digest of a passcode that was texted for the challenge `id`.
+    pub(super) fn text_digest(&self, id: ChallengeId, passcode: &str) -> Result<TextDigest, Error> {
+        self.keys.short_digest("text", &[&id.0, passcode.as_bytes()]).map_err(Error::Challenge)
+    }
+
+    /// The mark of a login. Two requests with the same mark belong to one login. The mark depends
+    /// on the session that the client describes. If the login shows a number, each request has a
+    /// mark of its own: an attacker who begins another login must not see the number that this user
+    /// approves. If the request answers a question, or contains something in place of a password,
+    /// the mark depends on that instead.
+    pub(super) fn login_mark(
+        &self,
+        request: &Request,
+        user: UserId,
+        asked: Option<(Asked, Option<Wish>)>,
+        answered: Option<ChallengeRef>,
+    ) -> Result<LoginMark, Error> {
+        let client = request.asker.client().map_or(request.id.0, |client| client.0);
+        let shows_number = matches!(asked, Some((Asked::App { number: Some(_) }, _)));
+        let session = request.session.as_ref().filter(|_| !shows_number);
+        let session = session.map_or(&request.id.0[..], |session| &session.place);
+        let sent = pending_login::sent(request);
+        let session = sent.as_deref().unwrap_or(session);
+        let session = answered.as_ref().map_or(session, |question| &question.id.0);
+        let wish = match asked {
+            Some((_, Some(Wish::Method(method)))) => method.name(),
+            Some((_, Some(Wish::Questions) | None)) | None => "",
+        };
+        let parts = [&client[..], &user.0, session, wish.as_bytes()];
+        self.keys.short_digest("login", &parts).map_err(Error::Challenge)
+    }
+}
+
+/// The name of what a user logs in to, as the user knows it.
+pub(super) fn application(state: &State, asker: Asker) -> SmolStr {
+    let Some(id) = asker.client() else { return BY_TEST.into() };
+    state.client(id).map_or_else(SmolStr::default, |client| {
+        let application: &Arc<str> = &client.policy.application;
+        match application.is_empty() {
+            true if id == PORTAL => (&*state.settings().portal_name()).into(),
+            true => (&*client.name).into(),
+            false => (&**application).into(),
+        }
+    })
+}
+
+fn random_id() -> Result<ChallengeId, Error> {
+    random::bytes().map(ChallengeId).map_err(|error| Error::Challenge(error.into()))
+}

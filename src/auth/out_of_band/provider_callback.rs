@@ -1,0 +1,49 @@
+//! Reports that providers send by HTTP: how a call goes, or what a user has texted. Providers sign
+//! them.
+
+use std::sync::Arc;
+
+use watchword_core::provider::Medium;
+
+use crate::{AppError, Logins};
+
+/// A report of a provider.
+pub struct ProviderNews<'a> {
+    /// The path of the address to which it was sent.
+    pub path: &'a str,
+    /// Its fields.
+    pub fields: &'a [(String, String)],
+    /// The provider's signature.
+    pub signature: &'a str,
+}
+
+impl ProviderNews<'_> {
+    /// The value of a field.
+    pub(crate) fn field(&self, name: &str) -> Option<&str> {
+        self.fields.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
+    }
+}
+
+impl Logins {
+    /// Checks that a provider for `medium` has signed `news`. Returns the address at which phones
+    /// and providers reach the nodes.
+    pub(crate) fn verified(
+        &self,
+        medium: Medium,
+        news: &ProviderNews<'_>,
+    ) -> Result<Arc<str>, AppError> {
+        let (carriers, url) =
+            self.cluster.look(|state| (state.carriers(medium), state.settings().app_url()));
+        // Twilio signs some of what it sends as if the address had no port.
+        let server = url.trim_end_matches('/');
+        let without_port = match server.rsplit_once(':') {
+            Some((host, port)) if port.parse::<u16>().is_ok() => host,
+            _ => server,
+        };
+        let is_signed = [server, without_port].into_iter().any(|server| {
+            let sent_to = format!("{server}{}", news.path);
+            self.reach.deliveries.is_signed(&carriers, &sent_to, news.fields, news.signature)
+        });
+        if is_signed { Ok(url) } else { Err(AppError::Unknown) }
+    }
+}

@@ -1,0 +1,131 @@
+//! Wakes the apps of a user whose login waits.
+//!
+//! No login depends on a push: an app that is not woken finds the login when the user opens it. A
+//! push contains only the id of the login, because it passes through the push service of the
+//! phone's browser.
+
+use std::time::Duration;
+
+use futures::future::join_all;
+use watchword_core::format::codec;
+use watchword_core::id::{ChallengeId, DeviceId};
+use watchword_core::provider::{Medium, ProviderEntry};
+use watchword_core::sealed::Sealed;
+use watchword_core::user::device::Kind;
+use watchword_core::{Applied, Command};
+use zeroize::Zeroizing;
+
+use crate::{AppError, Logins};
+use watchword_base::clock;
+use watchword_base::error_chain::chain;
+use watchword_delivery::{Message, ProviderError, Subscription};
+use watchword_keys::{KeyError, Owner};
+
+/// How many bytes a subscription may take when it is decoded.
+const SUBSCRIPTION_BYTES_MAX: usize = 4_096;
+
+impl Logins {
+    /// The key with which browsers check this cluster's pushes, in base64url. `None` if no provider
+    /// sends pushes.
+    ///
+    /// # Errors
+    /// When the key cannot be used.
+    pub fn push_key(&self) -> Result<Option<String>, ProviderError> {
+        let carriers = self.cluster.look(|state| state.carriers(Medium::Push));
+        self.reach.deliveries.push_key(&carriers)
+    }
+
+    /// Records how `device` is woken from now on.
+    pub(crate) async fn subscribe(
+        &self,
+        device: DeviceId,
+        subscription: &Subscription,
+    ) -> Result<(), AppError> {
+        let held = self.cluster.look(|state| match &state.app(device)?.kind {
+            Kind::App { push, .. } => push.clone(),
+            _ => None,
+        });
+        // Apps send their subscription each time they are opened.
+        if held.is_some_and(|held| {
+            self.subscription(device, &held).is_ok_and(|it| it == *subscription)
+        }) {
+            return Ok(());
+        }
+        self.bounds.change_waking(device)?;
+        let text = codec::encode(subscription).map(Zeroizing::new).map_err(|_| KeyError::Seal)?;
+        let push = self.keys.seal(Owner::DeviceKey(device), &text)?;
+        match self.propose(Command::SubscribeApp { device, push }).await? {
+            Applied::Done => Ok(()),
+            Applied::Refused(refusal) => Err(AppError::Refused(refusal)),
+            _ => Err(AppError::UnexpectedResult),
+        }
+    }
+
+    /// Wakes the apps of the user whom `challenge` asks.
+    pub(crate) async fn wake_apps(self, challenge: ChallengeId) {
+        let found = self.cluster.look(|state| {
+            self.reach.deliveries.forget_all_but(state);
+            let open = state.open_challenges().get(challenge)?;
+            let of_use = Duration::from_millis(open.expires.ms_since(clock::now()));
+            let user = state.user(open.unanswered.user?)?;
+            let devices = state.devices_for(open.unanswered.asker, user);
+            let apps = devices.filter_map(|(id, device)| match &device.kind {
+                Kind::App { push, .. } => Some((id, push.clone()?)),
+                _ => None,
+            });
+            Some((state.carriers(Medium::Push), of_use, apps.collect::<Vec<_>>()))
+        });
+        let Some((carriers, of_use, apps)) = found else { return };
+        let text = serde_json::json!({ "login": challenge.to_string() }).to_string();
+        let waking = apps
+            .into_iter()
+            .map(|(device, push)| self.wake(&carriers, device, push, &text, of_use));
+        join_all(waking).await;
+    }
+
+    async fn wake(
+        &self,
+        carriers: &[ProviderEntry],
+        device: DeviceId,
+        push: Sealed,
+        text: &str,
+        of_use: Duration,
+    ) {
+        let pushed = match self.subscription(device, &push) {
+            Ok(to) => {
+                let mut carriers = carriers.to_vec();
+                carriers.retain(|(_, provider)| to.is_reached_by(&provider.fields.gateway));
+                let (text, seconds) = (text.to_owned(), of_use.as_secs());
+                let message = Message::Push { to, text, seconds };
+                let sending = self.reach.deliveries.send(&carriers, &message, of_use);
+                tokio::time::timeout(of_use, sending).await
+            }
+            Err(error) => {
+                return tracing::error!(%device, error = chain(&error), "an app was not woken");
+            }
+        };
+        match pushed {
+            // Sent, or the login is over.
+            Ok(Ok(_)) | Err(_) => {}
+            Ok(Err(error)) if error.is_gone() => {
+                match self.propose(Command::UnsubscribeApp { device, push }).await {
+                    Ok(_) => tracing::info!(%device, "an app does not want to be woken any more"),
+                    Err(error) => {
+                        tracing::debug!(
+                            error = chain(&error),
+                            "an app is gone, which is not recorded yet"
+                        );
+                    }
+                }
+            }
+            Ok(Err(error)) => {
+                tracing::warn!(%device, error = chain(&error), "an app was not woken");
+            }
+        }
+    }
+
+    fn subscription(&self, device: DeviceId, push: &Sealed) -> Result<Subscription, KeyError> {
+        let text = self.keys.open(Owner::DeviceKey(device), push)?;
+        codec::decode::<_, SUBSCRIPTION_BYTES_MAX>(&text).map_err(|_| KeyError::DoesNotOpen)
+    }
+}

@@ -1,0 +1,310 @@
+//! Reports of providers about texts: a user has answered a text, or a text did not arrive.
+//!
+//! To approve a login, the user sends back the passcode from the text, with the PIN after it if the
+//! user has one. The sender of an answer can be forged, but only a person who has got the text
+//! knows the passcode.
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use aws_lc_rs::constant_time::verify_slices_are_equal;
+use data_encoding::HEXLOWER;
+use tokio_util::sync::CancellationToken;
+use watchword_base::compiled_here;
+use watchword_cluster::ProposeError;
+use watchword_core::Command;
+use watchword_core::command::{Report, Unreached};
+use watchword_core::factor::DIGITS_MIN;
+use watchword_core::id::{ChallengeId, DeviceId, UserId};
+use watchword_core::login::open_challenge::{Approval, Asked, OpenChallenge, TextDigest};
+use watchword_core::provider::Medium;
+use watchword_core::settings::Settings;
+use watchword_core::state::State;
+
+use crate::{APP_PAGE, AppError, Error, Logins, ProviderNews};
+use watchword_base::error_chain::chain;
+use watchword_delivery::{TextEvent, TextNews};
+use watchword_keys::KeyError;
+
+/// Pause between two looks for logins that wait for a text.
+const LISTENING_LOOK: Duration = Duration::from_secs(2);
+
+/// How many answers are remembered.
+const CONSIDERED_MAX: usize = 1_024;
+
+/// The latest answers that were processed, as keyed digests. Providers deliver some answers twice.
+/// The second one must not count as a wrong answer to another login.
+#[derive(Default)]
+pub(crate) struct Considered(Mutex<VecDeque<[u8; 16]>>);
+
+impl Considered {
+    /// Remembers an answer. Returns whether it is new.
+    fn remember(&self, answer: [u8; 16]) -> bool {
+        let mut latest = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_new = !latest.contains(&answer);
+        if is_new {
+            latest.push_back(answer);
+            if latest.len() > CONSIDERED_MAX {
+                latest.pop_front();
+            }
+        }
+        is_new
+    }
+
+    fn forget(&self, answer: [u8; 16]) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).retain(|one| *one != answer);
+    }
+}
+
+/// A login whose user was texted.
+struct Texted {
+    open: Arc<OpenChallenge>,
+    user: UserId,
+    phone: DeviceId,
+}
+
+impl Logins {
+    /// Processes providers' reports about texts, until `stop`.
+    #[compiled_here]
+    pub async fn take_text_news(self, stop: CancellationToken) {
+        let Some(mut news) = self.reach.deliveries.text_news() else { return };
+        let mut look = tokio::time::interval(LISTENING_LOOK);
+        loop {
+            let one = self.clone();
+            let next = tokio::select! {
+                () = stop.cancelled() => return,
+                _ = look.tick() => {
+                    tokio::spawn(one.listen());
+                    continue;
+                }
+                next = news.recv() => next,
+            };
+            let Some(next) = next else { return };
+            tokio::spawn(async move {
+                if let Err(error) = one.consider(&next).await {
+                    tracing::warn!(error = chain(&error), "news of a text were not considered");
+                }
+            });
+        }
+    }
+
+    /// The node that has sent a text gets the answer, but it may have ended since. So the leader
+    /// listens for answers, too.
+    async fn listen(self) {
+        let status = self.cluster.status();
+        if status.leader != Some(status.node_id) {
+            return;
+        }
+        let carriers = self.cluster.look(|state| {
+            let is_texted = |open: &OpenChallenge| matches!(open.asked, Asked::Reply { .. });
+            state.open_challenges().iter().any(is_texted).then(|| state.carriers(Medium::Text))
+        });
+        self.reach.deliveries.listen(&carriers.unwrap_or_default()).await;
+    }
+
+    /// Processes a report about a text that a provider sends by HTTP, as Twilio does.
+    ///
+    /// # Errors
+    /// When no provider has signed the report, or it cannot be processed.
+    #[compiled_here]
+    pub async fn take_text(&self, news: &ProviderNews<'_>) -> Result<(), AppError> {
+        self.verified(Medium::Text, news)?;
+        let field = |name| news.field(name).unwrap_or_default();
+        let said = match news.field("MessageStatus") {
+            None => TextNews::answered(field("From"), field("Body")),
+            Some("failed" | "undelivered") => Some(TextNews::lost(field("To"))),
+            Some(_) => None,
+        };
+        let Some(said) = said else { return Ok(()) };
+        let considered = self.consider(&said).await;
+        considered.map_err(|error| AppError::Unable(Box::new(error)))
+    }
+
+    /// The address at which a provider can report that the text of `login` did not arrive. Only the
+    /// provider of that text gets it. Empty if the settings contain no address of the nodes.
+    pub(crate) fn loss_page(&self, login: ChallengeId) -> Result<String, Error> {
+        let url = self.cluster.look(|state| state.settings().app_url());
+        if url.is_empty() {
+            return Ok(String::new());
+        }
+        let proof = HEXLOWER.encode(&self.loss_proof(login).map_err(Error::Challenge)?);
+        Ok(format!("{}{APP_PAGE}v1/text/{login}/{proof}", url.trim_end_matches('/')))
+    }
+
+    fn loss_proof(&self, login: ChallengeId) -> Result<[u8; 16], KeyError> {
+        self.keys.short_digest("lost text", &[&login.0])
+    }
+
+    /// Processes the report that the text of `login` did not arrive. `proof` shows that the sender
+    /// knows the address for this report.
+    ///
+    /// # Errors
+    /// When `proof` is wrong, or the report cannot be processed.
+    #[compiled_here]
+    pub async fn lose_text(&self, login: ChallengeId, proof: &str) -> Result<(), AppError> {
+        let proof = HEXLOWER.decode(proof.as_bytes()).map_err(|_| AppError::Unknown)?;
+        verify_slices_are_equal(&self.loss_proof(login)?, &proof).map_err(|_| AppError::Unknown)?;
+        let open = self.find(|state| state.open_challenges().get(login).cloned()).await?;
+        // A provider may send the report again and again.
+        if let Some(open) = open.filter(|open| open.missed.is_empty()) {
+            self.lose(&open).await?;
+        }
+        Ok(())
+    }
+
+    /// Notes that the text of a login did not arrive.
+    async fn lose(&self, open: &OpenChallenge) -> Result<(), ProposeError> {
+        let number = self.cluster.look(|state| {
+            let phone = state.device_for(open.unanswered.asker, open.asked.texted()?)?;
+            Some(phone.phone()?.number.clone())
+        });
+        if let Some(number) = number {
+            self.reach.deliveries.lose_text(&number);
+        }
+        self.answer_challenge(open, Report::Unreached(Unreached::TextLost)).await.map(drop)
+    }
+
+    /// Returns the digest of a `passcode` that was typed or sent back for the login `id`, and
+    /// whether it is wrong, as far as this node knows. A user who was texted twice may get the
+    /// first text last, so its passcode is right, too.
+    pub(crate) fn compare_text(
+        &self,
+        id: ChallengeId,
+        passcode: &str,
+    ) -> Result<(TextDigest, bool), Error> {
+        let (texted, before) = self.cluster.look(|state| {
+            let texted = state.open_challenges().get(id).and_then(|open| match open.asked {
+                Asked::Text { passcode, .. } | Asked::Reply { passcode, .. } => Some(passcode),
+                Asked::App { .. } | Asked::Call { .. } => None,
+            });
+            (texted, state.texts_before(id, state.time()).collect::<Vec<_>>())
+        });
+        let digest = self.text_digest(id, passcode)?;
+        if texted == Some(digest) {
+            return Ok((digest, false));
+        }
+        for text in before {
+            if self.text_digest(text.challenge, passcode)? == text.passcode {
+                return Ok((text.passcode, false));
+            }
+        }
+        Ok((digest, texted.is_some()))
+    }
+
+    async fn consider(&self, news: &TextNews) -> Result<(), Error> {
+        // A report comes only once, and perhaps to a node that does not know the login yet.
+        self.cluster.catch_up().await?;
+        let texted = self.cluster.look(|state| texted(state, news));
+        let digits = match &news.event {
+            TextEvent::Answered(digits) => digits,
+            TextEvent::Lost => return self.miss(&texted).await,
+        };
+        let parts = [news.number.as_bytes(), digits.as_bytes()];
+        let answer = self.keys.short_digest("answer", &parts).map_err(Error::Challenge)?;
+        if !self.considered.remember(answer) {
+            return Ok(());
+        }
+        // If the answer could not be checked, it may come again.
+        self.take_answer(texted, digits, answer)
+            .await
+            .inspect_err(|_| self.considered.forget(answer))
+    }
+
+    /// Processes the report that a text to this number did not arrive. It is for the login that has
+    /// waited longest and has no such report yet.
+    async fn miss(&self, texted: &[Texted]) -> Result<(), Error> {
+        if let Some(one) = texted.iter().find(|one| one.open.missed.is_empty()) {
+            self.lose(&one.open).await?;
+        }
+        Ok(())
+    }
+
+    /// Proposes the answer that a user has sent by text. One text counts once, even if several
+    /// nodes get it.
+    async fn answer_by_text(
+        &self,
+        open: &OpenChallenge,
+        text: TextDigest,
+        answer: Report,
+    ) -> Result<(), Error> {
+        let challenge = open.id;
+        let command = match self.cluster.look(State::is_exact) {
+            true => Command::AnswerByText { challenge, answer, text },
+            false => Command::AnswerChallenge { challenge, answer },
+        };
+        self.answer_by(open, answer, command).await?;
+        Ok(())
+    }
+
+    async fn take_answer(
+        &self,
+        texted: Vec<Texted>,
+        digits: &str,
+        text: TextDigest,
+    ) -> Result<(), Error> {
+        let (passcode, pin) =
+            digits.split_at_checked(usize::from(DIGITS_MIN)).unwrap_or((digits, ""));
+        // A user who has got the text does not need so many answers.
+        if texted.first().is_some_and(|one| self.bounds.compare_pin(one.phone).is_err()) {
+            return Ok(());
+        }
+        let mut latest = None;
+        let is_awaited = |one: &Texted| matches!(one.open.asked, Asked::Reply { .. });
+        for one in texted.into_iter().filter(is_awaited) {
+            if self.compare_text(one.open.id, passcode)?.1 {
+                latest = Some(one);
+                continue;
+            }
+            let held = self.cluster.look(|state| state.user(one.user)?.pin.as_deref().cloned());
+            let pin = match held {
+                None => None,
+                Some(held) => {
+                    let typed = Some(pin.as_bytes().to_vec().into());
+                    if !self.is_pin(one.user, &held, typed).await? {
+                        self.answer_by_text(&one.open, text, Report::WrongPin(one.phone)).await?;
+                        return Ok(());
+                    }
+                    Some(held.revision)
+                }
+            };
+            let approval = Approval { device: one.phone, pin };
+            self.answer_by_text(&one.open, text, Report::Approved(approval)).await?;
+            return Ok(());
+        }
+        // Counts as a wrong PIN, so that an attacker cannot guess for long.
+        if let Some(one) = latest {
+            self.answer_by_text(&one.open, text, Report::WrongPin(one.phone)).await?;
+        }
+        Ok(())
+    }
+}
+
+/// The address to which providers that sign their reports send them; see [`Logins::take_text`].
+/// Empty if the settings contain no address of the nodes.
+pub(crate) fn reports_page(settings: &Settings) -> String {
+    let url = settings.app_url();
+    match url.is_empty() {
+        true => String::new(),
+        false => format!("{}{APP_PAGE}v1/text", url.trim_end_matches('/')),
+    }
+}
+
+/// The phones of `user` whose texts did not arrive, for logins that still wait.
+pub(crate) fn lost_texts(state: &State, user: UserId) -> Vec<DeviceId> {
+    state.open_challenges().asking(user).filter_map(|open| open.lost_text()).collect()
+}
+
+/// The waiting logins whose users got a text at the number in `news`, the oldest first.
+fn texted(state: &State, news: &TextNews) -> Vec<Texted> {
+    let waiting = state.open_challenges().iter().filter_map(|open| {
+        let phone = open.asked.texted()?;
+        let device = state.device_for(open.unanswered.asker, phone)?;
+        let is_its = news.is_about(&device.phone()?.number);
+        let (user, open) = (open.unanswered.user?, state.open_challenges().get(open.id)?.clone());
+        is_its.then_some(Texted { open, user, phone })
+    });
+    let mut waiting: Vec<_> = waiting.collect();
+    waiting.sort_by_key(|one| one.open.opened);
+    waiting
+}

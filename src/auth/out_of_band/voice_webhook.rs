@@ -1,0 +1,169 @@
+//! Calls that a provider makes itself. It asks any node what to say, and reports to any node how
+//! the call ended. So a call continues if the node that began it dies.
+
+use std::time::Duration;
+
+use quick_xml::escape::escape;
+use watchword_base::compiled_here;
+use watchword_core::command::Unreached;
+use watchword_core::id::{ChallengeId, DeviceId};
+use watchword_core::login::open_challenge;
+use watchword_core::provider::Medium;
+use watchword_core::recording::Prompt;
+use watchword_core::settings::Settings;
+use zeroize::Zeroizing;
+
+use crate::out_of_band::call::{Callee, Calling, TIMEOUT, missed};
+use crate::out_of_band::call_dialogue::{Asked, FRAUD, Next, Talk, Turn};
+use crate::{APP_PAGE, AppError, Logins, ProviderNews};
+use watchword_delivery::twiml;
+
+/// How long a login stays open after its last call. The last keys may still be checked, and the
+/// node that began the login may try another way.
+const LAST_WORD: Duration = Duration::from_secs(2);
+
+impl Logins {
+    /// Tells a provider that makes the call itself what to say next, in TwiML. The provider sends
+    /// back the `turn` that it got last.
+    ///
+    /// # Errors
+    /// When the provider has not signed the request, or `turn` was not sealed for this call.
+    #[compiled_here]
+    pub async fn next_voice(
+        &self,
+        challenge: ChallengeId,
+        phone: DeviceId,
+        turn: Option<&str>,
+        news: &ProviderNews<'_>,
+    ) -> Result<String, AppError> {
+        let url = self.verified(Medium::Call, news)?;
+        let callee = self.callee(challenge).await;
+        let said = |prompt| {
+            self.cluster.look(|state| {
+                let default = || state.settings().user_language();
+                let language = callee.as_ref().map_or_else(default, |callee| callee.language);
+                let recordings = format!("{}{APP_PAGE}v1/said", url.trim_end_matches('/'));
+                twiml(state, (language, prompt), &recordings)
+            })
+        };
+        let end = |prompt| format!("<Response>{}<Hangup/></Response>", said(prompt));
+        let Some(callee) = &callee else { return Ok(end(Prompt::Refused)) };
+        let unknown = AppError::Malformed("there is no such call");
+        let turn = turn.map(|turn| Turn::open(&self.keys, challenge, turn).ok_or(unknown));
+        let next = match turn.transpose()? {
+            None => Next::Ask(callee.prompt(Asked::Login), Turn::FIRST),
+            Some(turn) => {
+                self.take_digits(Talk { callee, phone, turn }, news.field("Digits")).await
+            }
+        };
+        let (prompt, turn) = match next {
+            Next::Ask(prompt, turn) => (prompt, turn),
+            Next::End(prompt) => return Ok(end(prompt)),
+            Next::Leave(why) => {
+                self.call_next(callee, phone, why).await;
+                return Ok(end(Prompt::Refused));
+            }
+        };
+        let until = match turn.asked {
+            // Here `#` alone is an answer. It counts as a key, so that the provider reports it.
+            // Otherwise it would look as if the user had pressed nothing.
+            _ if (Talk { callee, phone, turn }).takes_hash_alone() => {
+                "finishOnKey=\"\" numDigits=\"1\""
+            }
+            // The `#` of the earlier `0#` may come only now, before the next key.
+            Asked::Fraud => "finishOnKey=\"\" numDigits=\"2\"",
+            _ => "finishOnKey=\"#\"",
+        };
+        let sealed = turn.seal(&self.keys, challenge).map_err(AppError::from)?;
+        let next = format!("{}/{sealed}", page_at(&url, (challenge, phone)));
+        let (next, said, seconds) = (escape(&next), said(prompt), TIMEOUT.as_secs());
+        Ok(format!(
+            "<Response><Gather input=\"dtmf\" {until} timeout=\"{seconds}\" action=\"{next}\">{said}</Gather>\
+             <Redirect>{next}</Redirect></Response>"
+        ))
+    }
+
+    /// Processes the keys that a provider reports, with or without the `#`.
+    async fn take_digits(&self, talk: Talk<'_>, digits: Option<&str>) -> Next {
+        let digits = digits.filter(|digits| !digits.is_empty());
+        let keys = digits.map(|digits| Zeroizing::new(digits.trim_matches('#').to_owned()));
+        let keys = keys.ok_or(Unreached::Silent);
+        let is_wrong = keys.as_ref().is_ok_and(|keys| !["", FRAUD].contains(&&***keys));
+        let turn = match talk.takes_hash_alone() && is_wrong {
+            // The `#` after the wrong key has yet to come. With another try, it would approve the
+            // login.
+            true => talk.turn.for_the_last_time(),
+            false => talk.turn,
+        };
+        self.hear(Talk { turn, ..talk }, keys).await
+    }
+
+    /// Processes the report how a call has ended that a provider has made itself.
+    ///
+    /// # Errors
+    /// When the provider has not signed the report.
+    #[compiled_here]
+    pub async fn end_call(
+        &self,
+        challenge: ChallengeId,
+        device: DeviceId,
+        news: &ProviderNews<'_>,
+    ) -> Result<(), AppError> {
+        self.verified(Medium::Call, news)?;
+        let Some(callee) = self.callee(challenge).await else { return Ok(()) };
+        if missed(&callee.open, device) {
+            return Ok(());
+        }
+        let why = match news.field("CallStatus") {
+            Some("busy") => Unreached::Busy,
+            Some("no-answer") => Unreached::Unanswered,
+            Some("failed") => Unreached::Refused,
+            // Somebody has answered the phone.
+            Some("completed" | "canceled") => {
+                tokio::spawn(self.clone().refuse_later(challenge, Unreached::HungUp));
+                return Ok(());
+            }
+            _ => return Ok(()),
+        };
+        self.call_next(&callee, device, why).await;
+        Ok(())
+    }
+
+    /// Calls the next phone of the user, because nobody was there at `phone`. If there is none, the
+    /// node that began the login may know another way.
+    async fn call_next(&self, callee: &Callee, phone: DeviceId, why: Unreached) {
+        if !self.may_call_next(callee, phone).await {
+            return;
+        }
+        let (logins, challenge) = (self.clone(), callee.open.id);
+        tokio::spawn(async move {
+            if let Calling::InVain(why) = logins.call_user(challenge, why).await {
+                logins.refuse_later(challenge, why).await;
+            }
+        });
+    }
+
+    /// Waits a moment, and refuses the login if it still waits for a call.
+    async fn refuse_later(self, challenge: ChallengeId, why: Unreached) {
+        tokio::time::sleep(LAST_WORD).await;
+        let open = self.open_challenge(challenge);
+        if open.is_some_and(|open| matches!(open.asked, open_challenge::Asked::Call { .. })) {
+            self.unreached(challenge, why).await;
+        }
+    }
+}
+
+/// The address for a trial call by a provider that makes calls itself. It names no login, so the
+/// provider says only that the login is refused.
+pub fn trial_page(settings: &Settings) -> String {
+    page(settings, (ChallengeId([0; 16]), DeviceId([0; 16])))
+}
+
+/// The address at which a provider that makes calls itself asks what to say.
+pub(crate) fn page(settings: &Settings, about: (ChallengeId, DeviceId)) -> String {
+    page_at(&settings.app_url(), about)
+}
+
+fn page_at(url: &str, (challenge, phone): (ChallengeId, DeviceId)) -> String {
+    format!("{}{APP_PAGE}v1/voice/{challenge}/{phone}", url.trim_end_matches('/'))
+}

@@ -1,0 +1,101 @@
+//! The answers of directories to one request.
+//!
+//! A node examines a request again if its client or user was changed meanwhile. It does not show
+//! the password to the directory again: directories lock users after a few wrong passwords, and
+//! some passwords work only once.
+
+use std::sync::{Mutex, OnceLock, PoisonError};
+
+use smol_str::SmolStr;
+use watchword_core::directory::Directory;
+use watchword_core::id::DirectoryId;
+use watchword_core::user::name::UserName;
+use zeroize::Zeroizing;
+
+use crate::{Error, Logins, Request};
+use watchword_directory::{Answer, Question, Reply};
+
+/// The answers to one request so far, and the name that the client has sent.
+#[derive(Default)]
+pub struct DirectoryAnswers {
+    all: Mutex<Vec<Answered>>,
+    /// The name that the client has sent, if the user's name here is another. First in canonical
+    /// form, then as it was typed.
+    presented: OnceLock<(UserName, SmolStr)>,
+}
+
+struct Answered {
+    directory: DirectoryId,
+    /// Its revision. A changed directory has another, and must be asked again.
+    revision: u64,
+    /// The password, as it was read from the typed text.
+    password: Option<Zeroizing<Vec<u8>>>,
+    reply: Reply,
+}
+
+impl DirectoryAnswers {
+    fn find(&self, id: DirectoryId, revision: u64, password: Option<&[u8]>) -> Option<Reply> {
+        let answers = self.all.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_it = |one: &&Answered| {
+            let known = one.password.as_ref().map(|password| password.as_slice());
+            (one.directory, one.revision, known) == (id, revision, password)
+        };
+        answers.iter().find(is_it).map(|one| one.reply.clone())
+    }
+
+    /// Remembers the name that the client has sent, if the user's name here is another.
+    pub(crate) fn note_presented(&self, name: UserName, typed: SmolStr) {
+        self.presented.get_or_init(|| (name, typed));
+    }
+
+    /// That name, if there is one.
+    pub(crate) fn presented(&self) -> Option<&UserName> {
+        self.presented.get().map(|(name, _)| name)
+    }
+
+    /// The same name, as it was typed.
+    pub(crate) fn typed(&self) -> Option<&str> {
+        self.presented.get().map(|(_, typed)| typed.as_str())
+    }
+
+    /// Whether any directory has answered.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.all.lock().unwrap_or_else(PoisonError::into_inner).is_empty()
+    }
+
+    /// Whether a directory got the password and never said whether it is right.
+    pub(crate) fn is_unanswered(&self) -> bool {
+        let answers = self.all.lock().unwrap_or_else(PoisonError::into_inner);
+        answers.iter().any(|one| one.reply.answer == Answer::Unanswered)
+    }
+
+    fn keep(&self, answered: Answered) {
+        self.all.lock().unwrap_or_else(PoisonError::into_inner).push(answered);
+    }
+}
+
+impl Logins {
+    /// Asks a directory, unless it has answered the same question for this request before.
+    pub(crate) async fn ask_directory(
+        &self,
+        request: &Request,
+        id: DirectoryId,
+        directory: &Directory,
+        question: &Question<'_>,
+    ) -> Result<Reply, Error> {
+        let (revision, password) = (directory.revision, question.password);
+        if let Some(reply) = request.answers.find(id, revision, password) {
+            return Ok(reply);
+        }
+        let directories = &self.reach.directories;
+        if !self.cluster.look(|state| directories.follows(state)) {
+            directories.follow(&self.cluster.state());
+        }
+        let reply = directories.check(id, directory, question).await?;
+        self.learn_server(id, revision, reply.signs);
+        let password = password.map(|password| Zeroizing::new(password.to_vec()));
+        let answered = Answered { directory: id, revision, password, reply: reply.clone() };
+        request.answers.keep(answered);
+        Ok(reply)
+    }
+}

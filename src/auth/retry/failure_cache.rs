@@ -1,0 +1,148 @@
+//! Wrong passwords that a client sends again because it got no reply.
+//!
+//! After a wrong password, a directory may delay its answer for longer than the client waits. The
+//! client then sends the same password in a new request. If the directory checked it again, one
+//! typing error would count twice, there and here, until the account is locked. So the new request
+//! gets the answer of the first one.
+
+use std::collections::HashMap;
+use std::hash::{BuildHasher, RandomState};
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+use watchword_core::command::Decision;
+use watchword_core::id::UserId;
+use watchword_core::login::attempt::{Reason, Verdict};
+use watchword_core::user::name::UserName;
+
+use crate::{Credential, Request, challenged_client};
+use watchword_base::clock;
+
+/// After this time, the client may have given up on the answer.
+pub(crate) const SLOW: Duration = Duration::from_secs(1);
+/// How long the client may send the same password again.
+const LASTS: Duration = Duration::from_secs(30);
+/// How many refusals are remembered at most.
+const REFUSALS_MAX: usize = 65_536;
+
+/// Passwords that a directory has refused slowly.
+#[derive(Default)]
+pub(crate) struct Repeats {
+    /// Its key never leaves this process, so nobody can find a password by its hash.
+    hasher: RandomState,
+    refused: Mutex<HashMap<u64, (Decision, Duration)>>,
+}
+
+impl Repeats {
+    /// Remembers the decision on `request`, for which a directory was asked, if it was a wrong
+    /// password and the decision `took` long.
+    pub(crate) fn note(
+        &self,
+        request: &Request,
+        user: Option<UserId>,
+        took: Duration,
+        decision: Decision,
+    ) {
+        let is_wrong = decision.verdict == Verdict::Refused(Reason::PasswordWrong);
+        let Some(key) = self.key(request, user).filter(|_| is_wrong && took >= SLOW) else {
+            return;
+        };
+        // Perhaps the directory was only slow. Then the next login must ask it again.
+        let lasts = if request.answers.is_unanswered() { request.timeout } else { LASTS };
+        let now = clock::monotonic();
+        let mut refused = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
+        refused.retain(|_, (_, until)| now < *until);
+        if refused.len() < REFUSALS_MAX {
+            refused.insert(key, (decision, now + lasts));
+        }
+    }
+
+    /// The decision on the same user and password a moment ago, if they were refused. `user` looks
+    /// the user up. Most logins do not need that, because nobody was refused.
+    pub(crate) fn find(
+        &self,
+        request: &Request,
+        user: impl FnOnce() -> Option<UserId>,
+    ) -> Option<Decision> {
+        let refused = || self.refused.lock().unwrap_or_else(PoisonError::into_inner);
+        if refused().is_empty() {
+            return None;
+        }
+        let key = self.key(request, user())?;
+        let (decision, until) = refused().get(&key).copied()?;
+        // The attributes of the directory's reply were for the first request.
+        let again = Decision { repeated: true, has_reply: false, ..decision };
+        (clock::monotonic() < until).then_some(again)
+    }
+
+    /// Equal for requests with the same client, user and typed text. `None` for an answer to a
+    /// question, which is shown to the directory only once anyway.
+    fn key(&self, request: &Request, user: Option<UserId>) -> Option<u64> {
+        let Credential::Typed(typed) = &request.credential else { return None };
+        if typed.is_empty() || request.challenge.is_some() {
+            return None;
+        }
+        // Two users may share a name, and one user may have several.
+        let name = match user {
+            Some(_) => None,
+            None => Some(UserName::canonical(&request.username).ok()?),
+        };
+        let who = (user, name);
+        Some(self.hasher.hash_one((challenged_client(request).0, who, typed.as_slice())))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use watchword_core::client::{ClientPolicy, FirstFactor};
+    use watchword_core::id::RequestId;
+    use watchword_core::login::attempt::Asker;
+    use zeroize::Zeroizing;
+
+    use super::*;
+    use crate::Relayed;
+
+    fn request(username: &str, typed: &str) -> Request {
+        Request {
+            text: "".into(),
+            id: RequestId([1; 16]),
+            session: None,
+            asker: Asker::Console,
+            client_revision: 0,
+            policy: ClientPolicy::new(FirstFactor::local()),
+            username: username.into(),
+            credential: Credential::Typed(Zeroizing::new(typed.as_bytes().to_vec())),
+            relayed: Relayed::default(),
+            challenge: None,
+            remote: "console".into(),
+            is_remote_signed: false,
+            is_signed: true,
+            timeout: SLOW,
+            trace: None,
+            comes_back: false,
+            answers: Default::default(),
+        }
+    }
+
+    fn decision(reason: Reason) -> Decision {
+        let verdict = Verdict::Refused(reason);
+        Decision { verdict, attempt: 7, repeated: false, has_reply: true }
+    }
+
+    #[test]
+    fn what_was_refused_late_is_refused_again_without_the_directory() {
+        let (repeats, first) = (Repeats::default(), request("jo", "a guess"));
+        repeats.note(&first, None, SLOW / 2, decision(Reason::PasswordWrong));
+        assert_eq!(repeats.find(&first, || None), None, "the client has heard that");
+        repeats.note(&first, None, SLOW, decision(Reason::DirectoryLocked));
+        assert_eq!(repeats.find(&first, || None), None, "no guess is counted by that");
+        repeats.note(&first, None, SLOW, decision(Reason::PasswordWrong));
+        let again =
+            Decision { repeated: true, has_reply: false, ..decision(Reason::PasswordWrong) };
+        assert_eq!(repeats.find(&request("CORP\\Jo", "a guess"), || None), Some(again));
+        assert_eq!(repeats.find(&request("jo", "another"), || None), None);
+        assert_eq!(repeats.find(&request("mo", "a guess"), || None), None);
+        let answer = Request { challenge: Some([1].into()), ..request("jo", "a guess") };
+        assert_eq!(repeats.find(&answer, || None), None, "it answers a question");
+    }
+}

@@ -1,0 +1,88 @@
+//! Clients that did not get the reply to an accepted login, and send the same login in a new
+//! request.
+//!
+//! A node recognises a copy of a request by its id, and a new request of the same login by its
+//! session. If the client describes each session differently, and has signed the request, the login
+//! may show its passcode again. This node only finds that out. `apply` decides whether the passcode
+//! counts, and checks everything else as for any login.
+
+use std::sync::Arc;
+
+use watchword_core::command::{Conclude, Proof};
+use watchword_core::factor::Passcode;
+use watchword_core::factor::recovery::RecoveryCode;
+use watchword_core::id::{DeviceId, UserId};
+use watchword_core::login::attempt::Asker;
+use watchword_core::login::open_challenge::LoginMark;
+use watchword_core::mutant::Mutant;
+use watchword_core::state::State;
+use watchword_core::user::device::Device;
+
+use crate::factor::passcode::{PasscodeMatch, generator};
+use crate::{Error, Logins, Request};
+use watchword_keys::{KeyError, Keyring};
+
+impl Logins {
+    /// The mark of the login that an attempt belongs to, if the client may send that login again.
+    pub(crate) fn session_of(
+        &self,
+        request: &Request,
+        attempt: &Conclude,
+    ) -> Result<Option<LoginMark>, Error> {
+        let user = attempt.user.filter(|_| attempt.finding.typed().is_some());
+        user.map_or(Ok(None), |user| self.session_mark(request, user))
+    }
+
+    /// The second factor that was typed for the login of `request`, if that login was accepted a
+    /// moment ago.
+    pub(crate) fn typed_before(
+        &self,
+        request: &Request,
+        user: UserId,
+    ) -> Result<Option<Proof>, Error> {
+        let Some(mark) = self.session_mark(request, user)? else { return Ok(None) };
+        Ok(self.cluster.look(|state| {
+            // `apply` decides whether that was too long ago.
+            state.accepted_logins().get(&mark, state.time()).map(|login| login.second)
+        }))
+    }
+
+    /// The mark that requests of the same login share. `None`: the client describes several
+    /// sessions alike, or the description is not protected.
+    fn session_mark(&self, request: &Request, user: UserId) -> Result<Option<LoginMark>, Error> {
+        let session = request.session.as_ref().filter(|session| session.is_unique);
+        let (Asker::Client(client), Some(session)) = (request.asker, session) else {
+            return Ok(None);
+        };
+        if !self.cluster.look(State::is_exact) {
+            return Ok(None);
+        }
+        let said: &[u8] = if Mutant::RepeatForOthers.is_active() { &[] } else { &session.digest };
+        let mark = self.keys.short_digest("session", &[&client.0, &user.0, said]);
+        mark.map(Some).map_err(Error::Challenge)
+    }
+}
+
+/// Whether the user has typed `passcode` `before`, and one of `devices` makes it.
+pub(crate) fn repeated_passcode(
+    before: Option<Proof>,
+    devices: &[(DeviceId, Arc<Device>)],
+    keys: &Keyring,
+    passcode: &Passcode,
+) -> Result<Option<PasscodeMatch>, KeyError> {
+    let Some(Proof::Passcode { device, moving_factor }) = before else { return Ok(None) };
+    let token = devices.iter().find(|(id, _)| *id == device).map(|(_, token)| token);
+    let Some((key, oath)) = token.and_then(|token| token.key().zip(token.oath())) else {
+        return Ok(None);
+    };
+    let is_same = generator(keys, device, key, oath)?.matches(passcode, moving_factor);
+    Ok(is_same.then_some(PasscodeMatch::Fresh { device, moving_factor }))
+}
+
+/// Whether the user has typed `code` `before`. A used code is on no sheet any more.
+pub(crate) fn repeated_code(before: Option<Proof>, code: &RecoveryCode) -> Option<Proof> {
+    before.filter(|before| match *before {
+        Proof::Recovery { device, code: digest } => code.digest(device) == digest,
+        _ => false,
+    })
+}

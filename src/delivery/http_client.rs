@@ -1,0 +1,201 @@
+//! HTTP requests to providers, and the beginning of their answers.
+
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use http_body_util::{BodyExt, Full};
+use hyper::body::Bytes;
+use hyper::body::Incoming;
+use hyper::client::conn::{http1, http2};
+use hyper::header::{HOST, HeaderMap, HeaderValue};
+use hyper::{Request, Response, StatusCode, Uri};
+use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
+use rustls::ClientConfig;
+use tokio::sync::Mutex;
+use tokio::time::timeout;
+use tokio_util::task::AbortOnDropHandle;
+use watchword_core::directory::Trust;
+
+use super::{Fault, ProviderError, connect, malformed};
+use watchword_base::connect::{Dial, Wire};
+use watchword_base::error_chain::chain;
+use watchword_keys::tls::tls_client;
+
+/// How many bytes of an answer are read: enough for the reason of a refusal.
+const ANSWER_BYTES_MAX: usize = 4_096;
+/// How often an open connection is checked.
+const KEEP_ALIVE: Duration = Duration::from_secs(30);
+
+/// An answer.
+pub struct HttpResponse {
+    /// The status.
+    pub status: StatusCode,
+    headers: HeaderMap,
+    /// The beginning of the body.
+    pub body: Vec<u8>,
+}
+
+impl HttpResponse {
+    /// The error for a message that must not be sent twice. After a server error the server may
+    /// have accepted the message, unless it says that it has not begun (RFC 9110 section 15.6.4).
+    pub(super) fn refusal(&self, said: &str) -> ProviderError {
+        match self.status {
+            status if status.is_server_error() && status != StatusCode::SERVICE_UNAVAILABLE => {
+                ProviderError::Unknown(format!("{status}: {said}"))
+            }
+            _ => self.harmless_refusal(said),
+        }
+    }
+
+    /// The same for a message that does no harm if it arrives twice.
+    pub(super) fn harmless_refusal(&self, said: &str) -> ProviderError {
+        let fault = Fault::of_http(self.status, &self.headers);
+        ProviderError::Refused { fault, said: format!("{}: {said}", self.status) }
+    }
+
+    /// The text of the body, on one line.
+    pub(super) fn said(&self) -> String {
+        let body = String::from_utf8_lossy(&self.body);
+        body.split_whitespace().collect::<Vec<_>>().join(" ")
+    }
+}
+
+/// Sends requests to servers with a trusted certificate. Each request has its own connection.
+pub struct Exchange {
+    dial: Dial,
+    tls: Arc<ClientConfig>,
+    timeout: Duration,
+}
+
+impl Exchange {
+    /// Creates a client. `timeout` applies to each step: the connection, the answer's status, and
+    /// the rest of the answer.
+    pub fn new(dial: &Dial, trust: &Trust, timeout: Duration) -> Result<Self, ProviderError> {
+        let tls = Arc::new(tls_client(trust).map_err(ProviderError::Trust)?);
+        Ok(Self { dial: dial.clone(), tls, timeout })
+    }
+
+    /// Sends `request` to its URL, which must name scheme and host.
+    pub async fn ask(
+        &self,
+        mut request: Request<Full<Bytes>>,
+    ) -> Result<HttpResponse, ProviderError> {
+        let url = request.uri().clone();
+        let wire = self.connect(&url).await?;
+        let named = HeaderValue::from_str(url.authority().map_or("", |host| host.as_str()));
+        request.headers_mut().insert(HOST, named.map_err(|_| malformed("its host is no name"))?);
+        let path = url.path_and_query().map_or("/", |path| path.as_str());
+        *request.uri_mut() = path.parse::<Uri>().map_err(|_| malformed("its path is none"))?;
+        let asking = async {
+            let (mut sender, connection) = http1::handshake(TokioIo::new(wire)).await?;
+            let connection = AbortOnDropHandle::new(tokio::spawn(connection));
+            Ok((sender.send_request(request).await?, connection))
+        };
+        let (answer, _connection) = self.answer_of(asking).await?;
+        Ok(self.beginning(answer).await)
+    }
+
+    async fn connect(&self, url: &Uri) -> Result<Wire, ProviderError> {
+        let unnamed = || ProviderError::Malformed("its address names no host".to_owned());
+        let authority = url.authority().ok_or_else(unnamed)?;
+        let is_https = url.scheme_str() == Some("https");
+        let port = authority.port_u16().unwrap_or(if is_https { 443 } else { 80 });
+        let host = authority.host().trim_matches(['[', ']']).into();
+        let wire = connect(&self.dial, &host, port, is_https.then_some(&self.tls));
+        let wire = timeout(self.timeout, wire).await.map_err(io::Error::from).flatten();
+        wire.map_err(ProviderError::Connect)
+    }
+
+    /// Waits for the answer to a request that is under way. If this fails, the server may have
+    /// accepted the request.
+    async fn answer_of<T>(
+        &self,
+        asking: impl Future<Output = Result<T, hyper::Error>>,
+    ) -> Result<T, ProviderError> {
+        let asked = timeout(self.timeout, asking).await;
+        let asked = asked.map_err(|error| ProviderError::Unknown(error.to_string()))?;
+        asked.map_err(|error| ProviderError::Unknown(chain(&error)))
+    }
+
+    /// Reads the beginning of an answer. The status counts even if the rest does not arrive in
+    /// time.
+    async fn beginning(&self, answer: Response<Incoming>) -> HttpResponse {
+        let (head, mut body) = answer.into_parts();
+        let mut said = Vec::new();
+        let reading = async {
+            while said.len() < ANSWER_BYTES_MAX
+                && let Some(Ok(frame)) = body.frame().await
+            {
+                said.extend(frame.into_data().unwrap_or_default());
+            }
+        };
+        drop(timeout(self.timeout, reading).await);
+        HttpResponse { status: head.status, headers: head.headers, body: said }
+    }
+}
+
+/// The same with HTTP/2 (RFC 9113), over one connection that stays open. Some providers treat
+/// frequent reconnections as an attack.
+pub(super) struct Session {
+    exchange: Exchange,
+    open: Mutex<Option<http2::SendRequest<Full<Bytes>>>>,
+}
+
+impl Session {
+    /// Creates a client without connection.
+    pub(super) fn new(
+        dial: &Dial,
+        trust: &Trust,
+        timeout: Duration,
+    ) -> Result<Self, ProviderError> {
+        let mut exchange = Exchange::new(dial, trust, timeout)?;
+        Arc::make_mut(&mut exchange.tls).alpn_protocols = vec![b"h2".to_vec()];
+        Ok(Self { exchange, open: Mutex::default() })
+    }
+
+    /// Sends `request` to its URL.
+    pub(super) async fn ask(
+        &self,
+        request: Request<Full<Bytes>>,
+    ) -> Result<HttpResponse, ProviderError> {
+        let mut sender = self.sender(request.uri()).await?;
+        let answer = self.exchange.answer_of(sender.send_request(request)).await?;
+        Ok(self.exchange.beginning(answer).await)
+    }
+
+    /// Returns the open connection, or a new one. If another task is already connecting, this waits
+    /// for it, for up to the time-out.
+    async fn sender(&self, url: &Uri) -> Result<http2::SendRequest<Full<Bytes>>, ProviderError> {
+        let sender = timeout(self.exchange.timeout, self.connected(url)).await;
+        sender.unwrap_or_else(|error| Err(ProviderError::Connect(error.into())))
+    }
+
+    async fn connected(&self, url: &Uri) -> Result<http2::SendRequest<Full<Bytes>>, ProviderError> {
+        let mut open = self.open.lock().await;
+        if let Some(sender) = open.as_ref().filter(|sender| !sender.is_closed()) {
+            return Ok(sender.clone());
+        }
+        let wire = TokioIo::new(self.exchange.connect(url).await?);
+        let begun = http2::Builder::new(TokioExecutor::new())
+            .timer(TokioTimer::new())
+            // Otherwise the node would not notice that the server has vanished.
+            .keep_alive_interval(KEEP_ALIVE)
+            .keep_alive_timeout(self.exchange.timeout)
+            .keep_alive_while_idle(true)
+            // Until the server has said how many streams it accepts.
+            .initial_max_send_streams(1)
+            .handshake(wire)
+            .await;
+        let (sender, connection) =
+            begun.map_err(|error| ProviderError::Connect(io::Error::other(error)))?;
+        // It ends when the last sender is dropped.
+        tokio::spawn(async move {
+            if let Err(error) = connection.await {
+                tracing::debug!(error = chain(&error), "a provider has ended the connection");
+            }
+        });
+        *open = Some(sender.clone());
+        Ok(sender)
+    }
+}

@@ -1,0 +1,57 @@
+//! Reads what a directory's password policy says about a bind (draft-behera-ldap-password-policy-10
+//! section 6).
+//!
+//! OpenLDAP says that an account is locked, or that a password has expired or was reset, only if
+//! the client asks for it.
+
+use ldap3::controls::{Control, RawControl};
+use watchword_core::login::attempt::Reason;
+
+use super::message::{Reader, tag};
+
+const PASSWORD_POLICY: &str = "1.3.6.1.4.1.42.2.27.8.5.1";
+
+/// The control that asks for it. Servers that do not know the control ignore it.
+pub(super) fn request() -> RawControl {
+    RawControl { ctype: PASSWORD_POLICY.to_owned(), crit: false, val: None }
+}
+
+/// Returns why the policy refuses the user, if the controls of an answer say so.
+pub(super) fn refusal(controls: &[Control]) -> Option<Reason> {
+    let mut values = controls.iter().filter(|Control(_, raw)| raw.ctype == PASSWORD_POLICY);
+    let mut value = Reader(values.next()?.1.val.as_deref()?).inside(tag::SEQUENCE)?;
+    if value.peek() == Some(tag::POLICY_WARNING) {
+        value.take(tag::POLICY_WARNING)?;
+    }
+    match value.take(tag::POLICY_ERROR)? {
+        [0] => Some(Reason::PasswordExpired),
+        [1] => Some(Reason::DirectoryLocked),
+        // An administrator has reset the password, and the user must choose a new one.
+        [2] => Some(Reason::PasswordMustChange),
+        // The other errors are about new passwords.
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_error_is_read_behind_a_warning_too() {
+        let said = |value: Option<&[u8]>| {
+            let ctype = PASSWORD_POLICY.to_owned();
+            refusal(&[Control(None, RawControl { ctype, crit: false, val: value.map(Into::into) })])
+        };
+        assert_eq!(said(Some(&[0x30, 3, 0x81, 1, 0])), Some(Reason::PasswordExpired));
+        assert_eq!(said(Some(&[0x30, 3, 0x81, 1, 1])), Some(Reason::DirectoryLocked));
+        let warned = [0x30, 8, 0xa0, 3, 0x80, 1, 9, 0x81, 1, 2];
+        assert_eq!(said(Some(&warned)), Some(Reason::PasswordMustChange));
+        for nothing in
+            [None, Some(&[][..]), Some(&[0x30, 0]), Some(&[0x30, 5, 0xa0, 3, 0x80, 1, 9])]
+        {
+            assert_eq!(said(nothing), None, "{nothing:?}");
+        }
+        assert_eq!(refusal(&[]), None);
+    }
+}

@@ -1,0 +1,208 @@
+//! Explains LDAP results: what the result of a bind says about the user, and what other results say
+//! about the request.
+
+use std::fmt;
+
+use ldap3::LdapResult;
+use watchword_core::login::attempt::Reason;
+
+use super::password_policy;
+use crate::Answer;
+use crate::failover::Fault;
+
+/// Result codes of RFC 4511 appendix A.
+mod code {
+    pub(super) const SUCCESS: u32 = 0;
+    pub(super) const TIME_LIMIT_EXCEEDED: u32 = 3;
+    pub(super) const SIZE_LIMIT_EXCEEDED: u32 = 4;
+    pub(super) const AUTH_METHOD_NOT_SUPPORTED: u32 = 7;
+    pub(super) const STRONGER_AUTH_REQUIRED: u32 = 8;
+    pub(super) const ADMIN_LIMIT_EXCEEDED: u32 = 11;
+    pub(super) const CONFIDENTIALITY_REQUIRED: u32 = 13;
+    pub(super) const CONSTRAINT_VIOLATION: u32 = 19;
+    pub(super) const NO_SUCH_OBJECT: u32 = 32;
+    pub(super) const INVALID_DN_SYNTAX: u32 = 34;
+    pub(super) const INAPPROPRIATE_AUTHENTICATION: u32 = 48;
+    pub(super) const INVALID_CREDENTIALS: u32 = 49;
+    pub(super) const INSUFFICIENT_ACCESS_RIGHTS: u32 = 50;
+    pub(super) const BUSY: u32 = 51;
+    pub(super) const UNAVAILABLE: u32 = 52;
+    pub(super) const UNWILLING_TO_PERFORM: u32 = 53;
+}
+
+/// Returns what the result of a bind says about the user; `None` if it says nothing.
+pub(super) fn answer(result: &LdapResult) -> Option<Answer> {
+    let by_policy = password_policy::refusal(&result.ctrls).map(Answer::Refused);
+    match result.rc {
+        // Until the user has changed such a password, the directory allows nothing else.
+        code::SUCCESS => Some(by_policy.unwrap_or(Answer::Right)),
+        code::INVALID_CREDENTIALS => match windows_error(&result.text) {
+            Some(error) => told(error),
+            None => Some(by_policy.unwrap_or(Answer::Wrong)),
+        },
+        // The entry has no password.
+        code::INAPPROPRIATE_AUTHENTICATION => Some(Answer::Wrong),
+        code::NO_SUCH_OBJECT | code::INVALID_DN_SYNTAX => Some(Answer::Unknown),
+        // Many servers report a locked account in this way (draft-behera-ldap-password-policy
+        // section 8.1.2).
+        code::CONSTRAINT_VIOLATION => Some(Answer::Refused(Reason::DirectoryLocked)),
+        code::UNWILLING_TO_PERFORM => unwilling(&result.text),
+        _ => None,
+    }
+}
+
+/// Why 389 Directory Server and FreeIPA refuse a user, whatever the password. They give the reason
+/// only as text.
+fn unwilling(text: &str) -> Option<Answer> {
+    const TEXTS: [(&str, Reason); 5] = [
+        ("inactivated", Reason::DirectoryDisabled),
+        ("disabled", Reason::DirectoryDisabled),
+        ("locked", Reason::DirectoryLocked),
+        ("too many failed", Reason::DirectoryLocked),
+        ("expired", Reason::DirectoryExpired),
+    ];
+    let text = text.to_ascii_lowercase();
+    // "Minimum SSF not met": the connection is not protected as the server requires.
+    if text.contains("ssf") {
+        return None;
+    }
+    let told = TEXTS.iter().find(|(part, _)| text.contains(part));
+    Some(Answer::Refused(told.map_or(Reason::DirectoryRestricted, |(_, reason)| *reason)))
+}
+
+/// The Windows error in an Active Directory server's text: `80090308: LdapErr: … data 52e, v4563`.
+fn windows_error(text: &str) -> Option<u32> {
+    let (_, rest) = text.split_once("LdapErr")?.1.split_once("data ")?;
+    let digits = rest.split(|c: char| !c.is_ascii_hexdigit()).next()?;
+    u32::from_str_radix(digits, 16).ok()
+}
+
+/// Translates a Windows error (winerror.h). `None`: it says nothing about the user; for example,
+/// the server could not ask a domain controller (51f).
+fn told(error: u32) -> Option<Answer> {
+    Some(match error {
+        // ERROR_LOGON_FAILURE, ERROR_INVALID_PASSWORD
+        0x52e | 0x56 => Answer::Wrong,
+        // ERROR_NO_SUCH_USER
+        0x525 => Answer::Unknown,
+        // ERROR_ACCOUNT_RESTRICTION, ERROR_INVALID_LOGON_HOURS, ERROR_INVALID_WORKSTATION,
+        // ERROR_LOGON_NOT_GRANTED, ERROR_LOGON_TYPE_NOT_GRANTED
+        0x52f | 0x530 | 0x531 | 0x564 | 0x569 => Answer::Refused(Reason::DirectoryRestricted),
+        // ERROR_PASSWORD_EXPIRED
+        0x532 => Answer::Refused(Reason::PasswordExpired),
+        // ERROR_ACCOUNT_DISABLED
+        0x533 => Answer::Refused(Reason::DirectoryDisabled),
+        // ERROR_ACCOUNT_EXPIRED
+        0x701 => Answer::Refused(Reason::DirectoryExpired),
+        // ERROR_PASSWORD_MUST_CHANGE
+        0x773 => Answer::Refused(Reason::PasswordMustChange),
+        // ERROR_ACCOUNT_LOCKED_OUT
+        0x775 => Answer::Refused(Reason::DirectoryLocked),
+        _ => return None,
+    })
+}
+
+/// The cause of a result that does not answer the request.
+pub(super) fn fault(result: &LdapResult) -> Fault {
+    match result.rc {
+        // The server refuses requests of this kind for all users.
+        code::AUTH_METHOD_NOT_SUPPORTED
+        | code::STRONGER_AUTH_REQUIRED
+        | code::CONFIDENTIALITY_REQUIRED
+        | code::UNWILLING_TO_PERFORM => Fault::Lasting,
+        // All others may concern a single user, whose part of the directory may be on another
+        // server or out of order.
+        _ => Fault::Request,
+    }
+}
+
+/// A result in plain words.
+pub(super) struct Told<'a>(pub(super) &'a LdapResult);
+
+impl fmt::Display for Told<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let LdapResult { rc, text, .. } = self.0;
+        match *rc {
+            code::TIME_LIMIT_EXCEEDED => f.write_str("the search takes longer than it allows"),
+            code::SIZE_LIMIT_EXCEEDED | code::ADMIN_LIMIT_EXCEEDED => {
+                f.write_str("the search finds more entries than it allows")
+            }
+            code::AUTH_METHOD_NOT_SUPPORTED => f.write_str("it takes no passwords"),
+            code::STRONGER_AUTH_REQUIRED | code::CONFIDENTIALITY_REQUIRED => {
+                f.write_str("it takes passwords over TLS only")
+            }
+            code::INVALID_CREDENTIALS => f.write_str("name or password is wrong"),
+            code::INSUFFICIENT_ACCESS_RIGHTS => f.write_str("the account has no right to do this"),
+            code::BUSY => f.write_str("it is busy"),
+            code::UNAVAILABLE => f.write_str("it is out of service for the moment"),
+            other => write!(f, "LDAP result {other}"),
+        }?;
+        let text = text.trim_matches(|c: char| c.is_whitespace() || c == '\0');
+        if text.is_empty() { Ok(()) } else { write!(f, " ({text:?})") }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn result(rc: u32, text: &str) -> LdapResult {
+        let (matched, text) = (String::new(), text.to_owned());
+        LdapResult { rc, matched, text, refs: Vec::new(), ctrls: Vec::new() }
+    }
+
+    fn said(rc: u32, text: &str) -> Option<Answer> {
+        answer(&result(rc, text))
+    }
+
+    #[test]
+    fn active_directory_tells_why() {
+        let windows = |data: &str| {
+            said(
+                49,
+                &format!(
+                    "80090308: LdapErr: DSID-0C0903A9, comment: AcceptSecurityContext error, data {data}, v1db1"
+                ),
+            )
+        };
+        assert_eq!(said(0, ""), Some(Answer::Right));
+        assert_eq!(said(49, ""), Some(Answer::Wrong));
+        assert_eq!(said(49, "no such data base"), Some(Answer::Wrong));
+        assert_eq!(windows("52e"), Some(Answer::Wrong));
+        assert_eq!(windows("525"), Some(Answer::Unknown));
+        for restricted in ["52f", "530", "531", "569"] {
+            let refused = Answer::Refused(Reason::DirectoryRestricted);
+            assert_eq!(windows(restricted), Some(refused), "{restricted}");
+        }
+        assert_eq!(windows("533"), Some(Answer::Refused(Reason::DirectoryDisabled)));
+        assert_eq!(windows("773"), Some(Answer::Refused(Reason::PasswordMustChange)));
+        assert_eq!(windows("775"), Some(Answer::Refused(Reason::DirectoryLocked)));
+        assert_eq!(windows("51f"), None, "no domain controller could be asked");
+        assert_eq!(windows("5"), None, "what nobody knows is not the user's fault");
+    }
+
+    /// The texts of 389-ds-base and of FreeIPA's plug-ins for it.
+    #[test]
+    fn a_server_that_is_unwilling_speaks_of_the_user() {
+        for (text, reason) in [
+            ("Account inactivated. Contact system administrator.", Reason::DirectoryDisabled),
+            ("Entry permanently locked.\n", Reason::DirectoryLocked),
+            ("Too many failed logins.\n", Reason::DirectoryLocked),
+            ("Account (Kerberos principal) is expired", Reason::DirectoryExpired),
+            ("", Reason::DirectoryRestricted),
+        ] {
+            assert_eq!(said(53, text), Some(Answer::Refused(reason)), "{text:?}");
+        }
+        assert_eq!(said(53, "Minimum SSF not met."), None);
+        assert_eq!(fault(&result(53, "Minimum SSF not met.")), Fault::Lasting);
+    }
+
+    #[test]
+    fn what_one_user_may_cause_is_not_blamed_on_the_server() {
+        for rc in [1, 3, 4, 11, 51, 52, 80] {
+            assert_eq!((said(rc, ""), fault(&result(rc, ""))), (None, Fault::Request), "{rc}");
+        }
+        assert_eq!(Told(&result(51, "")).to_string(), "it is busy");
+        assert_eq!(Told(&result(80, "no\n")).to_string(), "LDAP result 80 (\"no\")");
+    }
+}

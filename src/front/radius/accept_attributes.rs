@@ -1,0 +1,63 @@
+//! The attributes in an Access-Accept: those from a directory that pass the client's filter, and
+//! those that the client's rules add.
+
+use watchword_auth::Grant;
+use watchword_core::client::reply_rule::ReplyFilter;
+use watchword_radius::reply_filter::filtered;
+use zeroize::Zeroizing;
+
+/// The attributes that tell a client what the user gets; see [`watchword_radius::relay`].
+pub(super) fn attributes(grant: &Grant) -> Zeroizing<Vec<u8>> {
+    let Grant { policy, groups, said } = grant;
+    let said = said.as_ref().map(|said| said.as_bytes()).unwrap_or_default();
+    let rules = policy.reply_rules.iter().filter(|rule| rule.is_for(groups));
+    let some;
+    let passed = match &policy.reply_filter {
+        ReplyFilter::All => said,
+        filter => {
+            some = filtered(said, filter);
+            some.as_slice()
+        }
+    };
+    let room = passed.len() + rules.clone().map(|rule| rule.attributes.len()).sum::<usize>();
+    // All the memory is allocated at once. If the vector grew, a copy of a key could stay in memory
+    // that was freed.
+    let mut whole = Zeroizing::new(Vec::with_capacity(room));
+    whole.extend_from_slice(passed);
+    rules.for_each(|rule| whole.extend_from_slice(&rule.attributes));
+    whole
+}
+
+#[cfg(test)]
+mod tests {
+    use watchword_auth::RelayedReply;
+    use watchword_core::client::reply_rule::{AttributeId, ReplyRule};
+    use watchword_core::client::{ClientPolicy, FirstFactor};
+
+    use super::*;
+
+    #[test]
+    fn rules_of_everybody_and_of_the_groups_follow_what_passes_of_the_target() {
+        let rule = |group: Option<&str>, value| ReplyRule {
+            group: group.map(Into::into),
+            attributes: [11, 3, value].into(),
+        };
+        let told = |policy: &ClientPolicy, groups: &[&str], said: &[u8]| {
+            let groups = groups.iter().map(|&group| group.into()).collect();
+            let said = (!said.is_empty()).then(|| RelayedReply::new(Zeroizing::new(said.to_vec())));
+            attributes(&Grant { policy: policy.clone(), groups, said }).to_vec()
+        };
+        let mut policy = ClientPolicy::new(FirstFactor::local());
+        let target = [11, 3, b't', 25, 3, b't'];
+        assert!(told(&policy, &[], &[]).is_empty());
+        assert_eq!(told(&policy, &[], &target), target);
+        policy.reply_filter = ReplyFilter::AllBut([AttributeId::Standard(11)].into());
+        assert_eq!(told(&policy, &[], &target), target[3..]);
+        assert!(told(&policy, &[], &target[..3]).is_empty());
+        policy.reply_rules =
+            [rule(Some("staff"), b's'), rule(None, b'e'), rule(Some("vpn"), b'v')].into();
+        let expected = [25, 3, b't', 11, 3, b's', 11, 3, b'e'];
+        assert_eq!(told(&policy, &["staff", "other"], &target), expected);
+        assert_eq!(told(&policy, &[], &[]), expected[6..]);
+    }
+}

@@ -1,0 +1,504 @@
+//! What the node does with each packet.
+//!
+//! ```text
+//!   datagram ── parse ── client? ── authentic? ── copy? ── room? ── authenticate ── reply
+//!                 │         │           │           │        │            │
+//!              dropped   dropped     dropped    answered   dropped    no answer: the
+//!              (malformed, unknown client, …)   or dropped (overload) NAS asks elsewhere
+//! ```
+//!
+//! A packet over TLS takes the same way, but the connection says which client has sent it. In
+//! RADIUS/1.1 there are no copies (RFC 9765 section 4.2.2).
+//!
+//! The receiving task does everything before the authentication at once. This needs no log entry.
+//! Each dropped packet is counted under its cause.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
+use watchword_core::client::RadiusHabits;
+use watchword_core::login::attempt::Acceptance;
+
+use super::authenticity::{SenderProof, Session, check_authentic};
+use super::client::{ClientTable, KnownClient};
+use super::drop_cause::DropCause;
+use super::duplicate::{DuplicateCache, InFlight, Limits, Lookup, RequestKey};
+use super::refusal::Refusal;
+use super::translate::{BuildReplyError, build_reply, read_request, refuse};
+use crate::RadiusConfig;
+use crate::metrics as names;
+use watchword_auth::{Accounted, Logins, Outcome, Relayed};
+use watchword_base::clock;
+use watchword_base::error_chain::chain;
+use watchword_base::log_throttle;
+use watchword_keys::Keyring;
+use watchword_radius::attribute::AttributeType;
+use watchword_radius::packet::{Code, Packet};
+use watchword_radius::relay;
+use watchword_radius::reply::Reply;
+use watchword_radius::secret::Secret;
+
+/// The socket number of all TLS connections. Their sources tell them apart.
+const CONNECTIONS: u16 = u16::MAX;
+
+/// How many requests may wait for their users' answers. Each takes about 15 KiB.
+const WAITING_MAX: usize = 32_768;
+
+/// The RADIUS front's shared parts.
+pub struct Exchanges {
+    logins: Logins,
+    clients: ClientTable,
+    duplicates: DuplicateCache,
+    /// Each request under way holds a copy of this, so its count is the number of requests.
+    in_flight: Arc<()>,
+    in_flight_max: AtomicUsize,
+    meters: Meters,
+}
+
+/// A request that has passed all checks before the authentication.
+pub struct Checked {
+    client: Arc<KnownClient>,
+    datagram: Box<[u8]>,
+    source: SocketAddr,
+    service: Service,
+    proof: SenderProof,
+    /// `None`: RADIUS/1.1, where clients send no copies.
+    token: Option<InFlight>,
+    /// On the clock that never jumps.
+    received: Duration,
+    _in_flight: Arc<()>,
+}
+
+/// The socket of the node at which a packet has arrived.
+#[derive(Clone, Copy, Debug)]
+pub struct Endpoint {
+    /// Tells the node's sockets apart.
+    pub number: u16,
+    /// What clients ask there.
+    pub service: Service,
+}
+
+/// What clients ask at a port (RFC 2865 section 3, RFC 2866 section 3).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Service {
+    /// Whether a user may log in.
+    Authentication,
+    /// To record the start, the progress or the end of a session.
+    Accounting,
+}
+
+impl Service {
+    /// What a request with `code` asks.
+    fn asked_by(code: Code) -> Option<Self> {
+        match code {
+            Code::AccessRequest => Some(Self::Authentication),
+            Code::AccountingRequest => Some(Self::Accounting),
+            _ => None,
+        }
+    }
+}
+
+/// What to do with a packet.
+pub enum Received {
+    /// Nothing.
+    Dropped,
+    /// Send these bytes back.
+    Answer(Arc<[u8]>),
+    /// Call [`Exchanges::answer`].
+    Checked(Checked),
+}
+
+struct Meters {
+    requests: Counter,
+    resent: Counter,
+    joined: Counter,
+    accepts: Counter,
+    challenges: Counter,
+    rejects: Counter,
+    in_flight: Gauge,
+    seconds: Histogram,
+}
+
+impl Exchanges {
+    /// The front of one node.
+    pub fn new(logins: Logins, keys: Arc<Keyring>, config: &RadiusConfig) -> Self {
+        let keep_ms = u64::try_from(config.duplicate_window.as_millis()).unwrap_or(u64::MAX);
+        Self {
+            logins,
+            clients: ClientTable::new(keys),
+            duplicates: DuplicateCache::new(Limits { keep_ms, ..Limits::default() }),
+            in_flight: Arc::default(),
+            in_flight_max: AtomicUsize::new(config.in_flight_max),
+            meters: Meters {
+                requests: counter!(names::RADIUS_REQUESTS),
+                resent: counter!(names::RADIUS_DUPLICATES, "handled" => "resent"),
+                joined: counter!(names::RADIUS_DUPLICATES, "handled" => "joined"),
+                accepts: counter!(names::RADIUS_REPLIES, "code" => "accept"),
+                challenges: counter!(names::RADIUS_REPLIES, "code" => "challenge"),
+                rejects: counter!(names::RADIUS_REPLIES, "code" => "reject"),
+                in_flight: gauge!(names::RADIUS_IN_FLIGHT),
+                seconds: histogram!(names::RADIUS_SECONDS),
+            },
+        }
+    }
+
+    /// Sets how many requests the node works on at once.
+    pub fn set_in_flight_max(&self, most: usize) {
+        self.in_flight_max.store(most, Ordering::Relaxed);
+    }
+
+    /// Takes in one datagram that arrived from `source` at `endpoint`.
+    pub fn receive(&self, datagram: &[u8], source: SocketAddr, endpoint: Endpoint) -> Received {
+        self.meters.requests.increment(1);
+        match self.try_receive(datagram, source, endpoint) {
+            Ok(received) => received,
+            Err(cause) => {
+                self.report_drop(cause, source);
+                Received::Dropped
+            }
+        }
+    }
+
+    fn try_receive(
+        &self,
+        datagram: &[u8],
+        source: SocketAddr,
+        endpoint: Endpoint,
+    ) -> Result<Received, DropCause> {
+        let packet = Packet::parse(datagram)?;
+        let client = self.clients().find(source.ip()).ok_or(DropCause::UnknownClient)?;
+        let habits = || self.habits(&client, source);
+        let proof = check_authentic(&packet, &client, habits)?;
+        if packet.code == Code::StatusServer {
+            return self.answer_status(&packet, &proof.secret, endpoint.service);
+        }
+        if Service::asked_by(packet.code) != Some(endpoint.service) {
+            return Err(DropCause::UnsupportedCode);
+        }
+        if self.goes_round(&packet) {
+            return Err(DropCause::GoesRound);
+        }
+        self.take_up(packet, client, source, proof, Some(endpoint.number))
+    }
+
+    /// Takes in one packet that arrived from `source` by a connection.
+    ///
+    /// # Errors
+    /// When the connection must end, because the sender does not speak RADIUS or does not know the
+    /// secret (RFC 6613 section 2.6.4).
+    pub fn receive_by(
+        &self,
+        session: &Session,
+        bytes: &[u8],
+        source: SocketAddr,
+    ) -> Result<Received, DropCause> {
+        self.meters.requests.increment(1);
+        self.try_receive_by(session, bytes, source).or_else(|cause| {
+            self.report_drop(cause, source);
+            if cause.ends_connection() { Err(cause) } else { Ok(Received::Dropped) }
+        })
+    }
+
+    fn try_receive_by(
+        &self,
+        session: &Session,
+        bytes: &[u8],
+        source: SocketAddr,
+    ) -> Result<Received, DropCause> {
+        let packet = Packet::parse(bytes)?;
+        let proof = session.check(&packet)?;
+        if packet.code == Code::StatusServer {
+            // This port has both services. A node that cannot commit cannot serve logins, so it
+            // must not answer.
+            return self.answer_status(&packet, &proof.secret, Service::Authentication);
+        }
+        if self.goes_round(&packet) {
+            return Err(DropCause::GoesRound);
+        }
+        let listener = (!session.secret.is_of_version_1_1()).then_some(CONNECTIONS);
+        self.take_up(packet, session.client.clone(), source, proof, listener)
+    }
+
+    /// Accepts an authentic request for processing, if it is no copy of one that came to the same
+    /// `listener`, the client's rate allows it, and there is room.
+    fn take_up(
+        &self,
+        packet: Packet<'_>,
+        client: Arc<KnownClient>,
+        source: SocketAddr,
+        proof: SenderProof,
+        listener: Option<u16>,
+    ) -> Result<Received, DropCause> {
+        let service = Service::asked_by(packet.code).ok_or(DropCause::UnsupportedCode)?;
+        let received = clock::monotonic();
+        let key = listener.map(|listener| RequestKey::new(listener, source, &packet));
+        let token = match key.map(|key| self.duplicates.begin(&key, clock::in_ms(received))) {
+            None => None,
+            Some(Lookup::New(token)) => Some(token),
+            Some(Lookup::Join) => {
+                self.meters.joined.increment(1);
+                return Ok(Received::Dropped);
+            }
+            Some(Lookup::Answered(reply)) => {
+                self.meters.resent.increment(1);
+                return Ok(Received::Answer(reply));
+            }
+            Some(Lookup::Full) => return Err(DropCause::Overload),
+        };
+        // Copies do not count for the rate. Otherwise a client that repeats its requests because it
+        // gets no reply would never get one.
+        let now = u64::try_from(received.as_micros()).unwrap_or(u64::MAX);
+        if client.rate.as_ref().is_some_and(|rate| !rate.admits(now)) {
+            return Err(DropCause::TooFast);
+        }
+        let in_flight = Arc::strong_count(&self.in_flight) - 1;
+        // Requests that wait for their users' answers cost only memory.
+        let working = in_flight.saturating_sub(self.logins.waiting());
+        let most = self.in_flight_max.load(Ordering::Relaxed);
+        if working >= most || in_flight >= most + WAITING_MAX {
+            return Err(DropCause::Overload);
+        }
+        self.meters.in_flight.increment(1);
+        let datagram = packet.bytes().into();
+        Ok(Received::Checked(Checked {
+            client,
+            datagram,
+            source,
+            service,
+            proof,
+            token,
+            received,
+            _in_flight: self.in_flight.clone(),
+        }))
+    }
+
+    /// The table of clients, as new as this node's state.
+    pub(super) fn clients(&self) -> &ClientTable {
+        if !self.logins.look(|state| self.clients.is_of(state)) {
+            self.clients.rebuild(&self.logins.state());
+        }
+        &self.clients
+    }
+
+    /// Whether the request has gone round in a circle: a node of this cluster has passed it to a
+    /// RADIUS server, and that server or another has sent it back.
+    fn goes_round(&self, packet: &Packet<'_>) -> bool {
+        let mut states = packet.all(AttributeType::PROXY_STATE).peekable();
+        if states.peek().is_none() {
+            return false;
+        }
+        let cluster = self.logins.look(|state| state.nodes().authority().map(|it| it.cluster));
+        let mark = cluster.map(relay::mark);
+        states.any(|state| mark.is_some_and(|mark| state == mark))
+    }
+
+    /// Answers Status-Server (RFC 5997). An Access-Accept says that this node can commit. A node
+    /// that cannot commit does not answer, so that the client asks another node. Accounting needs
+    /// no commits, so its port always answers.
+    fn answer_status(
+        &self,
+        packet: &Packet<'_>,
+        secret: &Secret,
+        service: Service,
+    ) -> Result<Received, DropCause> {
+        let code = match service {
+            Service::Authentication if !self.logins.is_ready() => {
+                return Err(DropCause::NotReady);
+            }
+            Service::Authentication => Code::AccessAccept,
+            Service::Accounting => Code::AccountingResponse,
+        };
+        let mut buffer = Vec::new();
+        let reply = Reply::start(&mut buffer, code, packet);
+        let bytes = reply.sign(secret).map_err(|_| DropCause::ReplyTooLong)?;
+        Ok(Received::Answer(bytes.into()))
+    }
+
+    /// Processes a request and builds the reply. `None`: the client gets no reply.
+    pub async fn answer(&self, checked: Checked) -> Option<Arc<[u8]>> {
+        let (source, received) = (checked.source, checked.received);
+        let reply = match checked.service {
+            Service::Authentication => self.try_answer(checked).await,
+            Service::Accounting => self.try_account(checked).await,
+        };
+        self.meters.in_flight.decrement(1);
+        self.meters.seconds.record(clock::monotonic().saturating_sub(received));
+        reply.map_err(|cause| self.report_drop(cause, source)).ok()
+    }
+
+    async fn try_answer(&self, checked: Checked) -> Result<Arc<[u8]>, DropCause> {
+        let Checked { client, datagram, source, proof, token, .. } = checked;
+        let packet = Packet::parse(&datagram)?;
+        let decided = match read_request(&packet, &client, &proof, source) {
+            Some(request) => self.decide(request, &client).await?,
+            None => Err(Refusal::NoUserPassword),
+        };
+        let mut buffer = Vec::new();
+        let said = match decided {
+            Ok(outcome) => match build_reply(&mut buffer, &outcome, &packet, &proof.secret) {
+                Ok(()) => Ok(outcome),
+                Err(error) => {
+                    log_throttle::once_a_second("reply", |suppressed| {
+                        let (client, error) = (&client.name, chain(&error));
+                        tracing::error!(%client, error, suppressed, "no reply can be built");
+                    });
+                    if matches!(error, BuildReplyError::Random(_)) {
+                        return Err(DropCause::Undecided);
+                    }
+                    Err(Refusal::ReplyTooLong)
+                }
+            },
+            Err(refusal) => Err(refusal),
+        };
+        match said {
+            Ok(outcome) => {
+                self.count(&outcome);
+                self.learn(&outcome, &packet, (&client, source), proof.is_signed);
+            }
+            Err(cause) => {
+                refuse(&mut buffer, &[], &packet, &proof.secret)
+                    .map_err(|_| DropCause::ReplyTooLong)?;
+                self.meters.rejects.increment(1);
+                cause.report(source);
+            }
+        }
+        let reply: Arc<[u8]> = buffer.into();
+        keep_for_copies(token, &reply);
+        Ok(reply)
+    }
+
+    /// Counts a packet without a reply under its cause, and logs at most one a second for each cause.
+    fn report_drop(&self, cause: DropCause, source: SocketAddr) {
+        if let Some(trouble) = cause.trouble(source.ip()) {
+            self.logins.troubles.note(trouble);
+        }
+        let cause = cause.name();
+        counter!(names::RADIUS_DROPPED, "cause" => cause).increment(1);
+        log_throttle::once_a_second(cause, |suppressed| {
+            tracing::warn!(%source, cause, suppressed, "RADIUS packet dropped");
+        });
+    }
+
+    /// Gets the decision on a login. Returns a refusal if no node could decide it.
+    async fn decide(
+        &self,
+        request: watchword_auth::Request,
+        client: &KnownClient,
+    ) -> Result<Result<Outcome, Refusal>, DropCause> {
+        let error = match self.logins.authenticate(request).await {
+            Ok(outcome) => return Ok(Ok(outcome)),
+            Err(error) => error,
+        };
+        if !error.is_usual() {
+            log_throttle::once_a_second("login", |suppressed| {
+                let error = chain(&error);
+                tracing::error!(client = %client.name, error, suppressed, "login not decided");
+            });
+        }
+        if error.is_of_request() {
+            Ok(Err(Refusal::Undecidable))
+        } else {
+            Err(DropCause::Undecided)
+        }
+    }
+
+    /// Passes on a client's report about a session. The client gets a reply only when that has
+    /// succeeded (RFC 2866 section 2.2).
+    async fn try_account(&self, checked: Checked) -> Result<Arc<[u8]>, DropCause> {
+        let Checked { client, datagram, proof, token, .. } = checked;
+        let packet = Packet::parse(&datagram)?;
+        let said = Relayed::of_radius(relay::take_request(&packet));
+        let passed = self.logins.account(client.id, &said, client.timeout).await;
+        let handled = match passed {
+            Ok(Accounted::PassedOn) => "passed_on",
+            Ok(Accounted::Noted) => "noted",
+            Err(error) => {
+                log_throttle::once_a_second("accounting", |suppressed| {
+                    let (client, error) = (&client.name, chain(&error));
+                    tracing::error!(%client, error, suppressed, "accounting not passed on");
+                });
+                return Err(DropCause::NotPassedOn);
+            }
+        };
+        let mut buffer = Vec::new();
+        let reply = Reply::start(&mut buffer, Code::AccountingResponse, &packet);
+        let reply = reply.sign(&proof.secret).map_err(|_| DropCause::ReplyTooLong)?;
+        let reply: Arc<[u8]> = Arc::from(reply);
+        keep_for_copies(token, &reply);
+        let status = packet.first_u32(AttributeType::ACCT_STATUS_TYPE).map_or("none", status_name);
+        counter!(names::RADIUS_ACCOUNTING, "status" => status, "handled" => handled).increment(1);
+        tracing::debug!(client = %client.name, status, handled, "accounting");
+        Ok(reply)
+    }
+
+    fn count(&self, outcome: &Outcome) {
+        let replies = match outcome {
+            Outcome::Accept { .. } => &self.meters.accepts,
+            Outcome::Challenge { .. } | Outcome::Asks { .. } => &self.meters.challenges,
+            Outcome::Reject { .. } => &self.meters.rejects,
+        };
+        replies.increment(1);
+    }
+
+    /// What accepted logins have shown about the requests that `client` sends from `source`.
+    fn habits(&self, client: &KnownClient, source: SocketAddr) -> RadiusHabits {
+        self.logins.look(|state| state.habits(client.id, source.ip().to_canonical()))
+    }
+
+    /// Learns how the client sends its requests, from a login that proves that the sender knows the
+    /// secret. The reply does not wait for this.
+    fn learn(
+        &self,
+        outcome: &Outcome,
+        packet: &Packet<'_>,
+        (client, source): (&Arc<KnownClient>, SocketAddr),
+        is_signed: bool,
+    ) {
+        let Outcome::Accept { by, .. } = outcome else { return };
+        // A right passcode also proves the secret, because it was hidden under it. Requests with
+        // EAP are always signed, so they do not show whether the client signs its other requests.
+        let is_proven = match packet.first(AttributeType::EAP_MESSAGE) {
+            None => is_signed || matches!(by, Acceptance::Passcode(_)),
+            Some(_) => false,
+        };
+        if !is_proven || client.demands.is_none() {
+            return;
+        }
+        let is_no_proxy = packet.first(AttributeType::PROXY_STATE).is_none();
+        let shown = RadiusHabits { signs: is_signed, is_no_proxy };
+        let known = self.habits(client, source);
+        if known.or(shown) == known {
+            return;
+        }
+        let (logins, client) = (self.logins.clone(), client.clone());
+        let address = source.ip().to_canonical();
+        tokio::spawn(async move {
+            let learnt = logins.learn_client((client.id, client.revision), address, shown).await;
+            if let Err(error) = learnt {
+                let client = &client.name;
+                tracing::warn!(%client, %address, %error, "its habits were not recorded");
+            }
+        });
+    }
+}
+
+fn keep_for_copies(token: Option<InFlight>, reply: &Arc<[u8]>) {
+    if let Some(token) = token {
+        token.answer(reply.clone(), clock::in_ms(clock::monotonic()));
+    }
+}
+
+/// Acct-Status-Type (RFC 2866 section 5.1), as a label.
+fn status_name(status: u32) -> &'static str {
+    match status {
+        1 => "start",
+        2 => "stop",
+        3 => "interim",
+        7 => "on",
+        8 => "off",
+        _ => "other",
+    }
+}

@@ -1,0 +1,399 @@
+//! Logins over RADIUS: sockets with up to 128 logins in flight each.
+//!
+//! RADIUS has 256 identifiers per socket (RFC 2865 section 3). Half of them are used at once, for
+//! two reasons, both measured: 256 replies in a burst overflow a socket's receive buffer of the
+//! size that Linux gives (about 200 fit), which would look like the server's loss; and an
+//! identifier that is used again at once meets servers that have sent the reply but not yet cleared
+//! the request away.
+//!
+//! A lane is a thread that blocks in `recv`: a reply wakes it, it starts the next login, and blocks
+//! again. So a login costs one `send` and one `recv`, and the lane costs nothing while the server
+//! works. (A loop that polls would take one of the two cores that it shares with the server.) The
+//! socket's read timeout wakes the lane to look for requests that are due to be sent again.
+
+use std::collections::VecDeque;
+use std::io;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+use std::time::{Duration, Instant};
+
+use super::BenchError;
+use super::generator::{Flight, Run, Target};
+use super::pool::Login;
+use super::totals::{Tally, Verdict};
+use watchword_radius::attribute::AttributeType;
+use watchword_radius::mschap::{self, NtHash};
+use watchword_radius::packet::{Authenticator, Code, PACKET_BYTES_MAX};
+use watchword_radius::relay;
+use watchword_radius::request::{MessageAuthenticatorRule, Request, SentRequest};
+use watchword_radius::secret::Secret;
+use watchword_radius::writer::BuildError;
+
+/// Logins in flight on one socket.
+const WIDTH_MAX: u32 = 128;
+/// Identifiers of one socket (RFC 2865 section 3).
+const IDENTIFIERS: usize = 256;
+/// How often a lane checks for requests to resend, and whether to end.
+const TICK: Duration = Duration::from_millis(10);
+/// How many ended requests an identifier remembers, to tell a late reply from a wrong one.
+const PAST_MAX: usize = 8;
+
+/// What every request has in common.
+pub(super) struct Plan {
+    pub secret: Secret,
+    pub rule: MessageAuthenticatorRule,
+    /// Requests carry a Message-Authenticator.
+    pub is_signed: bool,
+    /// What each request carries.
+    pub shown: Shown,
+    pub timeout: Duration,
+    pub retries: u32,
+}
+
+/// What a user sends to log in.
+pub(super) enum Shown {
+    /// A passcode after this text: nothing, or a password and a comma.
+    Passcode(String),
+    /// A password.
+    Password(String),
+    /// An MS-CHAPv2 response that is computed from this hash.
+    Mschapv2(NtHash),
+}
+
+/// Servers that speak RADIUS, and how to ask them.
+pub(super) struct Radius<'a> {
+    pub servers: &'a [SocketAddr],
+    pub plan: &'a Plan,
+}
+
+/// What a lane begins with.
+pub(super) struct Seat {
+    server: SocketAddr,
+    width: u32,
+    authenticators: Authenticators,
+}
+
+impl Target for Radius<'_> {
+    type Lane = Seat;
+
+    /// As few sockets as one's width allows, equally wide, and at least one per server.
+    fn prepare(&self, in_flight: u32) -> Result<Vec<Seat>, BenchError> {
+        let servers = u32::try_from(self.servers.len()).unwrap_or(u32::MAX).min(in_flight);
+        let count = in_flight.div_ceil(WIDTH_MAX).max(servers).max(1);
+        let seat = |(index, &server): (u32, &SocketAddr)| {
+            let width = in_flight / count + u32::from(index < in_flight % count);
+            // The system's random number generator needs a tenth of a second to start.
+            Ok(Seat { server, width, authenticators: Authenticators::new()? })
+        };
+        (0..count).zip(self.servers.iter().cycle()).map(seat).collect()
+    }
+
+    fn work(&self, run: &Run<'_>, seat: Seat) -> Result<Tally, BenchError> {
+        Lane::new(run, self.plan, seat)?.work()
+    }
+}
+
+/// One socket and its requests.
+struct Lane<'a> {
+    run: &'a Run<'a>,
+    plan: &'a Plan,
+    server: SocketAddr,
+    socket: UdpSocket,
+    width: usize,
+    in_flight: usize,
+    slots: Vec<Slot>,
+    /// First in, first out: an identifier rests as long as possible.
+    free: VecDeque<u8>,
+    authenticators: Authenticators,
+    next_look: Instant,
+    tally: Tally,
+}
+
+/// One identifier.
+#[derive(Default)]
+struct Slot {
+    /// The request as it was sent, to be sent again.
+    bytes: Vec<u8>,
+    flight: Option<Sent>,
+    past: VecDeque<Past>,
+}
+
+/// A login whose request is on its way.
+struct Sent {
+    flight: Flight,
+    sent: SentRequest,
+    due: Instant,
+    resent: u32,
+}
+
+/// An ended request, and its answer.
+struct Past {
+    sent: SentRequest,
+    code: Option<Code>,
+}
+
+/// What a datagram is.
+enum Judgement {
+    Answer(Code),
+    Extra,
+    Wrong(&'static str),
+}
+
+impl<'a> Lane<'a> {
+    fn new(run: &'a Run<'a>, plan: &'a Plan, seat: Seat) -> Result<Self, BenchError> {
+        let Seat { server, width, authenticators } = seat;
+        let width = width.min(WIDTH_MAX) as usize;
+        let socket = connect(server).map_err(|source| BenchError::Socket { server, source })?;
+        Ok(Self {
+            run,
+            plan,
+            server,
+            socket,
+            width,
+            in_flight: 0,
+            slots: std::iter::repeat_with(Slot::default).take(IDENTIFIERS).collect(),
+            free: (0..=u8::MAX).collect(),
+            authenticators,
+            next_look: Instant::now(),
+            tally: Tally::new(),
+        })
+    }
+
+    fn work(mut self) -> Result<Tally, BenchError> {
+        let mut buffer = [0; PACKET_BYTES_MAX];
+        loop {
+            self.start_logins()?;
+            if self.tally.stopped.is_some() && self.in_flight == 0 || self.run.interrupt.is_raised()
+            {
+                self.tally.stopped.get_or_insert_with(Instant::now);
+                return Ok(self.tally);
+            }
+            if let Some(length) = self.receive(&mut buffer)? {
+                self.handle(buffer.get(..length).unwrap_or_default());
+            }
+            self.resend_overdue()?;
+        }
+    }
+
+    fn start_logins(&mut self) -> Result<(), BenchError> {
+        while self.in_flight < self.width && self.tally.stopped.is_none() {
+            let Some(flight) = self.run.next(&mut self.tally, Instant::now()) else { break };
+            self.start(flight)?;
+        }
+        Ok(())
+    }
+
+    fn start(&mut self, flight: Flight) -> Result<(), BenchError> {
+        // There is always a free identifier, because fewer logins than that are in flight.
+        let Some(identifier) = self.free.pop_front() else { return Ok(()) };
+        let authenticator = self.authenticators.draw();
+        let Some(slot) = self.slots.get_mut(usize::from(identifier)) else { return Ok(()) };
+        let sent =
+            build(&mut slot.bytes, self.run, self.plan, flight.login, identifier, authenticator)?;
+        let started = Instant::now();
+        let due = started + self.plan.timeout;
+        slot.flight = Some(Sent { flight: Flight { started, ..flight }, sent, due, resent: 0 });
+        self.in_flight += 1;
+        send(&self.socket, &slot.bytes, &mut self.tally)
+            .map_err(|source| BenchError::Socket { server: self.server, source })
+    }
+
+    fn receive(&mut self, buffer: &mut [u8]) -> Result<Option<usize>, BenchError> {
+        match self.socket.recv(buffer) {
+            Ok(length) => Ok(Some(length)),
+            Err(error) => match error.kind() {
+                io::ErrorKind::WouldBlock
+                | io::ErrorKind::TimedOut
+                | io::ErrorKind::Interrupted => Ok(None),
+                io::ErrorKind::ConnectionRefused => {
+                    self.tally.unreachable += 1;
+                    Ok(None)
+                }
+                _ => Err(BenchError::Socket { server: self.server, source: error }),
+            },
+        }
+    }
+
+    fn handle(&mut self, datagram: &[u8]) {
+        let now = Instant::now();
+        let plan = self.plan;
+        let identifier = datagram.get(1).copied();
+        let slot = identifier.and_then(|identifier| self.slots.get_mut(usize::from(identifier)));
+        let (Some(identifier), Some(slot)) = (identifier, slot) else {
+            self.tally.wrong("header_truncated");
+            return;
+        };
+        match slot.judge(datagram, &plan.secret, plan.rule) {
+            Judgement::Wrong(reason) => self.tally.wrong(reason),
+            Judgement::Extra => self.tally.extra += 1,
+            Judgement::Answer(code) => {
+                let Some(flight) = slot.settle(Some(code)) else { return };
+                self.free.push_back(identifier);
+                self.in_flight -= 1;
+                let verdict = match code {
+                    Code::AccessAccept => Verdict::Accepted,
+                    Code::AccessReject => Verdict::Refused,
+                    // No other code passes the verification.
+                    _ => Verdict::Asked,
+                };
+                self.run.count(&mut self.tally, flight, verdict, now);
+                self.run.give_back(flight.login);
+            }
+        }
+    }
+
+    fn resend_overdue(&mut self) -> Result<(), BenchError> {
+        let now = Instant::now();
+        if now < self.next_look {
+            return Ok(());
+        }
+        self.next_look = now + TICK;
+        for (identifier, slot) in (0..=u8::MAX).zip(&mut self.slots) {
+            let Some(sent) = slot.flight.as_mut().filter(|sent| sent.due <= now) else {
+                continue;
+            };
+            let counts = self.tally.counts(sent.flight.is_measured);
+            if sent.resent < self.plan.retries {
+                counts.retransmissions += 1;
+                sent.resent += 1;
+                sent.due = now + self.plan.timeout;
+                send(&self.socket, &slot.bytes, &mut self.tally)
+                    .map_err(|source| BenchError::Socket { server: self.server, source })?;
+            } else if let Some(flight) = slot.settle(None) {
+                counts.unknown += 1;
+                self.free.push_back(identifier);
+                self.in_flight -= 1;
+                self.run.give_back(flight.login);
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Slot {
+    /// Ends the login in flight. `None`: it got no answer.
+    fn settle(&mut self, code: Option<Code>) -> Option<Flight> {
+        let Sent { flight, sent, .. } = self.flight.take()?;
+        if self.past.len() == PAST_MAX {
+            self.past.pop_front();
+        }
+        self.past.push_back(Past { sent, code });
+        Some(flight)
+    }
+
+    fn judge(&self, datagram: &[u8], secret: &Secret, rule: MessageAuthenticatorRule) -> Judgement {
+        let reason = match &self.flight {
+            None => "no request awaits it",
+            Some(flight) => match flight.sent.verify_reply(datagram, secret, rule) {
+                Ok(reply) => return Judgement::Answer(reply.code),
+                Err(error) => error.name(),
+            },
+        };
+        // A copy of a request gets a copy of the reply, possibly after the identifier was used
+        // again.
+        for past in self.past.iter().rev() {
+            if let Ok(reply) = past.sent.verify_reply(datagram, secret, rule) {
+                return match past.code {
+                    Some(code) if code != reply.code => {
+                        Judgement::Wrong("contradicts an earlier reply")
+                    }
+                    _ => Judgement::Extra,
+                };
+            }
+        }
+        Judgement::Wrong(reason)
+    }
+}
+
+fn connect(server: SocketAddr) -> io::Result<UdpSocket> {
+    let socket = match server {
+        SocketAddr::V4(_) => UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))?,
+        SocketAddr::V6(_) => UdpSocket::bind((Ipv6Addr::UNSPECIFIED, 0))?,
+    };
+    socket.connect(server)?;
+    socket.set_read_timeout(Some(TICK))?;
+    Ok(socket)
+}
+
+/// Sends a request. If the server's host has reported a closed port, counts that. The packet is
+/// then lost like any other, and will be sent again.
+fn send(socket: &UdpSocket, bytes: &[u8], tally: &mut Tally) -> io::Result<()> {
+    // The first failure belongs to an earlier packet, and this one was not sent.
+    for _ in 0..2 {
+        match socket.send(bytes) {
+            Ok(_) => return Ok(()),
+            Err(error) if error.kind() == io::ErrorKind::ConnectionRefused => {
+                tally.unreachable += 1;
+            }
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(())
+}
+
+fn build(
+    bytes: &mut Vec<u8>,
+    run: &Run<'_>,
+    plan: &Plan,
+    login: Login,
+    identifier: u8,
+    authenticator: Authenticator,
+) -> Result<SentRequest, BenchError> {
+    let Some(user) = run.users.all.get(login.user as usize) else {
+        return Err(BenchError::ThreadDied);
+    };
+    let mut request = Request::access(bytes, identifier, authenticator, plan.is_signed);
+    let mut fill = || -> Result<(), BuildError> {
+        request.attributes.push_text(AttributeType::USER_NAME, &user.name)?;
+        match &plan.shown {
+            Shown::Passcode(prefix) => {
+                let passcode = user.passcode(login.moving_factor);
+                let typed = [prefix.as_bytes(), passcode.as_bytes()].concat();
+                request.push_password(&typed, &plan.secret)?;
+            }
+            Shown::Password(password) => {
+                request.push_password(password.as_bytes(), &plan.secret)?;
+            }
+            Shown::Mschapv2(hash) => {
+                // The challenges only have to be unique, like the authenticator.
+                let mut other = authenticator;
+                other.reverse();
+                let response = mschap::Login::respond(0, authenticator, other, &*user.name, hash);
+                for found in relay::attributes(&response.to_attributes()) {
+                    request.attributes.push(found.kind, found.value)?;
+                }
+            }
+        }
+        request.attributes.push_text(AttributeType::NAS_IDENTIFIER, "watchword-bench")
+    };
+    fill().map_err(|error| BenchError::Build {
+        username: user.name.to_string(),
+        reason: error.to_string(),
+    })?;
+    let (_, sent) = request.sign(&plan.secret);
+    Ok(sent)
+}
+
+/// Request Authenticators: SplitMix64 from a random seed.
+///
+/// Those of a real NAS must be unpredictable, because they hide passwords from eavesdroppers. Here
+/// they only have to be unique, in this run and the next. The system's generator would cost as much
+/// as the rest of the request.
+pub(super) struct Authenticators(u64);
+
+impl Authenticators {
+    pub(super) fn new() -> Result<Self, BenchError> {
+        Ok(Self(u64::from_be_bytes(watchword_base::random::bytes()?)))
+    }
+
+    fn draw(&mut self) -> Authenticator {
+        let [high, low] = [self.next(), self.next()].map(u128::from);
+        (high << 64 | low).to_be_bytes()
+    }
+
+    fn next(&mut self) -> u64 {
+        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mixed = (self.0 ^ self.0 >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let mixed = (mixed ^ mixed >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
+        mixed ^ mixed >> 31
+    }
+}

@@ -1,0 +1,5 @@
+//! How commands reach a node.
+
+pub(crate) mod connection;
+pub(crate) mod remote;
+pub(crate) mod sign_in;

@@ -1,0 +1,205 @@
+//! `login` and `logout`: makes the commands work from a host that runs no node.
+//!
+//! After a sign-in, commands on this host speak to that node over HTTPS, with the rights of the
+//! administrator's role. The secret of the session is in a file that only its owner can read.
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use serde::{Deserialize, Serialize};
+use watchword_front_web::SDK_PATH;
+
+use crate::cli::client::connection::Connection;
+use crate::cli::command::phone_app::trust;
+use crate::cli::terminal::input::{ask, ask_openly, read_text};
+use crate::cli::terminal::output::print_line;
+use crate::cli::{Done, Failure, NODE_FILE};
+use watchword_admin::{LoginView, SignIn, SignedIn};
+use watchword_keys::{read_private, replace_private};
+
+/// How long one request waits for an answer in the app, in seconds.
+const WAIT_SECONDS: u64 = 30;
+
+#[derive(Args)]
+#[command(after_help = "Examples:\n  watchword login https://mfa.example.org:8443 --user ann\n  \
+                  watchword login https://node1:8443 --ca-file ca.pem --key-file deploy.key\n\n\
+                  From then on, commands on this host ask that node, unless this host runs one itself.\n\
+                  An administrator needs a role and a second factor.")]
+pub(crate) struct LoginArgs {
+    /// Address of a node's HTTPS port
+    server: String,
+    /// The administrator [default: asks]
+    #[arg(long, conflicts_with = "key_file")]
+    user: Option<String>,
+    /// File with a key from `watchword key add`, in place of an administrator
+    #[arg(long, value_name = "FILE")]
+    key_file: Option<PathBuf>,
+    /// PEM file with the authority that issued the node's certificate [default: the system's authorities]
+    #[arg(long, value_name = "FILE")]
+    ca_file: Option<PathBuf>,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword logout")]
+pub(crate) struct LogoutArgs {}
+
+/// A sign-in that commands use.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Remote {
+    /// The address of the node.
+    pub(crate) server: String,
+    /// The authorities that its certificate may come from, in PEM.
+    pub(crate) authorities: Option<String>,
+    /// The secret of the session, or a key.
+    pub(crate) secret: String,
+    /// Whether it is a key, which goes on to count after a sign-out.
+    #[serde(default)]
+    is_key: bool,
+}
+
+impl Remote {
+    /// The sign-in of whoever runs this command, if there is one.
+    pub(crate) fn stored() -> Result<Option<Self>, Failure> {
+        let Some(file) = file().filter(|file| file.exists()) else { return Ok(None) };
+        let text = read_private(&file)?;
+        serde_json::from_slice(&text).map(Some).map_err(|error| {
+            Failure::new(format!("{} is no sign-in: {error}; sign in again", file.display()))
+        })
+    }
+
+    fn store(&self) -> Done {
+        let file =
+            file().ok_or_else(|| Failure::new("HOME is not set; nowhere to keep the sign-in"))?;
+        if let Some(folder) = file.parent() {
+            std::fs::create_dir_all(folder)?;
+        }
+        Ok(replace_private(&file, &serde_json::to_vec_pretty(self)?)?)
+    }
+}
+
+fn file() -> Option<PathBuf> {
+    let set = |name| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
+    let folder = set("XDG_CONFIG_HOME").or_else(|| set("HOME").map(|home| home.join(".config")));
+    folder.map(|folder| folder.join("watchword/login.json"))
+}
+
+pub(crate) fn login(args: &LoginArgs) -> Done {
+    let authorities = args.ca_file.as_deref().map(read_text).transpose()?;
+    let trust = trust(authorities.as_deref())?;
+    let mut node = Connection::open_https(&args.server, &trust)?;
+    let (secret, who) = match &args.key_file {
+        Some(file) => (read_key(file)?, "the key".to_owned()),
+        None => {
+            let user = match &args.user {
+                Some(user) => user.clone(),
+                None => ask_openly("User: ")?.unwrap_or_default(),
+            };
+            (sign_in(&mut node, &user).map_err(advised)?, user)
+        }
+    };
+    let is_key = args.key_file.is_some();
+    let remote = Remote { server: args.server.clone(), authorities, secret, is_key };
+    // A key may be wrong.
+    let _status: serde_json::Value =
+        Connection::open_remote(&remote)?.get("/v1/sessions/current").map_err(advised)?;
+    remote.store()?;
+    if let Some(file) = own_node() {
+        eprintln!(
+            "watchword: warning: commands still ask the node of {}; unset WATCHWORD_CONFIG, or sign in from a host without a node",
+            file.display()
+        );
+        return Ok(());
+    }
+    print_line(&format!("commands on this host now ask {} in the name of {who}", args.server))
+}
+
+/// Adds what to do if the server has no such page.
+fn advised(failure: Failure) -> Failure {
+    match failure.0.contains("no such page") {
+        true => Failure::new(format!(
+            "{}; if the node's file has sdk_listen, sign in at that address",
+            failure.0
+        )),
+        false => failure,
+    }
+}
+
+/// The file of the node that commands ask before any other, if there is one.
+fn own_node() -> Option<PathBuf> {
+    let named = std::env::var_os("WATCHWORD_CONFIG").filter(|file| !file.is_empty());
+    let file = named.map_or_else(|| PathBuf::from(NODE_FILE), PathBuf::from);
+    (file != Path::new(NODE_FILE) || file.exists()).then_some(file)
+}
+
+fn read_key(file: &Path) -> Result<String, Failure> {
+    let text = read_private(file)?;
+    Ok(String::from_utf8_lossy(&text).trim().to_owned())
+}
+
+/// Asks for everything that the sign-in needs.
+fn sign_in(node: &mut Connection, user: &str) -> Result<String, Failure> {
+    let mut next = SignIn {
+        username: user.to_owned(),
+        password: Some(ask("Password: ")?.unwrap_or_default()),
+        ..SignIn::default()
+    };
+    let path = format!("{SDK_PATH}/sessions");
+    let mut shown = None;
+    loop {
+        let signed_in: SignedIn = node.post(&path, &next)?;
+        if let Some(secret) = signed_in.secret {
+            return Ok(secret);
+        }
+        let LoginView { status, id, typed, prompt, number, asks, .. } = signed_in.login;
+        if status != "open" {
+            return Err(Failure::new(format!(
+                "the sign-in of {user:?} was refused; to see why, run on a node: watchword attempts --user {user:?}"
+            )));
+        }
+        next = SignIn { login: id, ..SignIn::default() };
+        if typed {
+            let prompt = prompt.unwrap_or_else(|| "Passcode:".to_owned());
+            next.passcode = Some(ask(&format!("{prompt} "))?.unwrap_or_default());
+        } else {
+            next.wait_seconds = WAIT_SECONDS;
+            let way = asks.unwrap_or_default();
+            if shown.as_ref() != Some(&way) {
+                eprintln!("{}", told(&way, number));
+                shown = Some(way);
+            }
+        }
+    }
+}
+
+fn told(way: &str, number: Option<u8>) -> String {
+    match (way, number) {
+        ("call", _) => "Your telephone rings: approve the sign-in there.".to_owned(),
+        ("reply", _) => "Answer the text on your telephone.".to_owned(),
+        (_, Some(number)) => format!("Approve the sign-in in your app. The number is {number}."),
+        _ => "Approve the sign-in in your app.".to_owned(),
+    }
+}
+
+pub(crate) fn logout(LogoutArgs {}: &LogoutArgs) -> Done {
+    let Some(remote) = Remote::stored()? else {
+        return print_line("nobody has signed in on this host");
+    };
+    // The session ends by itself, if no node answers now.
+    let ended = match remote.is_key {
+        true => Ok(()),
+        false => Connection::open_remote(&remote)
+            .and_then(|mut node| node.delete::<()>("/v1/sessions/current")),
+    };
+    if let Some(file) = file() {
+        std::fs::remove_file(file)?;
+    }
+    match ended {
+        Ok(()) if remote.is_key => {
+            print_line("signed out; the key still counts until `watchword key remove` ends it")
+        }
+        Ok(()) => print_line("signed out"),
+        Err(Failure(reason)) => print_line(&format!(
+            "signed out on this host; the node has not ended the session, which ends by itself: {reason}"
+        )),
+    }
+}

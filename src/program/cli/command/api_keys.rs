@@ -1,0 +1,137 @@
+//! `key …`: keys by which programs call the API.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{Args, Subcommand};
+
+use crate::cli::client::connection::{Connection, path};
+use crate::cli::terminal::input::read_text;
+use crate::cli::terminal::local_time::localised;
+use crate::cli::terminal::output::{Format, FormatArgs, Listing, print_exactly, print_line, table};
+use crate::cli::{Done, Failure, NodeArgs};
+use serde::Deserialize;
+use watchword_admin::{KeySpec, KeyView, MadeKey};
+use watchword_core::id::AccessId;
+use watchword_front_web::SDK_PATH;
+
+/// The length of a day in a time, such as 2026-12-31.
+const DAY: usize = "2026-12-31".len();
+
+#[derive(Subcommand)]
+pub(crate) enum KeyCommand {
+    /// Make a key for a program; it is shown once
+    Add(AddArgs),
+    /// List the keys, without their secrets
+    #[command(after_help = "Example:\n  watchword key list")]
+    List(ListArgs),
+    /// Remove a key: it counts no more, at any node
+    Remove(RemoveArgs),
+}
+
+#[derive(Args)]
+#[command(after_help = "Examples:\n  watchword key add shop\n  \
+                  watchword key add intranet --permission users.edit --group staff --expires 365d\n\n\
+                  The program shows the key as a bearer token, or as the password of HTTP Basic (see docs/sdk.md).")]
+pub(crate) struct AddArgs {
+    /// The client that the program is: one that was added by `client add sdk`
+    client: String,
+    /// A name for this key, such as the host that has it
+    #[arg(long, default_value = "")]
+    label: String,
+    /// What it allows, as `role list` names it; may be repeated [default: logins.decide, to have users authenticated]
+    #[arg(long = "permission", value_name = "PERMISSION")]
+    permissions: Option<Vec<String>>,
+    /// Only for the users of this group; may be repeated. Such a key has only permissions about users [default: for all
+    /// users]
+    #[arg(long = "group", value_name = "GROUP")]
+    groups: Vec<String>,
+    /// How long it counts, such as 365d [default: until somebody removes it]
+    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
+    expires: Option<Duration>,
+    /// A certificate in PEM that the program shows in place of a secret, at the address `sdk_listen` of a node
+    #[arg(long, value_name = "FILE")]
+    certificate_file: Option<PathBuf>,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+pub(crate) struct ListArgs {
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword key remove 0123456789abcdef0123456789abcdef")]
+pub(crate) struct RemoveArgs {
+    /// Id of the key, as `key list` shows it
+    key: String,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+/// The list of keys.
+#[derive(Deserialize)]
+struct Keys {
+    items: Vec<KeyView>,
+}
+
+pub(crate) fn run(command: KeyCommand) -> Done {
+    match command {
+        KeyCommand::Add(args) => {
+            let AddArgs { client, label, permissions, groups, expires, node, format, .. } = args;
+            let seconds = expires.map(|time| time.as_secs());
+            let certificate = args.certificate_file.as_deref().map(read_text).transpose()?;
+            let spec = KeySpec { label, permissions, groups, seconds, certificate };
+            let made: MadeKey = Connection::open(&node)?
+                .post(&format!("{SDK_PATH}/applications{}/keys", path(&[&client])), &spec)?;
+            match (format.format, &made.secret) {
+                (Format::Json, _) => print_exactly(&serde_json::to_string_pretty(&made)?),
+                (Format::Table, Some(secret)) => print_exactly(secret),
+                (Format::Table, None) => {
+                    print_line(&format!("{client} is known by this certificate now"))
+                }
+            }
+        }
+        KeyCommand::List(args) => {
+            let keys: Keys = Connection::open(&args.node)?.get(&format!("{SDK_PATH}/keys"))?;
+            args.format.print(&keys.items, |keys| listing(keys))
+        }
+        KeyCommand::Remove(args) => {
+            if args.key.parse::<AccessId>().is_err() {
+                let advice = "a key is removed by its id, which `watchword key list` shows";
+                return Err(Failure::new(advice));
+            }
+            Connection::open(&args.node)?
+                .delete::<()>(&format!("{SDK_PATH}/keys{}", path(&[&args.key])))?;
+            print_line(&format!("the key {} counts no more", args.key))
+        }
+    }
+}
+
+fn listing(keys: &[KeyView]) -> Listing {
+    let mut table = table(&["KEY", "CLIENT", "LABEL", "ALLOWS", "GROUPS", "EXPIRES", "USED"])
+        .sparing(&["LABEL", "EXPIRES", "USED"]);
+    // Whole times would leave no room for the groups in a narrow terminal.
+    let day = |time: &Option<String>| match time {
+        Some(time) => localised(time).chars().take(DAY).collect::<String>(),
+        None => "never".to_owned(),
+    };
+    for key in keys {
+        table.add_row([
+            key.id.clone(),
+            key.client.clone(),
+            key.label.clone(),
+            key.permissions.join(", "),
+            if key.groups.is_empty() { "all".to_owned() } else { key.groups.join(", ") },
+            day(&key.expires),
+            day(&key.used),
+        ]);
+    }
+    table
+}

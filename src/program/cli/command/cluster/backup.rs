@@ -1,0 +1,167 @@
+//! `backup`, `verify`, `restore`: the whole state in one encrypted file.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use zeroize::Zeroizing;
+
+use crate::cli::client::connection::Connection;
+use crate::cli::host::serve::{how_to_run, not_made};
+use crate::cli::terminal::input::{ask, ask_new_password};
+use crate::cli::terminal::output::{counted, print_line};
+use crate::cli::{Done, Failure, NodeArgs, node_runtime};
+use crate::config::Config;
+use crate::logging;
+use crate::node;
+use watchword_admin::backup_file::{self, Backup};
+use watchword_admin::{BackupSpec, rfc3339};
+use watchword_base::clock;
+use watchword_keys::{create_private, read_private};
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword backup /var/backups/watchword-monday \
+                  --passphrase-file /root/backup.passphrase\n\n\
+                  Run this on any node; logins go on. The file holds everything, also the data key, encrypted under \
+                  the passphrase: without the passphrase, nobody can restore it.")]
+pub(crate) struct BackupArgs {
+    /// The file to write; it must not exist yet
+    file: PathBuf,
+    #[command(flatten)]
+    passphrase: PassphraseArgs,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword verify /var/backups/watchword-monday")]
+pub(crate) struct VerifyArgs {
+    /// The backup
+    file: PathBuf,
+    #[command(flatten)]
+    passphrase: PassphraseArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword restore /var/backups/watchword-monday \
+                  --config /etc/watchword/watchword.toml\n\n\
+                  This makes the first node of a new cluster, as `init` does; then let other nodes join. Stop the old \
+                  cluster first. The new one accepts nothing that the old one may have accepted since the backup: \
+                  bypasses, recovery codes and invitations are gone, TOTP passcodes are accepted after some minutes, \
+                  and HOTP tokens continue some passcodes later.")]
+pub(crate) struct RestoreArgs {
+    /// The backup
+    file: PathBuf,
+    #[command(flatten)]
+    passphrase: PassphraseArgs,
+    /// Confirm that this machine's clock is right, although the backup holds later dates
+    #[arg(long)]
+    accept_clock: bool,
+    #[command(flatten)]
+    pub(crate) node: NodeArgs,
+}
+
+#[derive(Args)]
+struct PassphraseArgs {
+    /// File that holds the passphrase, readable by its owner alone; without it, the command asks for the passphrase
+    #[arg(long, value_name = "FILE")]
+    passphrase_file: Option<PathBuf>,
+}
+
+impl PassphraseArgs {
+    fn read(&self, is_new: bool) -> Result<Zeroizing<String>, Failure> {
+        let text = match &self.passphrase_file {
+            Some(path) => {
+                let bytes = read_private(path)?;
+                std::str::from_utf8(&bytes)?.trim_end_matches(['\r', '\n']).to_owned()
+            }
+            None if is_new => ask_new_password()?,
+            None => ask("Passphrase of the backup: ")?.unwrap_or_default(),
+        };
+        Ok(Zeroizing::new(text))
+    }
+}
+
+pub(crate) fn backup(args: &BackupArgs) -> Done {
+    if args.file.try_exists()? {
+        return Err(Failure::new(format!("{} exists already", args.file.display())));
+    }
+    // Nobody should type a passphrase for nothing.
+    let folder = args.file.parent().filter(|folder| !folder.as_os_str().is_empty());
+    if let Some(folder) = folder.filter(|folder| !folder.is_dir()) {
+        return Err(Failure::new(format!("there is no directory {}", folder.display())));
+    }
+    let passphrase = args.passphrase.read(true)?;
+    let spec = BackupSpec { passphrase: passphrase.clone() };
+    let bytes = Connection::open(&args.node)?.post_for_bytes("/v1/backup", &spec)?;
+    // Make sure that the backup can be opened again before it is saved.
+    let opened = backup_file::read(&bytes, passphrase.as_bytes())?;
+    create_private(&args.file, &bytes)?;
+    print_line(&format!("{} bytes written and checked: {}", bytes.len(), describe(&opened)))
+}
+
+pub(crate) fn verify(args: &VerifyArgs) -> Done {
+    let opened = open(&args.file, &args.passphrase)?;
+    print_line(&format!("whole: {}", describe(&opened)))
+}
+
+pub(crate) fn restore(args: &RestoreArgs) -> Done {
+    let config = Config::read(&args.node.config)?;
+    logging::start(&config.log)?;
+    let mut opened = open(&args.file, &args.passphrase)?;
+    let (now, saved) = (clock::now(), opened.state.time());
+    if args.accept_clock {
+        opened.state.put_back(now);
+    } else if now < saved {
+        // With an earlier clock, passcodes that were already used would be valid again.
+        return Err(Failure::new(format!(
+            "this machine's clock shows {}, but the backup holds dates up to {}; set the clock right, or add \
+             --accept-clock if it is right already",
+            rfc3339(now),
+            rfc3339(saved)
+        )));
+    }
+    let described = describe(&opened);
+    let restored = node_runtime()?.block_on(node::restore(&config, opened));
+    let (restored, still_run) = restored.map_err(|error| not_made(error, &args.node.config))?;
+    let warning = match still_run.is_empty() {
+        true => String::new(),
+        false => format!(
+            "STILL RUNNING: {}, of the old cluster. Stop them: the new cluster accepts once more what they accept.\n",
+            still_run.join(", ")
+        ),
+    };
+    let (file, run) = (args.node.config.display(), how_to_run(&args.node.config));
+    let totp = restored.totp_accepted_from().map_or_else(String::new, |from| {
+        format!("TOTP passcodes are accepted from {} on.\n", rfc3339(from))
+    });
+    print_line(&format!(
+        "restored: {described}\n{warning}{totp}HOTP tokens continue {} later; for a token that is further ahead, run: \
+         watchword device resync\nRun the node: {run}\nand let others join: \
+         watchword token create --config {file}",
+        counted(restored.settings().hotp_look_ahead(), "passcode")
+    ))
+}
+
+fn open(file: &Path, passphrase: &PassphraseArgs) -> Result<Backup, Failure> {
+    let name = file.display();
+    let bytes =
+        fs::read(file).map_err(|error| Failure::new(format!("cannot read {name}: {error}")))?;
+    let passphrase = passphrase.read(false)?;
+    backup_file::read(&bytes, passphrase.as_bytes())
+        .map_err(|error| Failure::new(format!("{name}: {error}")))
+}
+
+fn describe(backup: &Backup) -> String {
+    let Backup { header, state, .. } = backup;
+    format!(
+        "{}, {}, {} of cluster {} at entry {}, {}, release {}",
+        counted(state.user_count(), "user"),
+        counted(state.device_count(), "device"),
+        counted(state.clients().count(), "client"),
+        header.cluster,
+        header.index,
+        header.created,
+        header.release,
+    )
+}

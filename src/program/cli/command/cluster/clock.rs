@@ -1,0 +1,42 @@
+//! `clock`: shows the nodes' clocks, and confirms that they are right.
+
+use clap::Args;
+
+use crate::cli::client::connection::Connection;
+use crate::cli::terminal::output::{FormatArgs, table};
+use crate::cli::{Done, NodeArgs};
+use watchword_admin::ClocksView;
+
+#[derive(Args)]
+#[command(after_help = "Examples:\n  watchword clock\n  watchword clock --accept\n\n\
+                  A node does not trust a clock that is more than a day away from the latest entry in the log, unless \
+                  the system says that the clock is synchronised. Set the clocks right then. If they are right already, \
+                  because the cluster was off for so long or its clocks were wrong before, confirm that on one node: \
+                  watchword clock --accept")]
+pub(crate) struct ClockArgs {
+    /// Confirm that the clocks of the majority are right
+    #[arg(long)]
+    accept: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+pub(crate) fn run(args: &ClockArgs) -> Done {
+    let mut node = Connection::open(&args.node)?;
+    let clocks: ClocksView =
+        if args.accept { node.post("/v1/clock", &())? } else { node.get("/v1/clock")? };
+    args.format.print(&clocks, |clocks| {
+        let mut shown = table(&["clock of", "shows"]);
+        for clock in &clocks.clocks {
+            shown.add_row([format!("node {}", clock.node), clock.time.clone()]);
+        }
+        for node in &clocks.silent {
+            shown.add_row([format!("node {node}"), "no answer".to_owned()]);
+        }
+        shown.add_row(["latest entry", &clocks.latest_entry]);
+        shown.add_row(["problem", clocks.problem.as_deref().unwrap_or("none")]);
+        shown
+    })
+}

@@ -1,0 +1,372 @@
+//! `members`, `token …`, `join`, `transfer`, `remove`, `replace`, `drain`: manages the nodes of the
+//! cluster.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{Args, Subcommand};
+
+use crate::cli::client::connection::{Connection, path};
+use crate::cli::host::ownership::{keeping, making};
+use crate::cli::host::serve;
+use crate::cli::terminal::output::{Format, FormatArgs, Listing, print_exactly, print_line, table};
+use crate::cli::{Done, Failure, NodeArgs, node_runtime};
+use crate::config::Config;
+use crate::join::{self, JoinError};
+use crate::logging;
+use crate::node::setup_stage::StageError;
+use watchword_admin::{
+    DrainView, LeaderView, MemberEdit, MemberView, NewToken, RemovalView, TokenSpec, TokenView,
+};
+use watchword_keys::pki::Token;
+use watchword_keys::read_private;
+
+#[derive(Args)]
+#[command(
+    args_conflicts_with_subcommands = true,
+    after_help = "Examples:\n  watchword members --format json\n  watchword members edit 2 --priority 200"
+)]
+pub(crate) struct MembersArgs {
+    #[command(subcommand)]
+    command: Option<MemberCommand>,
+    /// Show what this node knows by itself: it works without a leader, but may be old
+    #[arg(long)]
+    known: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Subcommand)]
+enum MemberCommand {
+    /// Change a node's address, or its priority as leader
+    Edit(EditArgs),
+}
+
+#[derive(Args)]
+#[command(after_help = "Examples:\n  watchword members edit 2 --priority 200\n  \
+                  watchword members edit 3 --address node3.example.org:7400")]
+struct EditArgs {
+    /// The node's id
+    id: u64,
+    /// Where the other nodes reach it: host and port
+    #[arg(long, required_unless_present = "priority")]
+    address: Option<String>,
+    /// Of the nodes that can lead, the one with the highest priority leads; 100 is usual
+    #[arg(long)]
+    priority: Option<u8>,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+pub(crate) fn members(args: &MembersArgs) -> Done {
+    if let Some(MemberCommand::Edit(args)) = &args.command {
+        let edit = MemberEdit { address: args.address.clone(), priority: args.priority };
+        let path = path(&["v1", "members", &args.id.to_string()]);
+        Connection::open(&args.node)?.patch::<_, ()>(&path, &edit)?;
+        return print_line(&format!("node {} is changed", args.id));
+    }
+    let mut node = Connection::open(&args.node)?;
+    let known = "/v1/members?known=true";
+    let members: Vec<MemberView> = match node.get(if args.known { known } else { "/v1/members" }) {
+        // Programs get the current list or an error. Users also see what this node knows, and the
+        // reason.
+        Err(Failure(reason)) if args.format.format == Format::Table && !args.known => {
+            let members = node.get(known).map_err(|_| Failure::new(reason.clone()))?;
+            eprintln!("watchword: {reason}; this is what the node knows by itself");
+            members
+        }
+        members => members?,
+    };
+    args.format.print(&members, |members| listing(members))
+}
+
+fn listing(members: &[MemberView]) -> Listing {
+    let mut table = table(&[
+        "NODE",
+        "ROLE",
+        "STATE",
+        "ADDRESS",
+        "PRIORITY",
+        "TERM",
+        "LAG",
+        "VERSION",
+        "CLOCK",
+        "LAST CONTACT",
+        "ADMITTED",
+        "PROBLEM",
+    ])
+    .sparing(&["ADMITTED", "VERSION", "TERM", "PRIORITY", "LAG", "CLOCK", "LAST CONTACT"]);
+    for member in members {
+        let number = |value: Option<u64>| value.map_or_else(String::new, |v| v.to_string());
+        table.add_row([
+            member.node.to_string(),
+            member.role.clone(),
+            member.state.clone(),
+            member.address.clone(),
+            member.priority.to_string(),
+            number(member.term),
+            number(member.lag),
+            member.version.clone().unwrap_or_default(),
+            member.clock_offset_ms.map_or_else(String::new, |ms| format!("{ms:+} ms")),
+            member.last_contact_ms.map_or("never".to_owned(), |ms| format!("{ms} ms ago")),
+            member.admitted.clone(),
+            member.problem.clone().unwrap_or_default(),
+        ]);
+    }
+    table
+}
+
+#[derive(Subcommand)]
+#[command(after_help = "Example:\n  watchword token create --uses 2 --for 2h")]
+pub(crate) enum TokenCommand {
+    /// Make a token that lets nodes join; it is shown once
+    Create(CreateArgs),
+    /// List the tokens that still let nodes join
+    List(TokensArgs),
+    /// Take a token back
+    Revoke(RevokeArgs),
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword token create --uses 2 --for 2h")]
+pub(crate) struct CreateArgs {
+    /// How many nodes may join with it
+    #[arg(long, default_value_t = 1)]
+    uses: u32,
+    /// How long it is valid
+    #[arg(long = "for", value_name = "TIME", default_value = "1h", value_parser = humantime::parse_duration)]
+    time: Duration,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword token list")]
+pub(crate) struct TokensArgs {
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword token revoke 0f1e2d3c4b5a69788796a5b4c3d2e1f0")]
+pub(crate) struct RevokeArgs {
+    /// Its id, as `token list` shows it
+    id: String,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+pub(crate) fn token(command: TokenCommand) -> Done {
+    match command {
+        TokenCommand::Create(args) => {
+            let spec = TokenSpec { seconds: args.time.as_secs(), uses: args.uses };
+            let token: NewToken = Connection::open(&args.node)?.post("/v1/tokens", &spec)?;
+            match args.format.format {
+                Format::Json => print_exactly(&serde_json::to_string_pretty(&token)?),
+                // A table would break the token into several lines.
+                Format::Table => print_line(&format!(
+                    "{}\n\nid {}, valid until {}",
+                    token.token, token.id, token.expires
+                )),
+            }
+        }
+        TokenCommand::List(args) => {
+            let tokens: Vec<TokenView> = Connection::open(&args.node)?.get("/v1/tokens")?;
+            args.format.print(&tokens, |tokens| {
+                let row = |token: &TokenView| {
+                    [token.id.clone(), token.uses_left.to_string(), token.expires.clone()]
+                };
+                let mut table = table(&["ID", "USES LEFT", "EXPIRES"]);
+                table.add_rows(tokens.iter().map(row));
+                table
+            })
+        }
+        TokenCommand::Revoke(args) => {
+            let path = path(&["v1", "tokens", &args.id]);
+            Connection::open(&args.node)?.delete::<()>(&path)?;
+            print_line("the token is taken back")
+        }
+    }
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword join node1.example.org:7400 --token wwjoin-…\n\n\
+                  This joins the cluster and runs the node. From the next start on, run it with `watchword serve`.")]
+pub(crate) struct JoinArgs {
+    /// Address of any node of the cluster: host and port
+    address: String,
+    /// The token, as `init` or `token create` has shown it
+    ///
+    /// Other users of this host may see it in the list of processes: there, use --token-file.
+    #[arg(
+        long,
+        env = "WATCHWORD_TOKEN",
+        hide_env_values = true,
+        required_unless_present = "token_file"
+    )]
+    token: Option<String>,
+    /// File that holds the token, readable by its owner alone
+    #[arg(long, value_name = "FILE", conflicts_with = "token")]
+    token_file: Option<PathBuf>,
+    /// Only follow: answer clients, but never vote
+    #[arg(long)]
+    learner: bool,
+    /// Join, and end without running the node
+    #[arg(long)]
+    no_serve: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+pub(crate) fn join(args: &JoinArgs) -> Done {
+    let config = Config::read(&args.node.config)?;
+    let token: Token = match (&args.token, &args.token_file) {
+        (Some(token), _) => token.parse()?,
+        (None, Some(file)) => std::str::from_utf8(&read_private(file)?)?.parse()?,
+        (None, None) => return Err(Failure::new("a token is needed")),
+    };
+    logging::start(&config.log)?;
+    // Give the files to the node's user before the node runs. If the node were killed, nothing
+    // would do it later.
+    making(&args.node, || {
+        let joining = join::join(&config, &args.address, &token, !args.learner);
+        node_runtime()?.block_on(joining).map_err(|error| match error {
+            JoinError::Stage(error @ StageError::Made(_)) => {
+                serve::made_already(&error, &args.node.config)
+            }
+            error => error.into(),
+        })
+    })?;
+    if args.no_serve {
+        let run = serve::how_to_run(&args.node.config);
+        return print_line(&format!("joined; run the node: {run}"));
+    }
+    keeping(&args.node, || serve::run(&config, &args.node.config, false))
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword transfer 2")]
+pub(crate) struct TransferArgs {
+    /// The new leader's id [default: the node with the highest priority; of several, the most advanced]
+    to: Option<u64>,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+pub(crate) fn transfer(args: &TransferArgs) -> Done {
+    let mut connection = Connection::open(&args.node)?;
+    let leader: LeaderView = connection.post("/v1/transfer", &LeaderView { leader: args.to })?;
+    print_line(&describe_leader(&leader))
+}
+
+#[derive(Args)]
+#[command(
+    after_help = "Examples:\n  watchword drain          before maintenance\n  watchword drain --undo   afterwards"
+)]
+pub(crate) struct DrainArgs {
+    /// The id of another node than this one
+    id: Option<u64>,
+    /// Put the node back into service
+    #[arg(long)]
+    undo: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+pub(crate) fn drain(args: &DrainArgs) -> Done {
+    let mut connection = Connection::open(&args.node)?;
+    let drain = match args.id {
+        Some(id) => path(&["v1", "members", &id.to_string(), "drain"]),
+        None => "/v1/drain".to_owned(),
+    };
+    let drained: DrainView = connection.post(&drain, &!args.undo)?;
+    let leader = describe_leader(&LeaderView { leader: drained.leader });
+    if args.undo {
+        return print_line(&format!("in service again; {leader}"));
+    }
+    let warnings = drained.warnings().into_iter().map(|warning| format!("\nWARNING: {warning}"));
+    print_line(&format!("out of service; {leader}{}", warnings.collect::<String>()))
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword remove 3 --yes")]
+pub(crate) struct RemoveArgs {
+    /// The node's id
+    id: u64,
+    /// Really do it
+    #[arg(long)]
+    yes: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+fn describe_removal(node: u64, removal: RemovalView) -> String {
+    if removal.left {
+        return format!("node {node} is removed");
+    }
+    format!(
+        "node {node} is removed, but its vote is still needed: if it runs, keep it running until `watchword \
+         members` no longer shows it"
+    )
+}
+
+pub(crate) fn remove(args: &RemoveArgs) -> Done {
+    check_meant(args.id, args.yes)?;
+    let path = path(&["v1", "members", &args.id.to_string()]);
+    let removal: RemovalView = Connection::open(&args.node)?.delete(&path)?;
+    print_line(&describe_removal(args.id, removal))
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword replace 3 --yes\n\n\
+                  This removes a node that is lost, or whose disk was wiped, and prints the command by which \
+                  another node takes its place, on the same host or a new one.")]
+pub(crate) struct ReplaceArgs {
+    /// The id of the lost node
+    id: u64,
+    /// Really do it
+    #[arg(long)]
+    yes: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+pub(crate) fn replace(args: &ReplaceArgs) -> Done {
+    check_meant(args.id, args.yes)?;
+    let mut connection = Connection::open(&args.node)?;
+    let members: Vec<MemberView> = connection.get("/v1/members")?;
+    // Make the token first. Then the removed node can be replaced even if a later step fails.
+    let spec = TokenSpec { seconds: REPLACEMENT_SECONDS, uses: 1 };
+    let token: NewToken = connection.post("/v1/tokens", &spec)?;
+    let removal: RemovalView =
+        connection.delete(&path(&["v1", "members", &args.id.to_string()]))?;
+    let other = members.iter().find(|member| member.node != args.id && member.role == "leader");
+    let other = other.or_else(|| members.iter().find(|member| member.node != args.id));
+    let address = other.map_or("ADDRESS", |member| &*member.address);
+    print_line(&format!(
+        "{}; until {}, another may take its place, with an empty data directory:\n\n  \
+         watchword join {address} --token {} --config FILE",
+        describe_removal(args.id, removal),
+        token.expires,
+        token.token
+    ))
+}
+
+/// Refuses to remove a node without `--yes`.
+fn check_meant(node: u64, yes: bool) -> Done {
+    let refused = format!("this removes node {node} for ever; add --yes to do it");
+    if yes { Ok(()) } else { Err(Failure::new(refused)) }
+}
+
+/// How long the token for the replacement is valid, in seconds.
+const REPLACEMENT_SECONDS: u64 = 24 * 3600;
+
+fn describe_leader(leader: &LeaderView) -> String {
+    leader.leader.map_or("no leader is known".to_owned(), |id| format!("node {id} leads"))
+}

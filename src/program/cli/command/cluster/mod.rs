@@ -1,0 +1,8 @@
+//! Commands about the cluster and its nodes.
+
+pub(crate) mod backup;
+pub(crate) mod clock;
+pub(crate) mod members;
+pub(crate) mod rekey;
+pub(crate) mod status;
+pub(crate) mod upgrade;

@@ -1,0 +1,123 @@
+//! `status`: shows the state of the node and the cluster.
+
+use clap::Args;
+
+use crate::cli::client::connection::Connection;
+use crate::cli::terminal::output::{FormatArgs, counted, properties};
+use crate::cli::{Done, Failure, NodeArgs};
+use watchword_admin::{CertificateView, StatusView};
+
+#[derive(Args)]
+#[command(after_help = "Examples:\n  watchword status --format json\n  watchword status --ready")]
+pub(crate) struct StatusArgs {
+    /// End with status 1 if the node is not ready, and say why
+    #[arg(long)]
+    ready: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+pub(crate) fn run(args: &StatusArgs) -> Done {
+    let status: StatusView = Connection::open(&args.node)?.get("/v1/status")?;
+    args.format.print(&status, |status| {
+        let leader = status.leader.map_or("none".to_owned(), |leader| leader.to_string());
+        let list = |ids: &[u64]| ids.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
+        properties([
+            ("node", format!("{} ({})", status.node, status.role)),
+            (
+                "ready",
+                status
+                    .not_ready
+                    .as_ref()
+                    .map_or("yes".to_owned(), |reason| format!("no: {reason}")),
+            ),
+            ("fault", status.fault.clone().unwrap_or_else(|| "none".to_owned())),
+            (
+                "clock",
+                status.clock_error_ms.map_or_else(
+                    || "not compared yet".to_owned(),
+                    |error| format!("{error:+} ms from the median"),
+                ),
+            ),
+            (
+                "states",
+                match (status.states_differ_at, status.states_equal_at) {
+                    (Some(index), _) => format!("DIFFER between nodes since entry {index}"),
+                    (None, Some(index)) => format!("equal on all nodes at entry {index}"),
+                    (None, None) => "not compared yet".to_owned(),
+                },
+            ),
+            ("leader", format!("{leader}, term {}", status.term)),
+            ("voters", list(&status.voters)),
+            ("down", if status.down.is_empty() { "none".to_owned() } else { list(&status.down) }),
+            ("failure tolerance", status.failure_tolerance.to_string()),
+            (
+                "log",
+                format!(
+                    "last {}, applied {}, snapshot {}",
+                    status.last_log, status.applied, status.snapshot
+                ),
+            ),
+            (
+                "time",
+                match &status.time_problem {
+                    Some(problem) => format!("{}: {problem}", status.time),
+                    None => status.time.clone(),
+                },
+            ),
+            (
+                "content",
+                [
+                    counted(status.users, "user"),
+                    counted(status.devices, "device"),
+                    counted(status.clients, "client"),
+                    counted(status.attempts, "attempt"),
+                ]
+                .join(", "),
+            ),
+            ("data key", data_key(status)),
+            ("feature level", feature_level(status)),
+            ("settings revision", status.settings_revision.to_string()),
+            (
+                "certificates",
+                status.certificates.iter().map(certificate).collect::<Vec<_>>().join("\n"),
+            ),
+            ("version", status.version.clone()),
+        ])
+    })?;
+    match &status.not_ready {
+        Some(reason) if args.ready => Err(Failure::new(format!("the node is not ready: {reason}"))),
+        _ => Ok(()),
+    }
+}
+
+fn certificate(shown: &CertificateView) -> String {
+    let CertificateView { name, expires, warning, .. } = shown;
+    match warning {
+        Some(warning) => format!("{name}: WARNING: it {warning}"),
+        None => format!("{name}: until {expires}"),
+    }
+}
+
+fn feature_level(status: &StatusView) -> String {
+    let StatusView { feature_level, newest_feature_level, .. } = status;
+    match feature_level < newest_feature_level {
+        true => {
+            format!("{feature_level}; when all nodes are upgraded, run: watchword upgrade --finish")
+        }
+        false => feature_level.to_string(),
+    }
+}
+
+fn data_key(status: &StatusView) -> String {
+    let key = status.data_key.as_deref().unwrap_or("none yet");
+    match (status.rekey_unfinished, status.data_keys_held) {
+        (true, _) => format!("{key}; a replacement is UNFINISHED, run: watchword rekey --rotate"),
+        (false, 0..=1) => key.to_owned(),
+        // The node holds several keys for a moment after a replacement, or permanently if a
+        // replacement has failed.
+        (false, held) => format!("{key}; the keyring of this node holds {held}"),
+    }
+}

@@ -1,0 +1,161 @@
+//! `dictionary …`: manages dictionaries of RADIUS attributes.
+
+use std::path::PathBuf;
+
+use clap::builder::NonEmptyStringValueParser;
+use clap::{Args, Subcommand};
+
+use crate::cli::client::connection::{Connection, path};
+use crate::cli::terminal::confirm::YesArgs;
+use crate::cli::terminal::input::read_text;
+use crate::cli::terminal::output::{
+    FormatArgs, Listing, counted, print_exactly, print_line, table,
+};
+use crate::cli::{Done, Failure, NodeArgs};
+use watchword_admin::{AttributeView, DictionarySpec, DictionaryView};
+
+/// The prefix of FreeRADIUS's dictionary files.
+const PREFIX: &str = "dictionary.";
+
+#[derive(Subcommand)]
+pub(crate) enum DictionaryCommand {
+    /// Add a dictionary in the syntax of FreeRADIUS, or replace one
+    Add(AddArgs),
+    /// List the dictionaries that were added to the built-in one
+    List(ListArgs),
+    /// Print a dictionary that was added
+    Show(ShowArgs),
+    /// Remove a dictionary that no other builds on
+    Remove(RemoveArgs),
+    /// Find attributes by a part of their names
+    Find(FindArgs),
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword dictionary add dictionary.acme")]
+pub(crate) struct AddArgs {
+    /// The file
+    file: PathBuf,
+    /// Unique name [default: the file's name without "dictionary."]
+    #[arg(long)]
+    name: Option<String>,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword dictionary list")]
+pub(crate) struct ListArgs {
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword dictionary show acme > dictionary.acme")]
+pub(crate) struct ShowArgs {
+    /// The dictionary
+    #[arg(value_parser = NonEmptyStringValueParser::new())]
+    name: String,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword dictionary remove acme")]
+pub(crate) struct RemoveArgs {
+    /// The dictionary
+    #[arg(value_parser = NonEmptyStringValueParser::new())]
+    name: String,
+    #[command(flatten)]
+    yes: YesArgs,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword dictionary find avpair")]
+pub(crate) struct FindArgs {
+    /// A part of the name, in large or small letters
+    #[arg(value_parser = NonEmptyStringValueParser::new())]
+    text: String,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+pub(crate) fn run(command: DictionaryCommand) -> Done {
+    match command {
+        DictionaryCommand::Add(args) => add(&args),
+        DictionaryCommand::List(args) => {
+            let all: Vec<DictionaryView> = Connection::open(&args.node)?.get("/v1/dictionaries")?;
+            args.format.print(&all, |all| listing(all))
+        }
+        DictionaryCommand::Show(args) => {
+            let mut node = Connection::open(&args.node)?;
+            let found: DictionaryView = node.get(&path(&["v1", "dictionaries", &args.name]))?;
+            print_exactly(&found.text.unwrap_or_default())
+        }
+        DictionaryCommand::Remove(args) => {
+            let mut node = Connection::open(&args.node)?;
+            args.yes.confirm(|| Ok(format!("Remove dictionary {}?", args.name)))?;
+            node.delete::<()>(&path(&["v1", "dictionaries", &args.name]))?;
+            print_line(&format!("dictionary {} removed", args.name))
+        }
+        DictionaryCommand::Find(args) => {
+            let mut node = Connection::open(&args.node)?;
+            let found: Vec<AttributeView> = node.get(&path(&["v1", "attributes", &args.text]))?;
+            if found.is_empty() {
+                return Err(Failure::new(format!("no attribute has {:?} in its name", args.text)));
+            }
+            args.format.print(&found, |found| attributes(found))
+        }
+    }
+}
+
+fn add(args: &AddArgs) -> Done {
+    let text = read_text(&args.file)?;
+    let of_file = args.file.file_name().map(|name| name.to_string_lossy().into_owned());
+    let of_file = of_file.unwrap_or_default();
+    let name = args.name.clone().unwrap_or_else(|| match of_file.strip_prefix(PREFIX) {
+        Some(rest) if !rest.is_empty() => rest.to_owned(),
+        _ => of_file.clone(),
+    });
+    let spec = DictionarySpec { name, text };
+    let added: DictionaryView = Connection::open(&args.node)?.post("/v1/dictionaries", &spec)?;
+    for note in &added.notes {
+        eprintln!("watchword: {note}");
+    }
+    args.format.print(&added, |added| listing(std::slice::from_ref(added)))
+}
+
+fn listing(dictionaries: &[DictionaryView]) -> Listing {
+    let mut table = table(&["DICTIONARY", "BYTES", "PASSED OVER"]);
+    for dictionary in dictionaries {
+        table.add_row([
+            dictionary.name.clone(),
+            dictionary.bytes.to_string(),
+            counted(dictionary.notes.len(), "line"),
+        ]);
+    }
+    table
+}
+
+fn attributes(found: &[AttributeView]) -> Listing {
+    let mut table = table(&["ATTRIBUTE", "NUMBER", "VENDOR", "TYPE", "VALUES"]).sparing(&["TYPE"]);
+    for attribute in found {
+        let values = attribute.values.iter().map(|(name, number)| format!("{name}={number}"));
+        table.add_row([
+            attribute.name.clone(),
+            attribute.number.clone(),
+            attribute.vendor.clone().unwrap_or_default(),
+            attribute.data_type.clone(),
+            values.collect::<Vec<_>>().join(" "),
+        ]);
+    }
+    table
+}

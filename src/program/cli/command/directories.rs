@@ -1,0 +1,466 @@
+//! `directory …`: manages the directories that check passwords.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{Args, Subcommand};
+use watchword_core::client::Requirement;
+use watchword_core::directory::Probe;
+
+use crate::cli::client::connection::{Connection, path};
+use crate::cli::command::clients::{read_secret, read_texts, words};
+use crate::cli::terminal::confirm::YesArgs;
+use crate::cli::terminal::input::ask;
+use crate::cli::terminal::output::{
+    FormatArgs, Listing, counted, print_exactly, print_line, table,
+};
+use crate::cli::{Done, Failure, NodeArgs};
+use watchword_admin::{
+    DirectoryEdit, DirectoryFields, DirectoryReport, DirectorySpec, DirectoryTest, DirectoryView,
+    LdapEdit, Person, RadiusEdit, WinbindEdit, listed,
+};
+
+#[derive(Subcommand)]
+pub(crate) enum DirectoryCommand {
+    /// Add a directory that checks passwords
+    #[command(subcommand)]
+    Add(AddCommand),
+    /// List all directories
+    List(ListArgs),
+    /// Try a password at each server
+    Test(TestArgs),
+    /// List the users that a directory finds
+    Users(UsersArgs),
+    /// Change a directory
+    #[command(subcommand)]
+    Edit(EditCommand),
+    /// Remove a directory that no client asks
+    Remove(RemoveArgs),
+}
+
+#[derive(Subcommand)]
+pub(crate) enum AddCommand {
+    /// An LDAP server, or Active Directory
+    Ldap(Box<AddLdapArgs>),
+    /// Another RADIUS server
+    Radius(Box<AddRadiusArgs>),
+    /// A Windows domain, through Samba's winbind
+    Winbind(Box<AddWinbindArgs>),
+}
+
+#[derive(Subcommand)]
+pub(crate) enum EditCommand {
+    /// An LDAP server, or Active Directory
+    #[command(after_help = "Example:\n  watchword directory edit ldap corp --timeout 5s")]
+    Ldap(Box<EditArgs<LdapArgs>>),
+    /// Another RADIUS server
+    #[command(after_help = "Example:\n  watchword directory edit radius nps --timeout 5s")]
+    Radius(Box<EditArgs<RadiusArgs>>),
+    /// A Windows domain, through Samba's winbind
+    #[command(after_help = "Example:\n  watchword directory edit winbind corp --helpers 8")]
+    Winbind(Box<EditArgs<WinbindArgs>>),
+}
+
+#[derive(Args)]
+#[command(after_help = "Examples:\n  \
+    watchword directory add ldap corp --server ldaps://dc1.example.org --server ldaps://dc2.example.org \\\n    \
+    --ca-file ca.pem --template {user}@example.org\n  \
+    watchword directory add ldap people --server ldap://ldap.example.org --base ou=people,dc=example,dc=org \\\n    \
+    --filter '(uid={user})' --account cn=reader,dc=example,dc=org --account-password-file reader.secret\n\n\
+    Then let a client ask it:\n  watchword client edit vpn --first-factor corp")]
+pub(crate) struct AddLdapArgs {
+    /// Unique name
+    name: String,
+    #[command(flatten)]
+    ldap: LdapArgs,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  \
+    watchword directory add radius nps --server nps1.example.org --server nps2.example.org \\\n    \
+    --secret-file nps.secret\n  \
+    watchword directory add radius eduroam --server radsec://radius.example.org --ca-file ca.pem\n\n\
+    The server checks whatever the client sends: a password, CHAP, MS-CHAP or EAP. Then let a client ask it:\n  \
+    watchword client edit wifi --first-factor nps")]
+pub(crate) struct AddRadiusArgs {
+    /// Unique name
+    name: String,
+    #[command(flatten)]
+    radius: RadiusArgs,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword directory add winbind corp --domain CORP\n\n\
+    The host of every node must be a member of the domain and run winbind (see docs/passwords-windows.md).\n\
+    It checks passwords and MS-CHAPv2. Then let a client ask it:\n  watchword client edit vpn --first-factor corp")]
+pub(crate) struct AddWinbindArgs {
+    /// Unique name
+    name: String,
+    #[command(flatten)]
+    winbind: WinbindArgs,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+/// How winbind is asked; what is absent keeps its value.
+#[derive(Args)]
+pub(crate) struct WinbindArgs {
+    /// Short name of the domain whose users log in
+    #[arg(long, value_name = "DOMAIN")]
+    domain: Option<String>,
+    /// Absolute path of the program ntlm_auth on every node [default: /usr/bin/ntlm_auth]
+    #[arg(long, value_name = "FILE")]
+    ntlm_auth: Option<String>,
+    /// How many processes of it each node keeps, up to 64; each checks one login at a time [default: 4]
+    #[arg(long, value_name = "NUMBER")]
+    helpers: Option<u8>,
+    /// How long one question may take, such as 500ms or 5s [default: 5s]
+    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
+    timeout: Option<Duration>,
+}
+
+/// How a RADIUS server is asked; what is absent keeps its value.
+#[derive(Args)]
+pub(crate) struct RadiusArgs {
+    /// Server, the preferred one first, as HOST or HOST:PORT [default port: 1812], or as radsec://HOST for RADIUS over TLS
+    /// [default port: 2083]. May be repeated
+    #[arg(long = "server", value_name = "HOST")]
+    servers: Option<Vec<String>>,
+    /// File that holds the shared secret of all these servers, readable by its owner alone; not needed over TLS
+    #[arg(long, value_name = "FILE")]
+    secret_file: Option<PathBuf>,
+    /// PEM file with the authorities that issue the servers' certificates, over TLS [default: the system's]. May be
+    /// repeated
+    #[arg(long = "ca-file", value_name = "FILE", conflicts_with = "fingerprints")]
+    authorities: Option<Vec<PathBuf>>,
+    /// SHA-256 digest of a server's certificate or of its key, in place of authorities, over TLS. May be repeated
+    #[arg(long = "fingerprint", value_name = "HEX")]
+    fingerprints: Option<Vec<String>>,
+    /// Whether Watchword ignores answers without Message-Authenticator; auto: as soon as the server has shown that it
+    /// signs [default: auto]
+    #[arg(long, value_parser = words::<Requirement>(&["yes", "no", "auto"]))]
+    require_message_authenticator: Option<Requirement>,
+    /// How Watchword finds out that a server answers again: by Status-Server, if the server knows it, or by the next
+    /// login alone [default: status]
+    #[arg(long, value_name = "HOW", value_parser = words::<Probe>(&["status", "login"]))]
+    probe: Option<Probe>,
+    /// The servers' port for accounting; 0: Watchword passes no accounting on. Over TLS there is only one port, and any
+    /// other number means that one [default: 0]
+    #[arg(long, value_name = "PORT")]
+    accounting_port: Option<u16>,
+    /// How long Watchword waits for one server, such as 500ms or 5s [default: 2s]
+    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
+    timeout: Option<Duration>,
+}
+
+/// How an LDAP directory is asked; what is absent keeps its value.
+#[derive(Args)]
+pub(crate) struct LdapArgs {
+    /// Server, the preferred one first; ldap:// is protected by StartTLS. May be repeated
+    #[arg(long = "server", value_name = "URL")]
+    servers: Option<Vec<String>>,
+    /// Whether ldap:// goes without StartTLS: anybody on the way can then read the passwords [default: no]
+    #[arg(long, value_parser = crate::cli::command::clients::yes_or_no())]
+    unprotected: Option<bool>,
+    /// PEM file with the authorities that issue the servers' certificates [default: the system's]. May be repeated
+    #[arg(long = "ca-file", value_name = "FILE", conflicts_with = "fingerprints")]
+    authorities: Option<Vec<PathBuf>>,
+    /// SHA-256 digest of a server's certificate or of its key, in place of authorities. May be repeated
+    #[arg(long = "fingerprint", value_name = "HEX")]
+    fingerprints: Option<Vec<String>>,
+    /// Name by which a user binds, with {user} for the user's name
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["base", "filter", "account", "account_password_file"])]
+    template: Option<String>,
+    /// Entry below which Watchword searches for users
+    #[arg(long, value_name = "DN")]
+    base: Option<String>,
+    /// Filter that finds a user, with {user} for the user's name
+    #[arg(long, value_name = "FILTER")]
+    filter: Option<String>,
+    /// Account that searches; empty: the search is anonymous
+    #[arg(long, value_name = "DN")]
+    account: Option<String>,
+    /// File that holds the account's password, readable by its owner alone
+    #[arg(long, value_name = "FILE")]
+    account_password_file: Option<PathBuf>,
+    /// How long one operation may take, such as 500ms or 5s [default: 2s]
+    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
+    timeout: Option<Duration>,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword directory list --format json")]
+pub(crate) struct ListArgs {
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword directory test corp jo\n\n\
+                        Watchword does not count a wrong password here, but the directory does.\n\
+                        Without a terminal the password is read from standard input.")]
+pub(crate) struct TestArgs {
+    /// The directory
+    name: String,
+    /// The user, in any spelling
+    user: String,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Examples:\n  watchword directory users corp\n  \
+                        watchword directory users corp --csv | watchword user import -\n\n\
+                        Only a directory that searches for its users (--base, --filter) can list them.")]
+pub(crate) struct UsersArgs {
+    /// The directory
+    name: String,
+    /// Print the rows that `user import` reads
+    #[arg(long, conflicts_with = "format")]
+    csv: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+pub(crate) struct EditArgs<A: Args> {
+    /// The directory
+    name: String,
+    /// New name
+    #[arg(long, value_name = "NAME")]
+    rename: Option<String>,
+    #[command(flatten)]
+    fields: A,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword directory remove corp")]
+pub(crate) struct RemoveArgs {
+    /// The directory
+    name: String,
+    #[command(flatten)]
+    yes: YesArgs,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+pub(crate) fn run(command: DirectoryCommand) -> Done {
+    match command {
+        DirectoryCommand::Add(AddCommand::Ldap(args)) => {
+            add(args.name, args.ldap.fields()?, &args.node, &args.format)
+        }
+        DirectoryCommand::Add(AddCommand::Radius(args)) => {
+            add(args.name, args.radius.fields()?, &args.node, &args.format)
+        }
+        DirectoryCommand::Add(AddCommand::Winbind(args)) => {
+            add(args.name, args.winbind.fields(), &args.node, &args.format)
+        }
+        DirectoryCommand::List(args) => {
+            let directories: Vec<DirectoryView> =
+                Connection::open(&args.node)?.get("/v1/directories")?;
+            args.format.print(&directories, |directories| listing(directories))
+        }
+        DirectoryCommand::Test(args) => test(&args),
+        DirectoryCommand::Users(args) => users(&args),
+        DirectoryCommand::Edit(EditCommand::Ldap(args)) => {
+            let EditArgs { name, rename, fields, node, format } = *args;
+            edit(&name, rename, fields.fields()?, &node, &format)
+        }
+        DirectoryCommand::Edit(EditCommand::Radius(args)) => {
+            let EditArgs { name, rename, fields, node, format } = *args;
+            edit(&name, rename, fields.fields()?, &node, &format)
+        }
+        DirectoryCommand::Edit(EditCommand::Winbind(args)) => {
+            let EditArgs { name, rename, fields, node, format } = *args;
+            edit(&name, rename, fields.fields(), &node, &format)
+        }
+        DirectoryCommand::Remove(args) => {
+            let mut node = Connection::open(&args.node)?;
+            args.yes.confirm(|| Ok(format!("Remove directory {}?", args.name)))?;
+            node.delete::<()>(&path(&["v1", "directories", &args.name]))?;
+            print_line(&format!("directory {} removed", args.name))
+        }
+    }
+}
+
+fn add(name: String, fields: DirectoryFields, node: &NodeArgs, format: &FormatArgs) -> Done {
+    let spec = DirectorySpec { name, fields };
+    let directory = Connection::open(node)?.post("/v1/directories", &spec)?;
+    show(format, &directory)
+}
+
+fn edit(
+    name: &str,
+    rename: Option<String>,
+    fields: DirectoryFields,
+    node: &NodeArgs,
+    format: &FormatArgs,
+) -> Done {
+    let edit = DirectoryEdit { name: rename, fields: Some(fields) };
+    let directory = Connection::open(node)?.patch(&path(&["v1", "directories", name]), &edit)?;
+    show(format, &directory)
+}
+
+/// Converts a time to milliseconds for the node.
+fn in_ms(timeout: Duration) -> u64 {
+    u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX)
+}
+
+impl RadiusArgs {
+    fn fields(self) -> Result<DirectoryFields, Failure> {
+        Ok(DirectoryFields::Radius(RadiusEdit {
+            servers: self.servers,
+            secret: self.secret_file.as_deref().map(read_secret).transpose()?,
+            authorities: self.authorities.as_deref().map(read_texts).transpose()?,
+            fingerprints: self.fingerprints,
+            require_message_authenticator: self.require_message_authenticator,
+            probe: self.probe,
+            accounting_port: self.accounting_port,
+            timeout_ms: self.timeout.map(in_ms),
+        }))
+    }
+}
+
+impl WinbindArgs {
+    fn fields(self) -> DirectoryFields {
+        DirectoryFields::Winbind(WinbindEdit {
+            domain: self.domain,
+            program: self.ntlm_auth,
+            helpers: self.helpers,
+            timeout_ms: self.timeout.map(in_ms),
+        })
+    }
+}
+
+impl LdapArgs {
+    fn fields(self) -> Result<DirectoryFields, Failure> {
+        Ok(DirectoryFields::Ldap(LdapEdit {
+            servers: self.servers,
+            unprotected: self.unprotected,
+            authorities: self.authorities.as_deref().map(read_texts).transpose()?,
+            fingerprints: self.fingerprints,
+            template: self.template,
+            base: self.base,
+            filter: self.filter,
+            account: self.account,
+            password: self.account_password_file.as_deref().map(read_secret).transpose()?,
+            timeout_ms: self.timeout.map(in_ms),
+        }))
+    }
+}
+
+fn test(args: &TestArgs) -> Done {
+    let mut node = Connection::open(&args.node)?;
+    let password = ask("Password: ")?.ok_or_else(|| Failure::new("there is no password"))?;
+    let test = DirectoryTest { username: args.user.clone(), password };
+    let reports: Vec<DirectoryReport> =
+        node.post(&path(&["v1", "directories", &args.name, "test"]), &test)?;
+    args.format.print(&reports, |reports| {
+        let mut table = table(&["SERVER", "ACCEPTED", "ANSWER"]);
+        for report in reports {
+            let accepted = if report.accepted { "yes" } else { "no" };
+            table.add_row([&report.server, accepted, &report.detail]);
+        }
+        table
+    })?;
+    match reports.iter().find(|report| !report.accepted) {
+        None => Ok(()),
+        Some(report) => Err(Failure::new(format!("{}: {}", report.server, report.detail))),
+    }
+}
+
+fn users(args: &UsersArgs) -> Done {
+    let mut node = Connection::open(&args.node)?;
+    let people: Vec<Person> = node.get(&path(&["v1", "directories", &args.name, "people"]))?;
+    if args.csv {
+        let mut rows = csv::Writer::from_writer(Vec::new());
+        rows.write_record(["username", "full_name", "mail", "groups"])?;
+        for Person { username, full_name, mail, groups, .. } in &people {
+            rows.write_record([username, full_name, mail, &listed(groups)])?;
+        }
+        return print_exactly(&String::from_utf8(rows.into_inner()?)?);
+    }
+    args.format.print(&people, |people| {
+        let mut table = table(&["USER", "NAME", "MAIL", "GROUPS", "ID"]).sparing(&["ID", "GROUPS"]);
+        for Person { username, full_name, mail, groups, id, .. } in people {
+            table.add_row([username, full_name, mail, &groups.join(", "), id]);
+        }
+        table
+    })
+}
+
+fn show(format: &FormatArgs, directory: &DirectoryView) -> Done {
+    format.print(directory, |directory| listing(std::slice::from_ref(directory)))
+}
+
+fn listing(directories: &[DirectoryView]) -> Listing {
+    let mut table = table(&["DIRECTORY", "KIND", "SERVERS", "ASKED", "TIMEOUT", "CLIENTS"])
+        .sparing(&["TIMEOUT", "KIND", "ASKED"]);
+    for directory in directories {
+        table.add_row([
+            directory.name.clone(),
+            directory.kind.clone(),
+            servers(directory).join("\n"),
+            asked(directory),
+            format!("{} ms", directory.timeout_ms),
+            directory.clients.join(", "),
+        ]);
+    }
+    table
+}
+
+/// Lists the servers, and how each connection is protected.
+fn servers(directory: &DirectoryView) -> Vec<String> {
+    let Some(ldap) = &directory.ldap else { return directory.servers.clone() };
+    let servers = directory.servers.iter().zip(&ldap.security);
+    let protected = servers
+        .map(|(server, security)| format!("{server} ({})", format!("{security:?}").to_lowercase()));
+    protected.collect()
+}
+
+/// Describes the trusted certificates and the search for users in a few words.
+fn asked(directory: &DirectoryView) -> String {
+    let text = |text: &Option<String>| text.clone().unwrap_or_default();
+    match (&directory.ldap, &directory.radius) {
+        (Some(ldap), _) => {
+            let users = ldap
+                .template
+                .clone()
+                .unwrap_or_else(|| format!("{} below {}", text(&ldap.filter), text(&ldap.base)));
+            format!("users by {users}\nservers by {}", ldap.trust)
+        }
+        (None, Some(radius)) => {
+            let signing = radius.signs.iter().filter(|signs| **signs).count();
+            let word = |value: &dyn std::fmt::Debug| format!("{value:?}").to_lowercase();
+            format!(
+                "signed answers only: {} ({signing} of {} sign)\nprobed by {}",
+                word(&radius.require_message_authenticator),
+                radius.signs.len(),
+                word(&radius.probe),
+            )
+        }
+        (None, None) => directory.winbind.as_ref().map_or_else(String::new, |winbind| {
+            format!("users of {}\n{}", winbind.domain, counted(winbind.helpers, "helper"))
+        }),
+    }
+}

@@ -1,0 +1,38 @@
+//! `completions` and `man`: prints shell completions and writes manual pages. Both are generated
+//! from the definition of the commands.
+
+use std::path::PathBuf;
+
+use clap::{Args, CommandFactory};
+use clap_complete::Shell;
+
+use crate::cli::terminal::output::print_line;
+use crate::cli::{Arguments, Done, Failure};
+
+#[derive(Args)]
+#[command(
+    after_help = "Example:\n  watchword completions bash > /usr/share/bash-completion/completions/watchword"
+)]
+pub(crate) struct CompletionsArgs {
+    /// The shell
+    shell: Shell,
+}
+
+pub(crate) fn completions(args: &CompletionsArgs) -> Done {
+    let mut script = Vec::new();
+    clap_complete::generate(args.shell, &mut Arguments::command(), "watchword", &mut script);
+    print_line(&String::from_utf8_lossy(&script))
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword man /usr/local/share/man/man1")]
+pub(crate) struct ManArgs {
+    /// An existing directory for the pages
+    directory: PathBuf,
+}
+
+pub(crate) fn man(args: &ManArgs) -> Done {
+    let directory = &args.directory;
+    clap_mangen::generate_to(Arguments::command(), directory)
+        .map_err(|error| Failure::new(format!("cannot write to {}: {error}", directory.display())))
+}

@@ -1,0 +1,361 @@
+//! `phone …`: an app on the command line, to try and to test approvals.
+//!
+//! It works like an app on a phone: it has its own key, and uses only what the nodes offer over
+//! HTTPS.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair};
+use clap::{Args, Subcommand};
+use data_encoding::BASE64;
+use serde::{Deserialize, Serialize};
+use watchword_core::directory::Trust;
+use watchword_core::id::DeviceId;
+use watchword_core::time::Timestamp;
+use zeroize::Zeroizing;
+
+use crate::cli::client::connection::Connection;
+use crate::cli::command::clients::read_secret;
+use crate::cli::terminal::input::{ask, read_text};
+use crate::cli::terminal::output::{FormatArgs, Listing, print_line, table};
+use crate::cli::{Done, Failure};
+use watchword_admin::parse_authorities;
+use watchword_auth::{APP_PAGE, Subscription, Word, answer_text, question_text, subscription_text};
+use watchword_base::clock;
+use watchword_base::random;
+use watchword_front_web::{
+    APP_PATH, Activated, Activation, Answering, Asking, WaitingLogin, Waking,
+};
+use watchword_keys::{read_private, replace_private};
+
+#[derive(Subcommand)]
+pub(crate) enum PhoneCommand {
+    /// Make a key and enrol it by the code that `device invite` has printed
+    Activate(ActivateArgs),
+    /// List the logins that wait
+    Logins(LoginsArgs),
+    /// Approve a login
+    Approve(ApproveArgs),
+    /// Decline a login
+    Decline(DeclineArgs),
+    /// Tell the nodes how to wake the phone when a login waits
+    Wake(WakeArgs),
+}
+
+/// Which phone, and whom it asks.
+#[derive(Args)]
+struct PhoneArgs {
+    /// Where the phone keeps its key
+    #[arg(long, value_name = "FILE", default_value = "phone.json")]
+    file: PathBuf,
+    /// Ask this node instead of the one that it was enrolled at
+    #[arg(long, value_name = "https://HOST:PORT")]
+    server: Option<String>,
+}
+
+#[derive(Args)]
+#[command(
+    after_help = "Example:\n  watchword phone activate ABCD-EFGH-IJKL-MNOP --server https://mfa.example.org:8443"
+)]
+pub(crate) struct ActivateArgs {
+    /// The activation code, or the link that was printed with it
+    pub(crate) code: String,
+    /// Any node that answers apps [default: the one in the link]
+    #[arg(long, value_name = "https://HOST:PORT")]
+    pub(crate) server: Option<String>,
+    /// PEM file with the authorities that issue the nodes' certificates [default: the system's]
+    #[arg(long, value_name = "FILE")]
+    pub(crate) ca_file: Option<PathBuf>,
+    /// What the phone is called
+    #[arg(long, default_value = "command line")]
+    pub(crate) label: String,
+    /// Where to keep the key: a new file
+    #[arg(long, value_name = "FILE", default_value = "phone.json")]
+    pub(crate) file: PathBuf,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword phone logins --wait 30s")]
+pub(crate) struct LoginsArgs {
+    /// How long to wait for one, if there is none; 50 seconds at most
+    #[arg(long, value_name = "TIME", default_value = "0s", value_parser = humantime::parse_duration)]
+    wait: Duration,
+    #[command(flatten)]
+    phone: PhoneArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(
+    after_help = "Examples:\n  watchword phone approve\n  watchword phone approve --number 42"
+)]
+pub(crate) struct ApproveArgs {
+    /// The number that the login shows, if it shows one
+    #[arg(long)]
+    number: Option<u8>,
+    /// File that holds the user's PIN, readable by its owner alone; without it, the command asks for the PIN if it needs one
+    #[arg(long, value_name = "FILE")]
+    pin_file: Option<PathBuf>,
+    #[command(flatten)]
+    which: WhichArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Examples:\n  watchword phone decline\n  watchword phone decline --fraud")]
+pub(crate) struct DeclineArgs {
+    /// Report that somebody else tries to log in
+    #[arg(long)]
+    fraud: bool,
+    #[command(flatten)]
+    which: WhichArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword phone wake fcm:dGhpcyBwaG9uZQ\n\n\
+                        Use this to test the pushes of your own app. The phone on the command line does not listen for them.")]
+pub(crate) struct WakeArgs {
+    /// apns:TOKEN or fcm:TOKEN, with the token that the app has got from the phone; or a browser's subscription, as JSON
+    #[arg(value_name = "SUBSCRIPTION")]
+    subscription: String,
+    #[command(flatten)]
+    phone: PhoneArgs,
+}
+
+/// Which login is answered.
+#[derive(Args)]
+struct WhichArgs {
+    /// The login's id, as `phone logins` shows it; not needed if only one login waits
+    login: Option<String>,
+    /// How long to wait for it; 50 seconds at most
+    #[arg(long, value_name = "TIME", default_value = "30s", value_parser = humantime::parse_duration)]
+    wait: Duration,
+    #[command(flatten)]
+    phone: PhoneArgs,
+}
+
+/// The content of a phone's file.
+#[derive(Serialize, Deserialize)]
+struct Stored {
+    server: String,
+    /// The authorities' certificates in PEM. `None`: those of the system.
+    authorities: Option<String>,
+    /// `None`: no node has confirmed the enrolment yet. The enrolment may still have succeeded.
+    device: Option<DeviceId>,
+    /// PKCS#8 in base64.
+    key: String,
+}
+
+/// An enrolled phone.
+struct Phone {
+    device: DeviceId,
+    key: EcdsaKeyPair,
+    node: Connection,
+}
+
+pub(crate) fn run(command: PhoneCommand) -> Done {
+    match command {
+        PhoneCommand::Activate(args) => activate(args),
+        PhoneCommand::Logins(args) => {
+            let logins = Phone::open(args.phone)?.logins(args.wait)?;
+            args.format.print(&logins, |logins| listing(logins))
+        }
+        PhoneCommand::Approve(args) => {
+            let pin = args.pin_file.as_deref().map(read_secret).transpose()?;
+            answer(args.which, Word::Approve, args.number, pin)
+        }
+        PhoneCommand::Decline(args) => {
+            answer(args.which, if args.fraud { Word::Fraud } else { Word::Decline }, None, None)
+        }
+        PhoneCommand::Wake(args) => {
+            let subscription = match serde_json::from_str(&args.subscription) {
+                Ok(subscription) => subscription,
+                Err(_) => Subscription { endpoint: args.subscription, keys: None },
+            };
+            Phone::open(args.phone)?.wake(subscription)?;
+            print_line("the nodes will wake it when a login waits, if a provider reaches it")
+        }
+    }
+}
+
+fn activate(args: ActivateArgs) -> Done {
+    let file = args.file.clone();
+    let Activated { username, issuer, .. } = enrol(args)?;
+    print_line(&format!("enrolled for {username} at {issuer}; the key is in {}", file.display()))
+}
+
+/// Enrols a phone, and writes its file. The file has the key before a node is asked. If no answer
+/// comes, the next try uses the same key.
+pub(crate) fn enrol(args: ActivateArgs) -> Result<Activated, Failure> {
+    let begun = if args.file.exists() { Some(Stored::read(&args.file)?) } else { None };
+    // A lost key cannot be restored, so never overwrite one.
+    if begun.as_ref().is_some_and(|begun| begun.device.is_some()) {
+        let file = args.file.display();
+        return Err(Failure::new(format!("{file} is there already; name another with --file")));
+    }
+    let (code, server) = match (args.code.split_once(APP_PAGE), args.server) {
+        (Some((server, code)), None) => (code.trim_start_matches('#'), server.to_owned()),
+        (link, Some(server)) => {
+            (link.map_or(&*args.code, |(_, code)| code.trim_start_matches('#')), server)
+        }
+        (None, None) => return Err(Failure::new("name a node with --server")),
+    };
+    let authorities = args.ca_file.as_deref().map(read_text).transpose()?;
+    let mut node = Connection::open_https(&server, &trust(authorities.as_deref())?)?;
+    let key = begun.map_or_else(new_key, |begun| Ok(begun.key))?;
+    let mut stored = Stored { server, authorities, device: None, key };
+    let public_key = BASE64.encode(stored.key_pair(&args.file)?.public_key().as_ref());
+    stored.write(&args.file)?;
+    let new = Activation { code: code.to_owned(), public_key, label: args.label };
+    let app: Activated = node.post(&format!("{APP_PATH}/activate"), &new)?;
+    stored.device = Some(app.device.parse()?);
+    stored.write(&args.file)?;
+    Ok(app)
+}
+
+/// Makes a new key: PKCS#8 in base64.
+fn new_key() -> Result<String, Failure> {
+    let unmade = |_| Failure::new("a key cannot be made");
+    let key = EcdsaKeyPair::generate(&ECDSA_P256_SHA256_FIXED_SIGNING).map_err(unmade)?;
+    Ok(BASE64.encode(key.to_pkcs8v1().map_err(unmade)?.as_ref()))
+}
+
+/// Which certificates of a node to believe.
+pub(crate) fn trust(authorities: Option<&str>) -> Result<Trust, Failure> {
+    let Some(authorities) = authorities else { return Ok(Trust::System) };
+    Ok(Trust::Authorities(parse_authorities(&[authorities.to_owned()])?))
+}
+
+fn answer(args: WhichArgs, word: Word, number: Option<u8>, pin: Option<String>) -> Done {
+    let mut phone = Phone::open(args.phone)?;
+    let logins = phone.logins(args.wait)?;
+    let login = match (&args.login, logins.as_slice()) {
+        (_, []) => return Err(Failure::new("no login waits")),
+        (Some(id), logins) => logins
+            .iter()
+            .find(|login| login.login == *id)
+            .ok_or_else(|| Failure::new(format!("no login {id:?} waits")))?,
+        (None, [only]) => only,
+        (None, _) => return Err(Failure::new("several logins wait; name one (phone logins)")),
+    };
+    let number = match number {
+        None if word == Word::Approve && login.needs_number => {
+            let typed = ask("The number that the login shows: ")?.unwrap_or_default();
+            let number = typed.trim().parse();
+            Some(
+                number
+                    .map_err(|_| Failure::new("the login shows a number; give it by --number"))?,
+            )
+        }
+        number => number,
+    };
+    let pin = match pin {
+        None if word == Word::Approve && login.needs_pin => ask("Your PIN: ")?,
+        pin => pin,
+    };
+    phone.answer(login, word, number, pin)?;
+    let said = match word {
+        Word::Approve => "approved",
+        Word::Decline => "declined",
+        Word::Fraud => "reported as fraud",
+    };
+    print_line(&format!("{said}: {} from {}", login.application, origin(login)))
+}
+
+impl Phone {
+    fn open(args: PhoneArgs) -> Result<Self, Failure> {
+        let stored = Stored::read(&args.file)?;
+        let device = stored.device.ok_or_else(|| nobody_in(&args.file))?;
+        let key = stored.key_pair(&args.file)?;
+        let server = args.server.as_ref().unwrap_or(&stored.server);
+        let node = Connection::open_https(server, &trust(stored.authorities.as_deref())?)?;
+        Ok(Self { device, key, node })
+    }
+
+    fn logins(&mut self, wait: Duration) -> Result<Vec<WaitingLogin>, Failure> {
+        let time = clock::now();
+        let signature = self.sign(&question_text(self.device, time))?;
+        let wait_seconds = wait.as_secs();
+        let asking =
+            Asking { device: self.device.to_string(), time: time.0, signature, wait_seconds };
+        self.node.post(&format!("{APP_PATH}/logins"), &asking)
+    }
+
+    fn answer(
+        &mut self,
+        login: &WaitingLogin,
+        word: Word,
+        number: Option<u8>,
+        pin: Option<String>,
+    ) -> Done {
+        let question = (login.login.parse()?, Timestamp(login.expires));
+        let signature =
+            self.sign(&answer_text(self.device, question, word, number, &login.text))?;
+        let (device, login) = (self.device.to_string(), login.login.clone());
+        let pin = pin.map(Zeroizing::new);
+        let answering = Answering { device, login, answer: word, number, pin, signature };
+        self.node.post(&format!("{APP_PATH}/answer"), &answering)
+    }
+
+    fn wake(&mut self, subscription: Subscription) -> Done {
+        let time = clock::now();
+        let signature = self.sign(&subscription_text(self.device, time, &subscription))?;
+        let waking =
+            Waking { device: self.device.to_string(), time: time.0, subscription, signature };
+        self.node.post(&format!("{APP_PATH}/push"), &waking)
+    }
+
+    fn sign(&self, text: &str) -> Result<String, Failure> {
+        let signature = self.key.sign(&random::generator(), text.as_bytes());
+        let signature = signature.map_err(|_| Failure::new("the key cannot sign"))?;
+        Ok(BASE64.encode(signature.as_ref()))
+    }
+}
+
+impl Stored {
+    fn read(file: &Path) -> Result<Self, Failure> {
+        if !file.exists() {
+            return Err(nobody_in(file));
+        }
+        let text = read_private(file)?;
+        serde_json::from_slice(&text).map_err(|error| {
+            Failure::new(format!("{} is no phone's file: {error}", file.display()))
+        })
+    }
+
+    fn write(&self, file: &Path) -> Done {
+        Ok(replace_private(file, &serde_json::to_vec_pretty(self)?)?)
+    }
+
+    fn key_pair(&self, file: &Path) -> Result<EcdsaKeyPair, Failure> {
+        let pkcs8 = BASE64.decode(self.key.as_bytes()).unwrap_or_default();
+        let key = EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, &pkcs8);
+        key.map_err(|_| Failure::new(format!("{} holds no key", file.display())))
+    }
+}
+
+fn nobody_in(file: &Path) -> Failure {
+    let file = file.display();
+    Failure::new(format!("there is no phone in {file}; set one up by `watchword phone activate`"))
+}
+
+fn listing(logins: &[WaitingLogin]) -> Listing {
+    let mut table =
+        table(&["LOGIN", "TO", "FROM", "SINCE", "NEEDS", "ABOUT"]).sparing(&["SINCE", "ABOUT"]);
+    for login in logins {
+        let needs = match (login.needs_number, login.needs_pin) {
+            (true, true) => "number, PIN",
+            (true, false) => "number",
+            (false, true) => "PIN",
+            (false, false) => "",
+        };
+        let (id, application) = (login.login.as_str(), login.application.as_str());
+        table.add_row([id, application, origin(login), &login.since, needs, &login.text]);
+    }
+    table
+}
+
+fn origin(login: &WaitingLogin) -> &str {
+    if login.remote.is_empty() { "an unknown place" } else { &login.remote }
+}

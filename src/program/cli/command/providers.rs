@@ -1,0 +1,532 @@
+//! `provider …`: manages the providers of texts, calls, pushes and mail.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{Args, Subcommand, ValueEnum};
+use serde::Deserialize;
+use watchword_core::directory::Security;
+
+use crate::cli::client::connection::{Connection, path};
+use crate::cli::command::clients::{read_private_text, read_secret, read_texts, words};
+use crate::cli::terminal::confirm::YesArgs;
+use crate::cli::terminal::output::{FormatArgs, Listing, print_line, table};
+use crate::cli::{Done, Failure, NodeArgs};
+use watchword_admin::{GatewaySpec, ProviderReport, ProviderSpec, ProviderTest, ProviderView};
+use watchword_base::clock;
+
+#[derive(Subcommand)]
+pub(crate) enum ProviderCommand {
+    /// Add a provider that carries texts, calls, pushes or mail
+    #[command(subcommand)]
+    Add(Box<AddCommand>),
+    /// List all providers, in the order in which they are tried
+    List(ListArgs),
+    /// Send a text or a mail, or make a call
+    Test(TestArgs),
+    /// Remove a provider
+    Remove(RemoveArgs),
+}
+
+#[derive(Subcommand)]
+pub(crate) enum AddCommand {
+    /// Texts by SMPP 3.4
+    Smpp(AddSmppArgs),
+    /// Texts by HTTP
+    Http(AddHttpArgs),
+    /// Calls by SIP
+    Sip(AddSipArgs),
+    /// Calls by HTTP, as Twilio takes them
+    Voice(AddVoiceArgs),
+    /// Pushes to the app for phones
+    Webpush(AddWebPushArgs),
+    /// Pushes to an app of your own, on Apple's phones
+    Apns(AddApnsArgs),
+    /// Pushes to an app of your own, on Google's phones
+    Fcm(AddFcmArgs),
+    /// Mail by SMTP
+    Smtp(AddSmtpArgs),
+}
+
+/// The push services of the browsers on phones: those of Chrome, of Chrome's test versions, of
+/// Firefox, Safari and Edge.
+const PUSH_SERVICES: [&str; 5] = [
+    "https://fcm.googleapis.com",
+    "https://jmt17.google.com",
+    "https://*.push.services.mozilla.com",
+    "https://*.push.apple.com",
+    "https://*.notify.windows.com",
+];
+
+/// What all providers have.
+#[derive(Args)]
+struct CommonArgs {
+    /// Replace the provider that has this name. Give all options again: an option that you leave out gets its default
+    #[arg(long)]
+    replace: bool,
+    /// The sender or caller that users see: a number, or a name if the provider accepts one
+    #[arg(long, default_value = "")]
+    sender: String,
+    /// Your account at the provider
+    #[arg(long)]
+    account: Option<String>,
+    /// File that holds the account's password, readable by its owner alone
+    #[arg(long, value_name = "FILE", requires = "account")]
+    password_file: Option<PathBuf>,
+    /// How long the provider may take to accept something [default: 5s]
+    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
+    timeout: Option<Duration>,
+    /// A delivery host that asks the provider in place of the nodes, by the SHA-256 digest of its key, which its log shows;
+    /// may be repeated
+    #[arg(long, value_name = "HEX")]
+    through: Vec<String>,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+/// Whose certificates are believed.
+#[derive(Args, Default)]
+struct TrustArgs {
+    /// PEM file with the authorities that issue the provider's certificate [default: the system's]. May be repeated
+    #[arg(long = "ca-file", value_name = "FILE", conflicts_with = "fingerprints")]
+    authorities: Option<Vec<PathBuf>>,
+    /// SHA-256 digest of the provider's certificate or of its key, in place of authorities. May be repeated
+    #[arg(long = "fingerprint", value_name = "HEX")]
+    fingerprints: Option<Vec<String>>,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  \
+    watchword provider add smpp carrier --address smsc.example.net:2775 \\\n    \
+    --sender Example --account mfa --password-file smpp.secret")]
+pub(crate) struct AddSmppArgs {
+    /// Unique name
+    name: String,
+    /// The provider's message centre, as HOST or HOST:PORT [default port: 2775]
+    #[arg(long, value_name = "HOST")]
+    address: String,
+    /// Connect by TLS
+    #[arg(long)]
+    tls: bool,
+    #[command(flatten)]
+    trust: TrustArgs,
+    #[command(flatten)]
+    common: CommonArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Examples:\n  \
+    watchword provider add http twilio --like twilio --sender +15005550006 \\\n    \
+    --account AC0123 --password-file twilio.token\n  \
+    watchword provider add http kannel --like kannel --url http://sms.example.org:13013 \\\n    \
+    --account mfa --password-file kannel.secret\n  \
+    watchword provider add http other --url https://sms.example.org/send \\\n    \
+    --json '{\"to\":\"{to}\",\"body\":\"{text}\"}'\n\n\
+    {to}, {from}, {text}, {account} and {password} stand for what their names say. {coding} is 0 if the text has only\n\
+    letters of the GSM alphabet, and otherwise 2. {lost} is an address at which the provider tells the nodes that the text\n\
+    did not arrive; it needs the setting app.url. Without {password}, Watchword sends the account by HTTP's Basic\n\
+    authentication. Other administrators can read whatever you write into --url itself.")]
+pub(crate) struct AddHttpArgs {
+    /// Unique name
+    name: String,
+    /// Fill in the address and the fields that this provider needs
+    #[arg(long, value_enum)]
+    like: Option<Preset>,
+    /// The address that Watchword requests for each text
+    #[arg(long, required_unless_present = "like")]
+    url: Option<String>,
+    /// The fields of a form to send there
+    #[arg(long, conflicts_with = "json")]
+    form: Option<String>,
+    /// The JSON text to send there
+    #[arg(long)]
+    json: Option<String>,
+    /// What the provider's answer says if it has taken the text. May be repeated: one is enough [default: anything but an error]
+    #[arg(long, value_name = "TEXT")]
+    taken: Vec<String>,
+    #[command(flatten)]
+    trust: TrustArgs,
+    #[command(flatten)]
+    common: CommonArgs,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Preset {
+    /// Twilio, and providers with the same interface
+    Twilio,
+    /// The sendsms service of a Kannel gateway
+    Kannel,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  \
+    watchword provider add sip pbx --address pbx.example.org --register \\\n    \
+    --account 4711 --password-file sip.secret\n\n\
+    The exchange must be able to reach the nodes by UDP, know G.711, and pass keys on as in RFC 4733.")]
+pub(crate) struct AddSipArgs {
+    /// Unique name
+    name: String,
+    /// The telephone exchange, as HOST or HOST:PORT [default port: 5060]
+    #[arg(long, value_name = "HOST")]
+    address: String,
+    /// Register before each call
+    #[arg(long)]
+    register: bool,
+    #[command(flatten)]
+    common: CommonArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  \
+    watchword provider add voice twilio --sender +15005550006 \\\n    \
+    --account AC0123 --password-file twilio.token\n\n\
+    The provider makes the calls itself, and asks the nodes what to say: they need [https] in their files, and the\n\
+    setting app.url must name their address. The provider signs its requests with the account's password.")]
+pub(crate) struct AddVoiceArgs {
+    /// Unique name
+    name: String,
+    /// The address that Watchword requests for each call; {account} stands for the account
+    #[arg(long, default_value = "https://api.twilio.com/2010-04-01/Accounts/{account}/Calls.json")]
+    url: String,
+    #[command(flatten)]
+    trust: TrustArgs,
+    #[command(flatten)]
+    common: CommonArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  \
+    watchword provider add smtp mail --address mail.example.org \\\n    \
+    --account mfa --password-file mail.secret --sender 'Watchword <mfa@example.org>'")]
+pub(crate) struct AddSmtpArgs {
+    /// Unique name
+    name: String,
+    /// The mail server, as HOST or HOST:PORT [default port: 587, or 465 with --security tls]
+    #[arg(long, value_name = "HOST")]
+    address: String,
+    /// TLS after STARTTLS, TLS from the beginning, or no TLS
+    #[arg(long, value_name = "starttls|tls|none", default_value = "starttls", value_parser = words::<Security>(&["starttls", "tls", "none"]))]
+    security: Security,
+    #[command(flatten)]
+    trust: TrustArgs,
+    #[command(flatten)]
+    common: CommonArgs,
+}
+
+#[derive(Args)]
+#[command(
+    after_help = "Example:\n  watchword provider add webpush browsers --contact mailto:mfa@example.org\n\n\
+                  The nodes must be able to reach the push services, and phones the nodes: [https] in their files.\n\
+                  A push says only that a login waits. After --replace, the nodes still wake phones that were set up before."
+)]
+pub(crate) struct AddWebPushArgs {
+    /// Unique name
+    name: String,
+    /// Where the push services can reach you when something is wrong: mailto:ADDRESS or https://PAGE
+    #[arg(long, value_name = "URL")]
+    contact: String,
+    /// A push service that the nodes may use; may be repeated [default: those of Chrome, Firefox, Safari and Edge]
+    #[arg(long = "service", value_name = "https://HOST")]
+    services: Option<Vec<String>>,
+    #[command(flatten)]
+    push: PushArgs,
+}
+
+/// What all have who wake apps.
+#[derive(Args)]
+struct PushArgs {
+    /// Replace the provider that has this name. Give all options again: an option that you leave out gets its default
+    #[arg(long)]
+    replace: bool,
+    /// A delivery host that asks the service in place of the nodes, by the SHA-256 digest of its key, which its log shows;
+    /// may be repeated
+    #[arg(long, value_name = "HEX")]
+    through: Vec<String>,
+    #[command(flatten)]
+    trust: TrustArgs,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  \
+    watchword provider add apns iphones --topic org.example.mfa \\\n    \
+    --team A1B2C3D4E5 --key-id F6G7H8J9K0 --key-file AuthKey_F6G7H8J9K0.p8\n\n\
+    The app tells a node its device token, as the endpoint apns:TOKEN. A push tells the app which login waits.")]
+pub(crate) struct AddApnsArgs {
+    /// Unique name
+    name: String,
+    /// The app's bundle ID
+    #[arg(long, value_name = "ID")]
+    topic: String,
+    /// The id of the team that the key belongs to
+    #[arg(long, value_name = "ID")]
+    team: String,
+    /// The key's id
+    #[arg(long, value_name = "ID")]
+    key_id: String,
+    /// File with the key as Apple hands it out, readable by its owner alone
+    #[arg(long, value_name = "FILE")]
+    key_file: PathBuf,
+    /// The service's address; apps in development have one of their own, api.sandbox.push.apple.com
+    #[arg(long, default_value = "https://api.push.apple.com")]
+    url: String,
+    #[command(flatten)]
+    push: PushArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  \
+    watchword provider add fcm androids --service-account mfa-12345.json\n\n\
+    The app tells a node its registration token, as the endpoint fcm:TOKEN. A push tells the app which login waits.")]
+pub(crate) struct AddFcmArgs {
+    /// Unique name
+    name: String,
+    /// File with the service account's key as Google hands it out, in JSON, readable by its owner alone
+    #[arg(long, value_name = "FILE")]
+    service_account: PathBuf,
+    /// The service's address
+    #[arg(long, default_value = "https://fcm.googleapis.com")]
+    url: String,
+    #[command(flatten)]
+    push: PushArgs,
+}
+
+/// The fields of a service account's file that are needed.
+#[derive(Deserialize)]
+struct ServiceAccount {
+    project_id: String,
+    client_email: String,
+    private_key: String,
+    token_uri: String,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword provider list --format json")]
+pub(crate) struct ListArgs {
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword provider test carrier '+49 170 1234567'")]
+pub(crate) struct TestArgs {
+    /// The provider
+    name: String,
+    /// Telephone number with its country's code, or mail address
+    number: String,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword provider remove carrier")]
+pub(crate) struct RemoveArgs {
+    /// The provider
+    name: String,
+    #[command(flatten)]
+    yes: YesArgs,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+pub(crate) fn run(command: ProviderCommand) -> Done {
+    match command {
+        ProviderCommand::Add(command) => add_by(*command),
+        ProviderCommand::List(args) => {
+            let providers: Vec<ProviderView> =
+                Connection::open(&args.node)?.get("/v1/providers")?;
+            args.format.print(&providers, |providers| listing(providers))
+        }
+        ProviderCommand::Test(args) => {
+            let mut node = Connection::open(&args.node)?;
+            let test = ProviderTest { number: args.number };
+            let report: ProviderReport =
+                node.post(&path(&["v1", "providers", &args.name, "test"]), &test)?;
+            match report.delivered {
+                true => print_line(&report.detail),
+                false => Err(Failure::new(report.detail)),
+            }
+        }
+        ProviderCommand::Remove(args) => {
+            let mut node = Connection::open(&args.node)?;
+            args.yes.confirm(|| Ok(format!("Remove provider {}?", args.name)))?;
+            node.delete::<()>(&path(&["v1", "providers", &args.name]))?;
+            print_line(&format!("provider {} removed", args.name))
+        }
+    }
+}
+
+fn add_by(command: AddCommand) -> Done {
+    match command {
+        AddCommand::Smpp(args) => {
+            let AddSmppArgs { name, address, tls, trust, common } = args;
+            add(name, GatewaySpec::Smpp { address, tls }, &trust, common)
+        }
+        AddCommand::Http(args) => {
+            if args.like.is_some() && args.common.password_file.is_none() {
+                return Err(Failure::new("--like needs --account and --password-file"));
+            }
+            // The administrator's own form may name a messaging service instead.
+            let is_preset = args.form.is_none() && args.json.is_none();
+            if matches!(args.like, Some(Preset::Twilio))
+                && is_preset
+                && args.common.sender.is_empty()
+            {
+                return Err(Failure::new(
+                    "Twilio needs the number or name that texts come from: add --sender",
+                ));
+            }
+            let gateway = gateway(args.like, args.url, (args.form, args.json), args.taken);
+            add(args.name, gateway, &args.trust, args.common)
+        }
+        AddCommand::Sip(args) => {
+            let AddSipArgs { name, address, register: registers, common } = args;
+            add(name, GatewaySpec::Sip { address, registers }, &TrustArgs::default(), common)
+        }
+        AddCommand::Voice(args) => {
+            let AddVoiceArgs { name, url, trust, common } = args;
+            if common.password_file.is_none() {
+                return Err(Failure::new(
+                    "the provider signs its requests: add --account and --password-file",
+                ));
+            }
+            if common.sender.is_empty() {
+                return Err(Failure::new("calls need a number that they come from: add --sender"));
+            }
+            add(name, GatewaySpec::Voice { url }, &trust, common)
+        }
+        AddCommand::Smtp(args) => {
+            let AddSmtpArgs { name, address, security, trust, common } = args;
+            add(name, GatewaySpec::Smtp { address, security }, &trust, common)
+        }
+        AddCommand::Webpush(args) => {
+            let AddWebPushArgs { name, contact, services, push } = args;
+            if !contact.starts_with("mailto:") && !contact.starts_with("https://") {
+                let reason = format!("{contact:?} is neither mailto:ADDRESS nor https://PAGE");
+                return Err(Failure::new(reason));
+            }
+            let services = services.unwrap_or_else(|| PUSH_SERVICES.map(str::to_owned).to_vec());
+            add_push(name, GatewaySpec::WebPush { services }, (contact, None), push)
+        }
+        AddCommand::Apns(args) => {
+            let AddApnsArgs { name, topic, team, key_id, key_file, url, push } = args;
+            let key = read_private_text(&key_file)?;
+            let gateway = GatewaySpec::Apns { url, topic, key_id };
+            add_push(name, gateway, (team, Some(key.to_string())), push)
+        }
+        AddCommand::Fcm(args) => {
+            let AddFcmArgs { name, service_account, url, push } = args;
+            let text = read_private_text(&service_account)?;
+            let account: ServiceAccount = serde_json::from_str(&text).map_err(|error| {
+                let file = service_account.display();
+                Failure::new(format!("{file} is no service account's key: {error}"))
+            })?;
+            let ServiceAccount { project_id, client_email, private_key, token_uri } = account;
+            let url =
+                format!("{}/v1/projects/{project_id}/messages:send", url.trim_end_matches('/'));
+            let gateway = GatewaySpec::Fcm { url, tokens: token_uri };
+            add_push(name, gateway, (client_email, Some(private_key)), push)
+        }
+    }
+}
+
+/// Builds the settings of an HTTP provider. Given options replace those of the preset.
+fn gateway(
+    like: Option<Preset>,
+    url: Option<String>,
+    (form, json): (Option<String>, Option<String>),
+    taken: Vec<String>,
+) -> GatewaySpec {
+    let form = match (&json, like) {
+        (None, Some(Preset::Twilio)) => {
+            form.or_else(|| Some("To={to}&From={from}&Body={text}".to_owned()))
+        }
+        _ => form,
+    };
+    let url = match (like, url) {
+        (Some(Preset::Kannel), url) => {
+            let base = url.unwrap_or_else(|| "http://localhost:13013".to_owned());
+            let base = base.trim_end_matches('/');
+            // 18: report texts that the phone or the message centre did not accept.
+            let query = "username={account}&password={password}&from={from}&to={to}&text={text}&charset=UTF-8&coding={coding}\
+                         &dlr-mask=18&dlr-url={lost}";
+            format!("{base}/cgi-bin/sendsms?{query}")
+        }
+        (Some(Preset::Twilio), None) => {
+            "https://api.twilio.com/2010-04-01/Accounts/{account}/Messages.json".to_owned()
+        }
+        (_, url) => url.unwrap_or_default(),
+    };
+    GatewaySpec::Http { url, form, json, taken }
+}
+
+fn add(name: String, gateway: GatewaySpec, trust: &TrustArgs, common: CommonArgs) -> Done {
+    let spec = ProviderSpec {
+        name,
+        replace: common.replace,
+        sender: common.sender,
+        account: common.account,
+        password: common.password_file.as_deref().map(read_secret).transpose()?,
+        timeout_ms: common.timeout.map(clock::in_ms),
+        authorities: trust.authorities.as_deref().map(read_texts).transpose()?,
+        fingerprints: trust.fingerprints.clone(),
+        through: common.through,
+        gateway,
+    };
+    put(&spec, &common.node, &common.format)
+}
+
+/// Adds a provider for pushes, with its account and key.
+fn add_push(
+    name: String,
+    gateway: GatewaySpec,
+    (account, password): (String, Option<String>),
+    push: PushArgs,
+) -> Done {
+    let PushArgs { replace, through, trust, node, format } = push;
+    let spec = ProviderSpec {
+        name,
+        replace,
+        sender: String::new(),
+        account: Some(account),
+        password,
+        timeout_ms: None,
+        authorities: trust.authorities.as_deref().map(read_texts).transpose()?,
+        fingerprints: trust.fingerprints,
+        through,
+        gateway,
+    };
+    put(&spec, &node, &format)
+}
+
+fn put(spec: &ProviderSpec, node: &NodeArgs, format: &FormatArgs) -> Done {
+    let provider = Connection::open(node)?.post("/v1/providers", spec)?;
+    format.print(&provider, |provider| listing(std::slice::from_ref(provider)))
+}
+
+fn listing(providers: &[ProviderView]) -> Listing {
+    let mut table =
+        table(&["PROVIDER", "CARRIES", "BY", "ADDRESS", "SENDER", "ACCOUNT", "TIMEOUT", "THROUGH"])
+            .sparing(&["THROUGH", "TIMEOUT", "ACCOUNT", "SENDER"]);
+    for provider in providers {
+        table.add_row([
+            provider.name.clone(),
+            format!("{:?}", provider.carries).to_lowercase(),
+            format!("{}{}", provider.protocol, if provider.tls { " over TLS" } else { "" }),
+            provider.address.clone(),
+            provider.sender.clone(),
+            provider.account.clone().unwrap_or_default(),
+            format!("{} ms", provider.timeout_ms),
+            // The first 8 digits are enough to tell the digests apart.
+            provider.through.iter().map(|digest| &digest[..8]).collect::<Vec<_>>().join(", "),
+        ]);
+    }
+    table
+}

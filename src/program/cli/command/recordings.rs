@@ -1,0 +1,112 @@
+//! `recording …`: manages recordings that calls play.
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+use data_encoding::BASE64;
+
+use crate::cli::client::connection::{Connection, path};
+use crate::cli::terminal::confirm::YesArgs;
+use crate::cli::terminal::output::{FormatArgs, Listing, print_line, table};
+use crate::cli::{Done, Failure, NodeArgs};
+use watchword_admin::{RecordingSpec, RecordingView};
+
+#[derive(Subcommand)]
+pub(crate) enum RecordingCommand {
+    /// Add a recording, which calls then play in place of the built-in words
+    Add(AddArgs),
+    /// List your recordings
+    List(ListArgs),
+    /// Go back to the built-in words
+    Remove(RemoveArgs),
+}
+
+#[derive(Args)]
+#[command(after_help = "Examples:\n  watchword recording add greeting.wav --language fr\n  \
+                  watchword recording add hello.wav --says greeting_pin --language en\n\n\
+                  greeting        press # to log in, or 0# if it is somebody else\n\
+                  greeting_pin    the same, with the PIN before #; a star between the two changes it\n\
+                  again           that was wrong, try again\n\
+                  approved        you are being let in\n\
+                  refused         nobody was let in\n\
+                  confirm_fraud   press 1# if it is really somebody else: nobody can log in as you any more\n\
+                  fraud           this was reported\n\
+                  new_pin         enter a new PIN, and #\n\
+                  new_pin_again   enter it once more, and #\n\
+                  unfit_pin       it cannot be accepted, or was another; enter one, and #\n\n\
+                  A file has 8000 samples a second of 16 bits and one channel, and lasts twelve seconds at most:\n  \
+                  sox IN.wav -r 8000 -c 1 -b 16 OUT.wav\n\
+                  Where a recording in the user's language is missing, calls use the built-in English, or German.")]
+pub(crate) struct AddArgs {
+    /// The WAV file
+    file: PathBuf,
+    /// What it says [default: the file's name without ".wav"]
+    #[arg(long, value_name = "PROMPT")]
+    says: Option<String>,
+    /// The language, as two letters
+    #[arg(long)]
+    language: String,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword recording list")]
+pub(crate) struct ListArgs {
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword recording remove greeting --language fr")]
+pub(crate) struct RemoveArgs {
+    /// What it says
+    says: String,
+    /// The language, as two letters
+    #[arg(long)]
+    language: String,
+    #[command(flatten)]
+    yes: YesArgs,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+pub(crate) fn run(command: RecordingCommand) -> Done {
+    match command {
+        RecordingCommand::Add(args) => add(args),
+        RecordingCommand::List(args) => {
+            let all: Vec<RecordingView> = Connection::open(&args.node)?.get("/v1/recordings")?;
+            args.format.print(&all, |all| listing(all))
+        }
+        RecordingCommand::Remove(RemoveArgs { says, language, yes, node }) => {
+            let mut node = Connection::open(&node)?;
+            yes.confirm(|| Ok(format!("Remove the recording of {says} in {language}?")))?;
+            node.delete::<()>(&path(&["v1", "recordings", &language, &says]))?;
+            print_line(&format!("calls use the built-in words for {says} again"))
+        }
+    }
+}
+
+fn add(args: AddArgs) -> Done {
+    let name = args.file.display();
+    let file = std::fs::read(&args.file);
+    let file = file.map_err(|error| Failure::new(format!("cannot read {name}: {error}")))?;
+    let of_file = || Some(args.file.file_stem()?.to_string_lossy().into_owned());
+    let prompt = args.says.or_else(of_file).unwrap_or_default();
+    let spec = RecordingSpec { prompt, language: args.language, wav: BASE64.encode(&file) };
+    let added: RecordingView = Connection::open(&args.node)?.post("/v1/recordings", &spec)?;
+    args.format.print(&added, |added| listing(std::slice::from_ref(added)))
+}
+
+fn listing(recordings: &[RecordingView]) -> Listing {
+    let mut table = table(&["SAYS", "LANGUAGE", "LASTS"]);
+    for RecordingView { prompt, language, milliseconds } in recordings {
+        let (seconds, tenths) = (milliseconds / 1_000, milliseconds % 1_000 / 100);
+        table.add_row([prompt.clone(), language.clone(), format!("{seconds}.{tenths} s")]);
+    }
+    table
+}

@@ -1,0 +1,156 @@
+//! `role …` and `admin …`: what administrators may do, and who they are.
+
+use clap::{Args, Subcommand};
+
+use crate::cli::client::connection::{Connection, path};
+use crate::cli::terminal::output::{FormatArgs, Listing, print_line, table};
+use crate::cli::{Done, NodeArgs};
+use watchword_admin::{AdministratorView, GrantView, RoleSpec, RoleView};
+use watchword_delivery::percent_encoded;
+
+#[derive(Subcommand)]
+pub(crate) enum RoleCommand {
+    /// List the roles and what they allow
+    #[command(after_help = "Example:\n  watchword role list")]
+    List(ListArgs),
+    /// Add a role, or change what it allows
+    Set(SetArgs),
+    /// Remove a role that nobody has
+    Remove(RemoveArgs),
+}
+
+#[derive(Subcommand)]
+pub(crate) enum AdminCommand {
+    /// List the administrators
+    #[command(after_help = "Example:\n  watchword admin list")]
+    List(ListArgs),
+    /// Give a user a role
+    Add(AddArgs),
+    /// Take a user's roles away
+    Remove(DismissArgs),
+}
+
+#[derive(Args)]
+pub(crate) struct ListArgs {
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword role set onboarding users.edit logins.see\n\n\
+                  `watchword role list` shows all permissions: the role owner has them.")]
+pub(crate) struct SetArgs {
+    /// Name of the role
+    role: String,
+    /// What it allows
+    #[arg(required = true, value_name = "PERMISSION")]
+    permissions: Vec<String>,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword role remove onboarding")]
+pub(crate) struct RemoveArgs {
+    /// Name of the role
+    role: String,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Examples:\n  watchword admin add ann --role owner\n  \
+                  watchword admin add bob --role helpdesk --group sales --group support")]
+pub(crate) struct AddArgs {
+    /// The user
+    user: String,
+    /// The role: owner, administrator, helpdesk, auditor, or one of your own
+    #[arg(long)]
+    role: String,
+    /// Only for the users of this group; may be repeated [default: for all users]
+    #[arg(long = "group", value_name = "GROUP")]
+    groups: Vec<String>,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword admin remove bob --role helpdesk")]
+pub(crate) struct DismissArgs {
+    /// The user
+    user: String,
+    /// The role [default: all roles of the user]
+    #[arg(long)]
+    role: Option<String>,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+pub(crate) fn run_role(command: RoleCommand) -> Done {
+    match command {
+        RoleCommand::List(args) => {
+            let roles: Vec<RoleView> = Connection::open(&args.node)?.get("/v1/roles")?;
+            args.format.print(&roles, |roles| list_roles(roles))
+        }
+        RoleCommand::Set(SetArgs { role, permissions, node }) => {
+            let spec = RoleSpec { name: role, permissions };
+            Connection::open(&node)?.post::<_, ()>("/v1/roles", &spec)?;
+            print_line(&format!("role {} is set", spec.name))
+        }
+        RoleCommand::Remove(RemoveArgs { role, node }) => {
+            Connection::open(&node)?.delete::<()>(&path(&["v1", "roles", &role]))?;
+            print_line(&format!("role {role} is removed"))
+        }
+    }
+}
+
+pub(crate) fn run_admin(command: AdminCommand) -> Done {
+    match command {
+        AdminCommand::List(args) => {
+            let all: Vec<AdministratorView> =
+                Connection::open(&args.node)?.get("/v1/administrators")?;
+            args.format.print(&all, |all| {
+                let mut table = table(&["USER", "FULL NAME", "ROLES"]);
+                for AdministratorView { username, full_name, roles } in all {
+                    table.add_row([username.clone(), full_name.clone(), described(roles)]);
+                }
+                table
+            })
+        }
+        AdminCommand::Add(AddArgs { user, role, groups, node }) => {
+            let roles = path(&["v1", "administrators", &user]);
+            let grant = GrantView { role, groups };
+            let all: AdministratorView = Connection::open(&node)?.post(&roles, &grant)?;
+            print_line(&format!("{} is {}", all.username, described(&all.roles)))
+        }
+        AdminCommand::Remove(DismissArgs { user, role, node }) => {
+            let roles = path(&["v1", "administrators", &user]);
+            let only = role.as_ref().map(|role| format!("?role={}", percent_encoded(role)));
+            let only = only.unwrap_or_default();
+            Connection::open(&node)?.delete::<()>(&format!("{roles}{only}"))?;
+            print_line(&match role {
+                Some(role) => format!("{user} is no {role} any more"),
+                None => format!("{user} is no administrator any more"),
+            })
+        }
+    }
+}
+
+/// The roles of one user: `helpdesk for sales and support, auditor`.
+fn described(roles: &[GrantView]) -> String {
+    let one = |grant: &GrantView| match grant.groups.as_slice() {
+        [] => grant.role.clone(),
+        groups => format!("{} for {}", grant.role, groups.join(" and ")),
+    };
+    roles.iter().map(one).collect::<Vec<_>>().join(", ")
+}
+
+fn list_roles(roles: &[RoleView]) -> Listing {
+    let mut table = table(&["ROLE", "PERMISSIONS", "PURPOSE"]);
+    for RoleView { name, purpose, permissions, .. } in roles {
+        table.add_row([name.clone(), permissions.join(", "), purpose.clone()]);
+    }
+    table
+}

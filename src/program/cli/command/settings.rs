@@ -1,0 +1,316 @@
+//! `settings …`: shows and changes the settings of the cluster.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use clap::{Args, Subcommand};
+use data_encoding::BASE64;
+use watchword_core::settings::{Kind, PICTURES, Setting, Value};
+
+use crate::cli::client::connection::Connection;
+use crate::cli::terminal::input::read_text;
+use crate::cli::terminal::output::{FormatArgs, print_exactly, print_line, table};
+use crate::cli::{Done, Failure, NodeArgs};
+use crate::config::read_toml;
+
+use watchword_admin::{SettingView, SettingsChangeView, SettingsEdit, SettingsView};
+
+#[derive(Subcommand)]
+pub(crate) enum SettingsCommand {
+    /// Show every setting with its range and meaning
+    #[command(after_help = "Example:\n  watchword settings show --format json")]
+    Show(ShowArgs),
+    /// Print one value
+    Get(GetArgs),
+    /// Change one setting
+    Set(SetArgs),
+    /// Show what `apply` would change
+    Plan(PlanArgs),
+    /// Change the settings to what a file says, all or none
+    Apply(ApplyArgs),
+    /// Show the latest changes
+    #[command(after_help = "Example:\n  watchword settings history --format json")]
+    History(ShowArgs),
+    /// Go back to the settings of an earlier revision
+    Rollback(RollbackArgs),
+}
+
+#[derive(Args)]
+pub(crate) struct ShowArgs {
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword settings get lockout.minutes")]
+pub(crate) struct GetArgs {
+    /// The setting
+    key: String,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Examples:\n  watchword settings set lockout.minutes 30\n  \
+                        watchword settings set lockout.minutes --default\n  \
+                        watchword settings set portal.logo --file logo.svg")]
+pub(crate) struct SetArgs {
+    /// The setting
+    key: String,
+    /// The value
+    #[arg(required_unless_present_any = ["default", "file"], conflicts_with = "default")]
+    value: Option<String>,
+    /// The picture in this file is the value
+    #[arg(long, conflicts_with_all = ["value", "default"])]
+    file: Option<PathBuf>,
+    /// Go back to the default
+    #[arg(long)]
+    default: bool,
+    /// Change nothing unless the settings are still at this revision
+    #[arg(long, value_name = "REVISION")]
+    if_revision: Option<u64>,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword settings plan settings.toml\n\n\
+                        The file holds lines such as\n  lockout.minutes = 30\n\
+                        A setting that the file does not name goes back to its default.")]
+pub(crate) struct PlanArgs {
+    /// TOML file of settings
+    file: PathBuf,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword settings apply settings.toml --if-revision 1234")]
+pub(crate) struct ApplyArgs {
+    /// TOML file of settings
+    file: PathBuf,
+    /// Change nothing unless the settings are still at this revision
+    #[arg(long, value_name = "REVISION")]
+    if_revision: Option<u64>,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword settings rollback 1234")]
+pub(crate) struct RollbackArgs {
+    /// A revision that `settings history` shows; 0 stands for the defaults
+    revision: u64,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+pub(crate) fn run(command: SettingsCommand) -> Done {
+    match command {
+        SettingsCommand::Show(args) => {
+            let view = fetch(&mut Connection::open(&args.node)?)?;
+            args.format.print(&view, |view| {
+                let mut table =
+                    table(&["SETTING", "VALUE", "RANGE", "MEANING"]).sparing(&["RANGE"]);
+                for row in &view.settings {
+                    let mark = if row.is_default { "" } else { " *" };
+                    let value = format!("{}{mark}", brief(&row.value));
+                    table.add_row([row.key.clone(), value, row.range.clone(), row.doc.clone()]);
+                }
+                table
+            })
+        }
+        SettingsCommand::Get(args) => {
+            let view = fetch(&mut Connection::open(&args.node)?)?;
+            print_exactly(&row(&view, &args.key)?.value)
+        }
+        SettingsCommand::Set(args) => {
+            let value = args.file.as_deref().map(read_picture).transpose()?.or(args.value);
+            let changes = BTreeMap::from([(args.key.clone(), value)]);
+            let edit = SettingsEdit { changes, if_revision: args.if_revision };
+            let view: SettingsView = Connection::open(&args.node)?.patch("/v1/settings", &edit)?;
+            let row = row(&view, &args.key)?;
+            let (key, value) = (&row.key, brief(&row.value));
+            print_line(&format!("{key} = {value} (revision {})", view.revision))
+        }
+        SettingsCommand::Plan(args) => {
+            let view = fetch(&mut Connection::open(&args.node)?)?;
+            let edit = SettingsEdit { changes: differences(&view, &args.file)?, if_revision: None };
+            edit.check()
+                .map_err(|error| Failure::new(format!("{}: {error}", args.file.display())))?;
+            let lines = describe(&view, &edit.changes);
+            print_line(&format!("{lines}\nrevision {}", view.revision))
+        }
+        SettingsCommand::Apply(args) => apply(&args),
+        SettingsCommand::History(args) => {
+            let history: Vec<SettingsChangeView> =
+                Connection::open(&args.node)?.get("/v1/settings/history")?;
+            args.format.print(&history, |history| {
+                let mut table = table(&["REVISION", "TIME", "BY", "CHANGES"]);
+                for change in history {
+                    let (time, by) = (change.time.clone(), change.by.clone());
+                    let changes = change.changes.join("\n");
+                    table.add_row([change.revision.to_string(), time, by, changes]);
+                }
+                table
+            })
+        }
+        SettingsCommand::Rollback(args) => {
+            let path = format!("/v1/settings/rollback/{}", args.revision);
+            let view: SettingsView = Connection::open(&args.node)?.post(&path, &())?;
+            print_line(&format!(
+                "the settings are those of revision {} again; the new revision is {}",
+                args.revision, view.revision
+            ))
+        }
+    }
+}
+
+/// A value as it fits into a line.
+fn brief(value: &str) -> String {
+    Value::Text(value.into()).brief()
+}
+
+/// The picture in a file, as settings hold it.
+fn read_picture(file: &Path) -> Result<String, Failure> {
+    let failed = |reason: String| Failure::new(format!("{}: {reason}", file.display()));
+    let content = std::fs::read(file).map_err(|error| failed(error.to_string()))?;
+    let [png, svg] = PICTURES;
+    let kind = match content.starts_with(b"\x89PNG\r\n") {
+        true => png,
+        false if String::from_utf8_lossy(&content).contains("<svg") => svg,
+        false => return Err(failed("this is neither a PNG nor an SVG picture".to_owned())),
+    };
+    Ok(format!("{kind}{}", BASE64.encode(&content)))
+}
+
+fn apply(args: &ApplyArgs) -> Done {
+    let mut node = Connection::open(&args.node)?;
+    let view = fetch(&mut node)?;
+    let changes = differences(&view, &args.file)?;
+    if changes.is_empty() {
+        return print_line(&format!("nothing to change; revision {}", view.revision));
+    }
+    let lines = describe(&view, &changes);
+    // The plan is based on this revision. If another administrator has changed something since, the
+    // change fails.
+    let if_revision = Some(args.if_revision.unwrap_or(view.revision));
+    let edit = SettingsEdit { changes, if_revision };
+    let view: SettingsView = node.patch("/v1/settings", &edit)?;
+    print_line(&format!("{lines}\nrevision {}", view.revision))
+}
+
+fn fetch(node: &mut Connection) -> Result<SettingsView, Failure> {
+    node.get("/v1/settings")
+}
+
+/// Finds the setting `key`. A message without a text for a language has the general text, or the
+/// built-in one.
+fn row(view: &SettingsView, key: &str) -> Result<SettingView, Failure> {
+    let find = |key: &str| view.settings.iter().find(|row| row.key == key).cloned();
+    let in_language = || {
+        let (row, (_, language)) = (Setting::find(key).ok()?, key.rsplit_once('.')?);
+        let mut of_all = find(row.key)?;
+        if let (Kind::Message(words), true) = (&row.kind, of_all.is_default) {
+            words.in_language(language.parse().ok()?).clone_into(&mut of_all.value);
+        }
+        Some(of_all)
+    };
+    let found = find(key).or_else(in_language);
+    found.ok_or_else(|| Failure::new(format!("there is no setting {key:?}")))
+}
+
+/// Returns the changes that make the settings equal to `file`.
+fn differences(
+    view: &SettingsView,
+    file: &Path,
+) -> Result<BTreeMap<String, Option<String>>, Failure> {
+    let failed = |reason: String| Failure::new(format!("{}: {reason}", file.display()));
+    let text = read_text(file)?;
+    if text.trim().is_empty() {
+        let advice = "the file is empty; to put all settings back to their defaults, run: watchword settings rollback 0";
+        return Err(failed(advice.to_owned()));
+    }
+    let mut wanted = BTreeMap::new();
+    flatten("", read_toml(file, &text)?, &mut wanted).map_err(failed)?;
+    let mut changes = BTreeMap::new();
+    for (key, value) in &wanted {
+        let row = row(view, key).map_err(|Failure(reason)| failed(reason))?;
+        let value = match value {
+            toml::Value::String(text) => text.clone(),
+            toml::Value::Integer(number) => number.to_string(),
+            _ => return Err(failed(format!("{key} takes a number or a text"))),
+        };
+        if row.value != value || row.key != *key {
+            changes.insert(key.clone(), Some(value));
+        }
+    }
+    for row in view.settings.iter().filter(|row| !row.is_default) {
+        if !wanted.contains_key(&row.key) {
+            changes.insert(row.key.clone(), None);
+        }
+    }
+    Ok(changes)
+}
+
+/// Adds the values of `table` to `found`, by the full names of the settings. So
+/// `"lockout.minutes" = 30`, `lockout.minutes = 30` and `minutes = 30` below `[lockout]` mean the
+/// same.
+fn flatten(
+    before: &str,
+    table: toml::Table,
+    found: &mut BTreeMap<String, toml::Value>,
+) -> Result<(), String> {
+    for (key, value) in table {
+        let key = format!("{before}{key}");
+        match value {
+            toml::Value::Table(table) => flatten(&format!("{key}."), table, found)?,
+            value => {
+                if found.insert(key.clone(), value).is_some() {
+                    return Err(format!("{key} is there twice"));
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+fn describe(view: &SettingsView, changes: &BTreeMap<String, Option<String>>) -> String {
+    if changes.is_empty() {
+        return "nothing to change".to_owned();
+    }
+    let line = |(key, value): (&String, &Option<String>)| {
+        let before = view.settings.iter().find(|row| row.key == *key).map(|row| row.value.as_str());
+        let after = value.as_deref().map_or("(default)".into(), brief);
+        format!("{key}: {} -> {after}", brief(before.unwrap_or_default()))
+    };
+    changes.iter().map(line).collect::<Vec<_>>().join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_setting_may_be_written_in_every_way_of_toml() {
+        let read = |text: &str| {
+            let mut found = BTreeMap::new();
+            flatten("", toml::from_str(text).expect("TOML"), &mut found).map(|()| found)
+        };
+        let expected = BTreeMap::from([("lockout.minutes".to_owned(), toml::Value::Integer(45))]);
+        for text in [
+            "\"lockout.minutes\" = 45",
+            "lockout.minutes = 45",
+            "[lockout]\nminutes = 45",
+            "lockout = { minutes = 45 }",
+        ] {
+            assert_eq!(read(text).as_ref(), Ok(&expected), "{text}");
+        }
+        let twice = read("\"lockout.minutes\" = 45\n[lockout]\nminutes = 50");
+        assert_eq!(twice, Err("lockout.minutes is there twice".to_owned()));
+        let languages = read("[text.message]\nde = 'Ihr Code: {passcode}'").expect("read");
+        assert!(languages.contains_key("text.message.de"));
+    }
+}

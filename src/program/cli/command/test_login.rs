@@ -1,0 +1,55 @@
+//! `test`: lets an administrator try one login, step by step.
+
+use std::io::IsTerminal;
+
+use clap::Args;
+
+use crate::cli::client::connection::Connection;
+use crate::cli::terminal::input::ask;
+use crate::cli::terminal::output::print_line;
+use crate::cli::{Done, Failure, NodeArgs};
+use watchword_admin::{TestLogin, TestReport};
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword test jo\n\n\
+                        This is a real login: it uses up a right passcode and counts a wrong one.\n\
+                        Without a terminal the answers are read from standard input, a line each.")]
+pub(crate) struct TestArgs {
+    /// The user, in any spelling
+    user: String,
+    /// Apply the rules of this client
+    #[arg(long)]
+    client: Option<String>,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+pub(crate) fn run(args: &TestArgs) -> Done {
+    let mut node = Connection::open(&args.node)?;
+    let mut prompt = "Password, passcode, or password,passcode: ".to_owned();
+    let mut challenge = None;
+    loop {
+        let ended = || Failure::new("standard input ended before the login did");
+        let login = TestLogin {
+            username: args.user.clone(),
+            credential: ask(&prompt)?.ok_or_else(ended)?,
+            challenge,
+            client: args.client.clone(),
+        };
+        if std::io::stderr().is_terminal() {
+            eprintln!("logging in; the user may be asked in an app, or on the telephone …");
+        }
+        let report: TestReport = node.post("/v1/test", &login)?;
+        for (number, step) in (1..).zip(&report.steps) {
+            print_line(&format!("{number}. {step}"))?;
+        }
+        match report.outcome.as_str() {
+            "accept" => return print_line(&format!("ACCEPT: {}", report.detail)),
+            "challenge" if report.challenge.is_some() => {
+                prompt = report.detail;
+                challenge = report.challenge;
+            }
+            _ => return Err(Failure::new(format!("REJECT: {}", report.detail))),
+        }
+    }
+}

@@ -1,0 +1,86 @@
+//! `user alias …`: the further names of users.
+
+use clap::{Args, Subcommand};
+
+use crate::cli::client::connection::{Connection, path};
+use crate::cli::terminal::output::{FormatArgs, print_line, table};
+use crate::cli::{Done, NodeArgs};
+use watchword_admin::{NamesEdit, UserView};
+
+#[derive(Subcommand)]
+pub(crate) enum AliasCommand {
+    /// Give a user further names to log in with
+    Add(AddArgs),
+    /// Take further names of a user away
+    Remove(RemoveArgs),
+    /// List the names of a user
+    List(ListArgs),
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword user alias add ann ann@corp.example a.smith\n\n\
+                  Two users may have the same name in two domains. Then both must log in with the domain.")]
+pub(crate) struct AddArgs {
+    /// The user, by any name
+    user: String,
+    /// The new names, with a domain or without
+    #[arg(required = true)]
+    names: Vec<String>,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword user alias remove ann a.smith")]
+pub(crate) struct RemoveArgs {
+    /// The user, by any name
+    user: String,
+    /// The names to take away
+    #[arg(required = true)]
+    names: Vec<String>,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword user alias list ann")]
+pub(crate) struct ListArgs {
+    /// The user, by any name
+    user: String,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+pub(crate) fn run(command: AliasCommand) -> Done {
+    match command {
+        AliasCommand::Add(AddArgs { user, names, node }) => {
+            edit(&node, &user, &NamesEdit { add: names, remove: Vec::new() })
+        }
+        AliasCommand::Remove(RemoveArgs { user, names, node }) => {
+            edit(&node, &user, &NamesEdit { add: Vec::new(), remove: names })
+        }
+        AliasCommand::List(ListArgs { user, node, format }) => {
+            let user: UserView = Connection::open(&node)?.get(&path(&["v1", "users", &user]))?;
+            let names = [vec![user.username], user.aliases].concat();
+            format.print(&names, |names| {
+                let mut table = table(&["NAME"]);
+                for name in names {
+                    table.add_row([name]);
+                }
+                table
+            })
+        }
+    }
+}
+
+fn edit(node: &NodeArgs, user: &str, edit: &NamesEdit) -> Done {
+    let names = path(&["v1", "users", user, "names"]);
+    let user: UserView = Connection::open(node)?.patch(&names, edit)?;
+    let aliases = match user.aliases.is_empty() {
+        true => "no further name".to_owned(),
+        false => format!("the further names {}", user.aliases.join(", ")),
+    };
+    print_line(&format!("{} has {aliases}", user.username))
+}

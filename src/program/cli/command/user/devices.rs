@@ -1,0 +1,604 @@
+//! `device …`: manages the users' devices.
+
+use std::io::{IsTerminal, Read};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{Args, Subcommand, ValueEnum};
+use data_encoding::HEXLOWER_PERMISSIVE;
+use qrcode::QrCode;
+use qrcode::render::unicode::Dense1x2;
+use watchword_core::factor::Algorithm;
+use watchword_core::user::device::Contact;
+use zeroize::Zeroizing;
+
+use crate::cli::client::connection::{Connection, path};
+use crate::cli::command::clients::{read_private_text, read_secret, words};
+use crate::cli::command::user::import::Source;
+use crate::cli::terminal::confirm::YesArgs;
+use crate::cli::terminal::input::{EncodingArgs, ask_new, note_code_page, warn_of_argument};
+use crate::cli::terminal::output::{
+    Format, FormatArgs, Listing, counted, print_exactly, print_line, properties, table,
+};
+use crate::cli::{Done, Failure, NodeArgs};
+use watchword_admin::{
+    Assignment, CodesSpec, DeviceKind, DeviceSpec, DeviceView, Enrolled, ExportPage, ExportSpec,
+    Invitation, InvitationSpec, PhoneSpec, PskcSecret, QuestionSpec, QuestionsSpec, Reading,
+    ResyncSpec, Sheet, StockPage, TokenRow, UserView, read_pskc, read_tokens, write_pskc,
+};
+use watchword_base::text::Lines;
+use watchword_keys::create_private;
+
+/// How long an activation code is valid by default.
+const INVITATION: Duration = Duration::from_secs(600);
+
+#[derive(Subcommand)]
+pub(crate) enum DeviceCommand {
+    /// Enrol a token, a telephone, recovery codes, or an app
+    Add(AddArgs),
+    /// Let a user enrol an app that approves logins; prints the code for that
+    Invite(InviteArgs),
+    /// List a user's devices
+    List(ListArgs),
+    /// Remove a device
+    Revoke(IdArgs),
+    /// Bring a device back in step by two consecutive passcodes
+    Resync(ResyncArgs),
+    /// Import tokens from a manufacturer's file
+    Import(ImportArgs),
+    /// Write the keys of all tokens into a file that a password protects
+    Export(ExportArgs),
+    /// List the tokens that belong to no user
+    Stock(StockArgs),
+    /// Give a token in stock to a user
+    Assign(AssignArgs),
+    /// Take a token back into stock
+    #[command(after_help = "Example:\n  watchword device release 1001")]
+    Release(ReleaseArgs),
+}
+
+#[derive(Args)]
+#[command(
+    after_help = "Examples:\n  watchword device import tokens.pskc --password-file tokens.password\n  \
+    watchword device import tokens.csv\n\n\
+    The file is PSKC (RFC 6030), or a table whose first line names the columns: serial, totp_key or hotp_key (base32\n\
+    or hexadecimal), and any of username, algorithm, digits, period_seconds, counter, label. The usual names that makers give\n\
+    these columns are known, too.\n\
+    Tokens without user go into stock. Tokens that the cluster has already are skipped."
+)]
+pub(crate) struct ImportArgs {
+    /// The file
+    file: PathBuf,
+    /// File that holds the password of an encrypted PSKC file, readable by its owner alone
+    #[arg(long, value_name = "FILE", conflicts_with = "key_file")]
+    password_file: Option<PathBuf>,
+    /// File that holds the key of an encrypted PSKC file in hexadecimal, readable by its owner alone
+    #[arg(long, value_name = "FILE")]
+    key_file: Option<PathBuf>,
+    /// Check every token and change nothing. This may miss a token that the file holds twice
+    #[arg(long)]
+    dry_run: bool,
+    /// Put all tokens into stock, even if the file gives them to users
+    #[arg(long)]
+    into_stock: bool,
+    #[command(flatten)]
+    encoding: EncodingArgs,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(
+    after_help = "Example:\n  watchword device export tokens.pskc --password-file tokens.password\n\n\
+                  The file is PSKC (RFC 6030), which other products read, too. Anybody who opens it can log in as every user who \
+                  has a token.\n`device list` shows when a key was exported last."
+)]
+pub(crate) struct ExportArgs {
+    /// The file to write; it must not exist yet
+    file: PathBuf,
+    /// File that holds the password, readable by its owner alone; without it, the command asks for the password
+    #[arg(long, value_name = "FILE")]
+    password_file: Option<PathBuf>,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword device stock --limit 20")]
+pub(crate) struct StockArgs {
+    /// How many to list at most
+    #[arg(long, default_value_t = 100)]
+    limit: usize,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword device assign 1001 jo")]
+pub(crate) struct AssignArgs {
+    /// The token's serial number
+    serial: String,
+    /// The user, in any spelling
+    user: String,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+pub(crate) struct ReleaseArgs {
+    /// The token's serial number, or its id
+    serial: String,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Examples:\n  watchword device add jo totp\n  \
+                        watchword device add jo hotp --key-file token.key --digits 8\n  \
+                        watchword device add jo phone --number '+49 30 1234567' --by call\n  \
+                        watchword device add jo codes\n  \
+                        watchword device add jo questions --answers-file jo.answers\n\n\
+                        A token's key is printed once, as otpauth:// URI and QR code. Recovery codes are printed once, too.")]
+pub(crate) struct AddArgs {
+    /// The user, in any spelling
+    user: String,
+    /// The kind of device
+    kind: KindArg,
+    /// The serial number that is printed on the token (totp, hotp)
+    #[arg(long, default_value = "")]
+    serial: String,
+    /// A name for people
+    #[arg(long, default_value = "")]
+    label: String,
+    /// File that holds the token's key in base32, readable by its owner alone; without it, Watchword makes a new key
+    #[arg(long, value_name = "FILE", conflicts_with = "key")]
+    key_file: Option<PathBuf>,
+    /// The key itself. Every user of this machine can see it: use --key-file instead
+    #[arg(long)]
+    key: Option<String>,
+    /// Hash function
+    #[arg(long, value_enum, default_value_t = AlgorithmArg::Sha1)]
+    algorithm: AlgorithmArg,
+    /// Digits of a passcode: 6, 7 or 8
+    #[arg(long, default_value_t = 6)]
+    digits: u8,
+    /// Seconds of a time step: 30 or 60 (totp)
+    #[arg(long, value_name = "SECONDS", default_value_t = 30)]
+    period: u32,
+    /// First counter to accept (hotp)
+    #[arg(long, default_value_t = 0)]
+    counter: u64,
+    /// Telephone number with its country's code (phone)
+    #[arg(long, required_if_eq("kind", "phone"))]
+    number: Option<String>,
+    /// How Watchword asks the user: text, with a passcode to type into the login; reply, a text to answer; or call (phone)
+    #[arg(long, value_name = "text|reply|call", default_value = "text", value_parser = words::<Contact>(&["text", "reply", "call"]))]
+    by: Contact,
+    /// What Watchword dials when the call is answered: digits, *, #, and a comma for a pause of a second (phone)
+    #[arg(long, value_name = "KEYS", default_value = "")]
+    extension: String,
+    /// File with a question in each line, and its answer behind the last `=`; readable by its owner alone (questions)
+    #[arg(long, value_name = "FILE", required_if_eq("kind", "questions"))]
+    answers_file: Option<PathBuf>,
+    /// How many codes to make (codes)
+    #[arg(long, value_name = "NUMBER", default_value_t = 10)]
+    count: usize,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum KindArg {
+    /// Time-based passcodes (RFC 6238): authenticator apps, most tokens
+    Totp,
+    /// Event-based passcodes (RFC 4226)
+    Hotp,
+    /// A telephone that Watchword texts or calls
+    Phone,
+    /// An app that approves logins: the same as `device invite`
+    App,
+    /// Recovery codes on paper, each good once
+    Codes,
+    /// Questions that only the user can answer, for clients whose `--second-factor` names `questions`
+    Questions,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum AlgorithmArg {
+    Sha1,
+    Sha256,
+    Sha512,
+}
+
+#[derive(Args)]
+#[command(
+    after_help = "Examples:\n  watchword device invite jo\n  watchword device invite jo --withdraw\n\n\
+                  The code is good once, and only until the user is invited again. Phones open the link, or read the QR code;\n\
+                  the setting app.url says where they reach the nodes.\n\
+                  The nodes must answer apps: [https] in their files (see docs/app.md)."
+)]
+pub(crate) struct InviteArgs {
+    /// The user, in any spelling
+    user: String,
+    /// How long the code can be used: 1 minute to 1 day
+    #[arg(long = "for", value_name = "TIME", default_value = "10m", value_parser = humantime::parse_duration)]
+    time: Duration,
+    /// Also send the link to the user's mail address; the code is printed all the same
+    #[arg(long)]
+    mail: bool,
+    /// Take back the invitation: its code and its link no longer work
+    #[arg(long, conflicts_with_all = ["time", "mail"])]
+    withdraw: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword device list jo")]
+pub(crate) struct ListArgs {
+    /// The user, in any spelling
+    user: String,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword device revoke 0123456789abcdef0123456789abcdef")]
+pub(crate) struct IdArgs {
+    /// The device's id, as `device list` shows it
+    device: String,
+    #[command(flatten)]
+    yes: YesArgs,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(
+    after_help = "Example:\n  watchword device resync 0123456789abcdef0123456789abcdef 123456 654321"
+)]
+pub(crate) struct ResyncArgs {
+    /// The device's id, as `device list` shows it
+    device: String,
+    /// A passcode of the device
+    first: String,
+    /// The next passcode of the device
+    second: String,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+pub(crate) fn run(command: DeviceCommand) -> Done {
+    match command {
+        DeviceCommand::Add(args) => add(args),
+        DeviceCommand::Invite(args) => invite(&args),
+        DeviceCommand::List(args) => list(&args),
+        DeviceCommand::Import(args) => import(&args),
+        DeviceCommand::Export(args) => export(&args),
+        DeviceCommand::Stock(args) => {
+            let limit = args.limit;
+            let stock: StockPage =
+                Connection::open(&args.node)?.get(&format!("/v1/stock?limit={limit}"))?;
+            args.format.print(&stock, |stock| listing(&stock.tokens))
+        }
+        DeviceCommand::Assign(args) => {
+            let token = assign(&args.node, &args.serial, Some(args.user.clone()))?;
+            print_line(&format!("token {token} is {}'s", args.user))
+        }
+        DeviceCommand::Release(args) => {
+            let token = assign(&args.node, &args.serial, None)?;
+            print_line(&format!("token {token} is in stock"))
+        }
+        DeviceCommand::Revoke(args) => {
+            let mut node = Connection::open(&args.node)?;
+            args.yes.confirm(|| Ok(format!("Revoke device {}?", args.device)))?;
+            node.delete::<()>(&path(&["v1", "devices", &args.device]))?;
+            print_line(&format!("device {} revoked", args.device))
+        }
+        DeviceCommand::Resync(args) => {
+            let mut node = Connection::open(&args.node)?;
+            let spec = ResyncSpec { first: args.first, second: args.second };
+            let device: DeviceView =
+                node.post(&path(&["v1", "devices", &args.device, "resync"]), &spec)?;
+            print_line(&format!(
+                "device {} is in step again; both passcodes are used up",
+                device.id
+            ))
+        }
+    }
+}
+
+/// Returns a given option that does not apply to this kind of device.
+fn misplaced(args: &AddArgs) -> Option<&'static str> {
+    let (is_token, is_phone, is_list) = match args.kind {
+        KindArg::Totp | KindArg::Hotp => (true, false, false),
+        KindArg::Phone => (false, true, false),
+        KindArg::Questions => (false, false, true),
+        KindArg::App | KindArg::Codes => (false, false, false),
+    };
+    let given = [
+        ("--serial", !args.serial.is_empty(), is_token),
+        ("--key", args.key.is_some(), is_token),
+        ("--key-file", args.key_file.is_some(), is_token),
+        ("--number", args.number.is_some(), is_phone),
+        ("--extension", !args.extension.is_empty(), is_phone),
+        ("--answers-file", args.answers_file.is_some(), is_list),
+    ];
+    given.into_iter().find(|(_, given, fits)| *given && !fits).map(|(option, ..)| option)
+}
+
+fn add(args: AddArgs) -> Done {
+    if let Some(option) = misplaced(&args) {
+        let kind = format!("{:?}", args.kind).to_lowercase();
+        return Err(Failure::new(format!("{option} means nothing for {kind}")));
+    }
+    let kind = match args.kind {
+        KindArg::Totp => DeviceKind::Totp,
+        KindArg::Hotp => DeviceKind::Hotp,
+        KindArg::Phone => return add_phone(args),
+        KindArg::Codes => return add_codes(&args),
+        KindArg::Questions => return add_questions(args),
+        KindArg::App => {
+            let AddArgs { user, node, format, .. } = args;
+            return invite(&InviteArgs {
+                user,
+                time: INVITATION,
+                mail: false,
+                withdraw: false,
+                node,
+                format,
+            });
+        }
+    };
+    let is_shown = args.key.is_some();
+    let key = args.key_file.as_deref().map(read_secret).transpose()?.or(args.key);
+    let spec = DeviceSpec {
+        kind,
+        serial: args.serial,
+        label: args.label,
+        key,
+        algorithm: match args.algorithm {
+            AlgorithmArg::Sha1 => Algorithm::Sha1,
+            AlgorithmArg::Sha256 => Algorithm::Sha256,
+            AlgorithmArg::Sha512 => Algorithm::Sha512,
+        },
+        digits: args.digits,
+        period_seconds: args.period,
+        counter: args.counter,
+        ..DeviceSpec::new(kind)
+    };
+    let mut node = Connection::open(&args.node)?;
+    let enrolled: Enrolled = node.post(&path(&["v1", "users", &args.user, "devices"]), &spec)?;
+    if is_shown {
+        warn_of_argument("--key", "--key-file");
+    }
+    if args.format.format == Format::Json {
+        return print_exactly(&serde_json::to_string_pretty(&enrolled)?);
+    }
+    let code = qr_code(&enrolled.uri);
+    print_line(&format!(
+        "device {}\n{}\n{code}\nThe key is not shown again.",
+        enrolled.device.id, enrolled.uri
+    ))
+}
+
+fn import(args: &ImportArgs) -> Done {
+    let named =
+        |error: &dyn std::fmt::Display| Failure::new(format!("{}: {error}", args.file.display()));
+    let mut source = Source::open(&args.file)?;
+    let mut bytes = Zeroizing::new(Vec::new());
+    source.read().read_to_end(&mut bytes).map_err(|error| named(&error))?;
+    let pages = args.encoding.pages();
+    let mut lines = Lines::new(bytes.as_slice(), pages.clone());
+    let text = Zeroizing::new(lines.rest().map_err(|error| named(&error))?);
+    let target = "/v1/stock";
+    if !text.trim_start().starts_with('<') {
+        let reading = Reading { pages, country: None };
+        let rows = read_tokens(bytes.as_slice(), &reading).map_err(|error| named(&error))?;
+        let rows = if args.into_stock { rows.without("username") } else { rows };
+        return source.send_table(rows, |_| true, target, args.dry_run, &args.node);
+    }
+    let password = args.password_file.as_deref().map(read_secret).transpose()?;
+    let key = args.key_file.as_deref().map(read_secret).transpose()?.map(|digits| {
+        let key = HEXLOWER_PERMISSIVE.decode(digits.trim().as_bytes());
+        key.map_err(|_| Failure::new("the key is not hexadecimal"))
+    });
+    let key = key.transpose()?.map(Zeroizing::new);
+    let secret = match (&password, &key) {
+        (Some(password), _) => Some(PskcSecret::Password(password.as_bytes())),
+        (None, key) => key.as_ref().map(|key| PskcSecret::Key(key)),
+    };
+    // If the file is encrypted, other users may read it.
+    let is_clear = secret.is_none();
+    let rows = read_pskc(&text, secret).map_err(|error| named(&error))?;
+    let rows = (1..).zip(rows).map(|(number, (line, row))| {
+        let owned =
+            |row: TokenRow| TokenRow { username: row.username.filter(|_| !args.into_stock), ..row };
+        // Some files have only one long line, so the number of the token is needed too.
+        (format!("line {line}, token {number}"), row.map(owned).map_err(|error| error.to_string()))
+    });
+    let done = source.send(rows, |_| is_clear, target, args.dry_run, &args.node);
+    note_code_page(&args.file, lines.code_page());
+    done
+}
+
+/// Gives a token to a user, or puts it back into stock. Returns the token's name.
+fn assign(node: &NodeArgs, serial: &str, username: Option<String>) -> Result<String, Failure> {
+    let to = Assignment { username };
+    let token: DeviceView =
+        Connection::open(node)?.post(&path(&["v1", "devices", serial, "user"]), &to)?;
+    Ok(token.serial.unwrap_or(token.id))
+}
+
+fn add_phone(args: AddArgs) -> Done {
+    let AddArgs { user, label, number, by, extension, node, format, .. } = args;
+    let spec = PhoneSpec { number: number.unwrap_or_default(), extension, contact: by, label };
+    let phone: DeviceView =
+        Connection::open(&node)?.post(&path(&["v1", "users", &user, "phones"]), &spec)?;
+    format.print(&phone, |phone| listing(std::slice::from_ref(phone)))
+}
+
+fn add_questions(args: AddArgs) -> Done {
+    let text = args.answers_file.as_deref().map(read_private_text).transpose()?.unwrap_or_default();
+    let lines = text.lines().filter(|line| !line.trim().is_empty());
+    let questions = lines.map(|line| match line.rsplit_once('=') {
+        Some((text, answer)) => Ok(QuestionSpec {
+            text: text.trim().to_owned(),
+            answer: Zeroizing::new(answer.trim().to_owned()),
+        }),
+        None => Err(Failure::new("a line of the file has no `=` between question and answer")),
+    });
+    let spec = QuestionsSpec { questions: questions.collect::<Result<_, _>>()? };
+    if spec.questions.is_empty() {
+        return Err(Failure::new("the file holds no question"));
+    }
+    let AddArgs { user, node, format, .. } = args;
+    let device: DeviceView =
+        Connection::open(&node)?.post(&path(&["v1", "users", &user, "questions"]), &spec)?;
+    format.print(&device, |device| listing(std::slice::from_ref(device)))
+}
+
+fn export(args: &ExportArgs) -> Done {
+    let name = args.file.display();
+    if args.file.try_exists()? {
+        return Err(Failure::new(format!("{name} exists already")));
+    }
+    let password = match &args.password_file {
+        Some(file) => read_secret(file)?,
+        None => ask_new("password of the file")?,
+    };
+    let password = Zeroizing::new(password);
+    if password.is_empty() {
+        return Err(Failure::new("an empty password protects nothing"));
+    }
+    let mut node = Connection::open(&args.node)?;
+    let (mut tokens, mut spec) = (Vec::new(), ExportSpec::default());
+    loop {
+        let page: ExportPage = node.post("/v1/export", &spec)?;
+        tokens.extend(page.tokens);
+        match page.next {
+            Some(next) => spec.after = Some(next),
+            None => break,
+        }
+    }
+    let text = Zeroizing::new(write_pskc(&tokens, password.as_bytes())?);
+    create_private(&args.file, text.as_bytes())?;
+    print_line(&format!("keys of {} written to {name}", counted(tokens.len(), "token")))
+}
+
+fn add_codes(args: &AddArgs) -> Done {
+    let spec = CodesSpec { count: args.count };
+    let mut node = Connection::open(&args.node)?;
+    let sheet: Sheet = node.post(&path(&["v1", "users", &args.user, "codes"]), &spec)?;
+    match args.format.format {
+        Format::Json => print_exactly(&serde_json::to_string_pretty(&sheet)?),
+        Format::Table => print_line(&format!(
+            "device {}\n\n{}\n\nEach code is good once, in place of a passcode: behind the password and a comma, or where a login asks for a passcode.\nThe codes are not shown again.",
+            sheet.device.id,
+            sheet.codes.join("\n")
+        )),
+    }
+}
+
+fn invite(args: &InviteArgs) -> Done {
+    let spec = InvitationSpec { seconds: args.time.as_secs(), mail: args.mail, replaces: None };
+    let mut node = Connection::open(&args.node)?;
+    let path = path(&["v1", "users", &args.user, "invitation"]);
+    if args.withdraw {
+        // Somebody who is too late must learn that the code may have been used.
+        let user: UserView = node.get(&crate::cli::command::user::user_path(&args.user))?;
+        if user.invited_until.is_none() {
+            return Err(Failure::new(format!(
+                "{0} has no invitation; if there was one, it has expired or was used: see watchword audit --user {0}",
+                user.username
+            )));
+        }
+        let user: UserView = node.delete(&path)?;
+        return match args.format.format {
+            Format::Json => print_exactly(&serde_json::to_string_pretty(&user)?),
+            Format::Table => print_line(&format!("{} has no invitation any more", user.username)),
+        };
+    }
+    let invitation: Invitation = node.post(&path, &spec)?;
+    match args.format.format {
+        Format::Json => print_exactly(&serde_json::to_string_pretty(&invitation)?)?,
+        Format::Table => print_line(&invitation_text(&invitation))?,
+    }
+    match invitation.unsent {
+        None => Ok(()),
+        Some(reason) => Err(Failure::new(format!(
+            "the invitation was not mailed, so hand the code to {} yourself: {reason}",
+            args.user
+        ))),
+    }
+}
+
+fn invitation_text(invitation: &Invitation) -> String {
+    let Invitation { code, expires, url, .. } = invitation;
+    let shown = properties([("code", code.clone()), ("until", expires.clone())]);
+    match url {
+        Some(url) => format!("{shown}\n{url}\n{}", qr_code(url)),
+        None => format!(
+            "{shown}\nWith the setting app.url, this is also printed as a link and a QR code."
+        ),
+    }
+}
+
+/// Draws the URI as a QR code, always dark on light, because many cameras cannot read the inverse.
+fn qr_code(uri: &str) -> String {
+    let code = match QrCode::new(uri.as_bytes()) {
+        Ok(code) => code.render::<Dense1x2>().build(),
+        Err(error) => return format!("(no QR code: {error})"),
+    };
+    if !std::io::stdout().is_terminal() {
+        return code;
+    }
+    code.lines().map(|line| format!("\x1b[30;107m{line}\x1b[0m\n")).collect()
+}
+
+fn list(args: &ListArgs) -> Done {
+    let mut node = Connection::open(&args.node)?;
+    let user: UserView = node.get(&path(&["v1", "users", &args.user]))?;
+    args.format.print(&user.devices, |devices| listing(devices))
+}
+
+fn listing(devices: &[DeviceView]) -> Listing {
+    let mut table = table(&["ID", "KIND", "LABEL", "DETAIL", "CREATED"]).sparing(&["CREATED"]);
+    for device in devices {
+        let DeviceView { id, kind, label, created, .. } = device;
+        table.add_row([id, kind, label, &detail(device), created]);
+    }
+    table
+}
+
+/// Describes a device in a few words.
+pub(crate) fn detail(device: &DeviceView) -> String {
+    let mut words: Vec<String> = device.serial.iter().map(|one| format!("number {one}")).collect();
+    if let (Some(digits), Some(hash)) = (device.digits, device.algorithm) {
+        words.push(format!("{digits} digits, {hash:?}").to_lowercase());
+    }
+    words.extend(device.period_seconds.map(|seconds| format!("every {seconds} s")));
+    words.extend(device.drift_steps.map(|steps| {
+        let side = if steps < 0 { "behind" } else { "ahead" };
+        format!("{} {side}", counted(steps.unsigned_abs(), "step"))
+    }));
+    words.extend(device.next_counter.map(|counter| format!("next is {counter}")));
+    words.extend(device.number.clone());
+    words.extend(
+        device.contact.filter(|it| *it == Contact::Reply).map(|_| "answers texts".to_owned()),
+    );
+    words.extend(device.extension.as_ref().map(|keys| format!("extension {keys}")));
+    words.extend(device.codes_left.map(|left| format!("{} left", counted(left, "code"))));
+    words.extend(device.questions.iter().flatten().cloned());
+    let exported = device.exported.iter().zip(&device.exported_to);
+    words.extend(exported.map(|(time, by)| format!("key handed out {time} to {by}")));
+    words.join(", ")
+}

@@ -1,0 +1,75 @@
+//! `user history`: shows what administrators have done about users.
+
+use std::time::Duration;
+
+use clap::Args;
+
+use crate::cli::client::connection::Connection;
+use crate::cli::command::audit::follow;
+use crate::cli::terminal::local_time::localised;
+use crate::cli::terminal::output::{FormatArgs, inert, print_csv, print_line, table};
+use crate::cli::{Done, NodeArgs};
+use watchword_admin::{AuditPage, AuditView, EventView};
+use watchword_base::clock;
+use watchword_delivery::percent_encoded;
+
+#[derive(Args)]
+#[command(after_help = "Examples:\n  watchword user history jo\n  \
+                  watchword user history --since 90d --csv > history.csv\n\n\
+                  Logins and locks are not shown here, but by: watchword attempts")]
+pub(crate) struct HistoryArgs {
+    /// Show only what was done about this user
+    user: Option<String>,
+    /// Show only what was done in this time, such as 90d
+    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
+    since: Option<Duration>,
+    /// Go on with each new event, until Ctrl-C
+    #[arg(long, conflicts_with_all = ["since", "csv", "format"])]
+    follow: bool,
+    /// Print comma-separated rows for a spreadsheet
+    #[arg(long, conflicts_with = "format")]
+    csv: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+pub(crate) fn run(args: &HistoryArgs) -> Done {
+    let user = args.user.as_ref().map(|user| format!("&user={}", percent_encoded(user)));
+    let user = user.unwrap_or_default();
+    let mut node = Connection::open(&args.node)?;
+    if args.follow {
+        let latest: AuditPage = node.get(&format!("/v1/audit?limit=100{user}"))?;
+        latest.changes.iter().try_for_each(print_event)?;
+        return follow(&mut node, &user, latest.next, print_event);
+    }
+    let since = args.since.map_or(0, |time| clock::now().0.saturating_sub(clock::in_ms(time)));
+    let events: Vec<EventView> = node.get(&format!("/v1/events?since={since}{user}"))?;
+    if args.csv {
+        let inert = |event: EventView| EventView {
+            username: inert(event.username),
+            detail: inert(event.detail),
+            ..event
+        };
+        return print_csv(events.into_iter().map(inert));
+    }
+    args.format.print(&events, |events| {
+        let mut table =
+            table(&["TIME", "USER", "EVENT", "UNTIL", "BY", "DETAIL"]).sparing(&["UNTIL", "BY"]);
+        for EventView { time, username, event, until, by, detail } in events {
+            table.add_row([time, username, event, until, by, detail]);
+        }
+        table
+    })
+}
+
+/// Prints a change if it is an event.
+fn print_event(change: &AuditView) -> Done {
+    let Some(EventView { time, username, event, until, by, detail }) = EventView::of(change) else {
+        return Ok(());
+    };
+    let until = if until.is_empty() { until } else { format!(" until {until}") };
+    let detail = if detail.is_empty() { detail } else { format!(": {detail}") };
+    print_line(&localised(&format!("{time}  {username}  {event}{until} by {by}{detail}")))
+}

@@ -1,0 +1,486 @@
+//! `user …`: manages the users.
+
+pub(crate) mod aliases;
+pub(crate) mod devices;
+pub(crate) mod history;
+pub(crate) mod import;
+
+use clap::{Args, Subcommand};
+use serde_json::Value;
+use watchword_core::user::Method;
+
+use crate::cli::client::connection::{Connection, path};
+use crate::cli::command::clients::yes_or_no;
+use crate::cli::command::user::aliases::AliasCommand;
+use crate::cli::command::user::devices::detail;
+use crate::cli::command::user::history::HistoryArgs;
+use crate::cli::command::user::import::ImportArgs;
+use crate::cli::terminal::confirm::YesArgs;
+use crate::cli::terminal::input::{ask_new, ask_new_password};
+use crate::cli::terminal::output::{
+    FormatArgs, Listing, Pages, counted, print_exactly, print_line, properties, table,
+};
+use crate::cli::{Done, NodeArgs};
+use watchword_admin::{
+    BlockSpec, BypassSpec, PinSpec, PinView, UserEdit, UserSpec, UserView, UsersPage,
+};
+use watchword_delivery::percent_encoded;
+
+#[derive(Subcommand)]
+pub(crate) enum UserCommand {
+    /// Add a user
+    Add(AddArgs),
+    /// Show a user
+    Show(ShowArgs),
+    /// List users by name
+    List(ListArgs),
+    /// Change a user
+    Edit(EditArgs),
+    /// Refuse a user until further notice
+    #[command(after_help = "Example:\n  watchword user disable jo")]
+    Disable(NameArgs),
+    /// Accept a disabled user again
+    #[command(after_help = "Example:\n  watchword user enable jo")]
+    Enable(NameArgs),
+    /// Refuse a user for a while, with a reason
+    Block(BlockArgs),
+    /// End a user's block or lock
+    Unblock(UnblockArgs),
+    /// Let a user in once without second factor
+    Bypass(BypassArgs),
+    /// Show who was blocked, was given a bypass or enrolled an app: when, by whom and why
+    History(HistoryArgs),
+    /// Set the PIN that the user must show along with each second factor
+    Pin(PinArgs),
+    /// Manage the names by which a user may log in
+    #[command(subcommand)]
+    Alias(AliasCommand),
+    /// Remove a user and all devices
+    Delete(DeleteArgs),
+    /// Add users from a CSV file
+    Import(ImportArgs),
+    /// Print all that is known of a person, as JSON
+    #[command(after_help = "Example:\n  watchword user data jo > jo.json")]
+    Data(NameArgs),
+}
+
+#[derive(Args)]
+pub(crate) struct NameArgs {
+    /// The user, in any spelling
+    user: String,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword user delete jo\n\n\
+                  To refuse a user for a while, use `user disable` or `user block` instead.")]
+pub(crate) struct DeleteArgs {
+    /// The user, in any spelling
+    user: String,
+    /// Also erase the person from the records of logins and changes, on all nodes
+    #[arg(long)]
+    erase: bool,
+    #[command(flatten)]
+    yes: YesArgs,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(
+    after_help = "Example:\n  watchword user add jo --full-name 'Jo Doe' --group vpn --password"
+)]
+pub(crate) struct AddArgs {
+    /// The user's name
+    user: String,
+    /// Full name
+    #[arg(long, default_value = "")]
+    full_name: String,
+    /// Mail address
+    #[arg(long, default_value = "")]
+    mail: String,
+    /// Another name that the user may type; may be repeated
+    #[arg(long = "alias", value_name = "NAME")]
+    aliases: Vec<String>,
+    /// A group; may be repeated
+    #[arg(long = "group", value_name = "GROUP")]
+    groups: Vec<String>,
+    /// The user's language, as two letters [default: setting user.language]
+    #[arg(long)]
+    language: Option<String>,
+    /// Ask for a password that Watchword keeps; without a terminal, read it from standard input
+    #[arg(long)]
+    password: bool,
+    /// Let the user log in by MS-CHAPv2 too: Watchword then keeps an NT hash, which protects the password badly
+    #[arg(long, requires = "password")]
+    mschap: bool,
+    /// Add the user disabled
+    #[arg(long)]
+    disabled: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword user show jo --format json")]
+pub(crate) struct ShowArgs {
+    /// The user, in any spelling
+    user: String,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword user list --limit 20")]
+pub(crate) struct ListArgs {
+    /// Begin after this name
+    #[arg(long, value_name = "USER")]
+    after: Option<String>,
+    /// How many to list at most [default: all]
+    #[arg(long)]
+    limit: Option<usize>,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword user edit jo --mail jo@example.org --password")]
+pub(crate) struct EditArgs {
+    /// The user, in any spelling
+    user: String,
+    /// New name
+    #[arg(long, value_name = "NAME")]
+    rename: Option<String>,
+    /// New full name
+    #[arg(long)]
+    full_name: Option<String>,
+    /// New mail address
+    #[arg(long)]
+    mail: Option<String>,
+    /// New groups in place of the old ones; may be repeated
+    #[arg(long = "group", value_name = "GROUP")]
+    groups: Option<Vec<String>>,
+    /// New language, as two letters; `any` for that of the setting user.language
+    #[arg(long)]
+    language: Option<String>,
+    /// Ask for a new password that Watchword keeps; without a terminal, read it from standard input
+    #[arg(long)]
+    password: bool,
+    /// Whether the user may log in by MS-CHAPv2 too. For yes, Watchword keeps an NT hash of the new password, which
+    /// protects it badly. A new password without this option is not good for MS-CHAPv2
+    #[arg(long, value_name = "yes|no", value_parser = yes_or_no())]
+    mschap: Option<bool>,
+    /// How Watchword asks for the second factor if the user types no passcode: app, call, text, passcode or any
+    #[arg(long)]
+    method: Option<String>,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword user block jo --reason 'lost phone' --seconds 86400")]
+pub(crate) struct BlockArgs {
+    /// The user, in any spelling
+    user: String,
+    /// Why
+    #[arg(long)]
+    reason: String,
+    /// How long the block lasts [default: setting block.days]
+    #[arg(long)]
+    seconds: Option<u64>,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword user unblock jo --reason 'phone found'")]
+pub(crate) struct UnblockArgs {
+    /// The user, in any spelling
+    user: String,
+    /// Why
+    #[arg(long, default_value = "")]
+    reason: String,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(
+    after_help = "Examples:\n  watchword user bypass jo --reason 'left the token at home'\n  \
+                        watchword user bypass jo --withdraw"
+)]
+pub(crate) struct BypassArgs {
+    /// The user, in any spelling
+    user: String,
+    /// Why
+    #[arg(long, required_unless_present = "withdraw")]
+    reason: Option<String>,
+    /// Take back a bypass that was not used
+    #[arg(long, conflicts_with_all = ["reason", "seconds"])]
+    withdraw: bool,
+    /// How long the bypass lasts if it is not used [default: setting bypass.seconds]
+    #[arg(long)]
+    seconds: Option<u64>,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(
+    after_help = "Examples:\n  watchword user pin jo\n  watchword user pin jo --generate --temporary\n\n\
+                        Users type the PIN behind a passcode (1234564711), in the app, and in a call before the # key.\n\
+                        Without a terminal the PIN is read from standard input."
+)]
+pub(crate) struct PinArgs {
+    /// The user, in any spelling
+    user: String,
+    /// Make a random PIN and print it
+    #[arg(long, conflicts_with = "remove")]
+    generate: bool,
+    /// Have the user choose another PIN at the next login
+    #[arg(long, conflicts_with = "remove")]
+    temporary: bool,
+    /// Take the PIN away
+    #[arg(long)]
+    remove: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+pub(crate) fn run(command: UserCommand) -> Done {
+    match command {
+        UserCommand::Add(args) => add(args),
+        UserCommand::Show(args) => {
+            let user = Connection::open(&args.node)?.get(&user_path(&args.user))?;
+            args.format.print(&user, show)
+        }
+        UserCommand::List(args) => list(&args),
+        UserCommand::Edit(args) => edit(args),
+        UserCommand::Disable(args) => set_enabled(&args, false),
+        UserCommand::Enable(args) => set_enabled(&args, true),
+        UserCommand::Block(args) => {
+            let spec = BlockSpec { reason: args.reason, seconds: args.seconds };
+            let mut node = Connection::open(&args.node)?;
+            let user: UserView = node.post(&path(&["v1", "users", &args.user, "block"]), &spec)?;
+            let detail = user.state_detail.unwrap_or_default();
+            print_line(&format!("{} blocked {detail}", user.username))
+        }
+        UserCommand::Unblock(args) => {
+            let mut node = Connection::open(&args.node)?;
+            let block = path(&["v1", "users", &args.user, "block"]);
+            let reason = percent_encoded(&args.reason);
+            let user: UserView = node.delete(&format!("{block}?reason={reason}"))?;
+            print_line(&format!("{} unblocked", user.username))
+        }
+        UserCommand::Bypass(args) => {
+            let mut node = Connection::open(&args.node)?;
+            let bypass = path(&["v1", "users", &args.user, "bypass"]);
+            let Some(reason) = args.reason else {
+                let user: UserView = node.delete(&bypass)?;
+                return print_line(&format!("{} has no bypass any more", user.username));
+            };
+            let user: UserView =
+                node.post(&bypass, &BypassSpec { reason, seconds: args.seconds })?;
+            let until = user.bypass_until.unwrap_or_default();
+            print_line(&format!("{} may log in once without passcode until {until}", user.username))
+        }
+        UserCommand::Delete(args) => {
+            let mut node = Connection::open(&args.node)?;
+            args.yes.confirm(|| {
+                let found = node.get(&user_path(&args.user));
+                if let (true, Err(_)) = (args.erase, &found) {
+                    return Ok(format!("Erase all records about the former user {}?", args.user));
+                }
+                let UserView { username, full_name, devices, .. } = found?;
+                let who = match full_name.is_empty() {
+                    true => username,
+                    false => format!("{username} ({full_name})"),
+                };
+                let devices = counted(devices.len(), "device");
+                Ok(match args.erase {
+                    true => format!("Delete {who}, and erase all records about this person?"),
+                    false => format!("Delete {who} with {devices}?"),
+                })
+            })?;
+            if args.erase {
+                node.delete::<()>(&format!("{}?erase=true", user_path(&args.user)))?;
+                return print_line(&format!("{} is erased", args.user));
+            }
+            node.delete::<()>(&user_path(&args.user))?;
+            print_line(&format!("{} deleted", args.user))
+        }
+        UserCommand::Alias(command) => aliases::run(command),
+        UserCommand::History(args) => history::run(&args),
+        UserCommand::Pin(args) => set_pin(&args),
+        UserCommand::Import(args) => import::run(&args),
+        UserCommand::Data(args) => {
+            let data = path(&["v1", "users", &args.user, "data"]);
+            let data: Value = Connection::open(&args.node)?.get(&data)?;
+            print_exactly(&serde_json::to_string_pretty(&data)?)
+        }
+    }
+}
+
+pub(crate) fn user_path(name: &str) -> String {
+    path(&["v1", "users", name])
+}
+
+fn add(args: AddArgs) -> Done {
+    let spec = UserSpec {
+        username: args.user,
+        aliases: args.aliases,
+        full_name: args.full_name,
+        mail: args.mail,
+        groups: args.groups,
+        language: args.language,
+        password: args.password.then(ask_new_password).transpose()?,
+        password_hash: None,
+        mschap: args.mschap,
+        nt_hash: None,
+        disabled: args.disabled,
+    };
+    let user: UserView = Connection::open(&args.node)?.post("/v1/users", &spec)?;
+    args.format.print(&user, show)?;
+    if user.username.contains(['@', '\\']) {
+        eprintln!(
+            "somebody else has this name, too: both must log in with their domains, this one as {}",
+            user.username
+        );
+    }
+    Ok(())
+}
+
+fn edit(args: EditArgs) -> Done {
+    let edit = UserEdit {
+        username: args.rename,
+        full_name: args.full_name,
+        mail: args.mail,
+        groups: args.groups,
+        language: args.language,
+        enabled: None,
+        password: args.password.then(ask_new_password).transpose()?,
+        mschap: args.mschap,
+        method: args.method,
+    };
+    let user = Connection::open(&args.node)?.patch(&user_path(&args.user), &edit)?;
+    args.format.print(&user, show)
+}
+
+fn set_pin(args: &PinArgs) -> Done {
+    let pin_path = path(&["v1", "users", &args.user, "pin"]);
+    if args.remove {
+        let user: UserView = Connection::open(&args.node)?.delete(&pin_path)?;
+        return print_line(&format!("{} has no PIN any more", user.username));
+    }
+    let pin = if args.generate { None } else { Some(ask_new("PIN")?) };
+    let spec = PinSpec { pin, temporary: args.temporary };
+    let PinView { pin } = Connection::open(&args.node)?.post(&pin_path, &spec)?;
+    match args.generate {
+        true => print_line(&pin),
+        false => print_line(&format!("{} has a new PIN", args.user)),
+    }
+}
+
+fn set_enabled(args: &NameArgs, enabled: bool) -> Done {
+    let edit = UserEdit { enabled: Some(enabled), ..UserEdit::default() };
+    let user: UserView = Connection::open(&args.node)?.patch(&user_path(&args.user), &edit)?;
+    let word = if enabled { "enabled" } else { "disabled" };
+    print_line(&format!("{} {word}", user.username))
+}
+
+fn list(args: &ListArgs) -> Done {
+    let mut node = Connection::open(&args.node)?;
+    let mut pages = Pages::new(args.format, listed);
+    let mut after = args.after.clone();
+    loop {
+        let left = args.limit.map_or(1_000, |limit| limit.saturating_sub(pages.rows()));
+        let wanted = left.min(1_000);
+        if wanted == 0 {
+            break;
+        }
+        let from = after.map_or(String::new(), |name| format!("&after={}", percent_encoded(&name)));
+        let page: UsersPage = node.get(&format!("/v1/users?limit={wanted}{from}"))?;
+        after = page.next;
+        if !pages.add(&page.users)? || after.is_none() {
+            break;
+        }
+    }
+    pages.end()
+}
+
+fn listed(users: &[UserView]) -> Listing {
+    let mut table = table(&["USER", "FULL NAME", "STATE", "PASSWORD", "DEVICES", "GROUPS"])
+        .sparing(&["PASSWORD", "GROUPS"]);
+    for user in users {
+        let kinds = user.devices.iter().map(|device| device.kind.as_str());
+        table.add_row([
+            user.username.clone(),
+            user.full_name.clone(),
+            user.state.clone(),
+            if user.has_password { "yes" } else { "no" }.to_owned(),
+            kinds.collect::<Vec<_>>().join(", "),
+            user.groups.join(", "),
+        ]);
+    }
+    table
+}
+
+fn show(user: &UserView) -> Listing {
+    let state = match &user.state_detail {
+        Some(detail) => format!("{} {detail}", user.state),
+        None => user.state.clone(),
+    };
+    let devices: Vec<String> = user
+        .devices
+        .iter()
+        .map(|device| format!("{} {} {} {}", device.id, device.kind, detail(device), device.label))
+        .collect();
+    properties([
+        ("user", user.username.clone()),
+        ("id", user.id.clone()),
+        ("further names", user.aliases.join(", ")),
+        ("full name", user.full_name.clone()),
+        ("mail", user.mail.clone()),
+        ("groups", user.groups.join(", ")),
+        ("language", user.language.clone().unwrap_or_else(|| "as the settings say".to_owned())),
+        ("state", state),
+        ("password", if user.has_password { "yes" } else { "no" }.to_owned()),
+        ("MS-CHAPv2", if user.mschap { "yes" } else { "no" }.to_owned()),
+        (
+            "PIN",
+            match (user.has_pin, user.pin_expired) {
+                (false, _) => "no",
+                (true, false) => "yes",
+                (true, true) => "yes; the next login asks for another",
+            }
+            .to_owned(),
+        ),
+        ("asked by", user.method.map_or("any method", Method::name).to_owned()),
+        (
+            "bypass",
+            match (&user.bypass_until, &user.bypass_detail) {
+                (Some(until), Some(detail)) => format!("until {until}: {detail}"),
+                _ => "no".to_owned(),
+            },
+        ),
+        (
+            "failures",
+            format!(
+                "{}, {}",
+                counted(user.password_failures, "password"),
+                counted(user.passcode_failures, "passcode")
+            ),
+        ),
+        ("created", user.created.clone()),
+        ("devices", devices.join("\n")),
+    ])
+}

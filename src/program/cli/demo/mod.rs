@@ -1,0 +1,459 @@
+//! `demo`: a throw-away cluster with six users, to try the product within a minute.
+//!
+//! Each node is a separate process, so you can kill one and see what happens. All nodes end with
+//! this process, even if it crashes: a node stops when its standard input is closed.
+
+mod phones;
+
+use std::net::{Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::thread;
+use std::time::Duration;
+
+use clap::Args;
+use data_encoding::HEXLOWER;
+
+use phones::Telephones;
+
+use super::client::connection::{Connection, path};
+use super::command::phone_app::{self, ActivateArgs};
+use super::host::serve::StopSignal;
+use super::terminal::output::print_line;
+use super::{Done, Failure, small_runtime};
+use crate::config::Config;
+use crate::join;
+use crate::logging;
+use crate::node;
+use watchword_admin::{
+    ClientSpec, CodesSpec, DeviceKind, DeviceSpec, Enrolled, GrantView, Invitation, InvitationSpec,
+    NewToken, Sheet, StatusView, TokenSpec, UserSpec,
+};
+use watchword_base::clock;
+use watchword_base::port_reservation::Reserved;
+use watchword_base::random;
+use watchword_keys::certificate::pem;
+use watchword_keys::replace_private;
+
+const RADIUS_PORT: u16 = 1812;
+const METRICS_PORT: u16 = 7480;
+const HTTPS_PORT: u16 = 8443;
+const LOCAL_PORT: u16 = 8080;
+/// The distance between the usual ports of two nodes.
+const PORT_STEP: u16 = 10;
+/// The ports of a node, if the user has chosen the first of all.
+const PORTS_OF_NODE: u16 = 5;
+/// The nodes share these files, so a phone that trusts one node trusts all.
+const CERTIFICATE: &str = "https.pem";
+const CERTIFICATE_KEY: &str = "https.key";
+/// How long the demo's client waits for its users.
+const CLIENT_TIMEOUT: Duration = Duration::from_secs(60);
+/// How often to try to start a node if its ports are taken.
+const STARTS_MAX: usize = 5;
+/// How long a node may take to be ready, and to stop.
+const TIMEOUT: Duration = Duration::from_secs(15);
+/// The pause between two checks of a node.
+const LOOK: Duration = Duration::from_millis(20);
+
+#[derive(Args)]
+#[command(
+    after_help = "Examples:\n  watchword demo\n  watchword demo --ports 20000      beside another one\n\n\
+                        Needs no file, no argument and no root; listens on loopback only.\n\
+                        Prints a line per node with its process: `kill -9` one and log in at another.\n\
+                        Everything is removed on Ctrl-C unless --dir is given."
+)]
+pub(super) struct DemoArgs {
+    /// Keep the nodes' data in this new directory
+    #[arg(long)]
+    dir: Option<PathBuf>,
+    /// How many nodes to start
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=7))]
+    nodes: u8,
+    /// Take only this port and those after it, five for each node and one more [default: the usual ports, or free ones]
+    #[arg(long, value_name = "FIRST", value_parser = clap::value_parser!(u16).range(1..=65_500))]
+    ports: Option<u16>,
+}
+
+/// A demo user, with the token's key and a recovery code, if there are any.
+struct DemoUser {
+    name: &'static str,
+    password: String,
+    key: Option<String>,
+    code: Option<String>,
+}
+
+/// A node in its own process. Dropping this stops it.
+struct DemoNode {
+    process: Child,
+    config: Config,
+    file: PathBuf,
+}
+
+impl DemoNode {
+    /// Where browsers on this host find the node. They need no certificate there.
+    fn local_url(&self) -> Result<String, Failure> {
+        let address = self.config.https.as_ref().and_then(|https| https.local_listen);
+        let address = address.ok_or_else(|| Failure::new("no address for browsers"))?;
+        Ok(format!("http://localhost:{}", address.port()))
+    }
+}
+
+impl Drop for DemoNode {
+    fn drop(&mut self) {
+        drop(self.process.stdin.take());
+        let begun = clock::monotonic();
+        while clock::monotonic().saturating_sub(begun) < TIMEOUT {
+            match self.process.try_wait() {
+                Ok(None) => pause(),
+                Ok(Some(_)) | Err(_) => return,
+            }
+        }
+        if let Err(error) = self.process.kill().and_then(|()| self.process.wait().map(drop)) {
+            tracing::warn!(%error, "a node could not be stopped");
+        }
+    }
+}
+
+pub(super) fn run(args: DemoArgs) -> Done {
+    let begun = clock::monotonic();
+    // The directory is removed when this variable is dropped, however the function ends.
+    let temporary = match &args.dir {
+        None => Some(tempfile::Builder::new().prefix("watchword-demo-").tempdir()?),
+        Some(dir) => {
+            std::fs::DirBuilder::new()
+                .mode(0o700)
+                .create(dir)
+                .map_err(|error| Failure::new(format!("cannot make {}: {error}", dir.display())))?;
+            None
+        }
+    };
+    let dir = match (&temporary, args.dir) {
+        (Some(temporary), _) => temporary.path().to_owned(),
+        // The printed commands must work from every directory.
+        (None, dir) => dir.unwrap_or_default().canonicalize()?,
+    };
+    write_certificate(&dir)?;
+    let runtime = small_runtime()?;
+    let mut stop = runtime.block_on(async { StopSignal::new() })?;
+    // The first port is for the phones.
+    let listener = listen(args.ports.unwrap_or(0))?;
+    let mut nodes = Vec::new();
+    for number in 1..=args.nodes {
+        let ports = args.ports.map(|first| first + 1 + PORTS_OF_NODE * u16::from(number - 1));
+        nodes.push(start(&dir, number, nodes.first(), ports)?);
+    }
+    let first = nodes.first().ok_or_else(|| Failure::new("a demo needs a node"))?;
+    let secret = random_word()?;
+    let mut connection = Connection::open_node(&first.config)?;
+    let users = populate(&mut connection, &secret)?;
+    let [_, _, carol, dave, erin, _] = &users;
+    let phone = dir.join("phone.json");
+    enrol_phone(&mut connection, carol, &first.config, &phone)?;
+    let telephones = Telephones::add(&mut connection, &nodes, [dave, erin], listener)?;
+    let keys = telephones.keys()?;
+    telephones.serve(&runtime)?;
+    let elapsed = clock::in_ms(clock::monotonic().saturating_sub(begun));
+    print_line(&explain(&nodes, &secret, &users, (&phone, &keys), elapsed)?)?;
+    runtime.block_on(stop.received());
+    // Stop all nodes at the same time, so that none reports another one as missing.
+    for node in &mut nodes {
+        drop(node.process.stdin.take());
+    }
+    drop(nodes);
+    print_line(if temporary.is_some() { "stopped; everything is removed" } else { "stopped" })
+}
+
+/// Creates and starts one node: the first one, or one that joins it. `ports` is the first of its
+/// ports, if the user has chosen them.
+fn start(
+    dir: &Path,
+    number: u8,
+    founder: Option<&DemoNode>,
+    ports: Option<u16>,
+) -> Result<DemoNode, Failure> {
+    let dir = dir.join(format!("node{number}"));
+    std::fs::DirBuilder::new().mode(0o700).create(&dir)?;
+    // The cluster records this address, so the node cannot move to another port if this one is taken.
+    let reserved = Reserved::any()?;
+    let peers = match ports {
+        Some(first) => listen(first)?.local_addr()?,
+        None => reserved.address(),
+    };
+    let config = write_config(&dir, number, peers, ports)?;
+    if number == 1 {
+        logging::start(&config.log)?;
+    }
+    match founder {
+        None => drop(small_runtime()?.block_on(node::init(&config))?),
+        Some(founder) => {
+            let spec = TokenSpec { seconds: 60, uses: 1 };
+            let mut connection = Connection::open_node(&founder.config)?;
+            let token: NewToken = connection.post("/v1/tokens", &spec)?;
+            let (address, token) = (founder.config.peers.advertised(), token.token.parse()?);
+            small_runtime()?.block_on(join::join(&config, &address, &token, true))?;
+        }
+    }
+    for _ in 0..STARTS_MAX {
+        let config = write_config(&dir, number, peers, ports)?;
+        let file = dir.join("watchword.toml");
+        let process = Command::new(std::env::current_exe()?)
+            .args(["serve", "--while-stdin-open", "--config"])
+            .arg(&file)
+            .stdin(Stdio::piped())
+            .stdout(Stdio::null())
+            .spawn()?;
+        let mut node = DemoNode { process, config, file };
+        if is_ready(&mut node)? {
+            return Ok(node);
+        }
+    }
+    Err(Failure::new(format!("node {number} of the demo did not start")))
+}
+
+/// Waits until the node is ready. False: it has ended, perhaps because a port was taken.
+fn is_ready(node: &mut DemoNode) -> Result<bool, Failure> {
+    let begun = clock::monotonic();
+    while clock::monotonic().saturating_sub(begun) < TIMEOUT {
+        if node.process.try_wait()?.is_some() {
+            return Ok(false);
+        }
+        let status = Connection::open_node(&node.config)
+            .and_then(|mut connection| connection.get::<StatusView>("/v1/status"));
+        if status.is_ok_and(|status| status.ready) {
+            return Ok(true);
+        }
+        pause();
+    }
+    Err(Failure::new("a node of the demo did not get ready"))
+}
+
+fn pause() {
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "another process does not tell when it is ready"
+    )]
+    thread::sleep(LOOK);
+}
+
+fn loopback(port: u16) -> SocketAddr {
+    SocketAddr::from(([127, 0, 0, 1], port))
+}
+
+/// Listens at a port that the user has chosen, or at any if it is 0.
+fn listen(port: u16) -> Result<TcpListener, Failure> {
+    TcpListener::bind(loopback(port)).map_err(|error| taken(port, &error))
+}
+
+fn taken(port: u16, error: &std::io::Error) -> Failure {
+    Failure::new(format!("port {port} cannot be used: {error}; choose others with --ports"))
+}
+
+/// Returns the usual port, or a free one if that is taken.
+fn free_address(usual: u16) -> std::io::Result<SocketAddr> {
+    let bound = TcpListener::bind(loopback(usual)).or_else(|_| TcpListener::bind(loopback(0)));
+    bound?.local_addr()
+}
+
+/// Makes the certificate that the nodes show to phones.
+fn write_certificate(dir: &Path) -> Done {
+    let names = vec![Ipv4Addr::LOCALHOST.to_string()];
+    let rcgen::CertifiedKey { cert, signing_key } = rcgen::generate_simple_self_signed(names)?;
+    let key = pem("PRIVATE KEY", &signing_key.serialize_der());
+    replace_private(&dir.join(CERTIFICATE_KEY), key.as_bytes())?;
+    replace_private(&dir.join(CERTIFICATE), pem("CERTIFICATE", cert.der()).as_bytes())?;
+    Ok(())
+}
+
+/// Returns the addresses for RADIUS, metrics, apps, and browsers on this host: the usual ones if they are free, or those
+/// after the first of the node's `ports`.
+fn addresses(number: u8, ports: Option<u16>) -> Result<[SocketAddr; 4], Failure> {
+    if let Some(first) = ports {
+        let [radius, metrics, https, local] = [1, 2, 3, 4].map(|place| first + place);
+        UdpSocket::bind(loopback(radius)).map_err(|error| taken(radius, &error))?;
+        return Ok([
+            loopback(radius),
+            listen(metrics)?.local_addr()?,
+            listen(https)?.local_addr()?,
+            listen(local)?.local_addr()?,
+        ]);
+    }
+    let usual = |port: u16| port + PORT_STEP * u16::from(number - 1);
+    let radius = UdpSocket::bind(loopback(usual(RADIUS_PORT)));
+    let radius = radius.or_else(|_| UdpSocket::bind(loopback(0)))?.local_addr()?;
+    let [metrics, https, local] =
+        [METRICS_PORT, HTTPS_PORT, LOCAL_PORT].map(|port| free_address(usual(port)));
+    Ok([radius, metrics?, https?, local?])
+}
+
+/// Writes a node's file.
+fn write_config(
+    dir: &Path,
+    number: u8,
+    peers: SocketAddr,
+    ports: Option<u16>,
+) -> Result<Config, Failure> {
+    let [radius, metrics, https, local] = addresses(number, ports)?;
+    let text = format!(
+        "data_dir = \"data\"\n\n[key]\nkey_file = \"data.key\"\n\n\
+         [peers]\nlisten = \"{peers}\"\n\n[radius]\nlisten = [\"{radius}\"]\naccounting = []\n\n\
+         [https]\nlisten = \"{https}\"\nlocal_listen = \"{local}\"\ncertificate_file = \"../{CERTIFICATE}\"\n\
+         key_file = \"../{CERTIFICATE_KEY}\"\n\n\
+         [metrics]\nlisten = \"{metrics}\"\n\n[raft]\npromote_after = \"100ms\"\n\n\
+         [log]\nlevel = \"error\"\n"
+    );
+    let path = dir.join("watchword.toml");
+    let mut options = std::fs::OpenOptions::new();
+    let mut file = options.write(true).create(true).truncate(true).mode(0o600).open(&path)?;
+    std::io::Write::write_all(&mut file, text.as_bytes())?;
+    Ok(Config::read(&path)?)
+}
+
+fn populate(node: &mut Connection, secret: &str) -> Result<[DemoUser; 6], Failure> {
+    let addresses = vec!["127.0.0.0/8".to_owned()];
+    let mut client = ClientSpec::radius("demo".to_owned(), addresses, secret.to_owned());
+    client.policy.timeout_ms = Some(clock::in_ms(CLIENT_TIMEOUT));
+    node.post::<_, serde_json::Value>("/v1/clients", &client)?;
+    let mut alice = add_user(node, "alice", Some(DeviceKind::Totp))?;
+    let sheet: Sheet =
+        node.post(&path(&["v1", "users", alice.name, "codes"]), &CodesSpec { count: 1 })?;
+    alice.code = sheet.codes.into_iter().next();
+    let owner = GrantView { role: "owner".to_owned(), groups: Vec::new() };
+    node.post::<_, serde_json::Value>(&path(&["v1", "administrators", alice.name]), &owner)?;
+    let bob = add_user(node, "bob", Some(DeviceKind::Hotp))?;
+    let [carol, dave, erin, frank] =
+        ["carol", "dave", "erin", "frank"].map(|name| add_user(node, name, None));
+    Ok([alice, bob, carol?, dave?, erin?, frank?])
+}
+
+fn add_user(
+    node: &mut Connection,
+    name: &'static str,
+    token: Option<DeviceKind>,
+) -> Result<DemoUser, Failure> {
+    let password = random_word()?;
+    let spec = UserSpec {
+        username: name.to_owned(),
+        password: Some(password.clone()),
+        ..UserSpec::default()
+    };
+    node.post::<_, serde_json::Value>("/v1/users", &spec)?;
+    let mut key = None;
+    if let Some(kind) = token {
+        let devices = path(&["v1", "users", name, "devices"]);
+        let enrolled: Enrolled = node.post(&devices, &DeviceSpec::new(kind))?;
+        key = Some(enrolled.key);
+    }
+    Ok(DemoUser { name, password, key, code: None })
+}
+
+/// Gives `user` an app: the command-line phone, with its key in `file`.
+fn enrol_phone(
+    node: &mut Connection,
+    user: &DemoUser,
+    config: &Config,
+    file: &Path,
+) -> Result<(), Failure> {
+    let spec = InvitationSpec { seconds: 60, mail: false, replaces: None };
+    let invitation: Invitation =
+        node.post(&path(&["v1", "users", user.name, "invitation"]), &spec)?;
+    let https = config.https.as_ref().ok_or_else(|| Failure::new("no address for apps"))?;
+    phone_app::enrol(ActivateArgs {
+        code: invitation.code,
+        server: Some(format!("https://{}", https.listen)),
+        ca_file: Some(https.certificate_file.clone()),
+        label: "demo".to_owned(),
+        file: file.to_owned(),
+    })
+    .map(drop)
+}
+
+/// Quotes a path for the shell, if necessary.
+fn quoted(path: &Path) -> String {
+    let text = path.display().to_string();
+    let is_plain = |c: char| c.is_alphanumeric() || "/._-+".contains(c);
+    if text.chars().all(is_plain) { text } else { format!("'{}'", text.replace('\'', r"'\''")) }
+}
+
+fn random_word() -> Result<String, Failure> {
+    Ok(HEXLOWER.encode(&random::bytes::<8>()?))
+}
+
+fn explain(
+    nodes: &[DemoNode],
+    secret: &str,
+    [alice, bob, carol, dave, erin, frank]: &[DemoUser; 6],
+    (phone, keys): (&Path, &str),
+    elapsed_ms: u64,
+) -> Result<String, Failure> {
+    let first = nodes.first().ok_or_else(|| Failure::new("a demo needs a node"))?;
+    let radius_of = |node: &DemoNode| {
+        let address = node.config.radius.listen.first();
+        address.map(ToString::to_string).ok_or_else(|| Failure::new("no RADIUS address"))
+    };
+    let radius = radius_of(first)?;
+    let metrics = first.config.metrics.listen;
+    let portal = first.local_url()?;
+    let DemoUser { name: new, password: new_password, .. } = frank;
+    let DemoUser { name: owner, password: owner_password, key: owner_key, .. } = alice;
+    let owner_key = owner_key.as_deref().unwrap_or_default();
+    let line = |user: &DemoUser, behind: &str| {
+        let DemoUser { name, password, .. } = user;
+        format!(
+            "  echo \"User-Name = {name}, User-Password = '{password}{behind}'\" \
+             | radclient -t 60 -x {radius} auth {secret}"
+        )
+    };
+    let passcode = |user: &DemoUser, make: &str| {
+        format!(",$(oathtool {make} {})", user.key.as_deref().unwrap_or_default())
+    };
+    let alice_line = line(alice, &passcode(alice, "--totp -b"));
+    let code_line = line(alice, &format!(",{}", alice.code.as_deref().unwrap_or_default()));
+    let bob_line = line(bob, &passcode(bob, "--hotp -b -c 0"));
+    let carol_line = line(carol, "");
+    let erin_line = line(erin, "");
+    let dave_line = line(dave, "").trim_start().to_owned();
+    let answer_line =
+        dave_line.replace(&dave.password, "$passcode").replace("\" |", ", State = $state\" |");
+    let (phone, config) = (quoted(phone), quoted(&first.file));
+    let program = quoted(&std::env::current_exe()?);
+    let mut lines = String::new();
+    for (number, node) in (1..).zip(nodes) {
+        let (id, address) = (node.process.id(), radius_of(node)?);
+        let apps = node.config.https.as_ref().ok_or_else(|| Failure::new("no address for apps"))?;
+        let apps = apps.listen;
+        lines +=
+            &format!("  node {number}   RADIUS {address:17} apps https://{apps:17} process {id}\n");
+    }
+    Ok(format!(
+        "Watchword answers RADIUS on {radius}, ready after {elapsed_ms} ms.\n\n{lines}\n\
+         In a browser on this computer, {portal} is the portal, where people look after their own sign-in methods.\n\
+         Sign in as {new} with the password {new_password}. He has no method yet, so he adds his first one.\n\n\
+         {portal}/admin is the console. Its owner is {owner}, with the password {owner_password} and this code:\n\n\
+         \x20 oathtool --totp -b {owner_key}\n\n\
+         In another terminal, log alice in (TOTP; each passcode works once in the whole cluster):\n\n{alice_line}\n\n\
+         Log her in without her token, by a recovery code, which is good once:\n\n{code_line}\n\n\
+         Log bob in (HOTP; count on with -c 1, -c 2, …):\n\n{bob_line}\n\n\
+         Leave out the comma and the passcode to get an Access-Challenge for it.\n\n\
+         Log carol in. She approves logins in an app: while the first line waits, run the second one, her phone, in a third terminal:\n\n\
+         {carol_line}\n  {program} phone approve --file {phone}\n\n\
+         Log dave in. He gets a text, which appears below; type its passcode when the second line waits for it:\n\n\
+         \x20 state=$({dave_line} | sed -n 's/.*State = //p' | head -1)\n\
+         \x20 read passcode; {answer_line}\n\n\
+         Log erin in. She is called, and what she hears appears below. While the first line waits, run the second one in a third \
+         terminal: it presses a key for her (0# says that somebody else logs in):\n\n\
+         {erin_line}\n  curl -d '#' {keys}\n\n\
+         A user who has several of these ways chooses one: text, call or app, typed in place of a passcode.\n\n\
+         Give a user a PIN. From then on it goes with each passcode (1234564711), and into the app and calls (4711#):\n\n\
+         \x20 {program} user pin alice --config {config}\n\n\
+         Any node answers. `kill -9` one of the processes, and log in at another address: name it to radclient, or to the phone \
+         (--server https://…).\n\
+         radclient is in Debian's freeradius-utils, oathtool in oathtool.\n\n\
+         Look around, at node 1 or by the file of another:\n\n\
+         \x20 {program} user list --config {config}\n\
+         \x20 {program} members --config {config}\n\
+         \x20 {program} attempts --follow --config {config}\n\
+         \x20 curl http://{metrics}/metrics\n\n\
+         Ctrl-C stops it."
+    ))
+}

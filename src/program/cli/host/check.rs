@@ -1,0 +1,226 @@
+//! `check`: validates the node's file and tests everything that it names.
+
+use std::io::ErrorKind;
+use std::net::{TcpListener, ToSocketAddrs, UdpSocket};
+use std::os::unix::net::UnixStream;
+use std::path::Path;
+
+use clap::Args;
+use watchword_core::time::Timestamp;
+
+use crate::cli::client::connection::{Connection, path};
+use crate::cli::terminal::output::print_line;
+use crate::cli::{Done, Failure, NodeArgs};
+use crate::config::{Config, ConfigError};
+use crate::logging;
+use crate::node::check_private;
+use crate::node::setup_stage::Stage;
+use watchword_admin::{ClientView, DirectoryView};
+use watchword_base::clock;
+use watchword_base::error_chain::chain;
+use watchword_front_radius::{RadiusConfig, RadsecConfig};
+use watchword_front_web::HttpsConfig;
+use watchword_keys::Keyring;
+use watchword_keys::certificate::{Lapse, ShownCertificate, end};
+use watchword_keys::config::KeySource;
+use watchword_keys::identity::Identity;
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword check --config /etc/watchword/watchword.toml\n\n\
+                        The command changes nothing. The node may run meanwhile; then the command also warns of clients and\n\
+                        directories that do not fit the cluster's settings.")]
+pub(crate) struct CheckArgs {
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+pub(crate) fn run(args: &CheckArgs) -> Done {
+    let config = Config::read(&args.node.config)?;
+    logging::start(&config.log)?;
+    let connected = UnixStream::connect(config.admin_socket());
+    if connected.as_ref().is_err_and(|error| error.kind() == ErrorKind::PermissionDenied) {
+        // Everything else would fail for the same reason.
+        return Err(ConfigError::Denied(config.data_dir).into());
+    }
+    let is_running = connected.is_ok();
+    let mut report = Report { failures: 0 };
+    report.add("file", Ok(args.node.config.display().to_string()))?;
+    report.add("data_dir", check_data_dir(&config))?;
+    report.add("key", check_key(&config))?;
+    let RadiusConfig { listen, accounting, .. } = &config.radius;
+    for (name, addresses) in [("radius.listen", listen), ("radius.accounting", accounting)] {
+        for address in addresses {
+            let bound = UdpSocket::bind(address).map(drop);
+            report.add(name, in_use(is_running, address, bound))?;
+        }
+    }
+    if let Some(RadsecConfig { listen, certificate_file, key_file }) = &config.radsec {
+        report.add_certificate("radsec.certificate_file", certificate_file, key_file)?;
+        for address in listen {
+            let bound = TcpListener::bind(address).map(drop);
+            report.add("radsec.listen", in_use(is_running, address, bound))?;
+        }
+    }
+    if let Some(https) = &config.https {
+        let HttpsConfig { listen, sdk_listen, local_listen, certificate_file, key_file, .. } =
+            https;
+        report.add_certificate("https.certificate_file", certificate_file, key_file)?;
+        let bound = TcpListener::bind(listen).map(drop);
+        report.add("https.listen", in_use(is_running, listen, bound))?;
+        for (what, listen) in
+            [("https.sdk_listen", sdk_listen), ("https.local_listen", local_listen)]
+        {
+            if let Some(listen) = listen {
+                let bound = TcpListener::bind(listen).map(drop);
+                report.add(what, in_use(is_running, listen, bound))?;
+            }
+        }
+    }
+    let bound = TcpListener::bind(config.peers.listen).map(drop);
+    report.add("peers.listen", in_use(is_running, &config.peers.listen, bound))?;
+    report.add("peers.advertise", check_address(&config.peers.advertised()))?;
+    for address in &config.peers.search {
+        report.add("peers.search", check_address(address))?;
+    }
+    if let Some(lapse) =
+        Identity::certificates_in(&config.data_dir).ok().and_then(|own| lapse(end(&own)))
+    {
+        let renewed = "the node renews it when it runs and knows the time";
+        report.warn("peers", &format!("the node's own certificate {lapse}; {renewed}"))?;
+    }
+    let bound = TcpListener::bind(config.metrics.listen).map(drop);
+    report.add("metrics.listen", in_use(is_running, &config.metrics.listen, bound))?;
+    if is_running {
+        report.add_advice(&config)?;
+    }
+    match report.failures {
+        0 => Ok(()),
+        failures => Err(Failure::new(format!("{failures} of the checks failed"))),
+    }
+}
+
+/// Prints the results line by line, and counts the failures.
+struct Report {
+    failures: usize,
+}
+
+impl Report {
+    fn add(&mut self, what: &str, result: Result<String, String>) -> Done {
+        match result {
+            Ok(detail) => print_line(&format!("ok      {what}: {detail}")),
+            Err(reason) => {
+                self.failures += 1;
+                print_line(&format!("FAILED  {what}: {reason}"))
+            }
+        }
+    }
+
+    /// Reports something that works now, but will fail later.
+    fn warn(&self, what: &str, warning: &str) -> Done {
+        print_line(&format!("WARNING {what}: {warning}"))
+    }
+
+    fn add_certificate(&mut self, what: &str, certificate_file: &Path, key_file: &Path) -> Done {
+        let file = certificate_file.display();
+        let shown = match ShownCertificate::read(certificate_file, key_file) {
+            Ok(shown) => shown,
+            Err(error) => return self.add(what, Err(chain(&error))),
+        };
+        if let Some(flaw) = shown.flaw(clock::now()) {
+            return self.add(what, Err(format!("{file}: no client accepts it: {flaw}")));
+        }
+        self.add(what, Ok(file.to_string()))?;
+        match lapse(shown.end()) {
+            Some(lapse) => self.warn(what, &format!("a certificate in {file} {lapse}; renew it")),
+            None => Ok(()),
+        }
+    }
+
+    /// Prints warnings about settings of the cluster that do not fit together. None of them keeps a
+    /// node from running.
+    fn add_advice(&self, config: &Config) -> Done {
+        match advice(config) {
+            Ok(advice) => advice.iter().try_for_each(|advice| self.warn("cluster", advice)),
+            Err(Failure(reason)) => self.warn(
+                "cluster",
+                &format!("clients and directories were not compared with the settings: {reason}"),
+            ),
+        }
+    }
+}
+
+fn lapse(end: Option<Timestamp>) -> Option<Lapse> {
+    Lapse::of(end?, clock::now())
+}
+
+fn advice(config: &Config) -> Result<Vec<String>, Failure> {
+    let mut node = Connection::open_node(config)?;
+    let clients: Vec<ClientView> = node.get("/v1/clients")?;
+    let mut advice: Vec<_> = clients.into_iter().filter_map(|client| client.advice).collect();
+    let directories: Vec<DirectoryView> = node.get("/v1/directories")?;
+    for DirectoryView { name, .. } in directories.into_iter().filter(|one| !one.clients.is_empty())
+    {
+        let said: Result<Vec<String>, _> = node.get(&path(&["v1", "directories", &name, "advice"]));
+        advice.extend(said.unwrap_or_else(|Failure(reason)| vec![reason]));
+    }
+    Ok(advice)
+}
+
+fn check_data_dir(config: &Config) -> Result<String, String> {
+    let path = &config.data_dir;
+    match std::fs::metadata(path) {
+        Ok(metadata) if metadata.is_dir() => {
+            check_private(path).map_err(|error| error.to_string())?;
+            Stage::of(path).map_err(|error| chain(&error))?;
+            tempfile::tempfile_in(path).map_err(|error| format!("cannot write to it: {error}"))?;
+            Ok(path.display().to_string())
+        }
+        Ok(_) => Err(format!("{} is no directory", path.display())),
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
+            Ok(format!("{} is not there yet; init makes it", path.display()))
+        }
+        Err(error) => Err(format!("{}: {error}", path.display())),
+    }
+}
+
+/// Tests the key as the node uses it. If there is no keyring yet, the test encrypts a temporary
+/// key.
+fn check_key(config: &Config) -> Result<String, String> {
+    let source = config.key_source().ok_or("no key")?;
+    if Keyring::exists(&config.data_dir) {
+        Keyring::load(&config.data_dir, &source).map_err(|error| chain(&error))?;
+        return Ok(format!("{source} opens the data key"));
+    }
+    if let KeySource::File(path) = &source
+        && !path.exists()
+    {
+        return Ok(format!("{source} is not there yet; init makes it"));
+    }
+    Keyring::try_source(&source).map_err(|error| chain(&error))?;
+    Ok(format!("{source} can be used; there is no data key yet"))
+}
+
+/// Checks that the advertised address can be resolved.
+fn check_address(address: &str) -> Result<String, String> {
+    match address.to_socket_addrs() {
+        Ok(mut found) => match found.next() {
+            Some(found) => Ok(format!("{address}, which is {found} here")),
+            None => Err(format!("{address} has no address")),
+        },
+        Err(error) => Err(format!("{address}: {error}")),
+    }
+}
+
+fn in_use(
+    is_running: bool,
+    address: &std::net::SocketAddr,
+    bound: std::io::Result<()>,
+) -> Result<String, String> {
+    match bound {
+        Ok(()) => Ok(address.to_string()),
+        Err(error) if is_running && error.kind() == std::io::ErrorKind::AddrInUse => {
+            Ok(format!("{address}, in use by the running node"))
+        }
+        Err(error) => Err(format!("{address}: {error}")),
+    }
+}

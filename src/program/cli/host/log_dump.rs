@@ -1,0 +1,112 @@
+//! `log dump`: prints the log and the snapshot in readable form. Secrets stay sealed.
+
+use clap::{Args, Subcommand};
+use serde_json::json;
+use watchword_cluster::dump;
+use watchword_cluster::{Content, Dump, Members};
+
+use crate::cli::host::ownership::keeping;
+use crate::cli::terminal::output::{Format, FormatArgs, counted, print_exactly, print_line};
+use crate::cli::{Done, Failure, NodeArgs};
+use crate::config::Config;
+use watchword_admin::rfc3339;
+
+#[derive(Subcommand)]
+pub(crate) enum LogCommand {
+    /// Print the snapshot's summary and every entry; the node must be stopped
+    Dump(DumpArgs),
+}
+
+#[derive(Args)]
+#[command(
+    after_help = "Example:\n  watchword log dump --format json --config /etc/watchword/watchword.toml"
+)]
+pub(crate) struct DumpArgs {
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+pub(crate) fn run(command: LogCommand) -> Done {
+    let LogCommand::Dump(args) = command;
+    // Opening a store also writes to it.
+    keeping(&args.node, || print(&args))
+}
+
+fn print(args: &DumpArgs) -> Done {
+    let config = Config::read(&args.node.config)?;
+    let dump = dump(&config.data_dir)?;
+    match args.format.format {
+        Format::Table => print_text(&dump),
+        Format::Json => print_json(&dump),
+    }
+}
+
+fn print_text(dump: &Dump) -> Done {
+    let number = |value: Option<u64>| value.map_or("none".to_owned(), |value| value.to_string());
+    print_line(&format!(
+        "vote term {}, committed {}, purged {}",
+        number(dump.vote_term),
+        number(dump.committed),
+        number(dump.purged)
+    ))?;
+    if let Some(snapshot) = &dump.snapshot {
+        print_line(&format!(
+            "snapshot {} (term {}): {}, {}, {}, members {}, digest {}",
+            snapshot.index,
+            snapshot.term,
+            counted(snapshot.state.user_count(), "user"),
+            counted(snapshot.state.device_count(), "device"),
+            counted(snapshot.state.attempts().next(), "attempt"),
+            describe(&snapshot.members),
+            digest(&snapshot.state)?
+        ))?;
+    }
+    for entry in &dump.entries {
+        let content = match &entry.content {
+            Content::Nothing => "begin of term".to_owned(),
+            Content::Members(members) => format!("members {}", describe(members)),
+            Content::Command(entry) => format!("{} {:?}", rfc3339(entry.time), entry.command),
+        };
+        let (index, term, leader) = (entry.index, entry.term, entry.leader);
+        print_line(&format!("{index} (term {term}, node {leader}) {content}"))?;
+    }
+    Ok(())
+}
+
+/// One JSON object per line: the snapshot first, then each entry.
+fn print_json(dump: &Dump) -> Done {
+    if let Some(snapshot) = &dump.snapshot {
+        let line = json!({
+            "snapshot": snapshot.index,
+            "term": snapshot.term,
+            "users": snapshot.state.user_count(),
+            "devices": snapshot.state.device_count(),
+            "attempts": snapshot.state.attempts().next(),
+            "voters": snapshot.members.voters,
+            "digest": digest(&snapshot.state)?,
+        });
+        print_exactly(&line.to_string())?;
+    }
+    for entry in &dump.entries {
+        let content = match &entry.content {
+            Content::Nothing => json!(null),
+            Content::Members(members) => json!({"members": members.voters}),
+            Content::Command(entry) => serde_json::to_value(entry)?,
+        };
+        let line = json!({
+            "index": entry.index, "term": entry.term, "leader": entry.leader, "entry": content,
+        });
+        print_exactly(&line.to_string())?;
+    }
+    Ok(())
+}
+
+fn digest(state: &watchword_core::State) -> Result<String, Failure> {
+    Ok(data_encoding::HEXLOWER.encode(&state.digest()?))
+}
+
+fn describe(members: &Members) -> String {
+    format!("{:?}", members.voters)
+}

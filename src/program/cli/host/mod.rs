@@ -1,0 +1,9 @@
+//! Commands that run a server, or work on the files of this host.
+
+pub(crate) mod check;
+pub(crate) mod delivery;
+pub(crate) mod log_dump;
+pub(crate) mod ownership;
+pub(crate) mod portal;
+pub(crate) mod recover;
+pub(crate) mod serve;

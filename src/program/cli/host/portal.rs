@@ -1,0 +1,135 @@
+//! `portal`: serves the pages for people from a host that has no key and no data.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use axum::Router;
+use axum::http::uri::Authority;
+use axum::response::Redirect;
+use axum::routing::{any, get};
+use clap::Args;
+use tokio::net::TcpListener;
+use tokio::signal::unix::SignalKind;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+use watchword_auth::APP_PAGE;
+use watchword_front_pages::{self as pages, PORTAL_PATH, Remote};
+use watchword_front_web::{self as web, Door, HttpsConfig, Server};
+
+use crate::cli::host::delivery::{addresses, trust};
+use crate::cli::host::serve::{StopSignal, leave_no_core_file};
+use crate::cli::{Done, Failure, node_runtime};
+use crate::config::PortalConfig;
+use crate::logging::{self, Level};
+use watchword_admin::PORTAL_PAGE;
+use watchword_keys::certificate::ShownCertificate;
+use watchword_keys::tls::tls_client;
+
+/// Connections at once. Each phone that waits for logins holds one.
+const CONNECTIONS_MAX: usize = 4_096;
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword portal --config /etc/watchword/portal.toml\n\n\
+                        The host reaches the nodes at the port of their [https], or of its sdk_listen, and at no other. It keeps\n\
+                        nothing on disk, so you can run several. Name it to the nodes as one of their [https] proxies, and its own\n\
+                        address to the cluster: watchword settings set app.url https://mfa.example.org")]
+pub(crate) struct PortalArgs {
+    /// The host's file
+    #[arg(long, value_name = "FILE", default_value = "portal.toml")]
+    config: PathBuf,
+}
+
+pub(crate) fn run(args: &PortalArgs) -> Done {
+    let config = PortalConfig::read(&args.config)?;
+    logging::start(&config.log)?;
+    leave_no_core_file()?;
+    let remote = remote(&config)?;
+    let router = router(&remote);
+    let HttpsConfig { listen, local_listen, certificate_file, key_file, proxies, .. } =
+        &config.https;
+    let shown = Arc::new(ShownCertificate::read(certificate_file, key_file)?);
+    let tls = web::tls(shown.clone(), false)?;
+    let server = |router| {
+        let most = config.https.connections_per_address;
+        Server::per_address(router, CONNECTIONS_MAX, most).behind(proxies)
+    };
+    node_runtime()?.block_on(async {
+        let mut signal = StopSignal::new()?;
+        let (stop, tasks) = (CancellationToken::new(), TaskTracker::new());
+        let listener = bind(listen).await?;
+        if let Some(address) = local_listen {
+            let door = Door::Tcp(bind(address).await?);
+            tasks.spawn(server(router.clone()).serve(door, stop.clone()));
+        }
+        tracing::info!(address = %listener.local_addr()?, "the portal is served");
+        tasks.spawn(server(router).over_tls(tls).serve(Door::Tcp(listener), stop.clone()));
+        tasks.spawn(shown.clone().follow(stop.clone()));
+        tasks.spawn(stop.clone().run_until_cancelled_owned(remote.watch(web::SDK_PATH)));
+        let mut hangup = tokio::signal::unix::signal(SignalKind::hangup())?;
+        let signal = loop {
+            tokio::select! {
+                signal = signal.received() => break signal,
+                _ = hangup.recv() => reload(args, &shown),
+            }
+        };
+        tracing::info!(signal, "stopping");
+        stop.cancel();
+        tasks.close();
+        tasks.wait().await;
+        Ok(())
+    })
+}
+
+async fn bind(address: &std::net::SocketAddr) -> Result<TcpListener, Failure> {
+    let bound = TcpListener::bind(address).await;
+    bound.map_err(|error| Failure::new(format!("cannot listen at {address}: {error}")))
+}
+
+fn remote(config: &PortalConfig) -> Result<Arc<Remote>, Failure> {
+    let authority = |(host, port): (Arc<str>, u16)| {
+        let host = if host.contains(':') { format!("[{host}]") } else { host.to_string() };
+        Ok(format!("{host}:{port}").parse::<Authority>()?)
+    };
+    let nodes = addresses(&config.nodes)?.into_iter().map(authority);
+    let nodes = nodes.collect::<Result<Vec<_>, Failure>>()?;
+    Ok(Remote::new(nodes, tls_client(&trust(config.ca_file.as_deref())?)?))
+}
+
+/// The pages, and the way to the nodes for phones and providers.
+fn router(remote: &Arc<Remote>) -> Router {
+    let (apps, to_portal) = (remote.clone(), || async { Redirect::to(PORTAL_PAGE) });
+    let pass = any(move |request| apps.clone().pass(request));
+    let router = Router::new()
+        .route("/", get(to_portal))
+        .route(APP_PAGE.trim_end_matches('/'), pass.clone())
+        .route(APP_PAGE, pass.clone())
+        .route(&format!("{APP_PAGE}{{*rest}}"), pass);
+    web::with_pages(
+        router,
+        PORTAL_PATH,
+        pages::portal(remote.api(web::SDK_PATH)),
+        pages::PORTAL_FORM_BYTES_MAX,
+    )
+}
+
+/// Applies the log level and the certificate that the file names now.
+fn reload(args: &PortalArgs, shown: &ShownCertificate) {
+    let read = || {
+        let config = PortalConfig::read(&args.config)?;
+        let HttpsConfig { certificate_file, key_file, .. } = &config.https;
+        Ok::<_, Failure>((
+            Level::of(&config.log)?,
+            ShownCertificate::read(certificate_file, key_file)?,
+        ))
+    };
+    match read() {
+        Ok((level, new)) => {
+            level.apply();
+            shown.replace_by(&new);
+            tracing::info!("certificate and log level are in force; the rest takes a restart");
+        }
+        Err(Failure(error)) => {
+            tracing::error!(error, "the host's file is refused; it goes on with what it had");
+        }
+    }
+}

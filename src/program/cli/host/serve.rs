@@ -1,0 +1,248 @@
+//! `init` and `serve`: creates the first node of a cluster, and runs a node.
+
+use std::io;
+use std::path::Path;
+use std::time::Duration;
+
+use clap::Args;
+use metrics_exporter_prometheus::PrometheusHandle;
+use rustix::process::{Resource, Rlimit};
+use tokio::signal::unix::{Signal, SignalKind, signal};
+
+use crate::cli::terminal::output::print_line;
+use crate::cli::{Done, Failure, NODE_FILE, NodeArgs, node_runtime};
+use crate::config::Config;
+use crate::logging;
+use crate::metrics;
+use crate::node::setup_stage::{Stage, StageError};
+use crate::node::{self, Node, NodeError, RadiusAddresses};
+use watchword_base::error_chain::chain;
+
+/// How long a node that has stopped waits for work that hangs, such as a question to another service. What matters has ended by then.
+const HANGING: Duration = Duration::from_secs(5);
+
+/// How often to check whether a full disk has space again.
+const ROOM_PAUSE: Duration = Duration::from_secs(2);
+
+/// The systemd unit that the package installs.
+const UNIT_FILE: &str = "/usr/lib/systemd/system/watchword.service";
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword init --config /etc/watchword/watchword.toml")]
+pub(crate) struct InitArgs {
+    #[command(flatten)]
+    pub(crate) node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword serve --config /etc/watchword/watchword.toml")]
+pub(crate) struct ServeArgs {
+    #[command(flatten)]
+    pub(crate) node: NodeArgs,
+    /// Stop when standard input is closed
+    #[arg(long, hide = true)]
+    while_stdin_open: bool,
+    /// Only tell, by the exit status, whether there is a node to run
+    #[arg(long, hide = true)]
+    is_made: bool,
+}
+
+pub(crate) fn init(args: &InitArgs) -> Done {
+    let config = Config::read(&args.node.config)?;
+    logging::start(&config.log)?;
+    let made = node_runtime()?.block_on(node::init(&config));
+    let token = made.map_err(|error| not_made(error, &args.node.config))?;
+    let (data, run) = (config.data_dir.display(), how_to_run(&args.node.config));
+    let (address, expires) = (config.peers.advertised(), &token.expires);
+    // The other nodes are probably installed in the same way.
+    let rest = match is_service(&args.node.config) {
+        true => "--no-serve && systemctl start watchword",
+        false => "--config FILE",
+    };
+    print_line(&format!(
+        "cluster made in {data}; run it:\n\n  {run}\n\n\
+         Until {expires}, two more nodes may join it, each with an empty data directory:\n\n  \
+         watchword join {address} --token {} {rest}",
+        token.token
+    ))
+}
+
+/// Explains why no node was made. If there is one already, the node of `file` only has to run.
+pub(crate) fn not_made(error: NodeError, file: &Path) -> Failure {
+    match error {
+        NodeError::Stage(error @ StageError::Made(_)) => made_already(&error, file),
+        error => error.into(),
+    }
+}
+
+/// Says how to run the node that is there.
+pub(crate) fn made_already(error: &StageError, file: &Path) -> Failure {
+    Failure::new(format!("{error}; run it: {}", how_to_run(file)))
+}
+
+/// Returns the command that runs the node of `file`.
+pub(crate) fn how_to_run(file: &Path) -> String {
+    match is_service(file) {
+        true => "systemctl start watchword".to_owned(),
+        false => format!("watchword serve --config {}", file.display()),
+    }
+}
+
+/// Whether systemd runs the node of `file`.
+fn is_service(file: &Path) -> bool {
+    let is_packaged = file == Path::new(NODE_FILE) && Path::new(UNIT_FILE).exists();
+    is_packaged && sd_notify::booted().unwrap_or(false)
+}
+
+pub(crate) fn serve(args: &ServeArgs) -> Done {
+    if args.is_made {
+        return is_made(&args.node.config);
+    }
+    let config = Config::read(&args.node.config)?;
+    logging::start(&config.log)?;
+    run(&config, &args.node.config, args.while_stdin_open)
+}
+
+/// Fails if the node of `file` does not exist yet. All other problems are reported when the node
+/// starts.
+fn is_made(file: &Path) -> Done {
+    let Ok(Config { data_dir, .. }) = Config::read(file) else { return Ok(()) };
+    match Stage::of(&data_dir) {
+        Ok(Stage::Empty | Stage::Begun(_)) => Err(NodeError::NoNode(data_dir).into()),
+        Ok(Stage::Made(_)) | Err(_) => Ok(()),
+    }
+}
+
+/// Runs the node of `file` with `config`, until a signal stops it. At SIGHUP the node reads the
+/// file again.
+pub(crate) fn run(config: &Config, file: &Path, while_stdin_open: bool) -> Done {
+    leave_no_core_file()?;
+    // Each connection needs a file descriptor. The soft limit exists for programs that use
+    // select(), and this program does not.
+    let Rlimit { maximum, .. } = rustix::process::getrlimit(Resource::Nofile);
+    rustix::process::setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum })?;
+    let recorder = metrics::install()?;
+    let runtime = node_runtime()?;
+    let done = runtime.block_on(async {
+        // Catch signals from here on, so that the node also stops properly during the start.
+        let mut stop = StopSignal::new()?;
+        let mut hangup = signal(SignalKind::hangup())?;
+        // If a file reaches its size limit, the write should fail as on a full disk, and the store
+        // reports that. Without a handler, the signal would end the process first.
+        let _no_room = signal(SignalKind::from_raw(rustix::process::Signal::XFSZ.as_raw()))?;
+        let Some(node) = start(config, &recorder, &mut stop).await? else { return Ok(()) };
+        let RadiusAddresses { logins, accounting, radsec } = node.radius_addresses();
+        let metrics = node.metrics_address();
+        let https = node.https_address().map(tracing::field::display);
+        tracing::info!(radius = ?logins, ?accounting, ?radsec, https, %metrics, "node started");
+        notify(&[sd_notify::NotifyState::Ready]);
+        let mut stdin_closed = std::pin::pin!(async {
+            match while_stdin_open {
+                true => stdin_closed().await,
+                false => std::future::pending().await,
+            }
+        });
+        let signal = loop {
+            tokio::select! {
+                signal = stop.received() => break signal,
+                () = stdin_closed.as_mut() => break "end of standard input",
+                _ = hangup.recv() => reload(&node, file),
+                reason = node.failed() => {
+                    // The process must end with a failure, so that the service manager starts it
+                    // again.
+                    tracing::error!(reason, "the node cannot go on and ends");
+                    return Err(Failure::new(format!("the node cannot go on: {reason}")));
+                }
+            }
+        };
+        tracing::info!(signal, "stopping");
+        notify(&[sd_notify::NotifyState::Stopping]);
+        node.stop().await?;
+        tracing::info!("stopped");
+        Ok::<_, Failure>(())
+    });
+    runtime.shutdown_timeout(HANGING);
+    done
+}
+
+/// Starts the node. If the disk is full, waits for space, because a service manager may give up
+/// after a few restarts. `None`: a signal has stopped it meanwhile.
+async fn start(
+    config: &Config,
+    recorder: &PrometheusHandle,
+    stop: &mut StopSignal,
+) -> Result<Option<Node>, Failure> {
+    loop {
+        match Node::start(config, recorder.clone()).await {
+            Err(error) if error.is_for_want_of_room() => {
+                let (error, again) = (chain(&error), ROOM_PAUSE);
+                tracing::error!(error, ?again, "there is no room for the node's data; free some");
+            }
+            started => return Ok(Some(started?)),
+        }
+        if let Ok(signal) = tokio::time::timeout(ROOM_PAUSE, stop.received()).await {
+            tracing::info!(signal, "stopped before it was started");
+            return Ok(None);
+        }
+    }
+}
+
+/// Applies the present content of `file` to `node`. If it is not valid, logs the reason and changes
+/// nothing.
+fn reload(node: &Node, file: &Path) {
+    // systemd needs both values; one without the other counts as a failure.
+    if let Ok(begun) = sd_notify::NotifyState::monotonic_usec_now() {
+        notify(&[sd_notify::NotifyState::Reloading, begun]);
+    }
+    if let Err(error) = node.reload(file) {
+        tracing::error!(
+            error = chain(&error),
+            "the node's file is refused; the node goes on with what it had"
+        );
+    }
+    notify(&[sd_notify::NotifyState::Ready]);
+}
+
+/// Prevents core files: they would write the keys and passwords in this process's memory to a disk.
+pub(crate) fn leave_no_core_file() -> io::Result<()> {
+    let none = Rlimit { current: Some(0), maximum: Some(0) };
+    Ok(rustix::process::setrlimit(Resource::Core, none)?)
+}
+
+/// Waits until standard input ends, on a thread that does not keep the process alive.
+async fn stdin_closed() {
+    let (closed, wait) = tokio::sync::oneshot::channel();
+    std::thread::spawn(move || {
+        let copied = io::copy(&mut io::stdin(), &mut io::sink());
+        drop(closed.send(copied));
+    });
+    drop(wait.await);
+}
+
+/// Notifies systemd, if it has started this process.
+fn notify(state: &[sd_notify::NotifyState<'_>]) {
+    if let Err(error) = sd_notify::notify(state) {
+        tracing::warn!(%error, "cannot notify systemd");
+    }
+}
+
+/// The signals that stop a node properly.
+pub(crate) struct StopSignal {
+    terminate: Signal,
+    interrupt: Signal,
+}
+
+impl StopSignal {
+    pub(crate) fn new() -> io::Result<Self> {
+        let terminate = signal(SignalKind::terminate())?;
+        Ok(Self { terminate, interrupt: signal(SignalKind::interrupt())? })
+    }
+
+    /// Waits for a signal, and returns its name.
+    pub(crate) async fn received(&mut self) -> &'static str {
+        tokio::select! {
+            _ = self.terminate.recv() => "SIGTERM",
+            _ = self.interrupt.recv() => "SIGINT",
+        }
+    }
+}

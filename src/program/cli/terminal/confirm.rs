@@ -1,0 +1,46 @@
+//! Asks for confirmation before changes that cannot be undone.
+
+use std::io::{IsTerminal, stderr, stdin};
+
+use clap::Args;
+
+use crate::cli::{Done, Failure};
+
+/// Says so beforehand.
+#[derive(Args)]
+pub(crate) struct YesArgs {
+    /// Do not ask whether you mean it. Without a terminal, the command never asks
+    #[arg(long)]
+    yes: bool,
+}
+
+impl YesArgs {
+    /// Asks `question` if there is a terminal. Scripts continue without it.
+    pub(crate) fn confirm(&self, question: impl FnOnce() -> Result<String, Failure>) -> Done {
+        if self.yes || !stdin().is_terminal() || !stderr().is_terminal() {
+            return Ok(());
+        }
+        eprint!("{} This cannot be undone. [y/N] ", question()?);
+        let mut answer = String::new();
+        stdin().read_line(&mut answer)?;
+        match is_yes(&answer) {
+            true => Ok(()),
+            false => Err(Failure::new("nothing was changed")),
+        }
+    }
+}
+
+fn is_yes(answer: &str) -> bool {
+    ["y", "yes"].contains(&answer.trim().to_lowercase().as_str())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_yes_is_one() {
+        assert!(["y\n", "Y\r\n", " yes \n"].into_iter().all(is_yes));
+        assert!(!["", "\n", "n\n", "yy\n", "yesterday\n"].into_iter().any(is_yes));
+    }
+}

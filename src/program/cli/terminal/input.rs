@@ -1,0 +1,116 @@
+//! Reads the user's input: hidden at a terminal, or else from standard input. Also reads the user's
+//! text files.
+
+use std::fs::{File, Metadata};
+use std::io::{IsTerminal, stdin};
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+
+use clap::Args;
+
+use crate::cli::Failure;
+use watchword_base::text::{CodePages, Lines};
+
+/// How a text file is written.
+#[derive(Args)]
+pub(crate) struct EncodingArgs {
+    /// Code page of a file that is not Unicode, such as windows-1250 [default: by the language of your locale]
+    #[arg(long, value_name = "CODE_PAGE", value_parser = code_pages)]
+    encoding: Option<CodePages>,
+}
+
+impl EncodingArgs {
+    pub(crate) fn pages(&self) -> CodePages {
+        self.encoding.clone().unwrap_or_else(usual_pages)
+    }
+}
+
+fn code_pages(name: &str) -> Result<CodePages, String> {
+    CodePages::named(name).ok_or_else(|| "no code page is called so".to_owned())
+}
+
+/// The usual code pages for the language of the user who runs the command.
+fn usual_pages() -> CodePages {
+    let names = ["LC_ALL", "LC_CTYPE", "LANG"].into_iter();
+    let mut locales = names.filter_map(|name| std::env::var(name).ok());
+    let locale = locales.find(|locale| !locale.is_empty());
+    CodePages::of_locale(&locale.unwrap_or_default())
+}
+
+/// Reads a text file, with LF as the only line end.
+pub(crate) fn read_text(path: &Path) -> Result<String, Failure> {
+    let failed = |error| Failure::new(format!("cannot read {}: {error}", path.display()));
+    let mut lines = Lines::new(File::open(path).map_err(failed)?, usual_pages());
+    let text = lines.rest().map_err(failed)?;
+    note_code_page(path, lines.code_page());
+    Ok(text)
+}
+
+/// Prints which code page was used for a file. It is only a guess.
+pub(crate) fn note_code_page(path: &Path, code_page: Option<&str>) {
+    if let Some(page) = code_page {
+        let path = path.display();
+        eprintln!("watchword: {path} is not Unicode; it was read as {page}");
+    }
+}
+
+/// Asks for a new password twice, or reads one line if standard input is not a terminal.
+pub(crate) fn ask_new_password() -> Result<String, Failure> {
+    ask_new("password")
+}
+
+/// The same for another secret with the name `what`.
+pub(crate) fn ask_new(what: &str) -> Result<String, Failure> {
+    if !stdin().is_terminal() {
+        return Ok(read_line()?.unwrap_or_default());
+    }
+    let secret = rpassword::prompt_password(format!("New {what}: "))?;
+    if rpassword::prompt_password("Again: ")? != secret {
+        return Err(Failure::new("the two differ; nothing was changed"));
+    }
+    Ok(secret)
+}
+
+/// Shows `prompt` and reads the answer, or reads one line if standard input is not a terminal.
+/// `None`: the input has ended.
+pub(crate) fn ask(prompt: &str) -> Result<Option<String>, Failure> {
+    if !stdin().is_terminal() {
+        return Ok(read_line()?);
+    }
+    Ok(Some(rpassword::prompt_password(prompt)?))
+}
+
+/// The same for what everybody may see, such as a name: the terminal shows it.
+pub(crate) fn ask_openly(prompt: &str) -> Result<Option<String>, Failure> {
+    if stdin().is_terminal() {
+        eprint!("{prompt}");
+    }
+    Ok(read_line()?)
+}
+
+/// Warns that a secret was given on the command line, where `ps` shows it to all users. `instead`
+/// is the better option. Call this after the command has succeeded: a command that fails prints
+/// only the reason.
+pub(crate) fn warn_of_argument(option: &str, instead: &str) {
+    eprintln!(
+        "watchword: warning: every user of this machine could see the secret behind {option}; use {instead} instead"
+    );
+}
+
+/// Warns if other users may read a file with secrets.
+pub(crate) fn warn_of_exposed(path: &Path, metadata: &Metadata) {
+    let mode = metadata.permissions().mode() & 0o777;
+    if metadata.is_file() && mode & 0o077 != 0 {
+        let path = path.display();
+        eprintln!(
+            "watchword: warning: {path} holds secrets and others may read it (mode {mode:03o}); run: chmod 600 {path}"
+        );
+    }
+}
+
+/// Reads the next line of standard input, without its line end. `None`: the input has ended.
+fn read_line() -> std::io::Result<Option<String>> {
+    let mut line = String::new();
+    let length = stdin().read_line(&mut line)?;
+    Ok((length > 0).then(|| line.trim_end_matches(['\r', '\n']).to_owned()))
+}

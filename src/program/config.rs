@@ -1,0 +1,569 @@
+//! The configuration file of a node, `watchword.toml`: everything that may differ between two
+//! nodes.
+//!
+//! Everything else is a replicated setting. Unknown keys are errors, so a misspelt key is never
+//! silently ignored. The file never contains secrets, only the names of files with secrets.
+
+use std::io::ErrorKind;
+use std::net::{Ipv6Addr, SocketAddr};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use watchword_base::connect::is_address;
+use watchword_front_radius::{RadiusConfig, RadsecConfig};
+use watchword_front_web::{HttpsConfig, MetricsConfig};
+use watchword_keys::config::{KeyConfig, KeySource};
+
+/// The whole file.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Config {
+    /// Where this node keeps its log, snapshots, keyring and admin socket. Only the user that runs
+    /// Watchword may have access.
+    pub data_dir: PathBuf,
+    /// What encrypts the cluster's data key on this node: exactly one of the ways in [`KeyConfig`].
+    #[serde(default)]
+    pub key: KeyConfig,
+    /// The port for the cluster's other nodes.
+    #[serde(default)]
+    pub peers: PeersConfig,
+    /// The RADIUS front.
+    #[serde(default)]
+    pub radius: RadiusConfig,
+    /// RADIUS over TLS. Without it, the node accepts no such connections, and has no certificate
+    /// for the RADIUS servers that it asks.
+    pub radsec: Option<RadsecConfig>,
+    /// HTTPS for apps. Without it, users cannot approve logins at this node.
+    pub https: Option<HttpsConfig>,
+    /// Metrics and health.
+    #[serde(default)]
+    pub metrics: MetricsConfig,
+    /// The log on standard error.
+    #[serde(default)]
+    pub log: LogConfig,
+    /// Timing of the consensus.
+    #[serde(default)]
+    pub raft: RaftConfig,
+}
+
+/// `[peers]`
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct PeersConfig {
+    /// Where this node listens for other nodes.
+    pub listen: SocketAddr,
+    /// Where other nodes reach this one: host and port. Needed when `listen` names no single host.
+    /// Without a port, the port of `listen` counts.
+    pub advertise: Option<String>,
+    /// More addresses, each with host and port. This node searches them for nodes that do not
+    /// answer at their recorded addresses: for a cluster that has moved as a whole.
+    pub search: Vec<String>,
+}
+
+impl Default for PeersConfig {
+    fn default() -> Self {
+        Self { listen: SocketAddr::from(([0, 0, 0, 0], 7400)), advertise: None, search: Vec::new() }
+    }
+}
+
+impl PeersConfig {
+    /// The address where other nodes reach this one. If `listen` names no single host and
+    /// `advertise` is not set, it uses the machine's host name.
+    pub fn advertised(&self) -> String {
+        match &self.advertise {
+            Some(address) => address.clone(),
+            None if self.listen.ip().is_unspecified() => {
+                let host = std::fs::read_to_string("/proc/sys/kernel/hostname");
+                let host = host.as_deref().map_or("localhost", str::trim);
+                format!("{host}:{}", self.listen.port())
+            }
+            None => self.listen.to_string(),
+        }
+    }
+}
+
+/// The configuration file of a delivery host, `delivery.toml`. The host keeps nothing else on disk.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct DeliveryConfig {
+    /// The nodes, each as `HOST:PORT` of its `[https]`.
+    pub nodes: Vec<String>,
+    /// The host's certificate, in PEM.
+    pub certificate_file: PathBuf,
+    /// Its private key, in PEM, readable by its owner alone.
+    pub key_file: PathBuf,
+    /// PEM file with the authorities that issue the nodes' certificates. Without it, the system's
+    /// authorities count.
+    pub ca_file: Option<PathBuf>,
+    /// The log on standard error.
+    #[serde(default)]
+    pub log: LogConfig,
+}
+
+impl DeliveryConfig {
+    /// Reads `path`. Relative paths in the file start at the file's directory.
+    ///
+    /// # Errors
+    /// When the file cannot be read or is not valid. The error names the file, and the line and
+    /// key.
+    pub fn read(path: &Path) -> Result<Self, ConfigError> {
+        let text = std::fs::read_to_string(path)
+            .map_err(|source| ConfigError::Read { path: path.to_owned(), source })?;
+        let mut config: Self = read_toml(path, &text)?;
+        let base = path.parent().unwrap_or(Path::new(""));
+        let Self { certificate_file, key_file, ca_file, .. } = &mut config;
+        for file in [certificate_file, key_file].into_iter().chain(ca_file) {
+            *file = base.join(&*file);
+        }
+        Ok(config)
+    }
+}
+
+/// The configuration file of a host that serves the portal, `portal.toml`.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct PortalConfig {
+    /// The nodes, each as `HOST:PORT` where they answer programs.
+    pub nodes: Vec<String>,
+    /// PEM file with the authorities that issue the nodes' certificates. Without it, the system's
+    /// authorities count.
+    pub ca_file: Option<PathBuf>,
+    /// Where and how people reach the pages.
+    pub https: HttpsConfig,
+    /// The log on standard error.
+    #[serde(default)]
+    pub log: LogConfig,
+}
+
+impl PortalConfig {
+    /// Reads `path`. Relative paths in the file start at the file's directory.
+    ///
+    /// # Errors
+    /// When the file cannot be read or is not valid. The error names the file, and the line and
+    /// key.
+    pub fn read(path: &Path) -> Result<Self, ConfigError> {
+        let text = std::fs::read_to_string(path)
+            .map_err(|source| ConfigError::Read { path: path.to_owned(), source })?;
+        let mut config: Self = read_toml(path, &text)?;
+        let out_of_range = |reason| ConfigError::OutOfRange { path: path.to_owned(), reason };
+        if config.nodes.is_empty() {
+            return Err(out_of_range("`nodes` names no node"));
+        }
+        if config.https.sdk_listen.is_some() {
+            return Err(out_of_range("[https] sdk_listen belongs to nodes: programs ask them"));
+        }
+        check_https(&config.https).map_err(out_of_range)?;
+        let base = path.parent().unwrap_or(Path::new(""));
+        let HttpsConfig { certificate_file, key_file, .. } = &mut config.https;
+        for file in [certificate_file, key_file].into_iter().chain(&mut config.ca_file) {
+            *file = base.join(&*file);
+        }
+        Ok(config)
+    }
+}
+
+/// Says which value of `[https]` makes no sense.
+fn check_https(https: &HttpsConfig) -> Result<(), &'static str> {
+    if https.connections_per_address == 0 {
+        return Err("[https] connections_per_address must be 1 or more");
+    }
+    match https.local_listen {
+        Some(address) if !address.ip().is_loopback() => Err(
+            "[https] local_listen must be an address of this host alone, such as 127.0.0.1:8080",
+        ),
+        _ => Ok(()),
+    }
+}
+
+/// `[log]`
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct LogConfig {
+    /// `text` or `json`.
+    pub format: LogFormat,
+    /// `error`, `warn`, `info`, `debug` or `trace`, or filters per module
+    /// (`info,watchword_front_radius=debug`).
+    pub level: String,
+}
+
+impl Default for LogConfig {
+    fn default() -> Self {
+        Self { format: LogFormat::Text, level: "info".to_owned() }
+    }
+}
+
+/// How log lines look.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum LogFormat {
+    /// For people.
+    Text,
+    /// One JSON object per line.
+    Json,
+}
+
+/// `[raft]`
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct RaftConfig {
+    /// The timing, unless it is given below. All nodes of a cluster need the same.
+    pub profile: Profile,
+    /// How often the leader sends a heartbeat.
+    #[serde(with = "humantime_serde")]
+    pub heartbeat: Option<Duration>,
+    /// The shortest silence of the leader after which a node starts an election.
+    #[serde(with = "humantime_serde")]
+    pub election_min: Option<Duration>,
+    /// The longest such silence.
+    #[serde(with = "humantime_serde")]
+    pub election_max: Option<Duration>,
+    /// How long a new node must keep up with the leader before it may vote.
+    #[serde(with = "humantime_serde")]
+    pub promote_after: Duration,
+    /// After how many entries a node takes a snapshot and deletes old entries.
+    pub snapshot_after: Option<u64>,
+    /// How often the nodes compare their states, if anything has changed.
+    #[serde(with = "humantime_serde")]
+    pub compare_every: Duration,
+}
+
+impl Default for RaftConfig {
+    fn default() -> Self {
+        Self {
+            profile: Profile::Lan,
+            heartbeat: None,
+            election_min: None,
+            election_max: None,
+            promote_after: Duration::from_secs(2),
+            snapshot_after: None,
+            compare_every: Duration::from_secs(60),
+        }
+    }
+}
+
+/// How far the nodes are from each other.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Profile {
+    /// A few milliseconds at most.
+    Lan,
+    /// Sites that are tens of milliseconds apart. The nodes then need longer to notice that the
+    /// leader is down.
+    Wan,
+}
+
+impl RaftConfig {
+    /// Heartbeat, and shortest and longest election timeout.
+    pub fn timing(&self) -> [Duration; 3] {
+        let [heartbeat, min, max] = match self.profile {
+            Profile::Lan => [100, 300, 600],
+            Profile::Wan => [300, 1_200, 2_400],
+        }
+        .map(Duration::from_millis);
+        [
+            self.heartbeat.unwrap_or(heartbeat),
+            self.election_min.unwrap_or(min),
+            self.election_max.unwrap_or(max),
+        ]
+    }
+}
+
+/// Why a configuration file cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub enum ConfigError {
+    /// The file does not exist.
+    #[error("there is no file {0}; name the node's file with --config or WATCHWORD_CONFIG")]
+    Missing(PathBuf),
+    /// This user may not read the file.
+    #[error("{0} cannot be read: run the command as root or as the node's user")]
+    Denied(PathBuf),
+    /// It cannot be read.
+    #[error("cannot read {path}")]
+    Read {
+        /// The file.
+        path: PathBuf,
+        /// Why.
+        source: std::io::Error,
+    },
+    /// The file is not TOML, or has an unknown key or a wrong value.
+    #[error("{path}: {reason}")]
+    Malformed {
+        /// The file.
+        path: PathBuf,
+        /// Line, column and reason, in one line.
+        reason: String,
+    },
+    /// The section `[key]` names no way to encrypt the data key, or more than one.
+    #[error(
+        "{0}: [key] needs exactly one of key_file, passphrase_file, systemd_credential and pkcs11"
+    )]
+    KeySource(PathBuf),
+    /// A value is out of range.
+    #[error("{path}: {reason}")]
+    OutOfRange {
+        /// The file.
+        path: PathBuf,
+        /// The key and the reason.
+        reason: &'static str,
+    },
+}
+
+/// Parses `text`, the content of `path`.
+pub(crate) fn read_toml<T: DeserializeOwned>(path: &Path, text: &str) -> Result<T, ConfigError> {
+    toml::from_str(text).map_err(|error| {
+        let line = error
+            .span()
+            .and_then(|span| text.get(..span.start))
+            .map_or(1, |before| before.matches('\n').count() + 1);
+        let reason = format!("line {line}: {}", error.message().replace('\n', ", "));
+        ConfigError::Malformed { path: path.to_owned(), reason }
+    })
+}
+
+/// Adds `port` to an address that is only a host. `None` if it is no address.
+fn with_port(address: &str, port: u16) -> Option<String> {
+    let complete = match address.parse::<Ipv6Addr>() {
+        _ if is_address(address) => address.to_owned(),
+        Ok(host) => format!("[{host}]:{port}"),
+        Err(_) => format!("{address}:{port}"),
+    };
+    is_address(&complete).then_some(complete)
+}
+
+impl Config {
+    /// Reads and checks `path`. Relative paths in the file start at the file's directory.
+    ///
+    /// # Errors
+    /// When the file cannot be read or is not valid. The error names the file, and the line and
+    /// key.
+    pub fn read(path: &Path) -> Result<Self, ConfigError> {
+        let text = std::fs::read_to_string(path).map_err(|source| match source.kind() {
+            ErrorKind::NotFound => ConfigError::Missing(path.to_owned()),
+            ErrorKind::PermissionDenied => ConfigError::Denied(path.to_owned()),
+            _ => ConfigError::Read { path: path.to_owned(), source },
+        })?;
+        let mut config = Self::parse(path, &text)?;
+        let base = path.parent().unwrap_or(Path::new(""));
+        config.data_dir = base.join(&config.data_dir);
+        if let Some(radsec) = &mut config.radsec {
+            radsec.certificate_file = base.join(&radsec.certificate_file);
+            radsec.key_file = base.join(&radsec.key_file);
+        }
+        if let Some(https) = &mut config.https {
+            https.certificate_file = base.join(&https.certificate_file);
+            https.key_file = base.join(&https.key_file);
+        }
+        config.key.resolve(path);
+        Ok(config)
+    }
+
+    fn parse(path: &Path, text: &str) -> Result<Self, ConfigError> {
+        let mut config: Self = read_toml(path, text)?;
+        let Some(source) = config.key.source() else {
+            return Err(ConfigError::KeySource(path.to_owned()));
+        };
+        let out_of_range = |reason| ConfigError::OutOfRange { path: path.to_owned(), reason };
+        if let KeySource::SystemdCredential(name) = source
+            && (name.contains('/') || matches!(&*name, "" | "." | ".."))
+        {
+            return Err(out_of_range(
+                "[key] systemd_credential is the name of a credential, not a path",
+            ));
+        }
+        let [heartbeat, election_min, election_max] = config.raft.timing();
+        if heartbeat.is_zero() || heartbeat * 2 > election_min || election_min >= election_max {
+            return Err(out_of_range(
+                "[raft] needs 0 < heartbeat, 2 heartbeats within election_min, and \
+                 election_min < election_max",
+            ));
+        }
+        let entries = config.raft.snapshot_after;
+        if entries.is_some_and(|entries| !(100..=100_000_000).contains(&entries)) {
+            return Err(out_of_range("[raft] snapshot_after must be between 100 and 100000000"));
+        }
+        if !(1..=86_400).contains(&config.raft.compare_every.as_secs()) {
+            return Err(out_of_range("[raft] compare_every must be between 1s and 1day"));
+        }
+        let PeersConfig { listen, advertise, search } = &mut config.peers;
+        if let Some(address) = advertise {
+            *address = with_port(address, listen.port()).ok_or_else(|| {
+                out_of_range(
+                    "[peers] advertise needs a host and a port, such as node1.example.org:7400",
+                )
+            })?;
+        }
+        if !search.iter().all(|address| is_address(address)) {
+            return Err(out_of_range(
+                "[peers] search needs a host and a port in each entry, such as node1:7400",
+            ));
+        }
+        config.https.as_ref().map_or(Ok(()), check_https).map_err(out_of_range)?;
+        if config.radius.in_flight_max == 0 || config.radius.in_flight_max > 1_000_000 {
+            return Err(out_of_range("[radius] in_flight_max must be between 1 and 1000000"));
+        }
+        Ok(config)
+    }
+
+    /// Reads only the section `[key]` of `path`, and ignores all others.
+    ///
+    /// # Errors
+    /// Names the file, and what is wrong with it.
+    pub fn read_key_source(path: &Path) -> Result<KeySource, ConfigError> {
+        #[derive(Deserialize)]
+        struct KeyOnly {
+            #[serde(default)]
+            key: KeyConfig,
+        }
+        let text = std::fs::read_to_string(path)
+            .map_err(|source| ConfigError::Read { path: path.to_owned(), source })?;
+        let mut config: KeyOnly = read_toml(path, &text)?;
+        config.key.resolve(path);
+        config.key.source().ok_or_else(|| ConfigError::KeySource(path.to_owned()))
+    }
+
+    /// What encrypts the data key.
+    pub fn key_source(&self) -> Option<KeySource> {
+        self.key.source()
+    }
+
+    /// The socket through which the command line talks to the node.
+    pub fn admin_socket(&self) -> PathBuf {
+        self.data_dir.join("admin.sock")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use watchword_keys::config::Pkcs11Config;
+
+    use super::*;
+
+    fn parse(text: &str) -> Result<Config, ConfigError> {
+        Config::parse(Path::new("watchword.toml"), text)
+    }
+
+    #[test]
+    fn the_shortest_file_gets_the_defaults() {
+        let config = parse("data_dir = 'd'\n[key]\nkey_file = 'k'\n").expect("parses");
+        assert_eq!(config.radius.listen, ["0.0.0.0:1812".parse().expect("address")]);
+        assert_eq!(config.metrics.listen.port(), 7480);
+        assert_eq!(config.key_source(), Some(KeySource::File("k".into())));
+    }
+
+    #[test]
+    fn a_misspelt_key_is_named_with_its_line() {
+        let error = parse("data_dir = 'd'\n[key]\nkey_fil = 'k'\n").expect_err("refused");
+        let text = error.to_string();
+        assert!(text.contains("line 3") && text.contains("key_fil"), "{text}");
+        assert!(!text.contains('\n'), "{text}");
+    }
+
+    #[test]
+    fn the_data_key_is_wrapped_in_exactly_one_way() {
+        let pkcs11 = Pkcs11Config {
+            module: "m".into(),
+            token: "t".to_owned(),
+            key: "k".to_owned(),
+            pin_file: "p".into(),
+        };
+        let ways = [
+            ("key_file = 'f'", KeySource::File("f".into())),
+            ("passphrase_file = 'f'", KeySource::Passphrase("f".into())),
+            ("systemd_credential = 'c'", KeySource::SystemdCredential("c".to_owned())),
+            (
+                "pkcs11 = { module = 'm', token = 't', key = 'k', pin_file = 'p' }",
+                KeySource::Pkcs11(pkcs11),
+            ),
+        ];
+        let with = |key: &str| parse(&format!("data_dir = 'd'\n[key]\n{key}\n"));
+        assert!(matches!(with(""), Err(ConfigError::KeySource(_))));
+        assert!(matches!(parse("data_dir = 'd'\n"), Err(ConfigError::KeySource(_))));
+        for (number, (way, source)) in ways.iter().enumerate() {
+            let config = with(way).expect("one way");
+            assert_eq!(config.key_source().as_ref(), Some(source));
+            for (other, _) in ways.iter().skip(number + 1) {
+                let error = with(&format!("{way}\n{other}"));
+                assert!(matches!(error, Err(ConfigError::KeySource(_))), "{way} {other}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_credential_is_named_not_pointed_at() {
+        for name in ["", ".", "..", "a/b", "/etc/key"] {
+            let text = format!("data_dir = 'd'\n[key]\nsystemd_credential = '{name}'\n");
+            assert!(matches!(parse(&text), Err(ConfigError::OutOfRange { .. })), "{name}");
+        }
+    }
+
+    #[test]
+    fn relative_paths_are_taken_from_the_directory_of_the_file() {
+        let dir = tempfile::tempdir().expect("temporary directory");
+        let path = dir.path().join("watchword.toml");
+        let text = "data_dir = 'd'\n[key.pkcs11]\nmodule = 'm.so'\ntoken = 't'\nkey = 'k'\n\
+                    pin_file = '/etc/pin'\n";
+        std::fs::write(&path, text).expect("writes");
+        let config = Config::read(&path).expect("parses");
+        assert_eq!(config.data_dir, dir.path().join("d"));
+        let pkcs11 = config.key.pkcs11.expect("it is there");
+        assert_eq!(pkcs11.module, dir.path().join("m.so"));
+        assert_eq!(pkcs11.pin_file, Path::new("/etc/pin"));
+    }
+
+    #[test]
+    fn values_that_would_switch_something_off_without_a_word_are_refused() {
+        let https = "[https]\ncertificate_file = 'c'\nkey_file = 'k'\nconnections_per_address";
+        for (good, bad) in [
+            (
+                "[peers]\nsearch = ['node1:7400']".to_owned(),
+                "[peers]\nsearch = ['node1']".to_owned(),
+            ),
+            (
+                "[peers]\nadvertise = 'node1:7400'".to_owned(),
+                "[peers]\nadvertise = 'https://node1:7400'".to_owned(),
+            ),
+            (format!("{https} = 1"), format!("{https} = 0")),
+        ] {
+            let read = |section: &str| {
+                parse(&format!("data_dir = 'd'\n[key]\nkey_file = 'k'\n{section}\n"))
+            };
+            read(&good).expect("a file");
+            assert!(matches!(read(&bad), Err(ConfigError::OutOfRange { .. })), "{bad}");
+        }
+    }
+
+    #[test]
+    fn an_advertised_host_without_a_port_has_that_of_the_node() {
+        for (written, advertised) in [
+            ("node1", Some("node1:7411")),
+            ("node1:7400", Some("node1:7400")),
+            ("192.0.2.7", Some("192.0.2.7:7411")),
+            ("2001:db8::7", Some("[2001:db8::7]:7411")),
+            ("[2001:db8::7]:7400", Some("[2001:db8::7]:7400")),
+            ("node1:0", None),
+            ("node1:http", None),
+            ("", None),
+        ] {
+            let peers = format!("[peers]\nlisten = '0.0.0.0:7411'\nadvertise = '{written}'\n");
+            let config = parse(&format!("data_dir = 'd'\n[key]\nkey_file = 'k'\n{peers}"));
+            let found = config.ok().map(|config| config.peers.advertised());
+            assert_eq!(found.as_deref(), advertised, "{written}");
+        }
+    }
+
+    #[test]
+    fn what_raft_cannot_work_with_is_refused() {
+        for raft in [
+            "heartbeat = '200ms'",
+            "snapshot_after = 99",
+            "snapshot_after = 100000001",
+            "compare_every = '999ms'",
+            "compare_every = '25h'",
+        ] {
+            let text = format!("data_dir = 'd'\n[key]\nkey_file = 'k'\n[raft]\n{raft}\n");
+            assert!(matches!(parse(&text), Err(ConfigError::OutOfRange { .. })), "{raft}");
+        }
+    }
+}

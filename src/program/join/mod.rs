@@ -1,0 +1,173 @@
+//! Joins a cluster with a token.
+//!
+//! The token holds the hash of the cluster's authority. So the node can tell the cluster from an
+//! impostor before it shows anything. The cluster answers with an id, a certificate and the data
+//! key. The node writes these down before it creates the store. If a join is interrupted, the same
+//! command with the same token continues it, and the node gets the same id.
+//!
+//! The key with which the node asks is removed when the store is there. That tells an interrupted
+//! join from a node that has lost its store (`stage.rs`).
+
+use std::path::{Path, PathBuf};
+
+use watchword_cluster::Cluster;
+use watchword_core::id::ClusterId;
+use watchword_proto::{JoinAnswer, JoinRequest};
+
+use crate::config::Config;
+use crate::node::setup_stage::{self, Maker, Stage, StageError};
+use crate::node::{self, NodeError};
+use watchword_base::clock;
+use watchword_base::connect::is_address;
+use watchword_keys::identity::{Identity, IdentityError};
+use watchword_keys::pki::{PkiError, PrivateKey, Token};
+use watchword_keys::{KeyError, Keyring};
+
+mod admission_client;
+
+pub use admission_client::{Door, DoorError};
+
+/// Why the node could not join.
+#[derive(Debug, thiserror::Error)]
+pub enum JoinError {
+    /// No node can be created in this directory.
+    #[error(transparent)]
+    Stage(#[from] StageError),
+    /// There is a node, as `init` makes one by mistake.
+    #[error(
+        "there is a node in {0} already, of another cluster, as `watchword init` makes one; if nobody needs it, stop \
+         it, empty {0} and give the same command again"
+    )]
+    OtherCluster(PathBuf),
+    /// The text is no address.
+    #[error("{0:?} is no address of a node; write it as HOST:PORT, such as node1.example.org:7400")]
+    Address(String),
+    /// Nothing answers at the address, or not the cluster of the token.
+    #[error("cannot join through {address}")]
+    Connect {
+        /// The address.
+        address: String,
+        /// The reason.
+        source: DoorError,
+    },
+    /// An attempt that was cut off has left keys that the cluster no longer uses.
+    #[error("{0} holds the data key of another cluster, or an old one; empty it and join again")]
+    OtherKeys(PathBuf),
+    /// The cluster refused.
+    #[error("not admitted: {0}")]
+    Refused(String),
+    /// The cluster's answer is invalid.
+    #[error("the cluster's answer makes no sense")]
+    Answer,
+    /// The token is invalid, or no key can be made.
+    #[error(transparent)]
+    Pki(#[from] PkiError),
+    /// A key file cannot be used.
+    #[error(transparent)]
+    Key(#[from] KeyError),
+    /// The identity cannot be written.
+    #[error(transparent)]
+    Identity(#[from] IdentityError),
+    /// The node cannot be made.
+    #[error(transparent)]
+    Node(#[from] NodeError),
+}
+
+/// Joins the cluster that answers at `address`; afterwards the node can be started.
+///
+/// # Errors
+/// When it cannot; the same command may be given again.
+pub async fn join(
+    config: &Config,
+    address: &str,
+    token: &Token,
+    votes: bool,
+) -> Result<(), JoinError> {
+    if !is_address(address) {
+        return Err(JoinError::Address(address.to_owned()));
+    }
+    node::prepare_data_dir(config)?;
+    let data_dir = &config.data_dir;
+    let source = config.key_source().ok_or(NodeError::KeySource)?;
+    let stage = Stage::begin(data_dir, Maker::Join).map_err(|error| told_apart(error, token))?;
+    if let Stage::Made(_) = stage {
+        // Nothing else was left to do.
+        return Ok(Stage::finish(data_dir)?);
+    }
+    // The identity is the last that is written before the store.
+    if !Identity::exists(data_dir) {
+        let key = join_key(data_dir)?;
+        let answer = ask(address, token, &key, config.peers.advertised(), votes).await?;
+        let keys = match Keyring::adopt(data_dir, &source, &answer.data_keys) {
+            Err(KeyError::Exists(_)) => Keyring::load(data_dir, &source)?,
+            keys => keys?,
+        };
+        // The data key may have been replaced since an attempt that was cut off.
+        if !keys.holds(&answer.data_keys)? {
+            return Err(JoinError::OtherKeys(data_dir.clone()));
+        }
+        let cluster = <[u8; 16]>::try_from(&answer.cluster[..]).map_err(|_| JoinError::Answer)?;
+        let identity = Identity {
+            node: answer.node,
+            cluster: ClusterId(cluster),
+            authority: answer.authority.to_vec().into(),
+            certificate: answer.certificate.to_vec().into(),
+            key,
+            certified: clock::now(),
+            epoch: answer.epoch,
+            authority_key: None,
+        };
+        identity.save(data_dir, &keys)?;
+    }
+    let identity = Identity::load(data_dir, &Keyring::load(data_dir, &source)?)?;
+    Cluster::create_empty(&node::options(config, &identity)?).await.map_err(NodeError::from)?;
+    Ok(Stage::finish(data_dir)?)
+}
+
+/// Returns the error for a directory that has a node already. If that node belongs to the cluster
+/// of `token`, the operator only has to run it.
+fn told_apart(error: StageError, token: &Token) -> JoinError {
+    let is_other = |data_dir: &Path| {
+        Identity::certificates_in(data_dir).is_ok_and(|[_, authority]| !token.is_of(&authority))
+    };
+    match error {
+        StageError::Made(data_dir) if is_other(&data_dir) => JoinError::OtherCluster(data_dir),
+        error => error.into(),
+    }
+}
+
+/// Returns the key for the node's certificate. If the join is run again, this is the same key.
+fn join_key(data_dir: &Path) -> Result<PrivateKey, JoinError> {
+    let path = setup_stage::join_key(data_dir);
+    if path.exists() {
+        return Ok(PrivateKey::from_pkcs8(&watchword_keys::read_private(&path)?)?);
+    }
+    let key = PrivateKey::generate()?;
+    watchword_keys::replace_private(&path, key.pkcs8())?;
+    Ok(key)
+}
+
+/// Asks the cluster at `address` to admit the node that holds `key`.
+async fn ask(
+    address: &str,
+    token: &Token,
+    key: &PrivateKey,
+    advertised: String,
+    votes: bool,
+) -> Result<JoinAnswer, JoinError> {
+    let door = Door::knock(address, token).await.map_err(|source| match source {
+        DoorError::Pki(error) => JoinError::Pki(error),
+        source => JoinError::Connect { address: address.to_owned(), source },
+    })?;
+    let public_key = key.public_key();
+    let proof = door.claim(&public_key).prove(key)?;
+    let request = JoinRequest {
+        address: advertised,
+        public_key: public_key.into(),
+        votes,
+        proof: proof.into(),
+    };
+    let answer = door.ask(request).await;
+    let answer = answer.map_err(|status| JoinError::Refused(status.message().to_owned()))?;
+    if token.is_of(&answer.authority) { Ok(answer) } else { Err(JoinError::Answer) }
+}

@@ -1,0 +1,192 @@
+//! The log on standard error: lines for people, or JSON.
+
+use std::io::{self, IsTerminal};
+use std::sync::OnceLock;
+
+use tracing_subscriber::filter::LevelFilter;
+use tracing_subscriber::{EnvFilter, reload};
+
+use crate::config::{LogConfig, LogFormat};
+
+/// The module names of the first release, and the present ones, so that old filters in the nodes'
+/// files still work. A filter applies to all names that begin with it, so one old name can stand
+/// for two new ones.
+const RENAMED: [(&str, &str); 18] = [
+    ("watchword::admin", "watchword_admin"),
+    ("watchword::auth", "watchword_auth"),
+    ("watchword::backup", "watchword_admin::backup_file"),
+    ("watchword::certificate", "watchword_keys::certificate"),
+    ("watchword::clock", "watchword_base::clock"),
+    ("watchword::delivery", "watchword_delivery"),
+    ("watchword::directory", "watchword_directory"),
+    ("watchword::error_chain", "watchword_base::error_chain"),
+    ("watchword::https", "watchword_front_web"),
+    ("watchword::identity", "watchword_keys::identity"),
+    ("watchword::keys", "watchword_keys"),
+    ("watchword::pki", "watchword_keys::pki"),
+    ("watchword::possession", "watchword_keys::proof_of_possession"),
+    ("watchword::radius", "watchword_radius"),
+    ("watchword::radius", "watchword_front_radius"),
+    ("watchword::radius_front", "watchword_front_radius"),
+    ("watchword::random", "watchword_base::random"),
+    ("watchword::throttle", "watchword_base::log_throttle"),
+];
+
+/// Replaces the present filter.
+type Replace = Box<dyn Fn(EnvFilter) -> Result<(), reload::Error> + Send + Sync>;
+
+/// Set when this process starts to log.
+static REPLACE: OnceLock<Replace> = OnceLock::new();
+
+/// `[log] level` is not a valid filter.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "[log] level {level:?} is no level: write error, warn, info, debug, trace or off, or filters for single modules, such as \
+     \"info,watchword_front_radius=debug\""
+)]
+pub struct LevelError {
+    level: String,
+}
+
+/// The filter for a level.
+pub struct Level(EnvFilter);
+
+impl Level {
+    /// Makes the filter from the configuration file.
+    ///
+    /// # Errors
+    /// When it is not a filter.
+    pub fn of(config: &LogConfig) -> Result<Self, LevelError> {
+        // At "info", openraft logs internal details. It also warns at every heartbeat of a peer
+        // that is down, which this node has already logged once. When this node stops, openraft
+        // logs errors that it also returns to its callers. All of these are useful only for
+        // debugging.
+        let quiet = "openraft=error,openraft::raft=off,openraft::core::heartbeat=off";
+        // The libraries for texts and calls log whole messages, with phone numbers and passcodes.
+        let private = "rsipstack=off,rusmppc=off,rusmpp=off";
+        let level = with_present_names(&config.level);
+        let filter = EnvFilter::try_new(format!("{quiet},{private},{level}")).ok();
+        let filter = filter.filter(|_| says_something(&config.level));
+        filter.map(Self).ok_or_else(|| LevelError { level: config.level.clone() })
+    }
+
+    /// Uses this filter from now on.
+    pub fn apply(self) {
+        if let Some(replace) = REPLACE.get()
+            && let Err(error) = replace(self.0)
+        {
+            tracing::warn!(%error, "the level of the log stays as it was");
+        }
+    }
+}
+
+/// Starts to log. Only the first call in a process has an effect.
+///
+/// # Errors
+/// When the level is not a filter.
+pub fn start(config: &LogConfig) -> Result<(), LevelError> {
+    let Level(filter) = Level::of(config)?;
+    let builder = tracing_subscriber::fmt()
+        .with_env_filter(filter)
+        .with_writer(io::stderr)
+        .with_ansi(io::stderr().is_terminal());
+    let (started, replace): (_, Replace) = match config.format {
+        LogFormat::Text => {
+            let builder = builder.with_filter_reloading();
+            let handle = builder.reload_handle();
+            (builder.try_init(), Box::new(move |filter| handle.reload(filter)))
+        }
+        LogFormat::Json => {
+            let builder = builder.json().flatten_event(true).with_filter_reloading();
+            let handle = builder.reload_handle();
+            (builder.try_init(), Box::new(move |filter| handle.reload(filter)))
+        }
+    };
+    match started {
+        // This is the first start, so the cell is still empty.
+        Ok(()) => drop(REPLACE.set(replace)),
+        Err(error) => tracing::debug!(error, "logging runs already"),
+    }
+    Ok(())
+}
+
+/// Whether `level` logs anything, or is meant to log nothing. The library treats every unknown word
+/// as the name of a module, so the level "warning" would log nothing at all.
+fn says_something(level: &str) -> bool {
+    let filters = || level.split(',').map(str::trim).filter(|filter| !filter.is_empty());
+    let is_level = |filter: &str| filter.parse::<LevelFilter>().is_ok();
+    let names_module =
+        |filter: &str| filter.starts_with("watchword") || filter.contains([':', '=', '[']);
+    filters().any(is_level) || (filters().next().is_some() && filters().all(names_module))
+}
+
+/// Replaces old module names in the filters of `level`.
+fn with_present_names(level: &str) -> String {
+    let renamed = |filter: &str| {
+        // The library treats a level after a blank as the name of a module.
+        let filter = filter.trim();
+        let present = RENAMED.iter().filter_map(|(former, present)| {
+            let rest = filter.strip_prefix(former)?;
+            (rest.is_empty() || rest.starts_with([':', '=', '[']))
+                .then(|| format!("{present}{rest}"))
+        });
+        let present: Vec<_> = present.collect();
+        if present.is_empty() { filter.to_owned() } else { present.join(",") }
+    };
+    level.split(',').map(renamed).collect::<Vec<_>>().join(",")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Level, with_present_names};
+    use crate::config::LogConfig;
+
+    #[test]
+    fn a_level_by_which_nothing_is_ever_logged_is_refused() {
+        let is_one = |level: &str| {
+            Level::of(&LogConfig { level: level.to_owned(), ..LogConfig::default() }).is_ok()
+        };
+        for level in [
+            "warn",
+            "WARN",
+            " info",
+            "off",
+            "info,watchword_front_radius=debug",
+            "info,hyper",
+            "watchword::radius=debug",
+            "watchword",
+        ] {
+            assert!(is_one(level), "{level}");
+        }
+        for level in [
+            "warning",
+            "err",
+            "critical",
+            "verbose",
+            "",
+            " , ",
+            "warning,watchword_radius=debug",
+            "info,watchword=warning",
+        ] {
+            assert!(!is_one(level), "{level}");
+        }
+    }
+
+    #[test]
+    fn a_filter_of_the_first_release_means_the_same_part() {
+        for (written, meant) in [
+            ("info", "info"),
+            ("watchword=debug, info ", "watchword=debug,info"),
+            (
+                "warn, watchword::radius=debug",
+                "warn,watchword_radius=debug,watchword_front_radius=debug",
+            ),
+            ("watchword::radius_front::exchange=trace", "watchword_front_radius::handler=trace"),
+            ("watchword::https[request]=debug,info", "watchword_front_web[request]=debug,info"),
+            ("watchword=debug,watchword::node=warn", "watchword=debug,watchword::node=warn"),
+            ("watchword::administration=debug", "watchword::administration=debug"),
+        ] {
+            assert_eq!(with_present_names(written), meant);
+        }
+    }
+}

@@ -1,0 +1,189 @@
+//! The first node of a new cluster: empty, or with the content of a backup.
+//!
+//! If a step is interrupted, the same command continues from there. A mark, written before
+//! everything else, distinguishes such an unfinished node from one that has lost its store
+//! (`stage.rs`).
+
+use std::sync::Arc;
+
+use tokio_util::sync::CancellationToken;
+use watchword_cluster::{Cluster, node_name};
+use watchword_core::State;
+use watchword_core::command::Found;
+use watchword_core::id::ClusterId;
+use watchword_core::node::{self as replicated, FOUNDER};
+
+use super::recover::still_run;
+use super::{NodeError, open_keys, options, prepare_data_dir};
+use crate::config::Config;
+use crate::node::setup_stage::{Maker, Stage, StageError};
+use watchword_admin::backup_file::Backup;
+use watchword_admin::{Admin, NewToken, TokenSpec};
+use watchword_auth::{Logins, Reach};
+use watchword_base::clock;
+use watchword_base::error_chain::chain;
+use watchword_base::random;
+use watchword_keys::identity::Identity;
+use watchword_keys::pki::{Authority, PkiError, PrivateKey};
+use watchword_keys::{KeyError, Keyring, Owner};
+
+/// The token that comes with a new cluster: enough for three nodes.
+const FIRST_TOKEN: TokenSpec = TokenSpec { seconds: 3600, uses: 2 };
+
+/// Makes the first node of a new cluster: its data directory, data key, authority and log; and a
+/// token for the next nodes.
+///
+/// # Errors
+/// When there is a cluster already, or something cannot be made. Then the same command continues
+/// where it was interrupted.
+pub async fn init(config: &Config) -> Result<NewToken, NodeError> {
+    prepare_data_dir(config)?;
+    let source = config.key_source().ok_or(NodeError::KeySource)?;
+    let stage = Stage::begin(&config.data_dir, Maker::Init)?;
+    let keys = match Keyring::create(&config.data_dir, &source) {
+        Err(KeyError::Exists(_)) => open_keys(config, &source).await?,
+        created => created.or_else(|error| nothing_begun(config, error))?,
+    };
+    let identity = own_identity(config, &keys, stage)?;
+    let options = options(config, &identity)?;
+    let cluster = match stage {
+        Stage::Made(_) => Cluster::open(options).await?,
+        Stage::Empty | Stage::Begun(_) => {
+            Cluster::create(options, config.peers.advertised()).await?
+        }
+    };
+    let token = first_token(config, &identity, &cluster, Arc::new(keys)).await;
+    let closed = cluster.shutdown().await;
+    let token = token?;
+    closed?;
+    Stage::finish(&config.data_dir)?;
+    Ok(token)
+}
+
+/// Founds the cluster in its log, and makes the first token.
+async fn first_token(
+    config: &Config,
+    identity: &Identity,
+    cluster: &Cluster,
+    keys: Arc<Keyring>,
+) -> Result<NewToken, NodeError> {
+    let reach = Reach::new(&keys, None);
+    let logins = Logins::new(cluster.clone(), keys.clone(), reach.clone());
+    let admin = Admin::new(cluster.clone(), keys, reach, logins, CancellationToken::new());
+    found(config, identity, &admin).await?;
+    admin.enable_newest().await?;
+    Ok(admin.create_token(FIRST_TOKEN).await?)
+}
+
+/// Makes the first node of a new cluster from a backup. Returns the state that it begins with, and
+/// the nodes of the backed-up cluster that still run.
+///
+/// # Errors
+/// When there is a node already, or something cannot be made. Then the same command continues where
+/// it was interrupted.
+pub async fn restore(config: &Config, backup: Backup) -> Result<(State, Vec<String>), NodeError> {
+    prepare_data_dir(config)?;
+    let source = config.key_source().ok_or(NodeError::KeySource)?;
+    let stage = Stage::begin(&config.data_dir, Maker::Restore)?;
+    if let Stage::Made(_) = stage {
+        return Err(StageError::Made(config.data_dir.clone()).into());
+    }
+    let Backup { header, data_keys, state } = backup;
+    let keys = match Keyring::adopt(&config.data_dir, &source, &data_keys) {
+        Err(KeyError::Exists(path)) => {
+            let keys = open_keys(config, &source).await?;
+            if !keys.holds(&data_keys)? {
+                return Err(KeyError::Exists(path).into());
+            }
+            keys
+        }
+        adopted => adopted.or_else(|error| nothing_begun(config, error))?,
+    };
+    // A backup that was taken while the data key was replaced has two keys. The new cluster
+    // finishes the replacement.
+    keys.follow(state.data_keys())?;
+    let identity = own_identity(config, &keys, stage)?;
+    // With the same cluster id, other nodes would take this node for the earlier one, which has
+    // forgotten its votes and entries.
+    let is_of = |authority: &Arc<replicated::Authority>| authority.cluster == identity.cluster;
+    if state.nodes().authority().is_some_and(is_of) {
+        return Err(NodeError::SameCluster(config.data_dir.clone()));
+    }
+    let found = founding(config, &identity).ok_or(NodeError::NotFounder)?;
+    let still_run = still_run(config, &keys, &state).await.unwrap_or_else(|error| {
+        tracing::warn!(
+            error = chain(&error),
+            "the cluster that the backup is of is not asked whether it runs"
+        );
+        Vec::new()
+    });
+    let state = state.restored(clock::now(), &found);
+    let (address, node) = (config.peers.advertised(), identity.node);
+    watchword_cluster::create_from(&config.data_dir, node, address, header.index, &state).await?;
+    Stage::finish(&config.data_dir)?;
+    Ok((state, still_run))
+}
+
+/// Handles a keyring that could not be made, most often because of what `[key]` names. Nothing was
+/// begun, so this removes the mark again.
+fn nothing_begun(config: &Config, error: KeyError) -> Result<Keyring, NodeError> {
+    if !Keyring::exists(&config.data_dir) {
+        Stage::finish(&config.data_dir)?;
+    }
+    Err(error.into())
+}
+
+/// Returns the identity in the data directory. If there is neither an identity nor a store, first
+/// makes a new founder's identity.
+fn own_identity(config: &Config, keys: &Keyring, stage: Stage) -> Result<Identity, NodeError> {
+    let is_made = matches!(stage, Stage::Made(_));
+    if !is_made && !Identity::exists(&config.data_dir) {
+        new_identity(keys)?.save(&config.data_dir, keys)?;
+    }
+    Ok(Identity::load(&config.data_dir, keys)?)
+}
+
+/// Makes the identity of a founder, with a new authority.
+fn new_identity(keys: &Keyring) -> Result<Identity, NodeError> {
+    let now = clock::now();
+    let cluster = ClusterId(random::bytes().map_err(PkiError::from)?);
+    let (authority, authority_key) = Authority::create(cluster)?;
+    let sealed = keys.seal(Owner::AuthorityKey(cluster), authority_key.pkcs8())?;
+    let key = PrivateKey::generate()?;
+    let name = node_name(cluster, FOUNDER);
+    Ok(Identity {
+        node: FOUNDER,
+        cluster,
+        authority: authority.certificate().clone(),
+        certificate: authority.certify(&name, &key.public_key(), now)?,
+        key,
+        certified: now,
+        epoch: 0,
+        authority_key: Some(sealed),
+    })
+}
+
+/// Writes into the log what only the founder knows, unless it is there.
+pub(super) async fn found(
+    config: &Config,
+    identity: &Identity,
+    admin: &Admin,
+) -> Result<(), NodeError> {
+    match founding(config, identity) {
+        Some(found) => Ok(admin.found(found).await?),
+        None => Ok(()),
+    }
+}
+
+/// The data that only the founder has.
+fn founding(config: &Config, identity: &Identity) -> Option<Found> {
+    Some(Found {
+        authority: replicated::Authority {
+            cluster: identity.cluster,
+            certificate: identity.authority.to_vec().into(),
+            key: identity.authority_key.clone()?,
+        },
+        address: config.peers.advertised().into(),
+        public_key: identity.key.public_key().into(),
+    })
+}

@@ -1,0 +1,449 @@
+//! The services of a node: all its sockets, and the tasks behind them.
+//!
+//! All sockets are bound before one is served. Dropping [`Services`] stops everything.
+
+use std::fs::{self, Permissions};
+use std::io;
+use std::net::SocketAddr;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use metrics_exporter_prometheus::PrometheusHandle;
+use rustls::ServerConfig;
+use tokio::net::{TcpListener, UnixListener};
+use tokio::sync::mpsc;
+use tokio::task::JoinHandle;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+use watchword_cluster::Cluster;
+
+use super::NodeError;
+use crate::config::Config;
+use crate::node::{admission, remote_management};
+use watchword_admin::Admin;
+use watchword_auth::{Logins, Reach};
+use watchword_base::error_chain::chain;
+use watchword_delivery::RELAY_PROTOCOL;
+use watchword_front_pages as pages;
+use watchword_front_radius::handler::{Endpoint, Exchanges, Service};
+use watchword_front_radius::listener::Listener;
+use watchword_front_radius::radsec::RadsecListener;
+use watchword_front_radius::{RadiusConfig, RadsecConfig};
+use watchword_front_web as web;
+use watchword_front_web::HttpsConfig;
+use watchword_front_web::{Beside, Door, Server};
+use watchword_keys::Keyring;
+use watchword_keys::certificate::{ShownCertificate, mutual_tls};
+
+/// How long requests under way may take to finish when the node stops.
+const GRACE: Duration = Duration::from_secs(5);
+/// How long calls may take to finish. A user who has just answered hears the greeting before he
+/// presses a key.
+const CALL_GRACE: Duration = Duration::from_secs(20);
+/// How long the peers' connections may take to end after that.
+const PEERS_GRACE: Duration = Duration::from_millis(500);
+/// Connections at once for metrics and health.
+const METRICS_CONNECTIONS_MAX: usize = 64;
+/// Connections at once for apps. Each phone that waits for logins holds one. If the system lets the
+/// process open few files, apps get half of them, because the rest of the node needs some, too.
+const APP_CONNECTIONS_MAX: usize = 4_096;
+/// Connections at once for administrators' programs.
+const ADMIN_CONNECTIONS_MAX: usize = 256;
+/// Hosts that deliver for the node and wait to be accepted.
+const RELAYS_MAX: usize = 16;
+/// Pause between two turns of the metrics' upkeep.
+const UPKEEP: Duration = Duration::from_secs(5);
+
+/// Everything that the node listens on, bound and not served yet.
+pub(super) struct Sockets {
+    radius: Vec<Listener>,
+    accounting: Vec<Listener>,
+    radsec: Vec<RadsecListener>,
+    certificate: Option<Arc<ShownCertificate>>,
+    https: Option<HttpsSocket>,
+    metrics: TcpListener,
+    peers: TcpListener,
+    admin: UnixListener,
+    addresses: RadiusAddresses,
+    metrics_address: SocketAddr,
+}
+
+/// The socket for apps, with its certificate.
+struct HttpsSocket {
+    listener: TcpListener,
+    address: SocketAddr,
+    certificate: Arc<ShownCertificate>,
+    tls: Arc<ServerConfig>,
+    /// For hosts that deliver for the nodes.
+    relays: Arc<ServerConfig>,
+    /// A socket of its own for programs.
+    sdk: Option<(TcpListener, Arc<ServerConfig>)>,
+    /// A socket without TLS, for browsers on this host.
+    local: Option<TcpListener>,
+    config: HttpsConfig,
+}
+
+/// The addresses for RADIUS.
+pub struct RadiusAddresses {
+    /// For logins.
+    pub logins: Vec<SocketAddr>,
+    /// For accounting.
+    pub accounting: Vec<SocketAddr>,
+    /// For both, over TLS.
+    pub radsec: Vec<SocketAddr>,
+}
+
+/// The services that run besides the replica.
+pub(super) struct Services {
+    logins: Logins,
+    exchanges: Arc<Exchanges>,
+    /// The certificates for RADIUS peers and for apps.
+    radsec: Option<Arc<ShownCertificate>>,
+    https: Option<Arc<ShownCertificate>>,
+    addresses: RadiusAddresses,
+    metrics_address: SocketAddr,
+    https_address: Option<SocketAddr>,
+    stop: CancellationToken,
+    tasks: TaskTracker,
+    peers: Peers,
+}
+
+/// The service for the peers. It stops last: the last requests depend on the other nodes, which
+/// must reach this one until the replica has stopped.
+struct Peers {
+    stop: CancellationToken,
+    served: JoinHandle<()>,
+}
+
+impl Sockets {
+    /// Binds them all.
+    ///
+    /// # Errors
+    /// When one cannot be bound; then none is.
+    pub(super) async fn bind(config: &Config) -> Result<Self, NodeError> {
+        let bind = |what, address: String| move |source| NodeError::Bind { what, address, source };
+        let RadiusConfig { listen, accounting, .. } = &config.radius;
+        let mut numbers = 0u16..;
+        let mut listeners = |addresses: &[SocketAddr], service| {
+            let listener = |(&address, number)| {
+                let listener = Listener::bind(address, Endpoint { number, service });
+                listener.map_err(bind("RADIUS", address.to_string()))
+            };
+            addresses.iter().zip(&mut numbers).map(listener).collect::<Result<Vec<_>, _>>()
+        };
+        let radius = listeners(listen, Service::Authentication)?;
+        let accounting = listeners(accounting, Service::Accounting)?;
+        let mut radsec = Vec::new();
+        let mut certificate = None;
+        if let Some(RadsecConfig { listen, certificate_file, key_file }) = &config.radsec {
+            let shown = Arc::new(ShownCertificate::read(certificate_file, key_file)?);
+            for &address in listen {
+                let listener = RadsecListener::bind(address, shown.clone());
+                radsec.push(listener.map_err(bind("RADIUS over TLS", address.to_string()))?);
+            }
+            certificate = Some(shown);
+        }
+        let https = match &config.https {
+            Some(config) => Some(HttpsSocket::bind(config).await?),
+            None => None,
+        };
+        let address = config.metrics.listen;
+        let metrics =
+            TcpListener::bind(address).await.map_err(bind("metrics", address.to_string()))?;
+        let metrics_address = metrics.local_addr().map_err(bind("metrics", address.to_string()))?;
+        let address = config.peers.listen;
+        let peers = TcpListener::bind(address).await.map_err(bind("peers", address.to_string()))?;
+        let socket = config.admin_socket();
+        let admin =
+            bind_private(&socket).map_err(bind("administration", socket.display().to_string()))?;
+        let listed =
+            |addresses: io::Result<Vec<_>>| addresses.map_err(bind("RADIUS", String::new()));
+        let addresses = RadiusAddresses {
+            logins: listed(radius.iter().map(Listener::local_address).collect())?,
+            accounting: listed(accounting.iter().map(Listener::local_address).collect())?,
+            radsec: listed(radsec.iter().map(RadsecListener::local_address).collect())?,
+        };
+        Ok(Self {
+            radius,
+            accounting,
+            radsec,
+            certificate,
+            https,
+            metrics,
+            peers,
+            admin,
+            addresses,
+            metrics_address,
+        })
+    }
+
+    /// Serves them all.
+    pub(super) fn serve(
+        self,
+        config: &Config,
+        cluster: &Cluster,
+        keys: &Arc<Keyring>,
+        recorder: PrometheusHandle,
+    ) -> (Admin, Services) {
+        let (stop, tasks) = (CancellationToken::new(), TaskTracker::new());
+        let reach = Reach::new(keys, self.certificate.clone());
+        let logins = Logins::new(cluster.clone(), keys.clone(), reach.clone());
+        let (door, halt) = (logins.clone(), stop.clone());
+        let https_address = self.https.as_ref().map(|https| https.address);
+        let shown =
+            [self.certificate.clone(), self.https.as_ref().map(|https| https.certificate.clone())];
+        let named = ["radsec", "https"].into_iter().zip(shown.clone());
+        let named = named.filter_map(|(section, shown)| Some((section, shown?)));
+        let admin = Admin::new(cluster.clone(), keys.clone(), reach, door, halt)
+            .showing(named)
+            .keeping(config.data_dir.clone());
+        if let Some(socket) = self.https {
+            let HttpsSocket { listener, certificate, tls, relays, sdk, local, config, .. } = socket;
+            let limited = |router| {
+                let server =
+                    Server::per_address(router, app_connections(), config.connections_per_address);
+                server.behind(&config.proxies)
+            };
+            let nodes = pages::Nodes::new(web::inside(admin.clone()));
+            // The console is where the API is: an operator may keep both from the public address.
+            let with_sdk = |router| {
+                let console = pages::console(nodes.clone(), stop.clone());
+                let router = web::with_pages(
+                    router,
+                    pages::CONSOLE_PATH,
+                    console,
+                    pages::CONSOLE_FORM_BYTES_MAX,
+                );
+                web::with_sdk(router, logins.clone(), admin.clone(), certificate.clone())
+            };
+            let mut router = web::app_router(logins.clone(), certificate.clone());
+            match sdk {
+                None => router = with_sdk(router),
+                Some((listener, tls)) => {
+                    // Hosts that serve the portal pass phones on, and reach nothing else.
+                    let server = limited(with_sdk(router.clone())).over_tls(tls);
+                    tasks.spawn(server.serve(Door::Tcp(listener), stop.clone()));
+                }
+            }
+            let portal = pages::portal(nodes.clone());
+            let router =
+                web::with_pages(router, pages::PORTAL_PATH, portal, pages::PORTAL_FORM_BYTES_MAX);
+            let (taken, hosts) = mpsc::channel(RELAYS_MAX);
+            let beside = Beside { protocol: RELAY_PROTOCOL, tls: relays, taken };
+            tasks.spawn(logins.clone().take_hosts(hosts, stop.clone()));
+            if let Some(listener) = local {
+                tasks.spawn(limited(router.clone()).serve(Door::Tcp(listener), stop.clone()));
+            }
+            let server = limited(router).over(tls, beside);
+            tasks.spawn(server.serve(Door::Tcp(listener), stop.clone()));
+            tasks.spawn(certificate.follow(stop.clone()));
+        }
+        tasks.spawn(logins.clone().conclude_unanswered(stop.clone()));
+        tasks.spawn(logins.clone().take_text_news(stop.clone()));
+        tasks.spawn(admin.clone().tell_people(stop.clone()));
+        tasks.spawn(admin.clone().send_alerts());
+        tasks.spawn(admin.clone().send_to_syslog());
+        let exchanges = Arc::new(Exchanges::new(logins.clone(), keys.clone(), &config.radius));
+        for listener in self.radius.into_iter().chain(self.accounting) {
+            tasks.spawn(listener.serve(exchanges.clone(), stop.clone(), tasks.clone()));
+        }
+        for listener in self.radsec {
+            tasks.spawn(listener.serve(exchanges.clone(), stop.clone(), tasks.clone()));
+        }
+        if let Some(certificate) = self.certificate {
+            tasks.spawn(certificate.follow(stop.clone()));
+        }
+        let routes = remote_management::beside(admission::routes(admin.clone()), admin.clone());
+        let peers = Peers::serve(cluster.clone(), self.peers, routes);
+        tasks.spawn(upkeep(recorder.clone(), stop.clone()));
+        // A client that reads a long file, or waits for an answer, keeps its connection meanwhile.
+        let server = Server::new(web::admin_router(admin.clone()), ADMIN_CONNECTIONS_MAX);
+        tasks.spawn(server.patient().serve(Door::Unix(self.admin), stop.clone()));
+        let health = web::health_router(admin.clone(), recorder);
+        let server = Server::new(health, METRICS_CONNECTIONS_MAX);
+        tasks.spawn(server.serve(Door::Tcp(self.metrics), stop.clone()));
+        let Self { addresses, metrics_address, .. } = self;
+        let [radsec, https] = shown;
+        let services = Services {
+            logins,
+            exchanges,
+            radsec,
+            https,
+            addresses,
+            metrics_address,
+            https_address,
+            stop,
+            tasks,
+            peers,
+        };
+        (admin, services)
+    }
+}
+
+impl HttpsSocket {
+    async fn bind(config: &HttpsConfig) -> Result<Self, NodeError> {
+        let HttpsConfig { listen, sdk_listen, local_listen, certificate_file, key_file, .. } =
+            config;
+        let certificate = Arc::new(ShownCertificate::read(certificate_file, key_file)?);
+        let bound = async {
+            let listener = TcpListener::bind(listen).await?;
+            Ok((listener.local_addr()?, listener))
+        };
+        let (address, listener) = bound.await.map_err(|source| {
+            let address = listen.to_string();
+            NodeError::Bind { what: "HTTPS", address, source }
+        })?;
+        let sdk = match sdk_listen {
+            None => None,
+            Some(address) => {
+                let bound = TcpListener::bind(address).await;
+                let address = address.to_string();
+                let failed =
+                    |source| NodeError::Bind { what: "HTTPS for programs", address, source };
+                Some((bound.map_err(failed)?, web::tls(certificate.clone(), true)?))
+            }
+        };
+        let local = match local_listen {
+            None => None,
+            Some(address) => {
+                let bound = TcpListener::bind(address).await;
+                let address = address.to_string();
+                let failed = |source| NodeError::Bind { what: "HTTP", address, source };
+                Some(bound.map_err(failed)?)
+            }
+        };
+        let tls = web::tls(certificate.clone(), false)?;
+        let relays = Arc::new(mutual_tls(certificate.clone(), RELAY_PROTOCOL)?);
+        let config = config.clone();
+        Ok(Self { listener, address, certificate, tls, relays, sdk, local, config })
+    }
+}
+
+impl Services {
+    /// The addresses for RADIUS.
+    pub(super) fn radius_addresses(&self) -> &RadiusAddresses {
+        &self.addresses
+    }
+
+    /// The address for metrics and health.
+    pub(super) fn metrics_address(&self) -> SocketAddr {
+        self.metrics_address
+    }
+
+    /// The address for apps, if there is one.
+    pub(super) fn https_address(&self) -> Option<SocketAddr> {
+        self.https_address
+    }
+
+    /// Shows other certificates to RADIUS peers and to apps from the next connection on, where
+    /// there are any.
+    pub(super) fn show(&self, radsec: Option<&ShownCertificate>, https: Option<&ShownCertificate>) {
+        for (shown, new) in [(&self.radsec, radsec), (&self.https, https)] {
+            if let (Some(shown), Some(new)) = (shown, new) {
+                shown.replace_by(new);
+            }
+        }
+    }
+
+    /// Works on `most` RADIUS requests at once from now on.
+    pub(super) fn set_in_flight_max(&self, most: usize) {
+        self.exchanges.set_in_flight_max(most);
+    }
+
+    /// The tasks, to wait for.
+    #[cfg(test)]
+    pub(super) fn tasks(&self) -> TaskTracker {
+        self.tasks.clone()
+    }
+
+    /// Starts another task, which ends when its token is cancelled.
+    pub(super) fn spawn<Task>(&self, task: impl FnOnce(CancellationToken) -> Task)
+    where
+        Task: Future<Output = ()> + Send + 'static,
+    {
+        self.tasks.spawn(task(self.stop.clone()));
+    }
+
+    /// Takes no new requests and finishes those under way. The peers are still served.
+    pub(super) async fn stop(&self) {
+        self.stop.cancel();
+        self.tasks.close();
+        // This also decides the requests that wait for these calls.
+        self.logins.finish_calls(CALL_GRACE).await;
+        if tokio::time::timeout(GRACE, self.tasks.wait()).await.is_err() {
+            tracing::warn!("stopping with {} requests under way", self.tasks.len());
+        }
+    }
+
+    /// Stops serving the peers. Their streams end with the replica. This does not wait for a peer
+    /// that keeps one open.
+    pub(super) async fn stop_peers(&mut self) {
+        self.peers.stop.cancel();
+        if tokio::time::timeout(PEERS_GRACE, &mut self.peers.served).await.is_err() {
+            self.peers.served.abort();
+        }
+    }
+}
+
+impl Drop for Services {
+    fn drop(&mut self) {
+        self.stop.cancel();
+    }
+}
+
+impl Peers {
+    fn serve(cluster: Cluster, listener: TcpListener, routes: tonic::service::Routes) -> Self {
+        let stop = CancellationToken::new();
+        let stopped = stop.clone().cancelled_owned();
+        let served = tokio::spawn(async move {
+            if let Err(error) = cluster.serve_peers(listener, routes, stopped).await {
+                tracing::error!(error = chain(&error), "peers are not served");
+            }
+        });
+        Self { stop, served }
+    }
+}
+
+impl Drop for Peers {
+    fn drop(&mut self) {
+        self.stop.cancel();
+        self.served.abort();
+    }
+}
+
+/// How many connections apps may have.
+fn app_connections() -> usize {
+    let files = rustix::process::getrlimit(rustix::process::Resource::Nofile).current;
+    let files = files.and_then(|files| usize::try_from(files).ok()).unwrap_or(usize::MAX);
+    APP_CONNECTIONS_MAX.min(files / 2)
+}
+
+/// Summarises the samples of the histograms. Otherwise they pile up while nobody reads the metrics.
+async fn upkeep(recorder: PrometheusHandle, stop: CancellationToken) {
+    let mut turn = tokio::time::interval(UPKEEP);
+    loop {
+        tokio::select! {
+            () = stop.cancelled() => return,
+            _ = turn.tick() => recorder.run_upkeep(),
+        }
+    }
+}
+
+/// Binds a Unix socket that only its owner may connect to. The socket gets its name when its mode
+/// is right. It replaces a socket that a killed node left there, which is safe because the open log
+/// proves that no other node runs here.
+fn bind_private(path: &Path) -> io::Result<UnixListener> {
+    let directory = path.parent().unwrap_or(Path::new("."));
+    // No longer than the socket's own name: the system takes a hundred letters or so for the whole
+    // path.
+    let socket = tempfile::Builder::new().prefix(".").make_in(directory, |new| {
+        let listener = UnixListener::bind(new)?;
+        fs::set_permissions(new, Permissions::from_mode(0o600))?;
+        Ok(listener)
+    })?;
+    let (listener, new) = socket.into_parts();
+    new.persist(path)?;
+    Ok(listener)
+}

@@ -1,0 +1,137 @@
+//! The errors in dictionaries, and their places.
+
+use super::DICTIONARY_LINES_MAX;
+use super::line::{LINE_BYTES_MAX, NAME_BYTES_MAX};
+
+/// A dictionary that cannot be used.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("dictionary {file}, line {line}: {problem}")]
+pub struct DictionaryError {
+    /// The dictionary's name.
+    pub file: String,
+    /// The line, from 1.
+    pub line: usize,
+    /// What is wrong with it.
+    pub problem: Problem,
+}
+
+/// A line in one of the files.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Location {
+    /// Number of the file; 0 is the built-in table.
+    pub(super) file: usize,
+    /// The line, from 1.
+    pub(super) line: usize,
+}
+
+/// A note about a line that was skipped.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Note {
+    /// The dictionary's name.
+    pub file: String,
+    /// The line, from 1.
+    pub line: usize,
+    /// The reason.
+    pub text: &'static str,
+}
+
+impl std::fmt::Display for Note {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "dictionary {}, line {}: {}", self.file, self.line, self.text)
+    }
+}
+
+/// What is wrong with a line.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Problem {
+    /// The file has too many lines.
+    #[error("a dictionary has {DICTIONARY_LINES_MAX} lines at most")]
+    TooManyLines,
+    /// The line is too long, or contains a control character.
+    #[error("a line has {LINE_BYTES_MAX} bytes at most, none of them a control character")]
+    LineMalformed,
+    /// Its first word is unknown.
+    #[error(
+        "{0:?} is not understood; a line begins with VENDOR, BEGIN-VENDOR, END-VENDOR, BEGIN-TLV, END-TLV, \
+         ATTRIBUTE, VALUE, FLAGS or #"
+    )]
+    Keyword(String),
+    /// A dictionary cannot include other files.
+    #[error("$INCLUDE is not followed; add the other file as a dictionary of its own")]
+    Include,
+    /// Words are missing, or there are too many.
+    #[error("write: {0}")]
+    Usage(&'static str),
+    /// A name is too long, or contains a forbidden character.
+    #[error("{0:?} is no name: letters, digits and -_./+ up to {NAME_BYTES_MAX}")]
+    Name(String),
+    /// A number is malformed.
+    #[error("{0:?} is no number")]
+    Number(String),
+    /// A number that cannot be the type of an attribute.
+    #[error("{number} is no type: {why}")]
+    TypeRange {
+        /// As it was written.
+        number: String,
+        /// Which numbers are possible.
+        why: &'static str,
+    },
+    /// Only attributes of these types can contain others.
+    #[error(
+        "{0} stands within an attribute that no line before this one defines as tlv, extended or \
+         long-extended"
+    )]
+    Parent(String),
+    /// A data type that is not supported.
+    #[error("data type {0:?} is not supported")]
+    DataType(String),
+    /// An unknown flag, which could change the bytes.
+    #[error("flag {0:?} is not understood")]
+    Flag(String),
+    /// A format that no vendor has.
+    #[error(
+        "{0:?} is no format; write format=T,L with 1, 2 or 4 bytes of type and 0, 1 or 2 of length"
+    )]
+    Format(String),
+    /// The attribute never occurs in packets.
+    #[error("{0} is an attribute of a server's own, which no packet carries")]
+    Virtual(String),
+    /// A tag is one byte before a text, or the first byte of an integer.
+    #[error("a tag stands in front of string, octets or integer, outside of other attributes")]
+    Tag,
+    /// No line names the vendor.
+    #[error("there is no vendor {0:?}")]
+    VendorUnknown(String),
+    /// A vendor or an attribute was begun, and has not ended yet.
+    #[error("{0:?} is still open")]
+    StillOpen(String),
+    /// The line ends something that was not begun.
+    #[error("{0:?} is not open")]
+    NotOpen(String),
+    /// A vendor within an extended attribute.
+    #[error("vendors within the extended attributes are not supported")]
+    ExtendedVendor,
+    /// No line names the attribute.
+    #[error("there is no attribute {0:?}")]
+    AttributeUnknown(String),
+    /// The attribute's type has no such number.
+    #[error("{attribute} is of type {data_type} and cannot have the value {number}")]
+    Value {
+        /// The attribute.
+        attribute: String,
+        /// Its type.
+        data_type: String,
+        /// The number.
+        number: u64,
+    },
+    /// Two lines say different things.
+    #[error("{name} is said to be something else in dictionary {file}, line {line}")]
+    Contradiction {
+        /// A vendor, attribute, or attribute and value.
+        name: String,
+        /// The other dictionary.
+        file: String,
+        /// The other line.
+        line: usize,
+    },
+}

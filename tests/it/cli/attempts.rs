@@ -1,0 +1,189 @@
+//! `attempts` and `test`: look at decisions, and try a login.
+
+use serde_json::Value;
+use watchword_radius::attribute::AttributeType;
+use watchword_radius::packet::Code;
+
+use crate::harness::{Nas, Node, Outcome, Question, code_of};
+use crate::radius::login::{KEY, node_for_passcodes};
+
+#[test]
+fn an_attempt_is_recorded_with_who_where_and_why() {
+    let node = node_for_passcodes();
+    let mut nas = Nas::new(&node);
+    let station = AttributeType::CALLING_STATION_ID;
+    let login = Question::login("CORP\\Alice", &KEY.passcode(0)).with(station, b"198.51.100.7");
+    assert_eq!(code_of(&mut nas, &login), Code::AccessAccept);
+    // If a client does not say where its user is, the record has the client's own address.
+    assert_eq!(nas.login("alice", &KEY.wrong_passcode(1)), Code::AccessReject);
+    let attempts = node.cli(&["attempts", "--format", "json"]).json();
+    let device = node.user("alice")["devices"][0]["id"].clone();
+    let device = device.as_str().expect("text");
+    for (number, username, remote, accepted, reason) in [
+        (0, "CORP\\Alice", "198.51.100.7", true, format!("passcode of {device}")),
+        (1, "alice", "127.0.0.1", false, "wrong passcode".to_owned()),
+    ] {
+        let attempt = &attempts[number];
+        assert_eq!(attempt["number"], number);
+        assert_eq!(attempt["username"], username);
+        assert_eq!(attempt["remote"], remote);
+        assert_eq!(attempt["client"], "vpn");
+        assert_eq!(attempt["accepted"], accepted);
+        assert_eq!(attempt["reason"], reason);
+        assert!(attempt["time"].as_str().is_some_and(|time| time.ends_with('Z')));
+    }
+    let table = node.cli(&["attempts"]).done();
+    assert!(table.contains("198.51.100.7") && table.contains("refused"), "{table}");
+}
+
+#[test]
+fn the_record_can_be_narrowed_to_a_user_and_to_the_latest() {
+    let node = node_for_passcodes();
+    node.import("username\nbob\n");
+    let mut nas = Nas::new(&node);
+    for user in ["alice", "bob", "alice", "nobody"] {
+        nas.login(user, "000000");
+    }
+    let numbers = |arguments: &[&str]| {
+        let listing = [&["attempts", "--format", "json"], arguments].concat();
+        let attempts = node.cli(&listing).json();
+        let attempts = attempts.as_array().expect("a list").iter();
+        attempts.map(|attempt| attempt["number"].as_u64().expect("a number")).collect::<Vec<_>>()
+    };
+    assert_eq!(numbers(&[]), [0, 1, 2, 3]);
+    assert_eq!(numbers(&["--limit", "2"]), [2, 3]);
+    assert_eq!(numbers(&["--user", "ALICE"]), [0, 2]);
+    assert_eq!(numbers(&["--user", "alice", "--limit", "1"]), [2]);
+    assert_eq!(numbers(&["--since", "1h", "--refused"]), [0, 1, 2, 3]);
+    assert_eq!(numbers(&["--since", "1ms"]), [0; 0]);
+    assert_eq!(numbers(&["--accepted"]), [0; 0]);
+    // There is no such user, but somebody has tried this name. Nobody has ever tried the other one.
+    assert_eq!(numbers(&["--user", "nobody"]), [3]);
+    let misspelt = node.cli(&["attempts", "--user", "nobdoy"]).refused();
+    assert!(misspelt.contains("there is no user \"nobdoy\""), "{misspelt}");
+    node.cli(&["user", "block", "alice", "--reason", "phone lost"]).done();
+    node.cli(&["user", "delete", "alice"]).done();
+    assert_eq!(numbers(&["--user", "alice"]), [0, 2]);
+    let history = node.cli(&["user", "history", "alice"]).done();
+    assert!(history.contains("phone lost"), "{history}");
+}
+
+#[test]
+fn the_history_of_users_goes_on_as_it_happens() {
+    let node = node_for_passcodes();
+    node.cli(&["user", "block", "alice", "--reason", "phone lost"]).done();
+    let history = node.spawn(&["user", "history", "alice", "--follow"]);
+    history.wait_for_output("the block", |line| line.contains("phone lost").then_some(()));
+    node.cli(&["user", "edit", "alice", "--mail", "alice@example.org"]).done();
+    node.cli(&["user", "unblock", "alice", "--reason", "found"]).done();
+    let unblocked = |line: &str| {
+        (line.contains("alice  unblocked by local uid") && line.ends_with(": found")).then_some(())
+    };
+    history.wait_for_output("that she is unblocked", unblocked);
+    assert_eq!(history.output().lines().count(), 2, "her mail address is no event");
+}
+
+#[test]
+fn the_record_goes_into_a_spreadsheet_where_nothing_in_it_is_a_formula() {
+    let node = node_for_passcodes();
+    Nas::new(&node).login("=1+1", "000000");
+    let report = node.cli(&["attempts", "--since", "1h", "--csv"]).done();
+    let lines: Vec<_> = report.lines().collect();
+    assert!(lines[0].starts_with("number,time,username,client,"), "{report}");
+    assert!(lines.len() == 2 && lines[1].contains(",'=1+1,vpn,"), "{report}");
+}
+
+#[test]
+fn following_prints_each_attempt_as_it_happens() {
+    let node = node_for_passcodes();
+    let mut nas = Nas::new(&node);
+    nas.login("alice", &KEY.passcode(0));
+    let everyone = node.spawn(&["attempts", "--follow", "--format", "json"]);
+    let text = node.spawn(&["attempts", "--follow", "--user", "alice"]);
+    let number = |line: &str, wanted: u64| {
+        let attempt: Value = serde_json::from_str(line).ok()?;
+        (attempt["number"] == wanted).then_some(attempt)
+    };
+    // The earlier attempts come first. Then the command waits for new ones.
+    everyone.wait_for_output("the first attempt", |line| number(line, 0));
+    text.wait_for_output("the first attempt", |line| line.contains("accepted").then_some(()));
+    nas.login("nobody", "000000");
+    let unknown = everyone.wait_for_output("the second attempt", |line| number(line, 1));
+    assert_eq!(unknown["reason"], "unknown user");
+    nas.login("alice", &KEY.wrong_passcode(1));
+    everyone.wait_for_output("the third attempt", |line| number(line, 2));
+    text.wait_for_output("alice's second attempt", |line| {
+        line.contains("refused: wrong passcode").then_some(())
+    });
+    assert_eq!(everyone.output().lines().count(), 3);
+    assert_eq!(text.output().lines().count(), 2, "of alice only");
+    // When the node stops, the command that follows it says so and ends.
+    let mut everyone = everyone;
+    drop(node.stop());
+    let ended = Outcome::of("attempts --follow", &mut everyone);
+    ended.refused();
+}
+
+fn test_node() -> Node {
+    let node = Node::start();
+    node.add_client("vpn", "127.0.0.1", &["--first-factor", "none"]);
+    node.import(&format!("username,password,hotp_key\njo,correct horse,{}\n", KEY.0));
+    node
+}
+
+#[test]
+fn the_test_command_goes_through_a_login_step_by_step() {
+    let node = test_node();
+    let answers = format!("correct horse\n{}\n", KEY.passcode(0));
+    let said = node.cli_with(&["test", "jo"], &answers).done();
+    for step in [
+        "user jo is known",
+        "first factor: the password, read alone, is right",
+        "the user is asked by a challenge",
+        "the request answers a challenge",
+        "second factor: the passcode is right",
+    ] {
+        assert!(said.contains(step), "{step}\n{said}");
+    }
+    assert_eq!(said.lines().last(), Some("ACCEPT: attempt 0"));
+    // The test was a real login, so its passcode is used up.
+    let said = node.cli_with(&["test", "jo"], &answers);
+    assert_eq!(said.refused(), "watchword: REJECT: passcode used already (attempt 1)");
+    let typed = format!("correct horse,{}\n", KEY.passcode(1));
+    node.cli_with(&["test", "jo"], &typed).done();
+    let attempts = node.cli(&["attempts", "--format", "json"]).json();
+    assert_eq!(attempts[0]["client"], "console");
+}
+
+#[test]
+fn the_test_command_applies_the_policy_of_a_client_and_says_why_it_refuses() {
+    let node = test_node();
+    let passcode = format!("{}\n", KEY.passcode(0));
+    node.cli_with(&["test", "jo", "--client", "vpn"], &passcode).done();
+    for (arguments, input, reason) in [
+        (&["test", "jo"][..], "wrong\n", "REJECT: wrong password"),
+        (&["test", "nobody"], "x\n", "REJECT: unknown user"),
+        (&["test", "jo", "--client", "none"], "x\n", "there is no client \"none\""),
+        (&["test", "jo"], "", "standard input ended before the login did"),
+        (&["test", "jo"], "correct horse\n", "standard input ended before the login did"),
+    ] {
+        let said = node.cli_with(arguments, input).refused();
+        assert!(said.contains(reason), "{said}");
+    }
+}
+
+#[test]
+fn lists_that_are_longer_than_a_page_are_whole() {
+    let node = node_for_passcodes();
+    let mut nas = Nas::new(&node);
+    for _ in 0..11 {
+        nas.ask_all(&vec![Question::login("stranger", "000000"); 100]);
+    }
+    for (choice, first) in
+        [(["--limit", "1050"], 50), (["--limit", "5000"], 0), (["--since", "1h"], 0)]
+    {
+        let attempts = node.cli(&[&["attempts", "--format", "json"][..], &choice].concat()).json();
+        let numbers = attempts.as_array().expect("a list").iter().map(|one| one["number"].as_u64());
+        assert!(numbers.eq((first..1_100).map(Some)), "{choice:?}");
+    }
+}

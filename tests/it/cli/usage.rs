@@ -1,0 +1,398 @@
+//! The command line as scripts use it, and the checks before a node starts.
+
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::process::Command;
+
+use crate::harness::{
+    Directory, Help, Node, Outcome, Process, WATCHWORD, every_command, run, watchword,
+};
+use crate::radius::login::{KEY, node_for_passcodes};
+
+fn mode(path: &Path) -> u32 {
+    fs::metadata(path).expect("it is there").permissions().mode() & 0o777
+}
+
+fn set_mode(path: &Path, mode: u32) {
+    fs::set_permissions(path, Permissions::from_mode(mode)).expect("chmod");
+}
+
+#[test]
+fn every_command_explains_itself_with_an_example() {
+    let every = every_command();
+    for (path, Help { text, commands, .. }) in &every {
+        assert!(text.contains("Usage: watchword"), "{path:?}\n{text}");
+        if commands.is_empty() {
+            let example = format!("watchword {}", path.join(" "));
+            let after = text.split_once("\nExample").map_or("", |(_, after)| after);
+            assert!(after.contains(&example), "the help of {path:?} has no example\n{text}");
+        }
+    }
+    let count = every.values().filter(|help| help.commands.is_empty()).count();
+    assert!(count >= 35, "only {count} commands were found");
+}
+
+#[test]
+fn wrong_usage_ends_with_status_2() {
+    for arguments in [
+        &[][..],
+        &["frobnicate"],
+        &["user"],
+        &["user", "frobnicate"],
+        &["user", "add"],
+        &["user", "add", "jo", "--no-such-flag"],
+        &["user", "list", "--format", "xml"],
+        &["user", "list", "--limit", "many"],
+        &["device", "add", "jo", "abacus"],
+        &["client", "add", "radius", "vpn"],
+        &["settings", "rollback", "now"],
+        &["serve", "extra"],
+    ] {
+        let said = run(watchword().args(arguments), "");
+        assert!(said.stdout.is_empty(), "{said}");
+        said.misused();
+    }
+    let version = run(watchword().arg("--version"), "").done();
+    assert_eq!(version, format!("watchword {}", env!("CARGO_PKG_VERSION")));
+}
+
+#[test]
+fn a_failure_is_status_1_and_one_line() {
+    let directory = Directory::initialised();
+    let every = [
+        &["status"][..],
+        &["user", "list"],
+        &["user", "show", "jo"],
+        &["client", "list"],
+        &["settings", "show"],
+        &["attempts"],
+        &["test", "jo"],
+        &["device", "list", "jo"],
+    ];
+    for arguments in every {
+        let said = directory.cli(arguments).refused();
+        assert!(said.contains("is it running?"), "{said}");
+    }
+    for arguments in
+        every.into_iter().chain([&["serve"][..], &["init"], &["check"], &["log", "dump"]])
+    {
+        let said = run(watchword().args(arguments).args(["--config", "/no/such/file.toml"]), "");
+        assert!(said.refused().contains("/no/such/file.toml"), "{arguments:?}");
+    }
+    for (text, reason) in [
+        ("", "data_dir"),
+        ("data_dir = ", "line 1"),
+        ("data_dir = \"data\"\n", "exactly one of key_file, passphrase_file"),
+        ("data_dir = \"data\"\n[key]\nkey_file = \"k\"\nkey_fil = \"k\"\n", "line 4"),
+        ("data_dir = \"data\"\n[key]\nkey_file = \"k\"\n[radius]\nlisten = [\"here\"]\n", "line 5"),
+        ("data_dir = \"data\"\n[key]\nkey_file = \"k\"\n[raft]\nheartbeat = \"1h\"\n", "[raft]"),
+        ("data_dir = \"data\"\n[key]\nkey_file = \"k\"\n[log]\nlevel = \"=,loud\"\n", ""),
+        (
+            "data_dir = \"data\"\n[key]\nkey_file = \"k\"\n[log]\nlevel = \"warning\"\n",
+            "error, warn, info",
+        ),
+    ] {
+        directory.write_file("watchword.toml", text);
+        for command in ["serve", "init", "check"] {
+            let said = directory.cli(&[command]).refused();
+            assert!(said.contains(reason), "{text}\n{said}");
+        }
+    }
+}
+
+#[test]
+fn every_listing_is_json_on_demand() {
+    let node = node_for_passcodes();
+    node.cli(&["settings", "set", "block.days", "7"]).done();
+    for arguments in [
+        &["status"][..],
+        &["user", "list"],
+        &["user", "show", "alice"],
+        &["user", "add", "bob"],
+        &["user", "edit", "bob", "--mail", "b@example.org"],
+        &["device", "list", "alice"],
+        &["device", "add", "alice", "hotp"],
+        &["client", "list"],
+        &["client", "edit", "vpn", "--rename", "gateway"],
+        &["settings", "show"],
+        &["settings", "history"],
+        &["attempts"],
+    ] {
+        let said = node.cli(&[arguments, &["--format", "json"]].concat());
+        assert!(said.stderr.is_empty(), "{said}");
+        let value = said.json();
+        assert!(value.is_object() || value.is_array(), "{arguments:?}");
+        // Without `--format json` the output is for people.
+        if !arguments.contains(&"add") {
+            let table = node.cli(arguments);
+            assert!(table.status == Some(0) || arguments.contains(&"edit"), "{table}");
+            assert!(serde_json::from_str::<serde_json::Value>(&table.stdout).is_err(), "{table}");
+        }
+    }
+}
+
+#[test]
+fn the_status_tells_how_the_node_is() {
+    let node = node_for_passcodes();
+    let status = node.cli(&["status", "--format", "json"]).json();
+    assert_eq!(status["version"], env!("CARGO_PKG_VERSION"));
+    assert_eq!((&status["ready"], &status["role"]), (&true.into(), &"leader".into()));
+    assert_eq!((&status["node"], &status["leader"]), (&1.into(), &1.into()));
+    assert_eq!(status["voters"], serde_json::json!([1]));
+    assert_eq!(status["failure_tolerance"], 0);
+    assert!(status["fault"].is_null());
+    assert_eq!((&status["users"], &status["clients"]), (&1.into(), &1.into()));
+    assert_eq!(status["applied"], status["last_log"]);
+    let table = node.cli(&["status"]).done();
+    assert!(table.contains("failure tolerance"), "{table}");
+}
+
+#[test]
+fn people_see_their_own_time_and_programs_that_of_the_world() {
+    let node = node_for_passcodes();
+    let shown = |arguments: &[&str]| {
+        // This time zone is one hour east of Greenwich.
+        let mut command = node.directory().command(arguments);
+        run(command.env("TZ", "XXX-1"), "").done()
+    };
+    let created = node.user("alice")["created"].as_str().expect("a time").to_owned();
+    assert!(created.ends_with('Z'), "{created}");
+    assert!(shown(&["user", "show", "alice", "--format", "json"]).contains(&created));
+    let local = shown(&["user", "show", "alice"]);
+    assert!(!local.contains(&created) && local.contains("+01:00"), "{local}");
+    assert!(shown(&["user", "bypass", "alice", "--reason", "x"]).contains("+01:00"));
+}
+
+#[test]
+fn what_cannot_be_undone_is_asked_for_on_a_terminal_and_nowhere_else() {
+    let node = node_for_passcodes();
+    let on_terminal = |arguments: &[&str], answer: &str| {
+        let program = env!("CARGO_BIN_EXE_watchword");
+        let config = node.directory().config();
+        let line = format!("'{program}' {} --config '{}'", arguments.join(" "), config.display());
+        let mut script = std::process::Command::new("script");
+        let script = Process::spawn("script", script.args(["-qec", &line, "/dev/null"]));
+        answered(script, answer)
+    };
+    let (kept, said) = on_terminal(&["client", "remove", "vpn"], "n\n");
+    assert!(kept == Some(1) && said.contains("Remove client vpn (127.0.0.1"), "{said}");
+    node.cli(&["client", "show", "vpn"]).done();
+    let (done, said) = on_terminal(&["user", "delete", "alice"], "y\n");
+    assert!(done == Some(0) && said.contains("alice with 1 device?"), "{said}");
+    node.cli(&["user", "show", "alice"]).refused();
+    let told = node.process().wait_for_error("who has done it", |line| {
+        line.contains("DELETE /v1/users/{name}").then(|| line.to_owned())
+    });
+    assert!(told.contains("alice") && told.contains("local uid "), "{told}");
+    // Without a terminal there is no question, as in all commands before.
+    node.cli(&["client", "remove", "vpn"]).done();
+}
+
+/// Answers the question of a command on a terminal. Returns the exit status and the whole output.
+fn answered(mut terminal: Process, answer: &str) -> (Option<i32>, String) {
+    // The question does not end its line, so the test can read it only after the answer.
+    terminal.write(answer);
+    let status = terminal.wait().code();
+    (status, terminal.output())
+}
+
+#[test]
+fn the_admin_socket_is_the_owners_alone() {
+    let node = Node::start();
+    let data = node.directory().path("data");
+    assert_eq!(mode(&data), 0o700);
+    assert_eq!(mode(&data.join("admin.sock")), 0o600);
+    assert_eq!(mode(&data.join("keyring.json")), 0o600);
+    assert_eq!(mode(&node.directory().path("data.key")), 0o600);
+    // A killed node leaves its socket behind. The next start must work nevertheless.
+    let directory = node.kill();
+    assert!(directory.path("data/admin.sock").exists());
+    let node = directory.serve();
+    assert_eq!(mode(&node.directory().path("data/admin.sock")), 0o600);
+    node.cli(&["status"]).done();
+}
+
+#[test]
+fn a_key_or_a_data_directory_that_others_can_read_keeps_the_node_from_starting() {
+    let directory = Directory::initialised();
+    for (name, open, closed) in
+        [("data.key", 0o644, 0o600), ("data/keyring.json", 0o640, 0o600), ("data", 0o755, 0o700)]
+    {
+        let path = directory.path(name);
+        set_mode(&path, open);
+        let said = directory.cli(&["serve"]).refused();
+        assert!(said.contains(&format!("chmod {closed:o}")), "{said}");
+        set_mode(&path, closed);
+    }
+    drop(directory.serve());
+}
+
+#[test]
+fn another_key_does_not_open_the_data() {
+    let directory = Directory::initialised();
+    directory.write_file("data.key", &format!("{}\n", "0".repeat(64)));
+    let said = directory.cli(&["serve"]).refused();
+    assert!(said.contains("does not open with the configured key"), "{said}");
+    directory.write_file("data.key", "no key\n");
+    let said = directory.cli(&["serve"]).refused();
+    assert!(said.contains("does not hold 64 hexadecimal digits"), "{said}");
+    fs::remove_file(directory.path("data.key")).expect("the file goes");
+    let said = directory.cli(&["serve"]).refused();
+    assert!(said.contains("data.key"), "{said}");
+}
+
+#[test]
+fn a_passphrase_serves_in_place_of_a_key_file() {
+    let directory = Directory::new();
+    let config = fs::read_to_string(directory.config()).expect("the file is there");
+    let config = config.replace("key_file = \"data.key\"", "passphrase_file = \"passphrase\"");
+    directory.write_file("watchword.toml", &config);
+    directory.cli(&["init"]).refused();
+    directory.write_file("passphrase", "correct horse battery staple\n");
+    directory.cli(&["init"]).done();
+    let node = directory.serve();
+    node.import(&format!("username,hotp_key\njo,{}\n", KEY.0));
+    let directory = node.kill();
+    directory.write_file("passphrase", "correct horse battery stapler\n");
+    directory.cli(&["serve"]).refused();
+    directory.write_file("passphrase", "correct horse battery staple\n");
+    assert_eq!(directory.serve().user("jo")["state"], "enabled");
+}
+
+#[test]
+fn a_second_node_on_the_same_data_is_told_so() {
+    let node = node_for_passcodes();
+    let said = node.cli(&["serve"]).refused();
+    assert!(said.contains("is in use by another process"), "{said}");
+    // The first node still works, and so does its socket.
+    assert_eq!(node.user("alice")["state"], "enabled");
+}
+
+#[test]
+fn a_second_init_is_refused_and_leaves_the_first_alone() {
+    let node = node_for_passcodes();
+    let said = node.cli(&["init"]).refused();
+    assert!(said.contains("in use") || said.contains("already"), "{said}");
+    assert_eq!(node.user("alice")["state"], "enabled");
+    let (directory, _) = node.stop();
+    let said = directory.cli(&["init"]).refused();
+    assert!(said.contains("already"), "{said}");
+    assert_eq!(directory.serve().user("alice")["state"], "enabled");
+}
+
+#[test]
+fn a_node_without_init_and_a_node_whose_port_is_taken_do_not_start() {
+    let directory = Directory::new();
+    directory.cli(&["serve"]).refused();
+    directory.cli(&["init"]).done();
+    let other = Node::start();
+    let config = fs::read_to_string(directory.config()).expect("the file is there");
+    for (free, taken) in [
+        ("listen = [\"127.0.0.1:0\"]", format!("listen = [\"{}\"]", other.radius)),
+        ("listen = \"127.0.0.1:0\"", format!("listen = \"{}\"", other.metrics)),
+    ] {
+        directory.write_file("watchword.toml", &config.replace(free, &taken));
+        let said = directory.cli(&["serve"]).refused();
+        assert!(said.contains("cannot listen for"), "{said}");
+        let said = directory.cli(&["check"]);
+        assert_eq!(said.status, Some(1), "{said}");
+        assert!(said.stdout.contains("FAILED"), "{said}");
+    }
+    directory.write_file("watchword.toml", &config);
+    drop(directory.serve());
+}
+
+#[test]
+fn a_service_manager_can_ask_whether_there_is_a_node_to_run() {
+    let directory = Directory::new();
+    let said = directory.cli(&["serve", "--is-made"]).refused();
+    assert!(said.contains("there is no node"), "{said}");
+    directory.cli(&["init"]).done();
+    directory.cli(&["serve", "--is-made"]).done();
+    // A file with another error must not count as "no node yet".
+    directory.write_file("watchword.toml", "data_dir = ");
+    directory.cli(&["serve", "--is-made"]).done();
+}
+
+#[test]
+fn every_command_has_a_manual_page_and_is_completed() {
+    let directory = Directory::new();
+    let pages = directory.path("pages");
+    fs::create_dir(&pages).expect("made");
+    let pages = pages.display();
+    run(watchword().args(["man", &pages.to_string()]), "").done();
+    for (path, Help { flags, .. }) in every_command() {
+        let name = [&["watchword".to_owned()][..], &path].concat().join("-");
+        let page = fs::read_to_string(format!("{pages}/{name}.1")).expect("a page");
+        // In the source of a manual page, a hyphen has a backslash.
+        let page = page.replace("\\-", "-");
+        for flag in flags {
+            assert!(page.contains(&flag), "{name}: {flag}\n{page}");
+        }
+    }
+    for (words, expected) in
+        [("watchword dev", "device"), ("watchword device add jo --lab", "--label")]
+    {
+        let line = format!(
+            "source <('{WATCHWORD}' completions bash); COMP_WORDS=({words}); COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1)); \
+             _watchword watchword \"${{COMP_WORDS[-1]}}\" x; echo \"${{COMPREPLY[@]}}\""
+        );
+        let said = run(Command::new("bash").args(["-c", &line]), "").done();
+        assert_eq!(said.trim(), expected, "{words}");
+    }
+}
+
+#[test]
+fn check_tries_all_that_the_file_names() {
+    let directory = Directory::new();
+    let ok = |said: Outcome| {
+        let text = said.done();
+        assert!(
+            text.lines().count() == 8 && text.lines().all(|line| line.starts_with("ok ")),
+            "{text}"
+        );
+        text
+    };
+    let said = ok(directory.cli(&["check"]));
+    assert!(said.contains("init makes it"), "{said}");
+    assert!(!directory.path("data").exists(), "a check makes nothing");
+    directory.cli(&["init"]).done();
+    ok(directory.cli(&["check"]));
+    let node = directory.serve();
+    ok(node.cli(&["check"]));
+    let directory = node.kill();
+    set_mode(&directory.path("data.key"), 0o644);
+    set_mode(&directory.path("data"), 0o755);
+    let said = directory.cli(&["check"]);
+    assert_eq!(said.status, Some(1), "{said}");
+    assert_eq!(said.stderr, "watchword: 2 of the checks failed", "{said}");
+    assert!(said.stdout.contains("FAILED  key: "), "{said}");
+    assert!(said.stdout.contains("FAILED  data_dir: "), "{said}");
+}
+
+#[test]
+fn a_reader_that_goes_away_is_no_failure() {
+    let node = Node::start();
+    let names: Vec<String> = (0..3_000).map(|number| format!("user{number:04}")).collect();
+    node.import(&format!("username\n{}\n", names.join("\n")));
+    let line = format!(
+        "'{}' user list --config '{}' | head -1",
+        env!("CARGO_BIN_EXE_watchword"),
+        node.directory().config().display()
+    );
+    let said = run(Command::new("bash").args(["-o", "pipefail", "-c", &line]), "");
+    assert!(said.stderr.is_empty(), "{said}");
+    assert!(said.done().contains("USER"));
+}
+
+#[test]
+fn the_logs_are_lines_for_people_unless_json_is_asked_for() {
+    let directory = Directory::initialised();
+    let config = fs::read_to_string(directory.config()).expect("the file is there");
+    directory.write_file("watchword.toml", &config.replace("format = \"json\"", ""));
+    let process = Process::spawn("the node", &mut directory.command(&["serve"]));
+    process.wait_for_error("that it has started", |line| {
+        (line.contains(" INFO ") && line.contains("node started radius=[127.0.0.1:")).then_some(())
+    });
+}

@@ -1,0 +1,16 @@
+//! Clusters: how they form, change, fail and recover.
+
+mod address;
+pub(crate) mod backup;
+pub(crate) mod certificate_dates;
+mod chaos;
+mod durability;
+pub(crate) mod faults;
+mod init;
+mod join;
+mod membership;
+mod recovery;
+mod rekey;
+mod replication;
+pub(crate) mod time;
+mod upgrade;

@@ -1,0 +1,110 @@
+//! `recover`: one node continues alone, and never two of them.
+
+use std::fs;
+use std::os::unix::fs::{MetadataExt, chown};
+use std::path::Path;
+
+use watchword_radius::packet::Code;
+
+use crate::cluster::backup;
+use crate::cluster::replication::with_alice;
+use crate::harness::{Directory, Nas, Node, Question};
+
+#[test]
+fn nobody_goes_on_alone_while_the_others_decide() {
+    let [first, second, third] = Node::three();
+    let third = third.kill();
+    for arguments in [&["recover"][..], &["recover", "--yes"]] {
+        let refused = third.cli(arguments).refused();
+        assert!(refused.contains("node 1") && refused.contains("node 2"), "{refused}");
+        assert!(refused.contains("watchword serve"), "{refused}");
+    }
+    let third = third.serve();
+    for node in [&first, &second, &third] {
+        node.wait_for_voters(3);
+    }
+}
+
+#[test]
+fn a_survivor_is_named_and_does_not_go_on_alone_as_well() {
+    let [first, second, third] = Node::three();
+    let first = first.kill();
+    drop(third);
+    second.wait_for_status("it decides nothing", |status| status["ready"] == false);
+    let said = first.cli(&["recover", "--yes"]).done();
+    assert!(said.contains("node 2 runs at") && said.contains("join"), "{said}");
+    let second = second.kill();
+    let first = first.serve();
+    let refused = second.cli(&["recover", "--yes"]).refused();
+    assert!(refused.contains("node 1 went on alone"), "{refused}");
+    first.wait_for_voters(1);
+}
+
+/// This happens if an administrator of each node believes that the other node is lost.
+#[test]
+fn of_two_that_went_on_apart_one_gives_way_when_they_can_talk() {
+    let [first, second, third] = with_alice(Node::three());
+    first.cli(&["user", "bypass", "alice", "--reason", "new phone"]).done();
+    second.wait_for_status("the bypass", |status| status["applied"] == status["last_log"]);
+    let survivors = [first, second].map(Node::kill);
+    drop(third);
+    for survivor in &survivors {
+        survivor.cli(&["recover", "--yes"]).done();
+    }
+    let [first, second] = survivors.map(|survivor| survivor.start_by(|command| command));
+    let first = first.ready();
+    let mut late = Nas::new(&second);
+    let asked = late.sealed(&Question::login("alice", "any"));
+    late.send(&asked.bytes);
+    assert_eq!(Nas::new(&first).login("alice", "any"), Code::AccessAccept);
+    second.process().wait_for_error("that it gives way", |line| {
+        (line.contains("node 1 went on alone before") && line.contains("join")).then_some(())
+    });
+    late.assert_silence("the other's word");
+    // The node remembers this.
+    let refused = second.kill().cli(&["serve"]).refused();
+    assert!(refused.contains("was removed from the cluster"), "{refused}");
+}
+
+/// The operator must know this: each of the two clusters accepts the passcodes that the other has
+/// already accepted.
+#[test]
+fn a_restore_names_the_nodes_of_the_old_cluster_that_still_run() {
+    let old = backup::node_to_back_up();
+    let file = backup::backup(&old);
+    let new = Directory::for_peers();
+    let passphrase = backup::passphrase(&new);
+    let said = new.cli(&["restore", &file, "--passphrase-file", &passphrase]).done();
+    let running = format!("STILL RUNNING: node 1 at {}", old.directory().peers());
+    assert!(said.contains(&running), "{said}");
+}
+
+/// Calls `act` for `path` and everything below it.
+fn all_below(path: &Path, act: &mut impl FnMut(&Path)) {
+    act(path);
+    if path.is_dir() {
+        let entries = fs::read_dir(path).expect("readable");
+        entries.for_each(|entry| all_below(&entry.expect("an entry").path(), act));
+    }
+}
+
+/// The service runs as another user, and administrators run commands as root.
+#[test]
+fn what_root_does_for_a_nodes_user_leaves_the_files_to_him() {
+    const USER: u32 = 4_711;
+    let stopped = Node::start().kill();
+    let data = stopped.path("data");
+    if fs::metadata(&data).expect("there").uid() != 0 {
+        return;
+    }
+    all_below(&data, &mut |path| chown(path, Some(USER), Some(USER)).expect("given"));
+    stopped.cli(&["recover", "--yes"]).done();
+    all_below(&data, &mut |path| {
+        let owner = fs::symlink_metadata(path).expect("there").uid();
+        assert_eq!(owner, USER, "{}", path.display());
+    });
+    // If the node cannot read the file, it must not ignore it.
+    fs::write(data.join("alone"), "rubbish").expect("written");
+    let refused = stopped.cli(&["serve"]).refused();
+    assert!(refused.contains("cannot be opened"), "{refused}");
+}

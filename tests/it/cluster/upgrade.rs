@@ -1,0 +1,179 @@
+//! A cluster of the first release. Its nodes are replaced by nodes of this release, then taken back
+//! and replaced again, while users log in.
+//!
+//! This needs the program of that release: `tests/run upgrade` builds it, and names it in
+//! `WATCHWORD_RELEASED`.
+
+use std::fs;
+use std::net::SocketAddr;
+use std::path::Path;
+use std::sync::mpsc::{self, Receiver, Sender};
+use std::thread;
+
+use watchword_radius::packet::Code;
+
+use crate::cluster::chaos::Client;
+use crate::harness::{DEADLINE, Directory, Node, Outcome, Question, WATCHWORD};
+use crate::radius::login::KEY;
+
+const RELEASED: &str = "WATCHWORD_RELEASED";
+/// Threads that log users in, and the number of users of each thread.
+const WORKERS: usize = 8;
+const USERS: usize = 40;
+/// Passcodes of each user: more than a run needs. No passcode appears twice so near that the node
+/// could take it for a later one.
+const PASSCODES: u64 = 2_000;
+/// Logins between two replacements.
+const LOGINS: usize = 200;
+
+/// Makes the nodes compare their states every second.
+fn comparing(directory: Directory) -> Directory {
+    let file = fs::read_to_string(directory.config()).expect("its file");
+    // The last section of the file is [raft].
+    directory.write_file("watchword.toml", &format!("{file}compare_every = \"1s\"\n"));
+    directory
+}
+
+/// Logs users in until nobody receives from `done`. Returns the number of logins. Sends each
+/// passcode to two nodes at the same moment; exactly one of them must accept it.
+fn log_in(worker: usize, servers: &[SocketAddr], passcodes: &[String], done: &Sender<()>) -> u64 {
+    let [mut one, mut other] = [0, 1].map(|side| Client::new(2 * worker + side, servers));
+    let mut login = 0;
+    loop {
+        let user = format!("user{}", worker * USERS + login % USERS);
+        let question = Question::login(&user, &passcodes[login / USERS]);
+        let [here, there] = [0, 1].map(|next| servers[(worker + login + next) % servers.len()]);
+        let codes = thread::scope(|scope| {
+            let beside = scope.spawn(|| one.ask_first(here, servers, &question));
+            let code = other.ask_first(there, servers, &question);
+            [code, beside.join().expect("it is answered")]
+        });
+        let accepted = codes.iter().filter(|code| **code == Code::AccessAccept).count();
+        assert_eq!(accepted, 1, "{user}, login {login}: {codes:?}");
+        login += 1;
+        if done.send(()).is_err() {
+            return login as u64;
+        }
+    }
+}
+
+/// Waits for more logins. Earlier ones do not count.
+fn go_on(logins: &Receiver<()>) {
+    let _before = logins.try_iter().count();
+    for _ in 0..LOGINS {
+        logins.recv_timeout(DEADLINE).expect("logins go on");
+    }
+}
+
+/// Installs another release on a node, as the manual describes.
+fn replace(nodes: &mut Vec<Node>, place: usize, program: &Path) {
+    let node = nodes.remove(place);
+    node.cli(&["drain"]).done();
+    let (directory, _) = node.stop();
+    let node = directory.with_release(program).serve();
+    node.wait_for_voters(3);
+    nodes.insert(place, node);
+}
+
+/// Changes a user, a client and a setting at the first node and at the last one. While the nodes
+/// are replaced one after the other, these two run different releases. Every node must know the
+/// changes at once.
+fn change(nodes: &[Node], round: usize) {
+    for (end, place) in [("first", 0), ("last", nodes.len() - 1)] {
+        let (name, node) = (format!("{end} {round}"), &nodes[place]);
+        node.cli(&["user", "edit", "jo", "--full-name", &name]).done();
+        node.cli(&["client", "edit", "wifi", "--application", &name]).done();
+        node.cli(&["settings", "set", "oath.issuer", &name]).done();
+        for node in nodes {
+            let client = node.cli(&["client", "show", "wifi", "--format", "json"]).json();
+            assert_eq!(client["application"], name);
+            assert_eq!(node.user("jo")["full_name"], name);
+            assert_eq!(node.cli(&["settings", "get", "oath.issuer"]).done(), name);
+        }
+    }
+}
+
+/// Waits until every node has found that all states are equal, including all entries that are in
+/// the log now.
+fn wait_until_equal(nodes: &[Node]) {
+    let status = nodes[0].cli(&["status", "--format", "json"]).json();
+    let last = status["last_log"].as_u64().expect("a number");
+    for node in nodes {
+        node.wait_for_status("that all hold the same", |status| {
+            assert!(status["states_differ_at"].is_null(), "{status}");
+            status["states_equal_at"].as_u64() >= Some(last)
+        });
+    }
+}
+
+/// What only the newest feature level knows: further names, roles, and requests that are made once.
+fn newest(node: &Node) -> [Outcome; 5] {
+    let request = ["--request", "0123456789abcdef0123456789abcdef"];
+    [
+        node.cli(&["user", "alias", "add", "jo", "jo.public"]),
+        node.cli(&["settings", "set", "portal.name", "Example"]),
+        node.cli(&["role", "set", "readers", "users.see"]),
+        node.cli(&["admin", "add", "jo", "--role", "helpdesk"]),
+        node.cli(&[&["user", "edit", "jo", "--mail", "jo@example.org"], &request[..]].concat()),
+    ]
+}
+
+#[test]
+fn logins_go_on_while_nodes_are_upgraded_and_taken_back() {
+    let Some(released) = std::env::var_os(RELEASED) else {
+        eprintln!("LEFT OUT: {RELEASED} names no program of a release; run: tests/run upgrade");
+        return;
+    };
+    let released = fs::canonicalize(&released)
+        .unwrap_or_else(|error| panic!("{RELEASED} names {}: {error}", released.display()));
+    let today = Path::new(WATCHWORD);
+    let first = |directory: Directory| comparing(directory).with_release(&released);
+    let mut nodes = Vec::from(Node::three_by(first));
+    nodes[0].add_client("vpn", "127.0.0.1", &["--first-factor", "none"]);
+    nodes[0].add_client("wifi", "127.0.0.2", &[]);
+    let rows = (0..WORKERS * USERS).map(|user| format!("user{user},{}\n", KEY.0));
+    nodes[0].import(&format!("username,hotp_key\njo,\n{}", rows.collect::<String>()));
+    let servers: Vec<SocketAddr> = nodes.iter().map(|node| node.radius).collect();
+    let passcodes = KEY.passcodes(0, PASSCODES);
+    let (done, logins) = mpsc::channel();
+    let count: u64 = thread::scope(|scope| {
+        // The threads end when this is dropped, also if something fails here.
+        let logins = logins;
+        let workers: Vec<_> = (0..WORKERS)
+            .map(|worker| {
+                let (servers, passcodes, done) = (&servers, &passcodes, done.clone());
+                scope.spawn(move || log_in(worker, servers, passcodes, &done))
+            })
+            .collect();
+        go_on(&logins);
+        let rounds = [today, &released, today].into_iter().flat_map(|program| [program; 3]);
+        for (round, program) in rounds.enumerate() {
+            replace(&mut nodes, round % 3, program);
+            change(&nodes, round);
+            wait_until_equal(&nodes);
+            go_on(&logins);
+            println!("node {} runs {}", round % 3 + 1, program.display());
+        }
+        for outcome in newest(&nodes[0]) {
+            let said = outcome.refused();
+            assert!(said.contains("feature level 2 is not enabled"), "{said}");
+        }
+        assert_eq!(nodes[2].cli(&["audit", "--csv"]).done(), "");
+        let upgrade = nodes[1].cli(&["upgrade", "--finish", "--format", "json"]).json();
+        assert_eq!(upgrade["feature_level"], upgrade["newest"]);
+        newest(&nodes[2]).into_iter().for_each(|outcome| drop(outcome.done()));
+        let changes = nodes[0].cli(&["audit", "--csv"]).done();
+        let actions = ["user.alias", "role.set", "admin.set", "user.edit"];
+        assert!(actions.iter().all(|action| changes.contains(action)), "{changes}");
+        change(&nodes, 9);
+        go_on(&logins);
+        drop(logins);
+        workers.into_iter().map(|worker| worker.join().expect("each login is answered")).sum()
+    });
+    wait_until_equal(&nodes);
+    // There is one attempt for each request, on every node.
+    for node in &nodes {
+        node.wait_for_status("all attempts", |status| status["attempts"] == 2 * count);
+    }
+    println!("{count} logins, each passcode sent to two nodes");
+}

@@ -1,0 +1,100 @@
+//! Mail to users and administrators.
+
+use serde_json::Value;
+
+use crate::delivery::app::{Phone, address, node};
+use crate::delivery::sms::PASSWORD;
+use crate::harness::{Certificates, Mailbox, Nas, Node, Question};
+
+fn add_mail(node: &Node, mailbox: &Mailbox) {
+    let address = mailbox.address.to_string();
+    let add = ["provider", "add", "smtp", "mail", "--address", &address, "--security", "none"];
+    node.cli(&[&add[..], &["--sender", "Watchword <mfa@example.org>"]].concat()).done();
+}
+
+#[test]
+fn mails_go_by_tls_under_an_account() {
+    let certificates = Certificates::new();
+    let node = Node::start();
+    let secret = node.directory().write_file("mail.secret", "secret").display().to_string();
+    let authority = certificates.authority();
+    for security in ["starttls", "tls"] {
+        let mailbox = Mailbox::guarded(&certificates, security);
+        let address = mailbox.address.to_string();
+        let add = ["provider", "add", "smtp", "mail", "--address", &address, "--replace"];
+        let add = [&add[..], &["--security", security, "--sender", "mfa@example.org"]].concat();
+        let test = || node.cli(&["provider", "test", "mail", "operator@example.org"]);
+        node.cli(&[&add[..], &["--ca-file", &authority]].concat()).done();
+        test().refused();
+        let account = ["--account", "mfa", "--password-file", &secret];
+        node.cli(&[&add[..], &account].concat()).done();
+        test().refused();
+        node.cli(&[&add[..], &account, &["--ca-file", &authority]].concat()).done();
+        test().done();
+        mailbox.line("This is a test of Watchword.");
+    }
+}
+
+#[test]
+fn a_user_is_invited_by_mail_and_administrators_hear_of_frauds() {
+    let (certificates, mailbox) = (Certificates::new(), Mailbox::start());
+    let node = node(&certificates, &[]);
+    add_mail(&node, &mailbox);
+    let tested = node.cli(&["provider", "test", "mail", "operator@example.org"]).done();
+    assert_eq!(tested, "the provider has taken the mail");
+    mailbox.line("This is a test of Watchword.");
+    assert!(
+        node.cli(&["provider", "test", "mail", "nobody"]).refused().contains("no mail address")
+    );
+
+    let invite = ["device", "invite", "jo", "--mail", "--format", "json"];
+    assert!(node.cli(&invite).refused().contains("the user has no mail address"));
+    node.cli(&["user", "edit", "jo", "--mail", "jo@example.org"]).done();
+    node.cli(&["settings", "set", "app.url", &address(&node)]).done();
+    let invited = node.cli(&invite).json();
+    let code = invited["code"].as_str().expect("a code");
+    assert!(invited["url"].as_str().expect("a link").ends_with(code));
+    let printed = node.cli(&["device", "invite", "jo"]).done();
+    assert!(printed.contains("/MultiFactorAuthMobile/#") && printed.contains('█'), "{printed}");
+    assert!(node.cli(&["device", "invite", "--help"]).done().contains("[default: 10m]"));
+    mailbox.line("To: jo@example.org");
+    mailbox.line("/MultiFactorAuthMobile/#");
+    let line = mailbox.line("good once, until ");
+    let (_, until) = line.rsplit_once("until ").expect("an end");
+    assert!(until.split(' ').count() >= 4, "{until} is said in words");
+    // Like most mail servers, this one accepts only ASCII.
+    node.cli(&["user", "edit", "jo", "--mail", "jo@müller.example"]).done();
+    node.cli(&invite).done();
+    mailbox.line("To: jo@xn--mller-kva.example");
+    assert!(node.user("jo")["invited_until"].is_string());
+    node.cli(&["device", "invite", "jo", "--withdraw"]).done();
+    assert!(node.user("jo")["invited_until"].is_null());
+    assert!(node.cli(&["device", "invite", "jo", "--withdraw"]).refused().contains("or was used"));
+    assert!(node.cli(&["audit"]).done().contains("user.withdraw_invitation"));
+
+    node.cli(&["settings", "set", "notify.mail", "one@example.org, two@example.org"]).done();
+    let phone = Phone::new(&node, &certificates, "jo", "phone.json");
+    let mut nas = Nas::new(&node);
+    let sent = nas.sealed(&Question::login("jo", PASSWORD));
+    nas.send(&sent.bytes);
+    phone.run(&["decline", "--fraud"]).done();
+    mailbox.line("To: one@example.org");
+    mailbox.line("To: two@example.org");
+    mailbox.line("jo has reported that somebody else tried to log in to vpn");
+}
+
+#[test]
+fn an_invitation_that_nobody_can_mail_is_printed_and_good() {
+    let (certificates, mailbox) = (Certificates::new(), Mailbox::start());
+    let node = node(&certificates, &[]);
+    add_mail(&node, &mailbox);
+    drop(mailbox);
+    node.cli(&["user", "edit", "jo", "--mail", "jo@example.org"]).done();
+    node.cli(&["settings", "set", "app.url", &address(&node)]).done();
+    let invited = node.cli(&["device", "invite", "jo", "--mail", "--format", "json"]);
+    assert_eq!(invited.status, Some(1), "{invited}");
+    assert!(invited.stderr.contains("hand the code to jo yourself"), "{invited}");
+    let invitation: Value = serde_json::from_str(&invited.stdout).expect("JSON");
+    let code = invitation["code"].as_str().expect("a code");
+    Phone::activated(&node, &certificates, code, "phone.json");
+}

@@ -1,0 +1,10 @@
+//! Apps, SMS, calls and mail, with real providers.
+
+pub(crate) mod app;
+mod call;
+mod mail;
+pub(crate) mod pending_login;
+mod push;
+mod relay;
+pub(crate) mod sms;
+mod voice;

@@ -1,0 +1,273 @@
+//! Active Directory, with Samba as the server: passwords by LDAP, and MS-CHAPv2 by the winbind of a
+//! member.
+
+use std::path::Path;
+use std::process::Command;
+
+use watchword_radius::mschap::NtHash;
+use watchword_radius::packet::Code;
+use watchword_radius::{relay, vendor};
+
+use crate::harness::chap::{MS_CHAP_ERROR, MS_CHAP2_SUCCESS, question, response, said_here, value};
+use crate::harness::{
+    Certificates, Member, Nas, Node, Question, Samba, in_namespaces, run, write_secret,
+};
+use crate::radius::login::KEY;
+
+/// A node with the directory `corp`, which the arguments `add` describe, a client that asks it, and
+/// people with tokens.
+fn node(people: &[&str], add: &[&str]) -> Node {
+    let node = Node::start();
+    let rows: String = people.iter().map(|name| format!("{name},{}\n", KEY.0)).collect();
+    node.import(&format!("username,hotp_key\n{rows}"));
+    node.cli(&[&["directory", "add"], add].concat()).done();
+    node.add_client("vpn", "127.0.0.1", &["--first-factor", "corp"]);
+    node
+}
+
+fn typed(name: &str, counter: u64) -> String {
+    format!("{},{}", Samba::password(name), KEY.passcode(counter))
+}
+
+fn by_ldap() {
+    let certificates = Certificates::new();
+    let mut samba = Samba::start(&certificates);
+    samba.add(&["alice", "reader", "disabled", "expired", "changing", "locked", "spared"]);
+    by_every_kind_of_bind(&samba, &certificates);
+    by_another_name(&samba, &certificates);
+    everybody_is_listed(&samba, &certificates);
+    reasons_are_told_apart(&samba, &certificates);
+    the_domain_locks_nobody(&samba, &certificates);
+    when_it_is_gone_nothing_is_decided(&mut samba, &certificates);
+}
+
+/// Arguments for a directory that searches for its users. The password of the searching account is
+/// in `dir`.
+fn by_search(dir: &Path, authority: &str) -> [String; 10] {
+    let password = dir.join("reader");
+    write_secret(&password, &Samba::password("reader"));
+    [
+        "--base",
+        "dc=lab,dc=test",
+        "--filter",
+        "(&(objectClass=user)(sAMAccountName={user}))",
+        "--account",
+        "reader@lab.test",
+        "--account-password-file",
+        &password.display().to_string(),
+        "--ca-file",
+        authority,
+    ]
+    .map(str::to_owned)
+}
+
+fn by_every_kind_of_bind(samba: &Samba, certificates: &Certificates) {
+    let authority = certificates.authority();
+    let by_principal = ["--template", "{user}@lab.test", "--ca-file", &authority];
+    let by_domain = ["--template", "LAB\\{user}", "--fingerprint", &certificates.fingerprint];
+    let dir = tempfile::tempdir().expect("a directory");
+    let by_search = by_search(dir.path(), &authority);
+    let by_search = by_search.each_ref().map(String::as_str);
+    for server in ["ldaps://127.0.0.1", "ldap://127.0.0.1"] {
+        for bind in [&by_principal[..], &by_domain, &by_search] {
+            let add = [&["ldap", "corp", "--server", server], bind].concat();
+            let node = node(&["alice"], &add);
+            let mut nas = Nas::new(&node);
+            let accepted = nas.login("alice", &typed("alice", 0));
+            assert_eq!(accepted, Code::AccessAccept, "{server} {bind:?} {:?}", node.attempts());
+            assert_eq!(nas.login("LAB\\ALICE", &typed("alice", 1)), Code::AccessAccept);
+            assert_eq!(nas.login("alice@lab.test", &typed("alice", 2)), Code::AccessAccept);
+            assert_eq!(nas.login("alice", "another password"), Code::AccessReject);
+            assert_eq!(node.last_reason(), "wrong password", "{server} {bind:?}");
+            // Characters with a meaning in filters and names have none in a user name.
+            for name in ["alice)(cn=*", "*", "alice*", "alice\\2a"] {
+                assert_eq!(nas.login(name, &typed("alice", 3)), Code::AccessReject, "{name}");
+            }
+        }
+    }
+    samba.tool("user unlock alice");
+}
+
+/// The domain knows alice by a principal's name that Watchword does not have. She must not pass as
+/// an unknown user.
+fn by_another_name(samba: &Samba, certificates: &Certificates) {
+    samba.tool("user rename alice --upn=alice.liddell@lab.test");
+    let template = ["--template", "{user}@lab.test", "--ca-file", &certificates.authority()];
+    let server = ["ldap", "corp", "--server", "ldaps://127.0.0.1"];
+    let node = node(&["alice"], &[&server[..], &template].concat());
+    node.cli(&["client", "edit", "vpn", "--require-user-match", "no"]).done();
+    let mut nas = Nas::new(&node);
+    let asked = nas.login("alice.liddell", &Samba::password("alice"));
+    assert_eq!(asked, Code::AccessChallenge, "{:?}", node.attempts());
+    assert_eq!(nas.login("reader", &Samba::password("reader")), Code::AccessAccept, "a stranger");
+    samba.tool("user rename alice --upn=alice@lab.test");
+}
+
+/// There are more people than the domain returns in one answer. Each has an id that stays the same
+/// when the name changes.
+fn everybody_is_listed(samba: &Samba, certificates: &Certificates) {
+    const CROWD: usize = 1_100;
+    samba.add_crowd(CROWD);
+    let dir = tempfile::tempdir().expect("a directory");
+    let by_search = by_search(dir.path(), &certificates.authority());
+    let by_search = by_search.each_ref().map(String::as_str);
+    let server = ["ldap", "corp", "--server", "ldaps://127.0.0.1"];
+    let node = node(&[], &[&server[..], &by_search].concat());
+    let people = node.cli(&["directory", "users", "corp", "--format", "json"]).json();
+    let people = people.as_array().expect("a list");
+    let crowd = people.iter().filter(|one| one["entry"].to_string().contains("CN=crowd"));
+    assert_eq!(crowd.count(), CROWD);
+    let alice = people.iter().find(|one| one["username"] == "alice").expect("she is there");
+    assert_eq!(alice["id"].as_str(), samba.attribute("alice", "objectGUID").as_deref());
+}
+
+fn reasons_are_told_apart(samba: &Samba, certificates: &Certificates) {
+    samba.tool("user disable disabled");
+    samba.tool("user setexpiry expired --days=0");
+    let password = Samba::password("changing");
+    let must_change = "--must-change-at-next-login";
+    samba.tool(&format!("user setpassword changing --newpassword='{password}1' {must_change}"));
+    samba.tool("domain passwordsettings set --account-lockout-threshold=3");
+    let people = ["alice", "disabled", "expired", "changing", "locked"];
+    let authority = certificates.authority();
+    let server = ["ldap", "corp", "--server", "ldaps://127.0.0.1", "--ca-file", &authority];
+    let node = node(&people, &[&server[..], &["--template", "{user}@lab.test"]].concat());
+    let test = |name: &str, password: &str| {
+        node.cli_with(&["directory", "test", "corp", name], &format!("{password}\n"))
+    };
+    // When an administrator tries a password, Watchword does not count failures, but the domain
+    // does.
+    for _ in 0..3 {
+        assert!(test("locked", "another").stdout.contains("the password is wrong"));
+    }
+    let mut nas = Nas::new(&node);
+    for (name, password, reason) in [
+        ("disabled", Samba::password("disabled"), "disabled in the directory"),
+        ("expired", Samba::password("expired"), "expired in the directory"),
+        ("changing", format!("{password}1"), "password must be changed"),
+        ("locked", Samba::password("locked"), "locked in the directory"),
+        ("alice", "another".to_owned(), "wrong password"),
+    ] {
+        assert_eq!(nas.login(name, &password), Code::AccessReject, "{name}");
+        assert_eq!(node.last_reason(), reason, "{name}");
+    }
+    assert!(test("alice", &Samba::password("alice")).done().contains("the password is right"));
+    samba.tool("user unlock alice");
+}
+
+fn the_domain_locks_nobody(samba: &Samba, certificates: &Certificates) {
+    samba.tool("domain passwordsettings set --account-lockout-threshold=4");
+    let authority = certificates.authority();
+    let server = ["ldap", "corp", "--server", "ldaps://127.0.0.1", "--ca-file", &authority];
+    let node = node(&["spared"], &[&server[..], &["--template", "{user}@lab.test"]].concat());
+    node.cli(&["settings", "set", "lockout.password_failures", "3"]).done();
+    let mut nas = Nas::new(&node);
+    let wrong: Vec<Question> =
+        (0..20).map(|number| Question::login("spared", &format!("wrong {number}"))).collect();
+    for answer in nas.ask_all(&wrong) {
+        assert_eq!(answer.code, Code::AccessReject);
+    }
+    assert_eq!(samba.attribute("spared", "badPwdCount").as_deref(), Some("3"));
+    assert_eq!(node.last_reason(), "locked after failed passwords");
+    node.cli(&["user", "unblock", "spared"]).done();
+    assert_eq!(nas.login("spared", &typed("spared", 0)), Code::AccessAccept);
+}
+
+fn when_it_is_gone_nothing_is_decided(samba: &mut Samba, certificates: &Certificates) {
+    let authority = certificates.authority();
+    let server = ["ldap", "corp", "--server", "ldaps://127.0.0.1", "--ca-file", &authority];
+    let node = node(&["alice"], &[&server[..], &["--template", "{user}@lab.test"]].concat());
+    let mut nas = Nas::new(&node);
+    assert_eq!(nas.login("alice", &typed("alice", 0)), Code::AccessAccept);
+    samba.kill();
+    let login = nas.sealed(&Question::login("alice", &typed("alice", 1)));
+    nas.assert_dropped(&node, &login.bytes, "undecided");
+    assert_eq!(node.user("alice")["password_failures"], 0);
+}
+
+fn by_winbind() {
+    let samba = Samba::start(&Certificates::new());
+    samba.add(&["alice", "disabled", "changing"]);
+    samba.tool("user disable disabled");
+    let old = Samba::password("changing");
+    let must_change = "--must-change-at-next-login";
+    samba.tool(&format!("user setpassword changing --newpassword='{old}1' {must_change}"));
+    let Member { ntlm_auth, .. } = &samba.join();
+    let add = ["winbind", "corp", "--domain", "LAB", "--ntlm-auth", ntlm_auth];
+    let node = node(&["alice", "disabled", "changing"], &add);
+    let mut nas = Nas::new(&node);
+
+    // The domain's proof that it knows the password must survive the challenge for the passcode.
+    let login = response("alice", &Samba::password("alice"));
+    let asked = nas.ask(&question("LAB\\alice", &login));
+    assert_eq!(asked.code, Code::AccessChallenge, "{:?}", node.attempts());
+    let sent = nas.sealed(&Question::login("alice", &KEY.passcode(0)).answering(&asked));
+    nas.send(&sent.bytes);
+    let accept = nas.receive(&sent);
+    assert_eq!(accept.code, Code::AccessAccept);
+    let said = said_here(&accept, &sent);
+    // The device knows the password, so it can calculate the proof and both keys itself.
+    let expected = login.success("alice", &NtHash::of(&Samba::password("alice")).session_key());
+    let expected = vendor::microsoft_in(relay::attributes(&expected));
+    let expected: Vec<_> = expected.map(|sub| (sub.kind, sub.value.to_vec())).collect();
+    for kind in [MS_CHAP2_SUCCESS, 16, 17] {
+        assert!(value(&said, kind).is_some() && value(&said, kind) == value(&expected, kind));
+    }
+    assert_eq!(nas.login("alice", &typed("alice", 1)), Code::AccessAccept, "by a typed password");
+
+    let mut refused = |name: &str, password: &str| {
+        let sent = nas.sealed(&question(name, &response(name, password)));
+        nas.send(&sent.bytes);
+        let reject = nas.receive(&sent);
+        assert_eq!(reject.code, Code::AccessReject, "{name}");
+        let said = said_here(&reject, &sent);
+        String::from_utf8_lossy(&value(&said, MS_CHAP_ERROR).expect("told")[1..]).into_owned()
+    };
+    assert!(refused("alice", "another").starts_with("E=691"));
+    assert!(refused("disabled", &Samba::password("disabled")).starts_with("E=647"));
+    assert!(refused("changing", &format!("{old}1")).starts_with("E=648"));
+    assert_eq!(node.last_reason(), "password must be changed");
+
+    let new = format!("{old}-2");
+    let (password, hash) = change_of(&format!("{old}1"), &new);
+    let login = response("changing", &new);
+    let change = relay::attributes(&login.to_change(&password, &hash))
+        .fold(Question::named("changing"), |asked, found| asked.with(found.kind, found.value));
+    node.cli(&["user", "bypass", "changing", "--reason", "test"]).done();
+    assert_eq!(nas.ask(&change).code, Code::AccessAccept, "{:?}", node.attempts());
+    let asked = nas.ask(&question("changing", &response("changing", &new)));
+    assert_eq!(asked.code, Code::AccessChallenge, "the new password is the one");
+}
+
+/// Encrypts a new password with the old one, and the old one with the new one, as a device does
+/// (RFC 2759 sections 8.9 and 8.12). Samba's own code does the arithmetic.
+fn change_of(old: &str, new: &str) -> ([u8; 516], [u8; 16]) {
+    let program = "import os, sys\n\
+        from samba.crypto import arcfour_crypt_blob, des_crypt_blob_16, md4_hash_blob\n\
+        old, new = (text.encode('utf-16-le') for text in sys.argv[1:])\n\
+        hashes = [md4_hash_blob(text) for text in (old, new)]\n\
+        clear = os.urandom(512 - len(new)) + new + len(new).to_bytes(4, 'little')\n\
+        print(arcfour_crypt_blob(clear, hashes[0]).hex())\n\
+        print(des_crypt_blob_16(hashes[0], hashes[1][:14]).hex())\n";
+    let mut python = Command::new("/usr/bin/python3");
+    let said = run(python.args(["-c", program, old, new]), "").done();
+    let mut lines = said.lines().map(|line| data_encoding::HEXLOWER.decode(line.as_bytes()));
+    let mut next = || lines.next().expect("a line").expect("hexadecimal");
+    let (password, hash) = (next(), next());
+    (password.try_into().expect("516 bytes"), hash.try_into().expect("16 bytes"))
+}
+
+/// Tests that need half a minute to make a domain.
+mod slow {
+    use super::*;
+
+    #[test]
+    fn people_of_a_domain_log_in_by_ldap() {
+        in_namespaces(by_ldap);
+    }
+
+    #[test]
+    fn people_of_a_domain_log_in_by_ms_chap_and_change_expired_passwords() {
+        in_namespaces(by_winbind);
+    }
+}

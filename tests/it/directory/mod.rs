@@ -1,0 +1,7 @@
+//! Passwords that other servers know.
+
+mod active_directory;
+mod ldap;
+mod radius_server;
+mod user_names;
+mod winbind;

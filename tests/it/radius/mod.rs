@@ -1,0 +1,12 @@
+//! RADIUS, as gateways and PAM hosts use it.
+
+mod accounting;
+mod challenge;
+mod client_policy;
+mod dictionary;
+pub(crate) mod login;
+mod mschap;
+mod pam;
+mod reply;
+mod signature;
+mod wire;

@@ -1,0 +1,51 @@
+//! The history that every node keeps in its archive, at the end of a run.
+//!
+//! * Every archive is whole, and so is equal to the others: the states have its digest.
+//! * A change happens once, however often it was proposed.
+//! * An administrator has changed nothing while the role was away.
+
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+
+use anyhow::{bail, ensure};
+use watchword_cluster::{Cluster, Order};
+use watchword_core::access::actor::Actor;
+use watchword_core::history::record::{Event, Record};
+
+/// Checks the archive of a node that has caught up.
+pub(crate) fn check(cluster: &Cluster) -> anyhow::Result<()> {
+    let node = cluster.status().node_id;
+    let (flaws, records) = cluster.verify_history();
+    ensure!(flaws.is_empty(), "the history of node {node} is not whole: {flaws:?}");
+    let mut events = Vec::new();
+    cluster.visit_history(0..records, Order::OldestFirst, None, |number, record| {
+        if let Record::Event(event) = record {
+            events.push((number, event));
+        }
+        ControlFlow::Continue(())
+    })?;
+    let (mut requests, mut has_role) = (BTreeSet::new(), false);
+    for (number, event) in events {
+        if let Some(request) = event.request
+            && !requests.insert(request.0)
+        {
+            bail!("record {number} is a change that was made before: {}", event.action);
+        }
+        if event.action == "admin.set" {
+            has_role = has_roles_after(&event, has_role);
+        }
+        if matches!(event.actor, Actor::Administrator { .. }) && !has_role {
+            bail!("record {number} is a change by somebody who has no role: {}", event.action);
+        }
+    }
+    Ok(())
+}
+
+/// Whether the administrator has a role after this change of roles.
+fn has_roles_after(event: &Event, before: bool) -> bool {
+    let mut roles = event.changes.iter().filter(|change| change.field.starts_with("roles"));
+    match roles.next() {
+        None => before,
+        Some(first) => first.after.is_some() || roles.any(|change| change.after.is_some()),
+    }
+}

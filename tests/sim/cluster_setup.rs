@@ -1,0 +1,169 @@
+//! The office creates clusters: it certifies nodes, gives them the data keys, and has them
+//! admitted.
+
+use std::cell::Cell;
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context, bail, ensure};
+use argon2::{Algorithm, Argon2, Params, PasswordHasher, Version};
+use data_encoding::HEXLOWER;
+use rustls::ServerConfig;
+use rustls::pki_types::PrivateKeyDer;
+use sha2::{Digest, Sha256};
+use tokio::time::sleep;
+use watchword_core::command::{Admit, FEATURE_LEVEL, Found};
+use watchword_core::id::TokenId;
+use watchword_core::node::{Authority as Replicated, NodeId};
+use watchword_core::{Applied, Command};
+use watchword_keys::config::KeySource;
+use watchword_keys::pki::{Authority, PrivateKey};
+use watchword_keys::{Keyring, Owner};
+
+use crate::host::{CLUSTER, Host, Identity};
+
+/// The join token for all nodes.
+const TOKEN: TokenId = TokenId([1; 16]);
+
+/// The authority that certifies nodes, and the data keys that the nodes get.
+pub struct Office {
+    authority: Authority,
+    authority_key: PrivateKey,
+    keys: Keyring,
+    data_keys: Vec<u8>,
+    /// The parent of the nodes' directories.
+    dir: PathBuf,
+    appointed: Cell<u32>,
+}
+
+impl Office {
+    /// Makes a new authority and data key. It keeps their files in `dir`, which nothing else may
+    /// use: a random name would depend on the names that others have drawn.
+    ///
+    /// # Errors
+    /// When the files cannot be written.
+    pub fn new(dir: &Path) -> anyhow::Result<Self> {
+        let (authority, authority_key) = Authority::create(CLUSTER)?;
+        let source = KeySource::File(dir.join("data.key"));
+        let keys = Keyring::create(dir, &source)?;
+        let in_force = *watchword_core::State::default().data_keys();
+        let data_keys = keys.export(&in_force)?.to_vec();
+        let (dir, appointed) = (dir.to_owned(), Cell::new(0));
+        Ok(Self { authority, authority_key, keys, data_keys, dir, appointed })
+    }
+
+    /// Makes the node on `host` node `node` of the cluster.
+    ///
+    /// # Errors
+    /// When the node's files cannot be written.
+    pub fn appoint(&self, host: &Host, node: NodeId) -> anyhow::Result<()> {
+        let key = PrivateKey::generate()?;
+        self.appointed.set(self.appointed.get() + 1);
+        let dir = self.dir.join(format!("identity-{}", self.appointed.get()));
+        let identity = Identity::new(node, key, &self.authority, &self.data_keys, dir)?;
+        host.identity.replace(Some(Rc::new(identity)));
+        Ok(())
+    }
+
+    /// The TLS configuration of providers and directories. The nodes recognise its certificate by
+    /// the [`fingerprint`](Self::fingerprint).
+    ///
+    /// # Errors
+    /// When TLS cannot use it.
+    pub fn badge(&self) -> anyhow::Result<Arc<ServerConfig>> {
+        let chain = vec![self.authority.certificate().clone()];
+        let key = PrivateKeyDer::Pkcs8(self.authority_key.pkcs8().to_vec().into());
+        Ok(Arc::new(ServerConfig::builder().with_no_client_auth().with_single_cert(chain, key)?))
+    }
+
+    /// Returns the SHA-256 digest of that certificate, in hexadecimal.
+    pub fn fingerprint(&self) -> String {
+        HEXLOWER.encode(&Sha256::digest(self.authority.certificate()))
+    }
+
+    /// Makes the first entry of the log.
+    fn founding(&self, address: String) -> anyhow::Result<Found> {
+        let sealed = self.keys.seal(Owner::AuthorityKey(CLUSTER), self.authority_key.pkcs8())?;
+        Ok(Found {
+            authority: Replicated {
+                cluster: CLUSTER,
+                certificate: self.authority.certificate().to_vec().into(),
+                key: sealed,
+            },
+            address: address.into(),
+            public_key: PrivateKey::generate()?.public_key().into(),
+        })
+    }
+
+    /// Creates the cluster on `founder`. Others may join from then on.
+    ///
+    /// # Errors
+    /// When the founder does not start, or refuses.
+    pub async fn found(&self, founder: &Host) -> anyhow::Result<()> {
+        let found = self.founding(founder.address())?;
+        wait_until(|| founder.running.borrow().is_some()).await?;
+        let made = founder.run(async move |node| {
+            node.admin.found(found).await?;
+            let newest = Command::EnableFeature { level: FEATURE_LEVEL };
+            ensure!(node.cluster.propose(newest).await? == Applied::Done);
+            let token = Command::CreateToken {
+                token: TOKEN,
+                public_key: [100].into(),
+                for_ms: 24 * 60 * 60 * 1000,
+                uses: 60,
+            };
+            ensure!(node.cluster.propose(token).await? == Applied::Done);
+            Ok(())
+        });
+        made.await.context("the founder runs")?
+    }
+}
+
+/// Admits the node that will run on `host`; returns its id. `None`: the outcome is unknown, so ask
+/// again.
+///
+/// # Errors
+/// When it is refused.
+pub async fn admit(at: &Host, host: &Host, start: u64) -> anyhow::Result<Option<NodeId>> {
+    let address = host.address();
+    // This key is the same in every try, so that a repeated request gets the id that the first one
+    // got.
+    let public_key: Arc<[u8]> =
+        format!("key of {} after {start} starts", host.name).as_bytes().into();
+    let admitted = at.run(async move |node| {
+        let admit = Admit { token: TOKEN, address: address.into(), public_key, votes: true };
+        node.cluster.propose(Command::AdmitNode(Box::new(admit))).await
+    });
+    match admitted.await {
+        Some(Ok(Applied::Admitted(node))) => Ok(Some(node)),
+        Some(Ok(Applied::Refused(refusal))) => bail!("a node is not admitted: {refusal}"),
+        _ => Ok(None),
+    }
+}
+
+/// Waits until `is_so` returns `true`.
+///
+/// # Errors
+/// When that takes more than 20 s.
+pub async fn wait_until(mut is_so: impl FnMut() -> bool) -> anyhow::Result<()> {
+    for _ in 0..5_000 {
+        if is_so() {
+            return Ok(());
+        }
+        sleep(Duration::from_millis(4)).await;
+    }
+    bail!("it does not come about within 20 s")
+}
+
+/// Returns a hash that takes next to no time to check.
+///
+/// # Errors
+/// When argon2 does not take the password.
+pub fn cheap_hash(password: &str) -> anyhow::Result<String> {
+    let params = Params::new(8, 1, 1, None).map_err(anyhow::Error::msg)?;
+    let argon2 = Argon2::new(Algorithm::Argon2id, Version::V0x13, params);
+    let hash = argon2.hash_password_with_salt(password.as_bytes(), b"salt of no matter");
+    Ok(hash.map_err(|error| anyhow::anyhow!("{error}"))?.to_string())
+}
