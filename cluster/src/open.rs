@@ -16,12 +16,11 @@ use openraft::type_config::TypeConfigExt;
 use openraft::{BasicNode, EntryPayload, RaftLogReader};
 use rustls::pki_types::CertificateDer;
 use watchword_archive::Archive;
+use watchword_base::accept_loop::Listener;
 use watchword_base::compiled_here;
 use watchword_proto::peer_server::PeerServer;
 
 use crate::blocking::off_thread;
-use crate::history;
-use crate::history_signature;
 use crate::log::block::log_id;
 use crate::log::group_commit;
 use crate::log::medium::{Medium, Recovered, Request};
@@ -37,21 +36,21 @@ use crate::member::raft_membership::Pace;
 use crate::member::rollback_guard::{Given, Promises};
 use crate::member::split_brain::Apart;
 use crate::member::{discovery, health_poll, raft_membership, split_brain};
-use crate::options::{self, Options};
+use crate::options::Options;
 use crate::peer::client::{
     CONNECTION_WINDOW, KEEP_ALIVE, MESSAGE_BYTES_MAX, Network, STREAM_WINDOW,
 };
 use crate::peer::listener;
 use crate::peer::service::PeerService;
-use crate::peer::socket::Listener;
+use crate::peer::socket::Stream;
 use crate::peer::transport::{Credentials, Transport, TransportError};
 use crate::propose::{Proposer, Route};
 use crate::raft_types::{Membership, NodeId, Raft, RaftEntry, TypeConfig};
 use crate::read::Rounds;
 use crate::state_machine::StateMachine;
 use crate::status::is_sole_voter;
-use crate::storage::{self, OpenError};
-use crate::{Cluster, Inner};
+use crate::storage::OpenError;
+use crate::{Cluster, Inner, history, history_signature, options, storage};
 
 /// Entries that are replayed at once.
 const REPLAYED_AT_ONCE: u64 = 4_096;
@@ -147,7 +146,7 @@ impl Cluster {
     /// When the server fails, or this replica has no transport.
     pub async fn serve_peers(
         &self,
-        listener: impl Listener,
+        listener: impl Listener<Stream: Stream + 'static>,
         routes: tonic::service::Routes,
         stop: impl Future<Output = ()>,
     ) -> Result<(), ServeError> {

@@ -29,9 +29,10 @@ use super::factor::passcode::{Pending, Prompted, Sought, Token};
 use super::login_handle::{AskedBy, LoginName};
 use super::out_of_band::Told;
 use super::{
-    Credential, Error, Logins, Outcome, PasskeyAnswer, PasskeyQuestion, Relayed, Request,
-    client_of, concluding,
+    Credential, Error, Logins, Outcome, PasskeyAnswer, PasskeyQuestion, Request, client_of,
+    concluding,
 };
+use crate::Requester;
 
 /// A login that a program asks for, or an event.
 #[derive(Clone)]
@@ -596,31 +597,24 @@ impl Logins {
         credential: Credential,
         challenge: Option<&[u8]>,
     ) -> Option<Request> {
-        let (client_revision, policy, patience_ms) = self.cluster.look(|state| {
+        let requester = self.cluster.look(|state| {
             let client = state.client(login.asker.client()?)?;
-            let policy = client.policy_for(login.asker).into_owned();
-            Some((client.revision, policy, client.pace.patience_ms))
+            Some(Requester {
+                asker: login.asker,
+                revision: client.revision,
+                policy: client.policy_for(login.asker).into_owned(),
+                timeout: Duration::from_millis(client.pace.patience_ms),
+            })
         })?;
-        Some(Request {
-            id: login.id,
-            session: None,
-            asker: login.asker,
-            client_revision,
-            policy,
-            username: login.username.clone(),
-            credential,
-            relayed: Relayed::default(),
-            challenge: challenge.map(Into::into),
-            remote: login.remote.clone(),
-            text: login.text.clone(),
-            // The program has proved who it is, over TLS.
-            is_remote_signed: true,
-            is_signed: true,
-            timeout: Duration::from_millis(patience_ms),
-            comes_back: true,
-            trace: None,
-            answers: Default::default(),
-        })
+        let mut request = Request::new(login.id, requester, login.username.clone(), credential);
+        request.challenge = challenge.map(Into::into);
+        request.remote = login.remote.clone();
+        request.text = login.text.clone();
+        // The program has proved who it is, over TLS.
+        request.is_remote_signed = true;
+        request.is_signed = true;
+        request.comes_back = true;
+        Some(request)
     }
 }
 

@@ -41,8 +41,8 @@ pub use out_of_band::app::{
 pub use out_of_band::provider_callback::ProviderNews;
 pub use out_of_band::voice_webhook::trial_page;
 pub use recent_errors::{Trouble, Troubles};
-pub use request::{Credential, Error, Grant, Outcome, Request, Session, Trace};
-pub use retry::directory_answers::DirectoryAnswers;
+pub use request::{Credential, Error, Grant, Outcome, Request, Requester, Session, Trace};
+use retry::directory_answers::DirectoryAnswers;
 pub use watchword_delivery::{Subscription, SubscriptionKeys};
 pub use watchword_directory::{Relayed, RelayedReply};
 

@@ -20,7 +20,7 @@ use watchword_keys::KeyError;
 /// Longest text that a user can type into one field: RADIUS carries no more (RFC 2865 section 5.2).
 pub(super) const TYPED_BYTES_MAX: usize = 128;
 
-/// One login, as far as a client has described it.
+/// One login, as far as a client has described it. Only [`Request::new`] makes one.
 pub struct Request {
     /// Equal for every copy of the same request, on any node.
     pub id: RequestId,
@@ -58,8 +58,20 @@ pub struct Request {
     pub comes_back: bool,
     /// Where the steps of the examination are written down.
     pub trace: Option<Trace>,
-    /// What directories have answered so far. Fronts leave it empty.
-    pub answers: DirectoryAnswers,
+    /// What directories have answered so far.
+    pub(crate) answers: DirectoryAnswers,
+}
+
+/// The client that asks for a login, as the front knew it when the request came.
+pub struct Requester {
+    /// The client, and what it asks for.
+    pub asker: Asker,
+    /// The client's revision from which `policy` was taken; zero for an administrator's test.
+    pub revision: u64,
+    /// How this client's users are authenticated.
+    pub policy: ClientPolicy,
+    /// How long the client waits for the answer.
+    pub timeout: Duration,
 }
 
 /// The session that a login is for, as its client describes it. A client that gives up on a request
@@ -104,6 +116,36 @@ impl Credential {
 }
 
 impl Request {
+    /// A login of `username`, who shows `credential`. The front then sets the fields that its
+    /// protocol knows. The defaults trust nothing: the request is unsigned, belongs to no session,
+    /// answers no challenge, and does not say where the user is.
+    pub fn new(
+        id: RequestId,
+        requester: Requester,
+        username: impl Into<SmolStr>,
+        credential: Credential,
+    ) -> Self {
+        Self {
+            id,
+            session: None,
+            asker: requester.asker,
+            client_revision: requester.revision,
+            policy: requester.policy,
+            username: username.into(),
+            credential,
+            relayed: Relayed::default(),
+            challenge: None,
+            remote: SmolStr::default(),
+            text: SmolStr::default(),
+            is_remote_signed: false,
+            is_signed: false,
+            timeout: requester.timeout,
+            comes_back: false,
+            trace: None,
+            answers: DirectoryAnswers::default(),
+        }
+    }
+
     /// Where the user is, if that is known.
     pub(super) fn place(&self) -> Option<&str> {
         // The nodes of a cluster must agree on the rule, so an empty address is left out before it.

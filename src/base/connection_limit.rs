@@ -1,6 +1,6 @@
 //! Limits the connections of strangers, so that none of them can block a port for the others.
 //!
-//! When all places are taken, an idle connection makes room for a new one: the one that has been
+//! When all slots are taken, an idle connection makes room for a new one: the one that has been
 //! idle longest, of the subscriber that has most connections. So a stranger who opens many
 //! connections and says nothing only loses his own. A connection on which a request is being served
 //! stays.
@@ -14,85 +14,85 @@ use watchword_core::mutant::Mutant;
 
 /// The connections under way, by subscriber.
 #[derive(Debug)]
-pub struct Visitors {
-    guests: Mutex<Guests>,
-    most: usize,
-    most_of_one: usize,
+pub struct ConnectionLimit {
+    connections: Mutex<Connections>,
+    total_max: usize,
+    per_source_max: usize,
 }
 
 #[derive(Debug, Default)]
-struct Guests {
-    by_source: BTreeMap<IpAddr, BTreeMap<u64, Guest>>,
+struct Connections {
+    by_source: BTreeMap<IpAddr, BTreeMap<u64, SlotState>>,
     count: usize,
     /// Counts arrivals, and the times when a connection becomes idle.
     time: u64,
 }
 
 #[derive(Debug)]
-struct Guest {
+struct SlotState {
     /// How many of its requests are being served.
-    served: usize,
+    requests: usize,
     /// Since when it is idle, if no request is being served.
     since: u64,
-    leave: Arc<Notify>,
+    eviction: Arc<Notify>,
 }
 
-impl Guest {
+impl SlotState {
     fn idle_since(&self) -> Option<u64> {
-        (self.served == 0).then_some(self.since)
+        (self.requests == 0).then_some(self.since)
     }
 }
 
-/// The place of one connection, until this is dropped.
+/// The slot of one connection, until this is dropped.
 #[derive(Debug)]
-pub struct Visit {
-    visitors: Arc<Visitors>,
+pub struct ConnectionSlot {
+    limit: Arc<ConnectionLimit>,
     source: IpAddr,
     number: u64,
-    leave: Arc<Notify>,
+    eviction: Arc<Notify>,
 }
 
-/// A request that is being served, until this is dropped.
+/// Keeps a connection from being evicted, until this is dropped.
 #[derive(Debug)]
-pub struct Served(Arc<Visit>);
+pub struct BusyGuard(Arc<ConnectionSlot>);
 
-impl Visitors {
-    /// Has places for `most` connections.
-    pub fn at_most(most: usize) -> Self {
-        Self { guests: Mutex::default(), most, most_of_one: most }
+impl ConnectionLimit {
+    /// Has slots for `total_max` connections.
+    pub fn new(total_max: usize) -> Self {
+        Self { connections: Mutex::default(), total_max, per_source_max: total_max }
     }
 
-    /// Returns the same limits, but with at most `most_of_one` connections for one subscriber.
-    pub fn of_one(self, most_of_one: usize) -> Self {
-        Self { most_of_one, ..self }
+    /// Returns the same limits, but with at most `per_source_max` connections for one subscriber.
+    pub fn per_source(self, per_source_max: usize) -> Self {
+        Self { per_source_max, ..self }
     }
 
-    /// Takes a place for a connection from `source`. If there is none, an idle connection must end;
+    /// Takes a slot for a connection from `source`. If there is none, an idle connection must end;
     /// `None` if nobody is idle.
-    pub fn enter(self: &Arc<Self>, source: IpAddr) -> Option<Visit> {
+    pub fn admit(self: &Arc<Self>, source: IpAddr) -> Option<ConnectionSlot> {
         let source = subscriber(source);
-        let mut guests = self.guests();
-        let of_one = guests.by_source.get(&source).map_or(0, BTreeMap::len);
-        if of_one >= self.most_of_one {
-            guests.show_out(source)?;
-        } else if guests.count >= self.most {
-            let crowd = guests.crowd()?;
-            guests.show_out(crowd)?;
+        let mut connections = self.connections();
+        let of_source = connections.by_source.get(&source).map_or(0, BTreeMap::len);
+        if of_source >= self.per_source_max {
+            connections.evict(source)?;
+        } else if connections.count >= self.total_max {
+            let crowd = connections.busiest_source()?;
+            connections.evict(crowd)?;
         }
-        let (number, leave) = (guests.tick(), Arc::new(Notify::new()));
-        let guest = Guest { served: 0, since: number, leave: leave.clone() };
-        guests.by_source.entry(source).or_default().insert(number, guest);
-        guests.count += 1;
-        drop(guests);
-        Some(Visit { visitors: self.clone(), source, number, leave })
+        let (number, eviction) = (connections.tick(), Arc::new(Notify::new()));
+        let slot = SlotState { requests: 0, since: number, eviction: eviction.clone() };
+        connections.by_source.entry(source).or_default().insert(number, slot);
+        connections.count += 1;
+        drop(connections);
+        Some(ConnectionSlot { limit: self.clone(), source, number, eviction })
     }
 
-    fn guests(&self) -> MutexGuard<'_, Guests> {
-        self.guests.lock().unwrap_or_else(PoisonError::into_inner)
+    fn connections(&self) -> MutexGuard<'_, Connections> {
+        self.connections.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Guests {
+impl Connections {
     fn tick(&mut self) -> u64 {
         self.time += 1;
         self.time
@@ -100,67 +100,73 @@ impl Guests {
 
     /// Returns the subscriber with the most connections, among those with an idle one. If two have
     /// the same number, it is the one that has been idle longer.
-    fn crowd(&self) -> Option<IpAddr> {
-        let idle = self.by_source.iter().filter_map(|(source, guests)| {
-            let idle_since = guests.values().filter_map(Guest::idle_since).min()?;
-            Some((guests.len(), std::cmp::Reverse(idle_since), *source))
+    fn busiest_source(&self) -> Option<IpAddr> {
+        let idle = self.by_source.iter().filter_map(|(source, connections)| {
+            let idle_since = connections.values().filter_map(SlotState::idle_since).min()?;
+            Some((connections.len(), std::cmp::Reverse(idle_since), *source))
         });
         idle.max().map(|(.., source)| source)
     }
 
     /// Ends the connection from `source` that has been idle longest.
-    fn show_out(&mut self, source: IpAddr) -> Option<()> {
-        let guests = self.by_source.get(&source).filter(|_| !Mutant::TurnAwayLatest.is_active())?;
-        let idle = guests.iter().filter_map(|(number, guest)| Some((guest.idle_since()?, *number)));
+    fn evict(&mut self, source: IpAddr) -> Option<()> {
+        let connections =
+            self.by_source.get(&source).filter(|_| !Mutant::TurnAwayLatest.is_active())?;
+        let idle =
+            connections.iter().filter_map(|(number, slot)| Some((slot.idle_since()?, *number)));
         let (_, number) = idle.min()?;
-        self.remove(source, number)?.leave.notify_one();
+        self.remove(source, number)?.eviction.notify_one();
         Some(())
     }
 
-    fn remove(&mut self, source: IpAddr, number: u64) -> Option<Guest> {
-        let guests = self.by_source.get_mut(&source)?;
-        let guest = guests.remove(&number)?;
+    fn remove(&mut self, source: IpAddr, number: u64) -> Option<SlotState> {
+        let connections = self.by_source.get_mut(&source)?;
+        let slot = connections.remove(&number)?;
         self.count -= 1;
-        if guests.is_empty() {
+        if connections.is_empty() {
             self.by_source.remove(&source);
         }
-        Some(guest)
+        Some(slot)
     }
 }
 
-impl Visit {
-    /// Waits until another needs the place: then the connection must end.
-    pub async fn shown_out(&self) {
-        self.leave.notified().await;
+impl ConnectionSlot {
+    /// Runs `work` until it ends, or until another connection needs the slot. Then this returns
+    /// `None`, and the connection must be closed.
+    pub async fn until_evicted<T>(&self, work: impl Future<Output = T>) -> Option<T> {
+        tokio::select! {
+            done = work => Some(done),
+            () = self.eviction.notified() => None,
+        }
     }
 
-    /// Keeps the place while a request is being served. `None`: another connection has it already.
-    pub fn serve(self: &Arc<Self>) -> Option<Served> {
-        self.note(|guest, _| guest.served += 1).then(|| Served(self.clone()))
+    /// Keeps the slot while a request is being served. `None`: another connection has it already.
+    pub fn mark_busy(self: &Arc<Self>) -> Option<BusyGuard> {
+        self.update(|slot, _| slot.requests += 1).then(|| BusyGuard(self.clone()))
     }
 
-    /// Notes something about the connection. Returns whether it still has its place.
-    fn note(&self, note: impl FnOnce(&mut Guest, u64)) -> bool {
-        let mut guests = self.visitors.guests();
-        let now = guests.tick();
-        let own = guests.by_source.get_mut(&self.source);
-        let guest = own.and_then(|guests| guests.get_mut(&self.number));
-        guest.map(|guest| note(guest, now)).is_some()
+    /// Updates the state of the connection. Returns whether it still has its slot.
+    fn update(&self, update: impl FnOnce(&mut SlotState, u64)) -> bool {
+        let mut connections = self.limit.connections();
+        let now = connections.tick();
+        let own = connections.by_source.get_mut(&self.source);
+        let slot = own.and_then(|connections| connections.get_mut(&self.number));
+        slot.map(|slot| update(slot, now)).is_some()
     }
 }
 
-impl Drop for Served {
+impl Drop for BusyGuard {
     fn drop(&mut self) {
-        self.0.note(|guest, now| {
-            guest.served -= 1;
-            guest.since = now;
+        self.0.update(|slot, now| {
+            slot.requests -= 1;
+            slot.since = now;
         });
     }
 }
 
-impl Drop for Visit {
+impl Drop for ConnectionSlot {
     fn drop(&mut self) {
-        self.visitors.guests().remove(self.source, self.number);
+        self.limit.connections().remove(self.source, self.number);
     }
 }
 
@@ -184,44 +190,44 @@ mod tests {
         text.parse().expect("an address")
     }
 
-    fn enter(visitors: &Arc<Visitors>, source: &str) -> Arc<Visit> {
-        Arc::new(visitors.enter(address(source)).expect("there is room"))
+    fn enter(limit: &Arc<ConnectionLimit>, source: &str) -> Arc<ConnectionSlot> {
+        Arc::new(limit.admit(address(source)).expect("there is room"))
     }
 
-    fn must_leave(visit: &Visit) -> bool {
-        visit.shown_out().now_or_never().is_some()
+    fn is_evicted(slot: &ConnectionSlot) -> bool {
+        slot.until_evicted(std::future::pending::<()>()).now_or_never().is_some()
     }
 
     #[test]
     fn who_has_most_makes_room_for_others() {
-        let visitors = Arc::new(Visitors::at_most(4));
-        let honest = enter(&visitors, "10.0.0.2");
-        let crowd = [1, 2, 3].map(|_| enter(&visitors, "2001:db8::1"));
-        let same = enter(&visitors, "2001:db8::ffff:1:2");
-        assert_eq!(crowd.each_ref().map(|visit| must_leave(visit)), [true, false, false]);
-        let other = enter(&visitors, "::ffff:10.0.0.3");
-        assert_eq!(crowd.each_ref().map(|visit| must_leave(visit)), [false, true, false]);
-        assert!(![&honest, &same, &other].into_iter().any(|visit| must_leave(visit)));
+        let limit = Arc::new(ConnectionLimit::new(4));
+        let honest = enter(&limit, "10.0.0.2");
+        let crowd = [1, 2, 3].map(|_| enter(&limit, "2001:db8::1"));
+        let same = enter(&limit, "2001:db8::ffff:1:2");
+        assert_eq!(crowd.each_ref().map(|slot| is_evicted(slot)), [true, false, false]);
+        let other = enter(&limit, "::ffff:10.0.0.3");
+        assert_eq!(crowd.each_ref().map(|slot| is_evicted(slot)), [false, true, false]);
+        assert!(![&honest, &same, &other].into_iter().any(|slot| is_evicted(slot)));
         drop((honest, crowd, same, other));
-        let guests = visitors.guests();
-        assert!(guests.by_source.is_empty() && guests.count == 0, "nobody is left");
+        let connections = limit.connections();
+        assert!(connections.by_source.is_empty() && connections.count == 0, "nobody is left");
     }
 
     #[test]
     fn a_connection_that_is_being_served_stays() {
-        let visitors = Arc::new(Visitors::at_most(8).of_one(2));
-        let (first, second) = (enter(&visitors, "10.0.0.1"), enter(&visitors, "10.0.0.1"));
-        let served = first.serve().expect("it has a place");
-        let third = enter(&visitors, "10.0.0.1");
-        assert!(!must_leave(&first) && must_leave(&second));
-        assert!(second.serve().is_none(), "it has none any more");
-        let also = third.serve().expect("it has a place");
-        assert!(visitors.enter(address("10.0.0.1")).is_none(), "nobody is idle");
-        enter(&visitors, "10.0.0.2");
+        let limit = Arc::new(ConnectionLimit::new(8).per_source(2));
+        let (first, second) = (enter(&limit, "10.0.0.1"), enter(&limit, "10.0.0.1"));
+        let busy = first.mark_busy().expect("it has a place");
+        let third = enter(&limit, "10.0.0.1");
+        assert!(!is_evicted(&first) && is_evicted(&second));
+        assert!(second.mark_busy().is_none(), "it has none any more");
+        let also = third.mark_busy().expect("it has a place");
+        assert!(limit.admit(address("10.0.0.1")).is_none(), "nobody is idle");
+        enter(&limit, "10.0.0.2");
         // This one became idle later than the other one.
         drop(also);
-        drop(served);
-        enter(&visitors, "10.0.0.1");
-        assert!(must_leave(&third) && !must_leave(&first));
+        drop(busy);
+        enter(&limit, "10.0.0.1");
+        assert!(is_evicted(&third) && !is_evicted(&first));
     }
 }

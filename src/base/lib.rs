@@ -3,6 +3,7 @@
 //!
 //! Only [`clock`] reads the operating system's clocks, and only [`random`] its generator.
 
+pub mod accept_loop;
 pub mod clock;
 pub mod connect;
 pub mod connection_limit;

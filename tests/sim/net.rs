@@ -8,8 +8,9 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use turmoil::Builder;
 use turmoil::net::{TcpListener, TcpStream};
+use watchword_base::accept_loop::Listener;
 use watchword_base::connect::{Dial, Wire};
-use watchword_cluster::peer::socket::{BoxedStream, Listener, Net};
+use watchword_cluster::peer::socket::{BoxedStream, Net};
 
 /// Builds a network in which a message takes up to `latency`, and which moves on by `tick` at a
 /// time.
@@ -51,8 +52,9 @@ pub fn dial() -> Dial {
 pub struct SimulatedListener(pub(crate) TcpListener);
 
 impl Listener for SimulatedListener {
-    async fn accept(&mut self) -> io::Result<(BoxedStream, SocketAddr)> {
-        let (stream, source) = self.0.accept().await?;
-        Ok((Box::new(stream), source))
+    type Stream = TcpStream;
+
+    async fn accept(&mut self) -> io::Result<(TcpStream, SocketAddr)> {
+        self.0.accept().await
     }
 }

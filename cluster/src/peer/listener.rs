@@ -1,10 +1,9 @@
 //! The peer port: lets in nodes of the cluster, and callers with a join token.
 
-use std::fmt;
-use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
+use std::{fmt, io};
 
 use openraft::alias::JoinHandleOf;
 use openraft::type_config::TypeConfigExt;
@@ -15,15 +14,16 @@ use rustls::{DigitallySignedStruct, DistinguishedName, SignatureScheme};
 use tokio::sync::mpsc;
 use tokio_rustls::{TlsAcceptor, server};
 use tonic::transport::server::Connected;
+use watchword_base::accept_loop::{AcceptError, IncomingConnection, Listener, accept_loop};
+use watchword_base::connection_limit::ConnectionLimit;
 use watchword_core::id::{ClusterId, TokenId};
 use webpki::EndEntityCert;
 
 use crate::Cluster;
 use crate::peer::cert_verifier::whatever_the_date;
-use crate::peer::socket::{BoxedStream, Listener};
+use crate::peer::socket::{BoxedStream, Stream};
 use crate::peer::transport::{Bearer, Caller, ConnectionMark, Transport, named_node};
 use crate::raft_types::{Instant, TypeConfig};
-use watchword_base::connection_limit::Visitors;
 
 /// Handshakes under way at once: for one more, the oldest has to make room.
 const HANDSHAKES_MAX: usize = 64;
@@ -37,7 +37,7 @@ const ACCEPTED_MAX: usize = 16;
 pub(crate) fn receive(
     transport: Transport,
     cluster: Cluster,
-    listener: impl Listener,
+    listener: impl Listener<Stream: Stream + 'static>,
 ) -> (mpsc::Receiver<io::Result<PeerStream>>, JoinHandleOf<TypeConfig, ()>) {
     let (accepted, streams) = mpsc::channel(ACCEPTED_MAX);
     (streams, TypeConfig::spawn(accept(transport, cluster, listener, accepted)))
@@ -46,43 +46,34 @@ pub(crate) fn receive(
 async fn accept(
     transport: Transport,
     cluster: Cluster,
-    mut listener: impl Listener,
+    listener: impl Listener<Stream: Stream + 'static>,
     accepted: mpsc::Sender<io::Result<PeerStream>>,
 ) {
-    let visitors = Arc::new(Visitors::at_most(HANDSHAKES_MAX));
     let strangers = Arc::new(Strangers::default());
-    loop {
-        let (stream, source) = tokio::select! {
-            () = accepted.closed() => return,
-            next = listener.accept() => match next {
-                Ok(next) => next,
-                Err(error) => {
-                    tracing::warn!(%error, "cannot accept a connection from a peer");
-                    TypeConfig::sleep(Duration::from_millis(100)).await;
-                    continue;
-                }
-            },
-        };
+    let serve = |IncomingConnection { stream, source, slot }| {
         let (transport, cluster, accepted) = (transport.clone(), cluster.clone(), accepted.clone());
-        let strangers = strangers.clone();
-        let Some(visit) = visitors.enter(source.ip()) else {
-            strangers.report(source, &too_many());
-            continue;
-        };
+        let (strangers, stream) = (strangers.clone(), Box::new(stream) as BoxedStream);
         drop(TypeConfig::spawn(async move {
-            let handshake =
-                TypeConfig::timeout(HANDSHAKE, shake(&transport, &cluster, stream, source.ip()));
-            let shaken = tokio::select! {
-                shaken = handshake => shaken.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())),
-                () = visit.shown_out() => Err(too_many()),
+            let handshake = shake(&transport, &cluster, stream, source.ip());
+            let shaken = match slot.until_evicted(TypeConfig::timeout(HANDSHAKE, handshake)).await {
+                Some(shaken) => shaken.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())),
+                None => Err(too_many()),
             };
-            drop(visit);
+            drop(slot);
             match shaken {
                 Ok(stream) => drop(accepted.send(Ok(stream)).await),
                 Err(error) => strangers.report(source, &error),
             }
         }));
-    }
+    };
+    let report = |error| match error {
+        AcceptError::Listener(error) => {
+            tracing::warn!(%error, "cannot accept a connection from a peer");
+        }
+        AcceptError::Full(source) => strangers.report(source, &too_many()),
+    };
+    let limit = ConnectionLimit::new(HANDSHAKES_MAX);
+    accept_loop(listener, limit, accepted.closed(), serve, report).await;
 }
 
 fn too_many() -> io::Error {

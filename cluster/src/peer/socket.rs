@@ -1,11 +1,10 @@
 //! The network below TLS: TCP, or what a simulation puts in its place.
 
 use std::io;
-use std::net::SocketAddr;
 
 use futures::future::BoxFuture;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpStream;
 
 /// A connection, in both directions.
 pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
@@ -24,15 +23,6 @@ pub trait Net: Send + Sync {
     fn connect<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<BoxedStream>>;
 }
 
-/// Accepts connections.
-pub trait Listener: Send + 'static {
-    /// Returns the next connection, and the address from which it comes.
-    ///
-    /// # Errors
-    /// When this connection could not be accepted. The next one may work.
-    fn accept(&mut self) -> impl Future<Output = io::Result<(BoxedStream, SocketAddr)>> + Send;
-}
-
 /// The real network.
 #[derive(Clone, Copy, Debug)]
 pub struct Tcp;
@@ -40,13 +30,6 @@ pub struct Tcp;
 impl Net for Tcp {
     fn connect<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<BoxedStream>> {
         Box::pin(async move { boxed(TcpStream::connect(address).await?) })
-    }
-}
-
-impl Listener for TcpListener {
-    async fn accept(&mut self) -> io::Result<(BoxedStream, SocketAddr)> {
-        let (stream, source) = Self::accept(self).await?;
-        Ok((boxed(stream)?, source))
     }
 }
 

@@ -14,7 +14,7 @@ use zeroize::Zeroizing;
 
 use crate::client::find_client;
 use crate::{Admin, AdminError};
-use watchword_auth::{Credential, Outcome, Relayed, Request, Trace};
+use watchword_auth::{Credential, Outcome, Request, Requester, Trace};
 use watchword_base::random;
 
 /// How long a test may take, in addition to the time that the user has for a call and in an app.
@@ -82,25 +82,15 @@ impl Admin {
             None => None,
         };
         let trace = Trace::default();
-        let request = Request {
-            id: RequestId(random::bytes()?),
-            session: None,
-            asker: Asker::Console,
-            text: "".into(),
-            client_revision: 0,
-            policy,
-            username: login.username.as_str().into(),
-            credential: Credential::Typed(Zeroizing::new(login.credential.into_bytes())),
-            relayed: Relayed::default(),
-            challenge,
-            remote: "console".into(),
-            is_remote_signed: false,
-            is_signed: true,
-            timeout: TIMEOUT + asking,
-            trace: Some(trace.clone()),
-            comes_back: false,
-            answers: Default::default(),
-        };
+        let timeout = TIMEOUT + asking;
+        let requester = Requester { asker: Asker::Console, revision: 0, policy, timeout };
+        let credential = Credential::Typed(Zeroizing::new(login.credential.into_bytes()));
+        let id = RequestId(random::bytes()?);
+        let mut request = Request::new(id, requester, login.username.as_str(), credential);
+        request.challenge = challenge;
+        request.remote = "console".into();
+        request.is_signed = true;
+        request.trace = Some(trace.clone());
         let outcome = self.logins.authenticate(request).await?;
         let (outcome, detail, challenge) = match outcome {
             Outcome::Accept { attempt, .. } => ("accept", format!("attempt {attempt}"), None),

@@ -17,7 +17,7 @@ use watchword_directory::{Answer, Question, Reply};
 
 /// The answers to one request so far, and the name that the client has sent.
 #[derive(Default)]
-pub struct DirectoryAnswers {
+pub(crate) struct DirectoryAnswers {
     all: Mutex<Vec<Answered>>,
     /// The name that the client has sent, if the user's name here is another. First in canonical
     /// form, then as it was typed.

@@ -100,28 +100,13 @@ mod tests {
     use zeroize::Zeroizing;
 
     use super::*;
-    use crate::Relayed;
+    use crate::Requester;
 
     fn request(username: &str, typed: &str) -> Request {
-        Request {
-            text: "".into(),
-            id: RequestId([1; 16]),
-            session: None,
-            asker: Asker::Console,
-            client_revision: 0,
-            policy: ClientPolicy::new(FirstFactor::local()),
-            username: username.into(),
-            credential: Credential::Typed(Zeroizing::new(typed.as_bytes().to_vec())),
-            relayed: Relayed::default(),
-            challenge: None,
-            remote: "console".into(),
-            is_remote_signed: false,
-            is_signed: true,
-            timeout: SLOW,
-            trace: None,
-            comes_back: false,
-            answers: Default::default(),
-        }
+        let policy = ClientPolicy::new(FirstFactor::local());
+        let requester = Requester { asker: Asker::Console, revision: 0, policy, timeout: SLOW };
+        let credential = Credential::Typed(Zeroizing::new(typed.as_bytes().to_vec()));
+        Request::new(RequestId([1; 16]), requester, username, credential)
     }
 
     fn decision(reason: Reason) -> Decision {

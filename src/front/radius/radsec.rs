@@ -23,21 +23,20 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
+use watchword_base::accept_loop::{IncomingConnection, accept_loop};
+use watchword_base::connect::prepare;
+use watchword_base::connection_limit::ConnectionLimit;
+use watchword_base::error_chain::chain;
+use watchword_base::random::RandomError;
+use watchword_base::{clock, compiled_here, log_throttle, random};
+use watchword_keys::certificate::{ShownCertificate, proofs_of_possession, provider};
+use watchword_radius::secret::Secret;
+use watchword_radius::stream::{PROTOCOLS, StreamError, VERSION_1_1, read_packet, write_packets};
 
 use super::authenticity::{ConnectionMark, Session};
 use super::client::{ClientTable, StrangerError};
 use super::handler::{Exchanges, Received};
 use crate::metrics as names;
-use watchword_base::clock;
-use watchword_base::compiled_here;
-use watchword_base::connect::prepare;
-use watchword_base::connection_limit::{Visit, Visitors};
-use watchword_base::error_chain::chain;
-use watchword_base::log_throttle;
-use watchword_base::random::{self, RandomError};
-use watchword_keys::certificate::{ShownCertificate, proofs_of_possession, provider};
-use watchword_radius::secret::Secret;
-use watchword_radius::stream::{PROTOCOLS, StreamError, VERSION_1_1, read_packet, write_packets};
 
 /// How many connections clients may have at once. Each client needs one, and a proxy a few.
 const CONNECTIONS_MAX: usize = 4_096;
@@ -126,46 +125,31 @@ impl RadsecListener {
             Ok(config) => TlsAcceptor::from(Arc::new(config)),
             Err(error) => return tracing::error!(%error, "RADIUS over TLS is not served"),
         };
-        let door = Arc::new(Door {
+        let server = Arc::new(RadsecServer {
             acceptor,
             exchanges,
-            visitors: Arc::new(Visitors::at_most(HANDSHAKES_MAX)),
             room: Semaphore::new(CONNECTIONS_MAX),
             stop: stop.clone(),
             tasks: tasks.clone(),
         });
-        loop {
-            let accepted = tokio::select! {
-                () = stop.cancelled() => return,
-                accepted = self.listener.accept() => accepted,
-            };
-            match accepted {
-                Ok((tcp, source)) => {
-                    let door = door.clone();
-                    // This happens here and not in the task, so that the visits have the order in
-                    // which the connections came.
-                    let visit = door.visitors.enter(source.ip());
-                    tasks.spawn(async move {
-                        if let Err(error) = door.serve(tcp, source, visit).await {
-                            report(Some(source), &error);
-                        }
-                    });
+        let serve = |connection: IncomingConnection<TcpStream>| {
+            let (server, source) = (server.clone(), connection.source);
+            tasks.spawn(async move {
+                if let Err(error) = server.serve(connection).await {
+                    report(Some(source), &error);
                 }
-                Err(error) => {
-                    report(None, &error);
-                    // Probably there are no free file descriptors. Some will become free soon.
-                    tokio::time::sleep(Duration::from_millis(100)).await;
-                }
-            }
-        }
+            });
+        };
+        let limit = ConnectionLimit::new(HANDSHAKES_MAX);
+        let lost = |error| report(None, &error);
+        accept_loop(self.listener, limit, stop.cancelled(), serve, lost).await;
     }
 }
 
 /// What all connections share.
-struct Door {
+struct RadsecServer {
     acceptor: TlsAcceptor,
     exchanges: Arc<Exchanges>,
-    visitors: Arc<Visitors>,
     room: Semaphore,
     stop: CancellationToken,
     tasks: TaskTracker,
@@ -181,23 +165,21 @@ fn report(source: Option<SocketAddr>, error: &dyn std::error::Error) {
     });
 }
 
-impl Door {
+impl RadsecServer {
     /// Serves a connection from its handshake to its end.
     async fn serve(
         &self,
-        tcp: TcpStream,
-        source: SocketAddr,
-        visit: Option<Visit>,
+        connection: IncomingConnection<TcpStream>,
     ) -> Result<(), ConnectionError> {
-        let visit = visit.ok_or(ConnectionError::TooMany)?;
-        prepare(&tcp).map_err(ConnectionError::Handshake)?;
+        let IncomingConnection { stream, source, slot } = connection;
+        prepare(&stream).map_err(ConnectionError::Handshake)?;
+        let handshake = tokio::time::timeout(TIMEOUT, self.acceptor.accept(stream));
         let tls = tokio::select! {
             () = self.stop.cancelled() => return Ok(()),
-            () = visit.shown_out() => return Err(ConnectionError::TooMany),
-            tls = tokio::time::timeout(TIMEOUT, self.acceptor.accept(tcp)) => tls,
+            tls = slot.until_evicted(handshake) => tls.ok_or(ConnectionError::TooMany)?,
         };
         let tls = tls.map_err(|_| ConnectionError::TooSlow)?.map_err(ConnectionError::Handshake)?;
-        drop(visit);
+        drop(slot);
         let _room = self.room.try_acquire().map_err(|_| ConnectionError::TooMany)?;
         let caller = Gateway::new(&tls, source)?;
         let (reader, writer) = tokio::io::split(tls);

@@ -13,7 +13,7 @@ use super::authenticity::SenderProof;
 use super::client::KnownClient;
 use super::{accept_attributes, calling_station};
 use watchword_auth as auth;
-use watchword_auth::{Credential, Outcome, Relayed, RelayedReply, Session};
+use watchword_auth::{Credential, Outcome, Relayed, RelayedReply, Requester, Session};
 use watchword_base::random::{self, RandomError};
 use watchword_base::text;
 use watchword_radius::attribute::AttributeType;
@@ -59,35 +59,25 @@ pub(super) fn read_request(
     let credential = read_credential(packet, proof)?;
     let is_relayed = matches!(credential, Credential::Sent { .. })
         || client.policy.first_factor.sources().iter().any(asks_directory);
-    let relayed = match is_relayed {
-        true => Relayed::of_radius(relay::take_request(packet)),
-        false => Relayed::default(),
-    };
     let station = packet.first(AttributeType::CALLING_STATION_ID).and_then(calling_station::read);
     let mut policy = client.policy.clone();
     if !proof.is_protected {
         distrust(&mut policy);
     }
-    Some(auth::Request {
-        id: request_id(packet, client, proof),
-        session: session(packet, proof),
-        asker: Asker::Client(client.id),
-        text: "".into(),
-        client_revision: client.revision,
-        policy,
-        username: (&*username).into(),
-        credential,
-        relayed,
-        challenge: packet.first(AttributeType::STATE).map(Into::into),
-        // Only Calling-Station-Id says where the user is. The client's own address does not.
-        is_remote_signed: proof.is_protected && station.is_some(),
-        remote: station.unwrap_or_else(|| source.ip().to_canonical().to_string().into()),
-        is_signed: proof.is_protected,
-        timeout: client.timeout,
-        trace: None,
-        comes_back: false,
-        answers: Default::default(),
-    })
+    let (asker, revision) = (Asker::Client(client.id), client.revision);
+    let requester = Requester { asker, revision, policy, timeout: client.timeout };
+    let id = request_id(packet, client, proof);
+    let mut request = auth::Request::new(id, requester, &*username, credential);
+    if is_relayed {
+        request.relayed = Relayed::of_radius(relay::take_request(packet));
+    }
+    request.session = session(packet, proof);
+    request.challenge = packet.first(AttributeType::STATE).map(Into::into);
+    request.is_signed = proof.is_protected;
+    // Only Calling-Station-Id says where the user is. The client's own address does not.
+    request.is_remote_signed = proof.is_protected && station.is_some();
+    request.remote = station.unwrap_or_else(|| source.ip().to_canonical().to_string().into());
+    Some(request)
 }
 
 /// What the user shows: a password, or what CHAP, MS-CHAP or EAP have computed from one. In EAP,

@@ -24,4 +24,4 @@ pub use config::{HttpsConfig, MetricsConfig};
 pub use error::ErrorBody;
 pub use health::router as health_router;
 pub use sdk::{Inside, SDK_PATH, inside, without_nulls};
-pub use server::{Beside, Door, Server, tls};
+pub use server::{Beside, HttpListener, HttpStream, Server, tls};

@@ -27,7 +27,7 @@ use watchword_core::mutant::Mutant;
 use super::asked::KEY;
 use super::error::ApiError;
 use super::request::{Anything, Form, Json, Nothing, Path, Query, is_json, query};
-use watchword_base::connection_limit::Visit;
+use watchword_base::connection_limit::ConnectionSlot;
 
 /// How much of a body that is too long is read and forgotten, in bytes.
 const DISCARDED_MAX: usize = 16 * 1024 * 1024;
@@ -332,10 +332,10 @@ impl Bodies {
             None => reading.await,
         };
         let bytes = read.ok_or_else(too_long)?;
-        let _served = match parts.extensions.get::<Arc<Visit>>() {
+        let _busy = match parts.extensions.get::<Arc<ConnectionSlot>>() {
             None => None,
             // The connection is about to end.
-            Some(visit) => Some(visit.serve().ok_or_else(|| {
+            Some(slot) => Some(slot.mark_busy().ok_or_else(|| {
                 ApiError::refused(
                     StatusCode::SERVICE_UNAVAILABLE,
                     "others need the connection; ask again",

@@ -6,7 +6,7 @@
 
 use std::convert::Infallible;
 use std::io;
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -30,10 +30,10 @@ use tokio_rustls::LazyConfigAcceptor;
 use tokio_rustls::server::TlsStream;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
-
-use watchword_base::compiled_here;
-use watchword_base::connection_limit::{Visit, Visitors};
-use watchword_base::log_throttle;
+use watchword_base::accept_loop::{AcceptError, IncomingConnection, Listener, accept_loop};
+use watchword_base::connection_limit::{ConnectionLimit, ConnectionSlot};
+use watchword_base::error_chain::chain;
+use watchword_base::{compiled_here, log_throttle};
 use watchword_keys::certificate::{ShownCertificate, asking_tls, fingerprint, provider};
 
 /// How long the head of a request may take to arrive, and how long a connection may be idle.
@@ -171,37 +171,34 @@ impl LocalProcess {
 }
 
 /// A socket that accepts connections.
-pub enum Door {
+pub enum HttpListener {
     /// From other hosts.
     Tcp(TcpListener),
     /// From processes on this host.
     Unix(UnixListener),
 }
 
-/// A new connection.
-enum Arrival {
-    Tcp(TcpStream, IpAddr),
+/// A connection of an [`HttpListener`].
+pub enum HttpStream {
+    /// From another host.
+    Tcp(TcpStream),
+    /// From a process on this host.
     Unix(UnixStream),
 }
 
-impl Door {
-    async fn next(&self) -> io::Result<Arrival> {
+impl Listener for HttpListener {
+    type Stream = HttpStream;
+
+    async fn accept(&mut self) -> io::Result<(HttpStream, SocketAddr)> {
         Ok(match self {
             Self::Tcp(listener) => {
-                let (stream, source) = listener.accept().await?;
-                Arrival::Tcp(stream, source.ip())
+                let (stream, source) = Listener::accept(listener).await?;
+                (HttpStream::Tcp(stream), source)
             }
-            Self::Unix(listener) => Arrival::Unix(listener.accept().await?.0),
+            Self::Unix(listener) => {
+                (HttpStream::Unix(listener.accept().await?.0), (Ipv4Addr::LOCALHOST, 0).into())
+            }
         })
-    }
-}
-
-impl Arrival {
-    fn source(&self) -> IpAddr {
-        match self {
-            Self::Tcp(_, source) => *source,
-            Self::Unix(_) => Ipv4Addr::LOCALHOST.into(),
-        }
     }
 }
 
@@ -209,7 +206,8 @@ impl Arrival {
 pub struct Server {
     router: Router,
     tls: Option<(Arc<ServerConfig>, Option<Beside>)>,
-    visitors: Arc<Visitors>,
+    connections_max: usize,
+    per_source_max: usize,
     is_patient: bool,
     proxies: Arc<[IpNet]>,
 }
@@ -217,20 +215,17 @@ pub struct Server {
 impl Server {
     /// Serves `router` in the clear on `connections_max` connections at once.
     pub fn new(router: Router, connections_max: usize) -> Self {
-        Self::within(router, Visitors::at_most(connections_max))
+        Self::per_address(router, connections_max, connections_max)
     }
 
     /// The same, but one address can have only `most` of these connections, so that it cannot take
     /// all of them.
     pub fn per_address(router: Router, connections_max: usize, most: usize) -> Self {
-        Self::within(router, Visitors::at_most(connections_max).of_one(most))
-    }
-
-    fn within(router: Router, visitors: Visitors) -> Self {
         Self {
             router,
             tls: None,
-            visitors: Arc::new(visitors),
+            connections_max,
+            per_source_max: most,
             is_patient: false,
             proxies: [].into(),
         }
@@ -256,26 +251,21 @@ impl Server {
         Self { is_patient: true, ..self }
     }
 
-    /// Accepts connections at `door` until `stop`.
+    /// Accepts connections from `listener` until `stop`.
     #[compiled_here]
-    pub async fn serve(self, door: Door, stop: CancellationToken) {
+    pub async fn serve(self, listener: HttpListener, stop: CancellationToken) {
         let (server, connections) = (Arc::new(self), TaskTracker::new());
-        loop {
-            let arrived = tokio::select! {
-                () = stop.cancelled() => break,
-                arrived = door.next() => arrived,
-            };
-            match arrived {
-                Ok(arrival) => server.take(arrival, &connections, stop.clone()),
-                Err(error) => {
-                    log_throttle::once_a_second("http_accept", |suppressed| {
-                        tracing::warn!(%error, suppressed, "cannot accept a connection");
-                    });
-                    // Usually too many files are open. Some will be closed soon.
-                    tokio::time::sleep(Duration::from_millis(100)).await;
+        let serve = |IncomingConnection { stream, source, slot }| {
+            let (server, slot, stop) = (server.clone(), Arc::new(slot), stop.clone());
+            connections.spawn(async move {
+                let served = server.greet(stream, Source(source.ip()), &slot, stop);
+                if let Some(Err(error)) = slot.until_evicted(served).await {
+                    tracing::debug!(%error, "a connection has ended before its first request");
                 }
-            }
-        }
+            });
+        };
+        let limit = ConnectionLimit::new(server.connections_max).per_source(server.per_source_max);
+        accept_loop(listener, limit, stop.cancelled(), serve, report).await;
         // Only a patient server, which serves administrators, finishes its requests. A phone that
         // waits for a login asks another node.
         if server.is_patient {
@@ -284,48 +274,23 @@ impl Server {
         }
     }
 
-    fn take(
-        self: &Arc<Self>,
-        arrival: Arrival,
-        connections: &TaskTracker,
-        stop: CancellationToken,
-    ) {
-        let address = arrival.source();
-        let Some(visit) = self.visitors.enter(address) else {
-            log_throttle::once_a_second("http_address", |suppressed| {
-                tracing::warn!(%address, suppressed, "too many connections are being served");
-            });
-            return;
-        };
-        let (server, visit) = (self.clone(), Arc::new(visit));
-        connections.spawn(async move {
-            tokio::select! {
-                greeted = server.greet(arrival, &visit, stop) => {
-                    if let Err(error) = greeted {
-                        tracing::debug!(%error, "a connection has ended before its first request");
-                    }
-                }
-                () = visit.shown_out() => {}
-            }
-        });
-    }
-
     async fn greet(
         &self,
-        arrival: Arrival,
-        visit: &Arc<Visit>,
+        stream: HttpStream,
+        source: Source,
+        slot: &Arc<ConnectionSlot>,
         stop: CancellationToken,
     ) -> io::Result<()> {
-        let (stream, source) = match arrival {
-            Arrival::Tcp(stream, source) => (stream, Source(source)),
-            Arrival::Unix(stream) => {
+        let stream = match stream {
+            HttpStream::Tcp(stream) => stream,
+            HttpStream::Unix(stream) => {
                 let caller = ConnectInfo(LocalProcess::of(&stream));
-                self.serve_connection(stream, (caller, None), visit, stop).await;
+                self.serve_connection(stream, (caller, None), slot, stop).await;
                 return Ok(());
             }
         };
         let Some((tls, beside)) = &self.tls else {
-            self.serve_connection(stream, (source, None), visit, stop).await;
+            self.serve_connection(stream, (source, None), slot, stop).await;
             return Ok(());
         };
         let greeting = LazyConfigAcceptor::new(Acceptor::default(), stream);
@@ -343,7 +308,7 @@ impl Server {
             // If this fails, the receiver has stopped, or has too many connections already.
             Some(beside) => drop(beside.taken.try_send(stream)),
             None if session.alpn_protocol() == Some(HTTP_2) => {
-                let service = self.service(sender, visit);
+                let service = self.service(sender, slot);
                 let mut http = http2::Builder::new(TokioExecutor::new());
                 http.timer(TokioTimer::new()).max_concurrent_streams(STREAMS_MAX);
                 http.max_header_list_size(HEAD_BYTES_MAX as u32).max_send_buf_size(HEAD_BYTES_MAX);
@@ -351,25 +316,25 @@ impl Server {
                 http.keep_alive_interval(TIMEOUT).keep_alive_timeout(TIMEOUT);
                 self.serve_until(http.serve_connection(TokioIo::new(stream), service), stop).await;
             }
-            None => self.serve_connection(stream, sender, visit, stop).await,
+            None => self.serve_connection(stream, sender, slot, stop).await,
         }
         Ok(())
     }
 
-    /// Answers requests, each of which carries the sender and `visit`.
+    /// Answers requests, each of which carries the sender and `slot`.
     fn service<S: Sender>(
         &self,
         (source, certificate): (S, Option<ClientCertificate>),
-        visit: &Arc<Visit>,
+        slot: &Arc<ConnectionSlot>,
     ) -> impl HttpService<Incoming, ResBody = Body, Error = Infallible, Future: Send> + use<S> {
-        let (router, visit) = (TowerToHyperService::new(self.router.clone()), visit.clone());
+        let (router, slot) = (TowerToHyperService::new(self.router.clone()), slot.clone());
         let proxies = self.proxies.clone();
         service_fn(move |mut request: Request<Incoming>| {
             let source = source.clone().of(request.headers(), &proxies);
             source.address().map(|address| request.extensions_mut().insert(address));
             request.extensions_mut().insert(source);
             certificate.map(|shown| request.extensions_mut().insert(shown));
-            request.extensions_mut().insert(visit.clone());
+            request.extensions_mut().insert(slot.clone());
             router.call(request)
         })
     }
@@ -379,12 +344,12 @@ impl Server {
         &self,
         stream: S,
         sender: (impl Sender, Option<ClientCertificate>),
-        visit: &Arc<Visit>,
+        slot: &Arc<ConnectionSlot>,
         stop: CancellationToken,
     ) where
         S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
-        let service = self.service(sender, visit);
+        let service = self.service(sender, slot);
         let mut http = http1::Builder::new();
         http.timer(TokioTimer::new()).max_buf_size(HEAD_BYTES_MAX);
         http.header_read_timeout((!self.is_patient).then_some(TIMEOUT));
@@ -409,6 +374,17 @@ impl Server {
         connection.as_mut().graceful_shutdown();
         drop(tokio::time::timeout(LIFETIME, connection).await);
     }
+}
+
+/// Logs a connection that is not served.
+fn report(error: AcceptError) {
+    let cause = match error {
+        AcceptError::Listener(_) => "http_accept",
+        AcceptError::Full(_) => "http_address",
+    };
+    log_throttle::once_a_second(cause, |suppressed| {
+        tracing::warn!(error = chain(&error), suppressed, "an HTTP connection is not served");
+    });
 }
 
 #[cfg(test)]

@@ -33,7 +33,7 @@ use watchword_front_radius::radsec::RadsecListener;
 use watchword_front_radius::{RadiusConfig, RadsecConfig};
 use watchword_front_web as web;
 use watchword_front_web::HttpsConfig;
-use watchword_front_web::{Beside, Door, Server};
+use watchword_front_web::{Beside, HttpListener, Server};
 use watchword_keys::Keyring;
 use watchword_keys::certificate::{ShownCertificate, mutual_tls};
 
@@ -190,13 +190,13 @@ impl Sockets {
         let (stop, tasks) = (CancellationToken::new(), TaskTracker::new());
         let reach = Reach::new(keys, self.certificate.clone());
         let logins = Logins::new(cluster.clone(), keys.clone(), reach.clone());
-        let (door, halt) = (logins.clone(), stop.clone());
+        let (listener, halt) = (logins.clone(), stop.clone());
         let https_address = self.https.as_ref().map(|https| https.address);
         let shown =
             [self.certificate.clone(), self.https.as_ref().map(|https| https.certificate.clone())];
         let named = ["radsec", "https"].into_iter().zip(shown.clone());
         let named = named.filter_map(|(section, shown)| Some((section, shown?)));
-        let admin = Admin::new(cluster.clone(), keys.clone(), reach, door, halt)
+        let admin = Admin::new(cluster.clone(), keys.clone(), reach, listener, halt)
             .showing(named)
             .keeping(config.data_dir.clone());
         if let Some(socket) = self.https {
@@ -224,7 +224,7 @@ impl Sockets {
                 Some((listener, tls)) => {
                     // Hosts that serve the portal pass phones on, and reach nothing else.
                     let server = limited(with_sdk(router.clone())).over_tls(tls);
-                    tasks.spawn(server.serve(Door::Tcp(listener), stop.clone()));
+                    tasks.spawn(server.serve(HttpListener::Tcp(listener), stop.clone()));
                 }
             }
             let portal = pages::portal(nodes.clone());
@@ -234,10 +234,12 @@ impl Sockets {
             let beside = Beside { protocol: RELAY_PROTOCOL, tls: relays, taken };
             tasks.spawn(logins.clone().take_hosts(hosts, stop.clone()));
             if let Some(listener) = local {
-                tasks.spawn(limited(router.clone()).serve(Door::Tcp(listener), stop.clone()));
+                tasks.spawn(
+                    limited(router.clone()).serve(HttpListener::Tcp(listener), stop.clone()),
+                );
             }
             let server = limited(router).over(tls, beside);
-            tasks.spawn(server.serve(Door::Tcp(listener), stop.clone()));
+            tasks.spawn(server.serve(HttpListener::Tcp(listener), stop.clone()));
             tasks.spawn(certificate.follow(stop.clone()));
         }
         tasks.spawn(logins.clone().conclude_unanswered(stop.clone()));
@@ -260,10 +262,10 @@ impl Sockets {
         tasks.spawn(upkeep(recorder.clone(), stop.clone()));
         // A client that reads a long file, or waits for an answer, keeps its connection meanwhile.
         let server = Server::new(web::admin_router(admin.clone()), ADMIN_CONNECTIONS_MAX);
-        tasks.spawn(server.patient().serve(Door::Unix(self.admin), stop.clone()));
+        tasks.spawn(server.patient().serve(HttpListener::Unix(self.admin), stop.clone()));
         let health = web::health_router(admin.clone(), recorder);
         let server = Server::new(health, METRICS_CONNECTIONS_MAX);
-        tasks.spawn(server.serve(Door::Tcp(self.metrics), stop.clone()));
+        tasks.spawn(server.serve(HttpListener::Tcp(self.metrics), stop.clone()));
         let Self { addresses, metrics_address, .. } = self;
         let [radsec, https] = shown;
         let services = Services {

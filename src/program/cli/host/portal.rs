@@ -14,7 +14,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use watchword_auth::APP_PAGE;
 use watchword_front_pages::{self as pages, PORTAL_PATH, Remote};
-use watchword_front_web::{self as web, Door, HttpsConfig, Server};
+use watchword_front_web::{self as web, HttpListener, HttpsConfig, Server};
 
 use crate::cli::host::delivery::{addresses, trust};
 use crate::cli::host::serve::{StopSignal, leave_no_core_file};
@@ -58,11 +58,11 @@ pub(crate) fn run(args: &PortalArgs) -> Done {
         let (stop, tasks) = (CancellationToken::new(), TaskTracker::new());
         let listener = bind(listen).await?;
         if let Some(address) = local_listen {
-            let door = Door::Tcp(bind(address).await?);
-            tasks.spawn(server(router.clone()).serve(door, stop.clone()));
+            let listener = HttpListener::Tcp(bind(address).await?);
+            tasks.spawn(server(router.clone()).serve(listener, stop.clone()));
         }
         tracing::info!(address = %listener.local_addr()?, "the portal is served");
-        tasks.spawn(server(router).over_tls(tls).serve(Door::Tcp(listener), stop.clone()));
+        tasks.spawn(server(router).over_tls(tls).serve(HttpListener::Tcp(listener), stop.clone()));
         tasks.spawn(shown.clone().follow(stop.clone()));
         tasks.spawn(stop.clone().run_until_cancelled_owned(remote.watch(web::SDK_PATH)));
         let mut hangup = tokio::signal::unix::signal(SignalKind::hangup())?;
