@@ -2,8 +2,8 @@
 
 #![no_main]
 
+use watchword_import::{Reading, read_rows};
 use libfuzzer_sys::fuzz_target;
-use watchword_admin::{Reading, read_rows};
 
 fuzz_target!(|bytes: &[u8]| {
     if let Ok(rows) = read_rows(bytes, &Reading::default()) {

@@ -1,8 +1,8 @@
 //! Makers' files of tokens, in the clear and under a password.
 #![no_main]
 
+use watchword_import::{PskcSecret, read_pskc};
 use libfuzzer_sys::fuzz_target;
-use watchword_admin::{PskcSecret, read_pskc};
 
 fuzz_target!(|bytes: &[u8]| {
     let Ok(text) = std::str::from_utf8(bytes) else { return };

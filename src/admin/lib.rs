@@ -13,17 +13,14 @@ mod client;
 mod cluster;
 mod directory;
 mod history;
-mod json_schema;
 mod login;
 mod provider;
-mod pskc;
 mod read_modify_write;
 mod record_version;
 mod recording;
 mod search;
 mod self_service;
 mod setting;
-mod table;
 mod user;
 mod validation_hint;
 
@@ -33,67 +30,41 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
 pub use access::requester::By;
-pub use access::role::{AdministratorView, GrantView, RoleSpec, RoleView};
-pub use access::{CallerView, KeySpec, KeyView, MadeKey, SessionView, SignedIn};
-pub use alert::{AlertKind, AlertView};
 pub use certificate::parse_authorities;
-pub use client::dictionary::{AttributeView, DictionarySpec, DictionaryView};
-pub use client::{
-    ClientEdit, ClientProtocol, ClientSpec, ClientView, PolicyChange, RadiusChange, RadsecChange,
-    SdkChange,
-};
-pub use cluster::backup::BackupSpec;
-pub use cluster::clock::{ClockView, ClocksView};
-pub use cluster::member::{
-    Admitted, DrainView, JoinSpec, LeaderView, MemberEdit, MemberView, NewToken, RemovalView,
-    TokenSpec, TokenView,
-};
-pub use cluster::rekey::{RekeySpec, RekeyView};
-pub use cluster::status::{CertificateView, StatusView};
-pub use cluster::upgrade::{NodeRelease, UpgradeEnd, UpgradeView};
+pub use cluster::member::{Admitted, JoinSpec};
 pub use directory::host_and_port;
-pub use directory::{
-    DirectoryEdit, DirectoryFields, DirectoryReport, DirectorySpec, DirectoryTest, DirectoryView,
-    LdapEdit, Person, RadiusEdit, WinbindEdit,
-};
-pub use history::attempt::{AttemptQuery, AttemptView, AttemptsPage};
-pub use history::audit::{AuditPage, AuditQuery, AuditView, FieldView, IntegrityView};
-pub use history::event::{EventQuery, EventView};
-pub use history::usage_report::{DeliveryCount, PeriodCount, UsageQuery, UsageReport};
-pub use login::confirmation::{ConfirmationSpec, ConfirmationView};
-pub use login::test_login::{TestLogin, TestReport};
-pub use login::{
-    LoginAnswer, LoginSpec, LoginView, PasskeyRequest, PasskeySignature, SignIn, WAIT_SECONDS_MAX,
-};
-pub use provider::{GatewaySpec, ProviderReport, ProviderSpec, ProviderTest, ProviderView};
-pub use pskc::{PskcError, PskcSecret, PskcToken, read_pskc};
+pub use history::attempt::AttemptsPage;
+pub use history::audit::AuditPage;
 pub use record_version::Versioned;
-pub use recording::{RecordingSpec, RecordingView};
 use search::SearchIndex;
-pub use search::{PeopleCount, PeopleReport, UserFilter, UserStatus};
-pub use self_service::account::{
-    AccountEdit, AccountView, MethodView, OwnBypass, PortalView, Reassurance,
+pub use setting::check_settings;
+pub use user::UsersPage;
+pub use user::token_stock::StockPage;
+pub use watchword_api::{
+    ANSWER_LETTERS_MIN, AccountEdit, AccountView, ActorKind, AdministratorView, AlertKind,
+    AlertView, Assignment, AttemptQuery, AttemptView, AttributeView, AuditQuery, AuditView,
+    BATCH_ROWS_MAX, BackupSpec, BlockSpec, BypassSpec, CallerView, CertificateView, ClientEdit,
+    ClientProtocol, ClientSpec, ClientType, ClientView, ClockView, ClocksView, CodesSpec,
+    Comparison, ConfirmationSpec, ConfirmationState, ConfirmationView, Country, CreatedPasskey,
+    Deletion, DeliveryCount, DeviceKind, DeviceSpec, DeviceType, DeviceView, DictionarySpec,
+    DictionaryView, DirectoryEdit, DirectoryFields, DirectoryReport, DirectorySpec, DirectoryTest,
+    DirectoryType, DirectoryView, DrainView, Enrolled, EnrolmentAnswer, EnrolmentSpec,
+    EnrolmentStep, EnrolmentView, EventQuery, EventView, ExportPage, ExportSpec, ExportedToken,
+    FieldView, FormerUser, GatewaySpec, GrantView, ImportRow, IntegrityView, Invitation,
+    InvitationSpec, KeySpec, KeyView, LdapEdit, LdapView, LeaderView, LoginAnswer, LoginSpec,
+    LoginState, LoginStep, LoginView, MadeKey, MemberEdit, MemberQuery, MemberRole, MemberState,
+    MemberView, MethodKind, MethodView, NamesEdit, NewToken, NodeRelease, NodeRole, Objection,
+    OwnBypass, PAGE_MAX, PORTAL_PAGE, PasskeyOptions, PasskeyRequest, PasskeySignature,
+    PeopleCount, PeopleReport, PeriodCount, Person, PersonalData, PhoneSpec, PinSpec, PinView,
+    PolicyChange, PortalView, ProviderReport, ProviderSpec, ProviderTest, ProviderView,
+    QuestionSpec, QuestionsSpec, RadiusChange, RadiusEdit, RadiusView, RadsecChange, Reassurance,
+    RecordingSpec, RecordingView, RekeySpec, RekeyView, Removal, RemovalView, ResyncSpec,
+    RoleFilter, RoleSpec, RoleView, RowOutcome, SHARED_SECRET_BYTES, SdkChange, SessionView,
+    SettingView, SettingsChangeView, SettingsEdit, SettingsView, Sheet, SignIn, SignedIn,
+    StatusView, TestLogin, TestOutcome, TestReport, TokenRow, TokenSpec, TokenView, UnblockReason,
+    UpgradeEnd, UpgradeView, UsageQuery, UsageReport, UserEdit, UserFilter, UserSpec, UserState,
+    UserStatus, UserView, WAIT_SECONDS_MAX, WinbindEdit, WinbindView, parse_key,
 };
-pub use self_service::enrolment::{
-    CreatedPasskey, EnrolmentAnswer, EnrolmentSpec, EnrolmentView, PasskeyOptions,
-};
-pub use self_service::notice::PORTAL_PAGE;
-pub use setting::{SettingView, SettingsChangeView, SettingsEdit, SettingsView};
-pub use table::{ImportRow, Reading, RowError, Rows, TokenRow, listed, read_rows, read_tokens};
-pub use user::device::{
-    CodesSpec, DeviceKind, DeviceSpec, DeviceView, Enrolled, PhoneSpec, QuestionSpec,
-    QuestionsSpec, ResyncSpec, Sheet,
-};
-pub use user::import::{BATCH_ROWS_MAX, RowOutcome};
-pub use user::import_diff::Comparison;
-pub use user::invitation::{Invitation, InvitationSpec};
-pub use user::name::NamesEdit;
-pub use user::personal_data::PersonalData;
-pub use user::phone_number::Country;
-pub use user::token_export::{ExportPage, ExportSpec, ExportedToken, write_pskc};
-pub use user::token_key::parse_key;
-pub use user::token_stock::{Assignment, StockPage};
-pub use user::{BlockSpec, BypassSpec, PinSpec, PinView, UserEdit, UserSpec, UserView, UsersPage};
 pub use watchword_base::clock::rfc3339;
 pub use watchword_cluster::Caller;
 
@@ -218,6 +189,12 @@ pub enum AdminError {
     /// The log answered with something unexpected: a defect of this program.
     #[error("the log answered a change with something else")]
     UnexpectedResult,
+}
+
+impl From<watchword_api::InvalidRequest> for AdminError {
+    fn from(error: watchword_api::InvalidRequest) -> Self {
+        Self::Invalid(error.reason)
+    }
 }
 
 impl Admin {

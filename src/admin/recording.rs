@@ -4,8 +4,7 @@ use std::io::Cursor;
 
 use data_encoding::BASE64;
 use hound::{SampleFormat, WavReader, WavSpec};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{RecordingSpec, RecordingView};
 use watchword_core::Command;
 use watchword_core::access::permission::Permission;
 use watchword_core::limits::RECORDING_BYTES_MAX;
@@ -13,33 +12,6 @@ use watchword_core::recording::{Prompt, Recording, Spoken};
 
 use super::{Admin, AdminError};
 use watchword_delivery::in_mu_law;
-
-/// A recording to add, or to replace the earlier one.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct RecordingSpec {
-    /// The prompt: `greeting`, `greeting_pin`, `again`, `approved`, `refused`, `confirm_fraud`,
-    /// `fraud`, `new_pin`, `new_pin_again` or `unfit_pin`.
-    #[schemars(extend("enum" = Prompt::ALL.map(Prompt::name)))]
-    pub prompt: String,
-    /// Its language, by two letters.
-    #[schemars(regex(pattern = "^[a-z]{2}$"))]
-    pub language: String,
-    /// The WAV file in base64: 8,000 samples a second, 16 bits, one channel, twelve seconds at
-    /// most.
-    pub wav: String,
-}
-
-/// A recording as shown.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct RecordingView {
-    /// The prompt.
-    pub prompt: String,
-    /// Its language.
-    pub language: String,
-    /// How long it lasts, in milliseconds.
-    pub milliseconds: usize,
-}
 
 impl Admin {
     /// Adds a recording, or replaces the one of the same prompt and language.

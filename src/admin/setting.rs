@@ -1,12 +1,12 @@
 //! Settings: shows them, changes them, and goes back to earlier ones.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hyper::Uri;
 use hyper::http::uri::Authority;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{
+    Country, PORTAL_PAGE, SettingView, SettingsChangeView, SettingsEdit, SettingsView,
+};
 use watchword_base::clock;
 use watchword_core::Command;
 use watchword_core::access::permission::Permission;
@@ -24,77 +24,27 @@ const CLOCK_LIMIT: &str = "clock.error_seconds_max";
 /// New values by their keys. `None` is the default.
 type Changes = Vec<(Arc<str>, Option<Value>)>;
 
-/// Changes to settings: key and text of the new value; `None` goes back to the default.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct SettingsEdit {
-    /// The changes, by key. `None` restores the default.
-    pub changes: BTreeMap<String, Option<String>>,
-    /// Only if the settings still have this revision.
-    #[serde(default)]
-    pub if_revision: Option<u64>,
+/// Checks each value by itself, without a node.
+///
+/// # Errors
+/// Names the limit that a value breaks.
+pub fn check_settings(edit: &SettingsEdit) -> Result<(), AdminError> {
+    values(edit).map(drop)
 }
 
-impl SettingsEdit {
-    /// Checks each value by itself, without a node.
-    ///
-    /// # Errors
-    /// Names the limit that a value breaks.
-    pub fn check(&self) -> Result<(), AdminError> {
-        self.values().map(drop)
-    }
-
-    fn values(&self) -> Result<Changes, AdminError> {
-        let value = |key: &str, text: &str| -> Result<Value, AdminError> {
-            let parsed = Setting::parse(key, text);
-            let value = parsed.map_err(|error| AdminError::Invalid(error.to_string()))?;
-            if let Value::Text(text) = &value {
-                check_text(key, text)?;
-            }
-            Ok(value)
-        };
-        let changes = self.changes.iter().map(|(key, text)| {
-            Ok((Arc::from(&**key), text.as_deref().map(|text| value(key, text)).transpose()?))
-        });
-        changes.collect()
-    }
-}
-
-/// All settings.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct SettingsView {
-    /// Log index of the last change.
-    pub revision: u64,
-    /// One row per setting.
-    pub settings: Vec<SettingView>,
-}
-
-/// One setting as shown.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct SettingView {
-    /// Dotted name.
-    pub key: String,
-    /// Its value.
-    pub value: String,
-    /// Whether that is the default.
-    pub is_default: bool,
-    /// The possible values.
-    pub range: String,
-    /// Its effect.
-    pub doc: String,
-}
-
-/// One change as shown.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct SettingsChangeView {
-    /// The revision that it made.
-    pub revision: u64,
-    /// The time.
-    pub time: String,
-    /// The administrator.
-    pub by: String,
-    /// `key: before -> after`.
-    pub changes: Vec<String>,
+fn values(edit: &SettingsEdit) -> Result<Changes, AdminError> {
+    let value = |key: &str, text: &str| -> Result<Value, AdminError> {
+        let parsed = Setting::parse(key, text);
+        let value = parsed.map_err(|error| AdminError::Invalid(error.to_string()))?;
+        if let Value::Text(text) = &value {
+            check_text(key, text)?;
+        }
+        Ok(value)
+    };
+    let changes = edit.changes.iter().map(|(key, text)| {
+        Ok((Arc::from(&**key), text.as_deref().map(|text| value(key, text)).transpose()?))
+    });
+    changes.collect()
 }
 
 /// Checks texts that must have a certain form.
@@ -102,7 +52,7 @@ fn check_text(key: &str, text: &str) -> Result<(), AdminError> {
     let all = |fits: &dyn Fn(&str) -> bool| text.split(',').all(|one| fits(one.trim()));
     let (fits, expected) = match key.split_once(':').map_or(key, |(of_all, _)| of_all) {
         "portal.country" => (
-            text.is_empty() || text.parse::<super::user::phone_number::Country>().is_ok(),
+            text.is_empty() || text.parse::<Country>().is_ok(),
             "a country's code in ISO 3166, such as GB",
         ),
         "app.url" => (text.is_empty() || is_server(text), "https://HOST[:PORT]"),
@@ -147,7 +97,7 @@ fn is_server(text: &str) -> bool {
         _ => false,
     };
     // People copy the address of a page from their browser.
-    let is_page = url.path().starts_with(super::PORTAL_PAGE.trim_end_matches('/'));
+    let is_page = url.path().starts_with(PORTAL_PAGE.trim_end_matches('/'));
     is_safe && !is_page && url.authority().is_some_and(is_whole)
 }
 
@@ -241,7 +191,7 @@ impl Admin {
 
     /// The values of `edit`. `None`: all settings have them already.
     async fn checked_changes(&self, edit: &SettingsEdit) -> Result<Option<Changes>, AdminError> {
-        let changes = edit.values()?;
+        let changes = values(edit)?;
         // The history tells what was changed, and nothing else.
         let state = self.see(Permission::EditSettings).await?;
         let settings = state.settings();

@@ -1,11 +1,12 @@
 //! Says what a directory or a provider needs, if the cluster has refused it: the rules of its own
 //! protocol, and no others.
 
+use watchword_api::DirectoryFields;
 use watchword_core::Refusal;
 use watchword_core::limits::{PROVIDER_TEXT_BYTES_MAX, PROVIDER_WORDS_MAX, PUSH_SERVICES_MAX};
 use watchword_core::provider::Gateway;
 
-use crate::{AdminError, DirectoryFields};
+use crate::AdminError;
 
 /// Replaces a refusal that lists the rules of all protocols.
 pub(crate) fn of_directory(error: AdminError, fields: &DirectoryFields) -> AdminError {

@@ -30,9 +30,7 @@ pub use factor::app_token::app_key_text;
 pub use factor::passcode::generator;
 pub use factor::passkey::domain as passkey_domain;
 pub use factor::passkey::{PasskeyAnswer, PasskeyError, PasskeyQuestion, new_passkey};
-pub use factor::password::{
-    HashError, PASSWORD_BYTES, PasswordVerifierPool, check_hash, hash_password,
-};
+pub use factor::password::{HashError, PasswordVerifierPool, check_hash, hash_password};
 pub use factor::pin::UnfitPin;
 pub use out_of_band::app::{APP_PAGE, in_groups, new_activation};
 pub use out_of_band::app::{

@@ -8,6 +8,7 @@ use smol_str::SmolStr;
 use watchword_cluster::{ProposeError, ReadError};
 use watchword_core::client::{ClientPolicy, FirstFactor};
 use watchword_core::command::FirstProof;
+use watchword_core::factor::TYPED_BYTES_MAX;
 use watchword_core::id::RequestId;
 use watchword_core::login::attempt::{Acceptance, Asker, Reason};
 use watchword_core::login::policy;
@@ -16,9 +17,6 @@ use zeroize::Zeroizing;
 use super::{DirectoryAnswers, PasskeyAnswer};
 use watchword_directory::{DirectoryError, Relayed, RelayedReply};
 use watchword_keys::KeyError;
-
-/// Longest text that a user can type into one field: RADIUS carries no more (RFC 2865 section 5.2).
-pub(super) const TYPED_BYTES_MAX: usize = 128;
 
 /// One login, as far as a client has described it. Only [`Request::new`] makes one.
 pub struct Request {

@@ -1,11 +1,9 @@
 //! Imports tokens from files, and exports them into one.
 
 use data_encoding::BASE32_NOPAD;
-use watchword_admin::{
-    DeviceKind, DeviceSpec, ExportSpec, PhoneSpec, PskcSecret, RowOutcome, TokenRow, read_pskc,
-    write_pskc,
-};
+use watchword_admin::{DeviceKind, DeviceSpec, ExportSpec, PhoneSpec, RowOutcome, TokenRow};
 use watchword_core::user::device::Contact;
+use watchword_import::{PskcSecret, read_pskc, write_pskc};
 
 use crate::harness::{Outcome as _, Scene, flow};
 

@@ -17,21 +17,36 @@ const CRATES: &[(&str, &str, &[&str])] = &[
     // Of core only the digest of the history, and what breaks a rule for a control.
     ("archive", "src/archive", &["core"]),
     ("cluster", "cluster", &["archive", "base", "core", "proto"]),
+    // Clients of the API, such as the pages, must not wait for the server to be compiled.
+    ("api", "src/api", &["core"]),
+    ("import", "src/import", &["api", "base", "core"]),
     ("radius", "src/radius", &["core"]),
     ("keys", "src/keys", &["base", "core"]),
     ("directory", "src/directory", &["base", "core", "keys", "radius"]),
     ("delivery", "src/delivery", &["base", "core", "keys"]),
     ("auth", "src/auth", &["base", "cluster", "core", "delivery", "directory", "keys", "radius"]),
+    // `import` only in its tests.
     (
         "admin",
         "src/admin",
-        &["auth", "base", "cluster", "core", "delivery", "directory", "keys", "radius"],
+        &[
+            "api",
+            "auth",
+            "base",
+            "cluster",
+            "core",
+            "delivery",
+            "directory",
+            "import",
+            "keys",
+            "radius",
+        ],
     ),
     // A front knows neither another front nor what lies behind `auth` and `admin`.
     // It calls the API of a node, and knows only the types of its answers.
-    ("front-pages", "src/front/pages", &["admin", "base"]),
+    ("front-pages", "src/front/pages", &["admin", "api", "base", "import"]),
     ("front-radius", "src/front/radius", &["auth", "base", "core", "keys", "radius"]),
-    ("front-web", "src/front/web", &["admin", "auth", "base", "core", "keys"]),
+    ("front-web", "src/front/web", &["admin", "api", "auth", "base", "core", "keys"]),
 ];
 
 /// Of ours, what the manifest `text` names beyond `may_use`, tests included.

@@ -91,6 +91,12 @@ pub enum Algorithm {
 pub const DIGITS_MIN: u8 = 6;
 /// Most digits of a passcode.
 pub const DIGITS_MAX: u8 = 8;
+/// Longest text that a user can type into one field: RADIUS carries no more (RFC 2865 section 5.2).
+pub const TYPED_BYTES_MAX: usize = 128;
+/// Shortest and longest password, in bytes. There must be room for a comma, the longest passcode
+/// and the longest PIN after it.
+pub const PASSWORD_BYTES: std::ops::RangeInclusive<usize> =
+    1..=TYPED_BYTES_MAX - 1 - DIGITS_MAX as usize - *PIN_DIGITS.end() as usize;
 /// Shortest key in bytes: RFC 4226 section 4, R6 asks for 128 bits.
 pub const KEY_BYTES_MIN: usize = 16;
 /// Longest key in bytes: one block of SHA-512; HMAC hashes longer ones down anyway.

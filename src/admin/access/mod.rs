@@ -6,10 +6,9 @@ pub(crate) mod role;
 use std::sync::Arc;
 
 use data_encoding::BASE64URL_NOPAD;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use smol_str::SmolStr;
+use watchword_api::{CallerView, KeySpec, KeyView, MadeKey, SessionView, SignIn, SignedIn};
 use watchword_base::{clock, compiled_here};
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
@@ -17,7 +16,6 @@ use watchword_core::access::{Access, Holder};
 use watchword_core::client::{CONSOLE, PORTAL};
 use watchword_core::command::{NewKey, NewSession};
 use watchword_core::id::{AccessId, ClientId, RequestId, UserId};
-use watchword_core::limits::KEY_MS;
 use watchword_core::login::attempt::Asker;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -26,7 +24,7 @@ use zeroize::Zeroizing;
 
 use super::certificate::parse_authorities;
 use super::client::find_client;
-use super::login::{LoginView, SignIn, view};
+use super::login::{timeout, view};
 use super::{Admin, AdminError, rfc3339};
 use watchword_auth::{ProgramLogin, Standing, Typed};
 
@@ -40,97 +38,6 @@ const SECRET_BYTES: usize = 24;
 const SESSION_MS: u64 = 12 * 60 * 60 * 1000;
 /// How often the use of a key is recorded, in milliseconds.
 const USE_MS: u64 = 24 * 60 * 60 * 1000;
-
-/// A key for a program.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct KeySpec {
-    /// A name for people.
-    #[schemars(transform = crate::json_schema::line)]
-    pub label: String,
-    /// What the program may do, such as `users.see`. Absent: have users authenticated.
-    #[schemars(transform = crate::json_schema::permissions)]
-    pub permissions: Option<Vec<String>>,
-    /// The groups whose users the key covers. Empty: it covers everybody.
-    #[schemars(transform = crate::json_schema::groups)]
-    pub groups: Vec<String>,
-    /// How long it counts, in seconds. Absent: until somebody removes it.
-    #[schemars(range(min = *KEY_MS.start() / 1000, max = *KEY_MS.end() / 1000))]
-    pub seconds: Option<u64>,
-    /// A certificate, in PEM, that the program shows in place of a secret. This works at the address
-    /// `sdk_listen` of a node.
-    pub certificate: Option<String>,
-}
-
-/// A key that was made. The secret is shown once.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-pub struct MadeKey {
-    /// The key.
-    pub key: KeyView,
-    /// What the program shows: as a bearer token, or as the password of HTTP Basic. Absent if it shows
-    /// a certificate.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub secret: Option<String>,
-}
-
-/// A key as shown.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct KeyView {
-    /// Id.
-    pub id: String,
-    /// The client that has it.
-    pub client: String,
-    /// A name for people.
-    pub label: String,
-    /// What it allows.
-    pub permissions: Vec<String>,
-    /// The groups whose users it covers. Empty: it covers everybody.
-    pub groups: Vec<String>,
-    /// When it was made.
-    pub created: String,
-    /// When it ends.
-    pub expires: Option<String>,
-    /// When it was used last, to a day.
-    pub used: Option<String>,
-}
-
-/// A session as shown.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct SessionView {
-    /// Id.
-    pub id: String,
-    /// The user's name.
-    pub username: String,
-    /// The address from which the user has signed in.
-    pub from: String,
-    /// When.
-    pub since: String,
-    /// When it ends.
-    pub expires: String,
-}
-
-/// Whoever calls, as the nodes know the caller.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct CallerView {
-    /// The name that the records of changes show.
-    pub name: String,
-    /// What the caller may do, to some users at least.
-    pub permissions: Vec<String>,
-    /// Those of them that are limited to some groups.
-    #[serde(default)]
-    pub limited: Vec<String>,
-}
-
-/// The result of a sign-in.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-pub struct SignedIn {
-    /// How the login stands. If it is open, it goes on with its id.
-    pub login: LoginView,
-    /// What the person shows from now on, as a bearer token. Shown once.
-    pub secret: Option<String>,
-    /// When it ends.
-    pub expires: Option<String>,
-}
 
 /// A secret that somebody shows.
 struct Shown {
@@ -264,7 +171,7 @@ impl Admin {
             return Err(Refusal::FeatureDisabled(level).into());
         }
         let from = self.by.from.as_str();
-        let (id, timeout) = (RequestId(self.draw()?), sign_in.timeout());
+        let (id, timeout) = (RequestId(self.draw()?), timeout(sign_in.wait_seconds));
         let username = sign_in.username.as_str().into();
         let client = if sign_in.portal { PORTAL } else { CONSOLE };
         let (asker, remote, text) = (Asker::Client(client), from.into(), SmolStr::default());

@@ -3,61 +3,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{AdministratorView, GrantView, RoleSpec, RoleView};
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::{Grant, is_built_in};
 use watchword_core::state::State;
 use watchword_core::{Command, Refusal};
 
 use crate::{Admin, AdminError};
-
-/// A role to add or replace.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct RoleSpec {
-    /// Its name.
-    #[schemars(transform = crate::json_schema::name)]
-    pub name: String,
-    /// What it allows, such as `users.see`.
-    #[schemars(transform = crate::json_schema::permissions)]
-    pub permissions: Vec<String>,
-}
-
-/// A role as shown.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct RoleView {
-    /// Its name.
-    pub name: String,
-    /// What it is for. Empty for a role that an administrator has made.
-    pub purpose: String,
-    /// Whether every cluster has it.
-    pub built_in: bool,
-    /// What it allows.
-    pub permissions: Vec<String>,
-}
-
-/// A role that a user has.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct GrantView {
-    /// The name of the role.
-    pub role: String,
-    /// The groups whose users it covers. Empty: everybody.
-    #[serde(default)]
-    pub groups: Vec<String>,
-}
-
-/// An administrator as shown.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct AdministratorView {
-    /// The user's name.
-    pub username: String,
-    /// The user's full name.
-    pub full_name: String,
-    /// The roles.
-    pub roles: Vec<GrantView>,
-}
 
 impl Admin {
     /// All roles, first those that every cluster has.

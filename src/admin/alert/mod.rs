@@ -8,8 +8,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures::future::join_all;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{AlertKind, AlertView, StatusView};
 use watchword_auth::Trouble;
 use watchword_base::{clock, compiled_here};
 use watchword_core::access::permission::Permission;
@@ -18,7 +17,7 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
 use super::history::statistics::{HOUR_MS, Hours};
-use super::{Admin, AdminError, By, StatusView, rfc3339};
+use super::{Admin, AdminError, By, rfc3339};
 
 /// How long another node may take to say how it is.
 const TIMEOUT: Duration = Duration::from_millis(500);
@@ -31,63 +30,6 @@ const WEEKS: [u64; 2] = [2, 8];
 const REFUSALS_MIN: u64 = 20;
 /// A node with less room on its disk needs attention, in bytes.
 const DISK_BYTES_MIN: u64 = 512 * 1024 * 1024;
-
-/// Something that needs attention.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct AlertView {
-    /// What it is about.
-    pub kind: AlertKind,
-    /// Which one: a node's id, the name of a directory, a provider or a user, or a gateway's address.
-    pub subject: String,
-    /// What is wrong, in a sentence or two.
-    pub text: String,
-}
-
-/// What an alert is about.
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
-)]
-#[serde(rename_all = "lowercase")]
-pub enum AlertKind {
-    /// A node is down.
-    Node,
-    /// The cluster can lose no other node.
-    Tolerance,
-    /// A certificate expires soon.
-    Certificate,
-    /// A node's disk is nearly full.
-    Disk,
-    /// The syslog server does not take the records.
-    Syslog,
-    /// A directory does not answer.
-    Directory,
-    /// A provider takes no texts, calls, pushes or mail.
-    Provider,
-    /// A gateway's requests are dropped.
-    Gateway,
-    /// A user has reported a fraud.
-    Fraud,
-    /// Refusals are unusually frequent for this hour of the week.
-    Refusals,
-    /// A node reaches no leader. The node itself sends this; no list has it.
-    Leader,
-}
-
-impl AlertKind {
-    fn about(self, subject: impl ToString, text: String) -> AlertView {
-        AlertView { kind: self, subject: subject.to_string(), text }
-    }
-
-    /// Whether it is about the nodes themselves.
-    pub fn is_of_nodes(self) -> bool {
-        matches!(self, Self::Node | Self::Leader | Self::Tolerance | Self::Certificate | Self::Disk)
-    }
-
-    /// Whether it keeps people from logging in. Help desks need to know that, too.
-    pub fn stops_logins(self) -> bool {
-        matches!(self, Self::Directory | Self::Provider | Self::Gateway)
-    }
-}
 
 impl Admin {
     /// What needs attention in the whole cluster, as far as the caller may know it.

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use serde_json::json;
 use tokio::time::{Instant, MissedTickBehavior};
+use watchword_api::{AlertKind, AlertView};
 use watchword_base::error_chain::chain;
 use watchword_base::{clock, compiled_here};
 use watchword_cluster::ReadError;
@@ -16,7 +17,6 @@ use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_delivery::Message;
 
-use super::{AlertKind, AlertView};
 use crate::{Admin, AdminError, rfc3339};
 
 /// Pause between two looks.

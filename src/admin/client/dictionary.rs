@@ -5,8 +5,7 @@
 
 use std::sync::Arc;
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{AttributeView, DictionarySpec, DictionaryView};
 use watchword_core::Command;
 use watchword_core::access::permission::Permission;
 use watchword_core::command::PutDictionary;
@@ -19,47 +18,6 @@ use watchword_radius::dictionary::{Definition, Dictionary, Note};
 
 /// Attributes that one search finds.
 const FOUND_MAX: usize = 500;
-
-/// A dictionary to add, or the replacement for the one with this name.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct DictionarySpec {
-    /// Unique name.
-    #[schemars(transform = crate::json_schema::name)]
-    pub name: String,
-    /// Its text, in the syntax of FreeRADIUS.
-    #[schemars(length(min = 1, max = DICTIONARY_BYTES_MAX))]
-    pub text: String,
-}
-
-/// A dictionary as shown.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct DictionaryView {
-    /// Name.
-    pub name: String,
-    /// Its length.
-    pub bytes: usize,
-    /// The lines that were ignored, and why.
-    pub notes: Vec<String>,
-    /// Its text, if the request asked for it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub text: Option<String>,
-}
-
-/// An attribute as shown.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct AttributeView {
-    /// Name.
-    pub name: String,
-    /// Its number: `11`, `26.9.1`, `241.1`.
-    pub number: String,
-    /// The vendor's name.
-    pub vendor: Option<String>,
-    /// The type of its value.
-    pub data_type: String,
-    /// The named values that may be written for it, with their numbers.
-    pub values: Vec<(String, u64)>,
-}
 
 impl Admin {
     /// Adds a dictionary, or replaces the one with its name.

@@ -9,15 +9,11 @@ mod timeout_advice;
 use std::sync::Arc;
 
 use ipnet::IpNet;
-pub use policy::PolicyChange;
-pub use protocol::{ClientProtocol, RadiusChange, RadsecChange, SdkChange};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{ClientEdit, ClientProtocol, ClientSpec, ClientType, ClientView};
 use watchword_core::Command;
 use watchword_core::access::permission::Permission;
 use watchword_core::client::{
     CONSOLE, Client, ClientKind, ClientPolicy, FirstFactor, PORTAL, Pace, PasscodeInput,
-    Requirement, Scope,
 };
 use watchword_core::command::{PutClient, Seen};
 use watchword_core::id::ClientId;
@@ -26,118 +22,6 @@ use watchword_core::state::State;
 use super::client::dictionary::names;
 use super::{Admin, AdminError};
 use watchword_radius::dictionary::Dictionary;
-
-/// A client to add. Absent fields have their defaults.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct ClientSpec {
-    /// Unique name.
-    #[schemars(transform = crate::json_schema::name)]
-    pub name: String,
-    /// The protocol that it speaks, and how nodes recognise it.
-    pub protocol: ClientProtocol,
-    /// How its users are authenticated.
-    #[serde(default)]
-    pub policy: PolicyChange,
-}
-
-impl ClientSpec {
-    /// A client that sends RADIUS from `addresses` and knows `secret`.
-    pub fn radius(name: String, addresses: Vec<String>, secret: String) -> Self {
-        let (addresses, secret) = (Some(addresses), Some(secret));
-        let change = RadiusChange { addresses, secret, ..RadiusChange::default() };
-        Self { name, protocol: ClientProtocol::Radius(change), policy: PolicyChange::default() }
-    }
-}
-
-/// Changes to a client. Absent fields stay as they are.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct ClientEdit {
-    /// A new name.
-    #[schemars(transform = crate::json_schema::name)]
-    pub name: Option<String>,
-    /// How nodes recognise it; the protocol stays the same.
-    pub protocol: Option<ClientProtocol>,
-    /// How its users are authenticated.
-    pub policy: PolicyChange,
-}
-
-impl ClientEdit {
-    /// Goes back to the policy of a new client, but for what decides how safe a login is.
-    pub fn blank() -> Self {
-        Self { policy: PolicyChange::blank(), ..Self::default() }
-    }
-}
-
-/// A client as shown.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(default)]
-pub struct ClientView {
-    /// Id.
-    pub id: String,
-    /// Name.
-    pub name: String,
-    /// `radius`, `radsec` or `sdk`.
-    pub kind: String,
-    /// How nodes recognise it: by addresses or ranges that it sends from, or by names or digests of
-    /// its certificate.
-    pub known_by: Vec<String>,
-    /// The systems that check the password.
-    pub first_factor: String,
-    /// Whether unknown users are refused.
-    pub require_user_match: bool,
-    /// How password and passcode share one field.
-    #[schemars(with = "Option<crate::json_schema::PasscodeInput>")]
-    pub passcode_input: Option<PasscodeInput>,
-    /// Whether Message-Authenticator is demanded. This field and the next six are for RADIUS over
-    /// UDP only.
-    #[schemars(with = "Option<crate::json_schema::Requirement>")]
-    pub require_message_authenticator: Option<Requirement>,
-    /// Whether Proxy-State without Message-Authenticator is refused.
-    #[schemars(with = "Option<crate::json_schema::Requirement>")]
-    pub limit_proxy_state: Option<Requirement>,
-    /// Whether an accepted login has shown that it signs its requests.
-    pub seen_signing: bool,
-    /// The addresses from which it has signed requests. `auto` demands a signature from these;
-    /// before feature level 2, from all addresses of the client.
-    pub seen_signing_from: Vec<String>,
-    /// Whether an accepted login has shown that it sends requests of its own, without Proxy-State.
-    pub seen_without_proxy: bool,
-    /// From which addresses, in the same way.
-    pub seen_without_proxy_from: Vec<String>,
-    /// Until when the earlier shared secret is still valid.
-    pub old_secret_until: Option<String>,
-    /// The application to which users log in. If it is empty, users see the client's name.
-    pub application: String,
-    /// The second factor that the client demands.
-    pub second_factor: String,
-    /// Another second factor for the users of some groups.
-    pub second_factor_of: Vec<String>,
-    /// Whether users who approve in an app must repeat a number that the login shows.
-    pub number_matching: bool,
-    /// Users who need only the first factor nevertheless.
-    pub exempt: String,
-    /// Addresses or ranges whose users are not asked for the second factor.
-    pub trusted_networks: Vec<String>,
-    /// For how many seconds a login with both factors is remembered; zero: not at all.
-    pub remember_seconds: u64,
-    /// The clients at which a login is remembered, if it is.
-    #[schemars(with = "Option<crate::json_schema::Scope>")]
-    pub remember_scope: Option<Scope>,
-    /// Milliseconds that the client waits for an answer.
-    pub timeout_ms: u64,
-    /// Requests per second that one node takes from it; zero: no limit.
-    pub rate: u32,
-    /// Attributes that an accept carries in addition, as administrators write them; secrets are
-    /// left out.
-    pub reply: Vec<String>,
-    /// The attributes of a RADIUS target that the client gets.
-    pub reply_filter: String,
-    /// A warning if a value does not fit the cluster's settings, with the command that corrects it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub advice: Option<String>,
-}
 
 impl Admin {
     /// Adds a client.
@@ -151,7 +35,7 @@ impl Admin {
         let policy = match spec.protocol {
             // A program has a field for each, and can show a number.
             ClientProtocol::Sdk(_) => {
-                spec.policy.check_for_program()?;
+                policy::check_for_program(&spec.policy)?;
                 ClientPolicy {
                     passcode_input: PasscodeInput::Challenge,
                     number_matching: true,
@@ -160,12 +44,12 @@ impl Admin {
             }
             _ => ClientPolicy::new(FirstFactor::local()),
         };
-        let policy = spec.policy.change(&state, &policy)?;
+        let policy = policy::changed(&spec.policy, &state, &policy)?;
         let put = PutClient {
             id,
             name: spec.name.trim().into(),
             policy,
-            pace: spec.policy.change_pace(Pace::default()),
+            pace: policy::changed_pace(&spec.policy, Pace::default()),
             fields: self.new_protocol(id, &spec.protocol)?,
         };
         let name = put.name.clone();
@@ -186,13 +70,13 @@ impl Admin {
         self.change(|state| {
             let (id, client) = find_client(state, name)?;
             if let ClientKind::Sdk = client.kind {
-                edit.policy.check_for_program()?;
+                policy::check_for_program(&edit.policy)?;
             }
             let put = PutClient {
                 id,
                 name: new_name.map_or_else(|| client.name.clone(), Into::into),
-                policy: edit.policy.change(state, &client.policy)?,
-                pace: edit.policy.change_pace(client.pace),
+                policy: policy::changed(&edit.policy, state, &client.policy)?,
+                pace: policy::changed_pace(&edit.policy, client.pace),
                 fields: self.changed_protocol(state, id, client, edit.protocol.as_ref())?,
             };
             Ok((Seen::client(state, id), Command::EditClient(put)))
@@ -274,7 +158,7 @@ fn view(state: &State, names: &Dictionary, id: ClientId, client: &Client) -> Cli
         ClientKind::Radius(radius) => protocol::radius_view(state, (id, radius), shown),
         ClientKind::Radsec(certificate) => protocol::radsec_view(certificate, shown),
         ClientKind::Sdk => {
-            ClientView { kind: "sdk".to_owned(), known_by: vec!["keys".to_owned()], ..shown }
+            ClientView { kind: ClientType::Sdk, known_by: vec!["keys".to_owned()], ..shown }
         }
     }
 }

@@ -4,17 +4,15 @@ use std::sync::Arc;
 use std::time::UNIX_EPOCH;
 
 use humantime::parse_rfc3339_weak;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{ClientView, PolicyChange};
 use watchword_core::client::{
-    ClientPolicy, Exemptions, GroupFactor, Pace, PasscodeInput, Remembering, Scope, SecondFactor,
+    ClientPolicy, Exemptions, GroupFactor, Pace, Remembering, Scope, SecondFactor,
 };
 use watchword_core::factor::Factor;
-use watchword_core::limits::{CLIENT_TIMEOUT_MS, REMEMBERING_MS};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
-use super::{ClientView, parse_addresses};
+use super::parse_addresses;
 use crate::client::dictionary::names;
 use crate::client::reply_rule::{filter_text, parse_filter, parse_rules, rules_text};
 use crate::directory::{first_factor_text, parse_first_factor};
@@ -22,153 +20,83 @@ use crate::{AdminError, rfc3339};
 use watchword_base::clock;
 use watchword_radius::dictionary::Dictionary;
 
-/// Changes to the policy of a client. Absent fields stay as they are.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct PolicyChange {
-    /// Who checks the password: `none` for the client, or `local` and names of directories, in
-    /// order, with commas between.
-    pub first_factor: Option<String>,
-    /// Whether unknown users are refused.
-    pub require_user_match: Option<bool>,
-    /// How password and passcode share one field.
-    #[schemars(with = "Option<crate::json_schema::PasscodeInput>")]
-    pub passcode_input: Option<PasscodeInput>,
-    /// The name by which users know what they log in to.
-    #[schemars(transform = crate::json_schema::line)]
-    pub application: Option<String>,
-    /// The second factors that the client accepts: `none`, `any`, or factors with commas between.
-    pub second_factor: Option<String>,
-    /// Other second factors for the users of some groups: `GROUP: FACTORS`. This replaces all
-    /// earlier ones.
-    pub second_factor_of: Option<Vec<String>>,
-    /// Whether users who approve in an app must repeat a number that the login shows.
-    pub number_matching: Option<bool>,
-    /// Users who need only the first factor nevertheless: `none`, or any of `disabled`,
-    /// `undelivered` and `unenrolled:DATE` with commas between.
-    pub exempt: Option<String>,
-    /// Addresses or ranges whose users are not asked for the second factor.
-    pub trusted_networks: Option<Vec<String>>,
-    /// For how many seconds a login with both factors is remembered; zero: not at all.
-    #[schemars(range(max = *REMEMBERING_MS.end() / 1000))]
-    pub remember_seconds: Option<u64>,
-    /// Where it is remembered.
-    #[schemars(with = "Option<crate::json_schema::Scope>")]
-    pub remember_scope: Option<Scope>,
-    /// Milliseconds that the client waits for an answer.
-    #[schemars(range(min = *CLIENT_TIMEOUT_MS.start(), max = *CLIENT_TIMEOUT_MS.end()))]
-    pub timeout_ms: Option<u64>,
-    /// Requests per second that one node takes from it; zero: no limit.
-    pub rate: Option<u32>,
-    /// Attributes that an accept carries in addition: `NAME=VALUE`, `GROUP: NAME=VALUE`. These
-    /// replace all earlier ones.
-    pub reply: Option<Vec<String>>,
-    /// The attributes of a RADIUS target that go on to the client: `all`, `only:NAME,…`,
-    /// `except:NAME,…`.
-    pub reply_filter: Option<String>,
+/// Refuses what does nothing for a program: it gets no attributes.
+pub(super) fn check_for_program(change: &PolicyChange) -> Result<(), AdminError> {
+    let has_rules = change.reply.as_ref().is_some_and(|rules| !rules.is_empty());
+    let filters = change.reply_filter.as_ref().is_some_and(|filter| filter.trim() != "all");
+    match has_rules || filters {
+        true => {
+            let reason = "a program gets no reply attributes: they are for RADIUS";
+            Err(AdminError::Invalid(reason.to_owned()))
+        }
+        false => Ok(()),
+    }
 }
 
-impl PolicyChange {
-    /// Goes back to the policy of a new client, but for what decides how safe a login is.
-    pub(super) fn blank() -> Self {
-        let Pace { patience_ms, .. } = Pace::default();
-        Self {
-            first_factor: None,
-            require_user_match: Some(true),
-            passcode_input: None,
-            application: Some(String::new()),
-            second_factor: None,
-            second_factor_of: None,
-            number_matching: None,
-            exempt: Some("none".to_owned()),
-            trusted_networks: Some(Vec::new()),
-            remember_seconds: Some(0),
-            remember_scope: None,
-            timeout_ms: Some(patience_ms),
-            rate: Some(0),
-            reply: Some(Vec::new()),
-            reply_filter: Some("all".to_owned()),
-        }
-    }
+/// Returns `old` with these changes.
+pub(super) fn changed(
+    change: &PolicyChange,
+    state: &State,
+    old: &ClientPolicy,
+) -> Result<ClientPolicy, AdminError> {
+    let names = names(state);
+    Ok(ClientPolicy {
+        first_factor: match &change.first_factor {
+            Some(text) => parse_first_factor(state, text)?,
+            None => old.first_factor.clone(),
+        },
+        require_user_match: change.require_user_match.unwrap_or(old.require_user_match),
+        passcode_input: change.passcode_input.unwrap_or(old.passcode_input),
+        application: match &change.application {
+            Some(text) => text.trim().into(),
+            None => old.application.clone(),
+        },
+        second_factor: match &change.second_factor {
+            Some(text) => parse_second_factor(text)?,
+            None => old.second_factor.clone(),
+        },
+        second_factor_of: match &change.second_factor_of {
+            Some(texts) => parse_second_factors_of(texts)?,
+            None => old.second_factor_of.clone(),
+        },
+        number_matching: change.number_matching.unwrap_or(old.number_matching),
+        exemptions: match &change.exempt {
+            Some(text) => parse_exemptions(text)?,
+            None => old.exemptions,
+        },
+        trusted_networks: match &change.trusted_networks {
+            Some(networks) => parse_addresses(networks)?,
+            None => old.trusted_networks.clone(),
+        },
+        remembering: remembering(change, old.remembering),
+        reply_rules: match &change.reply {
+            Some(texts) => parse_rules(&names, texts)?,
+            None => old.reply_rules.clone(),
+        },
+        reply_filter: match &change.reply_filter {
+            Some(text) => parse_filter(&names, text)?,
+            None => old.reply_filter.clone(),
+        },
+    })
+}
 
-    /// Refuses what does nothing for a program: it gets no attributes.
-    pub(super) fn check_for_program(&self) -> Result<(), AdminError> {
-        let has_rules = self.reply.as_ref().is_some_and(|rules| !rules.is_empty());
-        let filters = self.reply_filter.as_ref().is_some_and(|filter| filter.trim() != "all");
-        match has_rules || filters {
-            true => {
-                let reason = "a program gets no reply attributes: they are for RADIUS";
-                Err(AdminError::Invalid(reason.to_owned()))
-            }
-            false => Ok(()),
-        }
+pub(super) fn changed_pace(change: &PolicyChange, old: Pace) -> Pace {
+    Pace {
+        patience_ms: change.timeout_ms.unwrap_or(old.patience_ms),
+        rate_per_second: match change.rate {
+            Some(rate) => Some(rate).filter(|rate| *rate > 0),
+            None => old.rate_per_second,
+        },
     }
+}
 
-    /// Returns `old` with these changes.
-    pub(super) fn change(
-        &self,
-        state: &State,
-        old: &ClientPolicy,
-    ) -> Result<ClientPolicy, AdminError> {
-        let names = names(state);
-        Ok(ClientPolicy {
-            first_factor: match &self.first_factor {
-                Some(text) => parse_first_factor(state, text)?,
-                None => old.first_factor.clone(),
-            },
-            require_user_match: self.require_user_match.unwrap_or(old.require_user_match),
-            passcode_input: self.passcode_input.unwrap_or(old.passcode_input),
-            application: match &self.application {
-                Some(text) => text.trim().into(),
-                None => old.application.clone(),
-            },
-            second_factor: match &self.second_factor {
-                Some(text) => parse_second_factor(text)?,
-                None => old.second_factor.clone(),
-            },
-            second_factor_of: match &self.second_factor_of {
-                Some(texts) => parse_second_factors_of(texts)?,
-                None => old.second_factor_of.clone(),
-            },
-            number_matching: self.number_matching.unwrap_or(old.number_matching),
-            exemptions: match &self.exempt {
-                Some(text) => parse_exemptions(text)?,
-                None => old.exemptions,
-            },
-            trusted_networks: match &self.trusted_networks {
-                Some(networks) => parse_addresses(networks)?,
-                None => old.trusted_networks.clone(),
-            },
-            remembering: self.remembering(old.remembering),
-            reply_rules: match &self.reply {
-                Some(texts) => parse_rules(&names, texts)?,
-                None => old.reply_rules.clone(),
-            },
-            reply_filter: match &self.reply_filter {
-                Some(text) => parse_filter(&names, text)?,
-                None => old.reply_filter.clone(),
-            },
-        })
-    }
-
-    pub(super) fn change_pace(&self, old: Pace) -> Pace {
-        Pace {
-            patience_ms: self.timeout_ms.unwrap_or(old.patience_ms),
-            rate_per_second: match self.rate {
-                Some(rate) => Some(rate).filter(|rate| *rate > 0),
-                None => old.rate_per_second,
-            },
-        }
-    }
-
-    fn remembering(&self, old: Option<Remembering>) -> Option<Remembering> {
-        let for_ms = match self.remember_seconds {
-            Some(seconds) => seconds.saturating_mul(1000),
-            None => old.map_or(0, |rule| rule.for_ms),
-        };
-        let scope = self.remember_scope.or(old.map(|rule| rule.scope)).unwrap_or(Scope::Address);
-        (for_ms > 0).then_some(Remembering { for_ms, scope })
-    }
+fn remembering(change: &PolicyChange, old: Option<Remembering>) -> Option<Remembering> {
+    let for_ms = match change.remember_seconds {
+        Some(seconds) => seconds.saturating_mul(1000),
+        None => old.map_or(0, |rule| rule.for_ms),
+    };
+    let scope = change.remember_scope.or(old.map(|rule| rule.scope)).unwrap_or(Scope::Address);
+    (for_ms > 0).then_some(Remembering { for_ms, scope })
 }
 
 /// Reads `none`, `any`, or factors with commas between.

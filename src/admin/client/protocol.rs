@@ -1,76 +1,25 @@
 //! How nodes recognise a client, in each protocol.
 
 use data_encoding::HEXLOWER;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{
+    ClientProtocol, ClientType, ClientView, RadiusChange, RadsecChange, SHARED_SECRET_BYTES,
+    SdkChange,
+};
 use watchword_core::client::{
-    Client, ClientCertificate, ClientKind, PreviousSecret, RadiusClient, RadiusHabits, Requirement,
+    Client, ClientCertificate, ClientKind, PreviousSecret, RadiusClient, RadiusHabits,
 };
 use watchword_core::command::{ClientFields, RadiusFields};
 use watchword_core::id::ClientId;
 use watchword_core::sealed::Sealed;
 use watchword_core::state::State;
 
-use super::{ClientView, parse_addresses};
+use super::parse_addresses;
 use crate::certificate::{parse_authorities, parse_digests};
 use crate::{Admin, AdminError, rfc3339};
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_keys::Owner;
 use watchword_keys::certificate::KnownCertificate;
-
-/// Length of a shared secret, in bytes. RFC 2865 section 3 recommends at least 16; one that is
-/// shorter than 8 can be found within hours.
-const SECRET_BYTES: std::ops::RangeInclusive<usize> = 8..=128;
-
-/// Changes to how nodes recognise a client. Absent fields stay as they are.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum ClientProtocol {
-    /// RADIUS over UDP.
-    Radius(RadiusChange),
-    /// RADIUS over TLS.
-    Radsec(RadsecChange),
-    /// The API for programs. Its keys are made by themselves.
-    Sdk(SdkChange),
-}
-
-/// A program that shows a key.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct SdkChange {}
-
-/// A client that sends from known addresses and shares a secret.
-#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct RadiusChange {
-    /// Addresses or ranges that it sends from.
-    pub addresses: Option<Vec<String>>,
-    /// The shared secret: 8 to 128 characters.
-    #[schemars(length(max = *SECRET_BYTES.end()))]
-    pub secret: Option<String>,
-    /// For how many seconds the earlier shared secret stays valid beside a new one.
-    pub keep_old_secret_seconds: u64,
-    /// Whether Message-Authenticator is demanded.
-    #[schemars(with = "Option<crate::json_schema::Requirement>")]
-    pub require_message_authenticator: Option<Requirement>,
-    /// Whether Proxy-State without Message-Authenticator is refused.
-    #[schemars(with = "Option<crate::json_schema::Requirement>")]
-    pub limit_proxy_state: Option<Requirement>,
-}
-
-/// A client that shows a certificate: one with a known digest, or one for a known name from a known
-/// authority.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct RadsecChange {
-    /// SHA-256 digests of its certificates, in hexadecimal.
-    pub fingerprints: Option<Vec<String>>,
-    /// Certificates of the authorities that issue its certificate, in PEM.
-    pub authorities: Option<Vec<String>>,
-    /// Names or addresses that its certificate is for.
-    pub names: Option<Vec<String>>,
-}
 
 impl Admin {
     /// How nodes recognise a new client.
@@ -84,9 +33,11 @@ impl Admin {
                 let secret = change.secret.as_deref().unwrap_or_default();
                 let addresses = parse_addresses(change.addresses.as_deref().unwrap_or_default())?;
                 let fields = RadiusFields::new(addresses, self.sealed_secret(id, secret)?);
-                ClientFields::Radius(change.demanding(fields))
+                ClientFields::Radius(demanding(change, fields))
             }
-            ClientProtocol::Radsec(change) => ClientFields::Radsec(change.certificate(None)?),
+            ClientProtocol::Radsec(change) => {
+                ClientFields::Radsec(changed_certificate(change, None)?)
+            }
             ClientProtocol::Sdk(SdkChange {}) => ClientFields::Sdk,
         })
     }
@@ -108,7 +59,7 @@ impl Admin {
             }
             (ClientKind::Radsec(old), None) => Ok(ClientFields::Radsec(old.clone())),
             (ClientKind::Radsec(old), Some(ClientProtocol::Radsec(change))) => {
-                Ok(ClientFields::Radsec(change.certificate(Some(old))?))
+                Ok(ClientFields::Radsec(changed_certificate(change, Some(old))?))
             }
             (ClientKind::Sdk, None | Some(ClientProtocol::Sdk(SdkChange {}))) => {
                 Ok(ClientFields::Sdk)
@@ -141,24 +92,27 @@ impl Admin {
                 until: now.plus_ms(seconds.saturating_mul(1000)),
             }),
         };
-        Ok(ClientFields::Radius(change.demanding(RadiusFields {
-            addresses: match &change.addresses {
-                Some(addresses) => parse_addresses(addresses)?,
-                None => old.addresses.clone(),
+        Ok(ClientFields::Radius(demanding(
+            change,
+            RadiusFields {
+                addresses: match &change.addresses {
+                    Some(addresses) => parse_addresses(addresses)?,
+                    None => old.addresses.clone(),
+                },
+                secret: match &change.secret {
+                    Some(secret) => self.sealed_secret(id, secret)?,
+                    None => old.secret.clone(),
+                },
+                previous_secret,
+                require_message_authenticator: old.require_message_authenticator,
+                limit_proxy_state: old.limit_proxy_state,
             },
-            secret: match &change.secret {
-                Some(secret) => self.sealed_secret(id, secret)?,
-                None => old.secret.clone(),
-            },
-            previous_secret,
-            require_message_authenticator: old.require_message_authenticator,
-            limit_proxy_state: old.limit_proxy_state,
-        })))
+        )))
     }
 
     fn sealed_secret(&self, id: ClientId, secret: &str) -> Result<Sealed, AdminError> {
-        if !SECRET_BYTES.contains(&secret.len()) {
-            let (min, max) = (SECRET_BYTES.start(), SECRET_BYTES.end());
+        if !SHARED_SECRET_BYTES.contains(&secret.len()) {
+            let (min, max) = (SHARED_SECRET_BYTES.start(), SHARED_SECRET_BYTES.end());
             return Err(AdminError::Invalid(format!("a shared secret has {min} to {max} bytes")));
         }
         Ok(self.keys.seal(Owner::ClientSecret(id), secret.as_bytes())?)
@@ -169,64 +123,61 @@ fn other_protocol(client: &Client, known_by: &str) -> AdminError {
     AdminError::Invalid(format!("client {} is known by {known_by}", client.name))
 }
 
-impl RadiusChange {
-    fn demanding(&self, fields: RadiusFields) -> RadiusFields {
-        RadiusFields {
-            require_message_authenticator: self
-                .require_message_authenticator
-                .unwrap_or(fields.require_message_authenticator),
-            limit_proxy_state: self.limit_proxy_state.unwrap_or(fields.limit_proxy_state),
-            ..fields
-        }
+fn demanding(change: &RadiusChange, fields: RadiusFields) -> RadiusFields {
+    RadiusFields {
+        require_message_authenticator: change
+            .require_message_authenticator
+            .unwrap_or(fields.require_message_authenticator),
+        limit_proxy_state: change.limit_proxy_state.unwrap_or(fields.limit_proxy_state),
+        ..fields
     }
 }
 
-impl RadsecChange {
-    fn certificate(
-        &self,
-        old: Option<&ClientCertificate>,
-    ) -> Result<ClientCertificate, AdminError> {
-        let by_name = self.authorities.is_some() || self.names.is_some();
-        let certificate = match (&self.fingerprints, old) {
-            (Some(_), _) if by_name => {
-                let both = "a certificate is known by its digest, or by who issues it for whom; not by both";
-                return Err(AdminError::Invalid(both.to_owned()));
-            }
-            (Some(digests), _) => ClientCertificate::Fingerprints(parse_digests(digests)?),
-            (None, Some(old)) if !by_name => old.clone(),
-            (None, old) => {
-                let (old_authorities, old_names) = match old {
-                    Some(ClientCertificate::Names { authorities, names }) => {
-                        (authorities.clone(), names.clone())
-                    }
-                    Some(ClientCertificate::Fingerprints(_)) | None => ([].into(), [].into()),
-                };
-                ClientCertificate::Names {
-                    authorities: match &self.authorities {
-                        Some(texts) => parse_authorities(texts)?,
-                        None => old_authorities,
-                    },
-                    names: match &self.names {
-                        Some(names) => names.iter().map(|name| name.trim().into()).collect(),
-                        None => old_names,
-                    },
-                }
-            }
-        };
-        // The state machine cannot tell whether TLS could use the certificate. But it reports
-        // itself if something is missing.
-        let is_whole = match &certificate {
-            ClientCertificate::Fingerprints(_) => true,
-            ClientCertificate::Names { authorities, names } => {
-                !authorities.is_empty() && !names.is_empty()
-            }
-        };
-        if is_whole {
-            let usable = KnownCertificate::new(&certificate);
-            usable.map_err(|error| AdminError::Invalid(chain(&error)))?;
+fn changed_certificate(
+    change: &RadsecChange,
+    old: Option<&ClientCertificate>,
+) -> Result<ClientCertificate, AdminError> {
+    let by_name = change.authorities.is_some() || change.names.is_some();
+    let certificate = match (&change.fingerprints, old) {
+        (Some(_), _) if by_name => {
+            let both =
+                "a certificate is known by its digest, or by who issues it for whom; not by both";
+            return Err(AdminError::Invalid(both.to_owned()));
         }
-        Ok(certificate)
+        (Some(digests), _) => ClientCertificate::Fingerprints(parse_digests(digests)?),
+        (None, Some(old)) if !by_name => old.clone(),
+        (None, old) => {
+            let (old_authorities, old_names) = match old {
+                Some(ClientCertificate::Names { authorities, names }) => {
+                    (authorities.clone(), names.clone())
+                }
+                Some(ClientCertificate::Fingerprints(_)) | None => ([].into(), [].into()),
+            };
+            ClientCertificate::Names {
+                authorities: match &change.authorities {
+                    Some(texts) => parse_authorities(texts)?,
+                    None => old_authorities,
+                },
+                names: match &change.names {
+                    Some(names) => names.iter().map(|name| name.trim().into()).collect(),
+                    None => old_names,
+                },
+            }
+        }
+    };
+    // The state machine cannot tell whether TLS could use the certificate. But it reports
+    // itself if something is missing.
+    let is_whole = match &certificate {
+        ClientCertificate::Fingerprints(_) => true,
+        ClientCertificate::Names { authorities, names } => {
+            !authorities.is_empty() && !names.is_empty()
+        }
+    };
+    if is_whole {
+        let usable = KnownCertificate::new(&certificate);
+        usable.map_err(|error| AdminError::Invalid(chain(&error)))?;
     }
+    Ok(certificate)
 }
 
 pub(super) fn radius_view(
@@ -246,7 +197,7 @@ pub(super) fn radius_view(
     };
     let previous = radius.previous_secret.as_ref().filter(|previous| previous.until > now);
     ClientView {
-        kind: "radius".to_owned(),
+        kind: ClientType::Radius,
         known_by: radius.addresses.iter().map(ToString::to_string).collect(),
         require_message_authenticator: Some(radius.require_message_authenticator),
         limit_proxy_state: Some(radius.limit_proxy_state),
@@ -266,5 +217,5 @@ pub(super) fn radsec_view(certificate: &ClientCertificate, shown: ClientView) ->
         }
         ClientCertificate::Names { names, .. } => names.iter().map(ToString::to_string).collect(),
     };
-    ClientView { kind: "radsec".to_owned(), known_by, ..shown }
+    ClientView { kind: ClientType::Radsec, known_by, ..shown }
 }

@@ -1,28 +1,10 @@
 //! Backups of the state.
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
-use zeroize::Zeroizing;
-
 use crate::backup_file::{self, BackupError, Origin};
 use crate::{Admin, AdminError, rfc3339};
+use watchword_api::BackupSpec;
 use watchword_base::clock;
 use watchword_core::access::permission::Permission;
-
-/// The administrator's input for a backup.
-#[derive(Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct BackupSpec {
-    /// The passphrase under which the backup is encrypted: at least 8 characters.
-    #[schemars(with = "String")]
-    pub passphrase: Zeroizing<String>,
-}
-
-impl std::fmt::Debug for BackupSpec {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("BackupSpec(..)")
-    }
-}
 
 impl Admin {
     /// A backup of everything that was committed before this call. Logins go on meanwhile.

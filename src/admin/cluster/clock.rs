@@ -1,36 +1,12 @@
 //! The nodes' clocks, and how an administrator confirms that they are right.
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{ClockView, ClocksView};
 use watchword_core::state::State;
 
 use watchword_core::access::permission::Permission;
 
 use crate::{Admin, AdminError, rfc3339};
 use watchword_base::clock;
-
-/// The times of the clocks.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct ClocksView {
-    /// The clocks of this node and of the members that answer it, its own first.
-    pub clocks: Vec<ClockView>,
-    /// The members that do not answer.
-    #[serde(default)]
-    pub silent: Vec<u64>,
-    /// The state's time. Everything that expires does so by this time.
-    pub latest_entry: String,
-    /// Why this node does not use its clock; `None` if it does.
-    pub problem: Option<String>,
-}
-
-/// The time of one node's clock.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct ClockView {
-    /// The node.
-    pub node: u64,
-    /// Its time.
-    pub time: String,
-}
 
 impl Admin {
     /// Returns the times of the clocks, as far as this node knows. This also works when the cluster

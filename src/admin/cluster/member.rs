@@ -3,15 +3,16 @@
 use std::iter;
 use std::sync::Arc;
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{
+    DrainView, LeaderView, MemberEdit, MemberRole, MemberState, MemberView, NewToken, RemovalView,
+    TokenSpec, TokenView,
+};
 use watchword_cluster::{
     AddressError, Bearer, Caller, Member, Status, TransferError, Without, node_name,
 };
 use watchword_core::access::permission::Permission;
 use watchword_core::command::{Admit, Found, NodeChange};
 use watchword_core::id::TokenId;
-use watchword_core::limits::{NODES_MAX, TOKEN_MS_MAX};
 use watchword_core::node::{Authority, Node, NodeId};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -23,81 +24,6 @@ use watchword_base::clock;
 use watchword_keys::Owner;
 use watchword_keys::pki::{self, PkiError, Token};
 use watchword_keys::proof_of_possession::Claim;
-
-/// A member as shown.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct MemberView {
-    /// Its id.
-    pub node: NodeId,
-    /// The address for its peers.
-    pub address: String,
-    /// `leader`, `voter`, `learner`, `joining` or `leaving`; `down` for a member that does not
-    /// answer the asked node or has stopped.
-    pub role: String,
-    /// Whether its vote is counted, up or down.
-    #[serde(default)]
-    pub votes: bool,
-    /// If several nodes can lead, the one with the highest priority does.
-    pub priority: u8,
-    /// Its term.
-    pub term: Option<u64>,
-    /// Entries of the asked node's log that are not in its state yet.
-    pub lag: Option<u64>,
-    /// The release that it runs.
-    pub version: Option<String>,
-    /// Milliseconds by which its clock is ahead of the asked node's.
-    pub clock_offset_ms: Option<i64>,
-    /// Milliseconds since it last answered the asked node.
-    pub last_contact_ms: Option<u64>,
-    /// When it was admitted.
-    pub admitted: String,
-    /// `ready`, `not ready`, `drained` or `down`; `up` for a member of the first release that
-    /// answers.
-    #[serde(default)]
-    pub state: String,
-    /// Why it is not ready, or not reached.
-    #[serde(default)]
-    pub problem: Option<String>,
-}
-
-/// A token as listed: never the token itself.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct TokenView {
-    /// Its id.
-    pub id: String,
-    /// When it expires.
-    pub expires: String,
-    /// Nodes that it may still admit.
-    pub uses_left: u32,
-}
-
-/// A token to make.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct TokenSpec {
-    /// How long it is valid.
-    #[schemars(range(min = 1, max = TOKEN_MS_MAX / 1000))]
-    pub seconds: u64,
-    /// How many nodes it admits.
-    #[schemars(range(min = 1, max = NODES_MAX))]
-    pub uses: u32,
-}
-
-/// A new token.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-pub struct NewToken {
-    /// The token: shown once, stored nowhere.
-    pub token: String,
-    /// Its id, to revoke it.
-    pub id: String,
-    /// When it expires.
-    pub expires: String,
-}
-
-impl std::fmt::Debug for NewToken {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("NewToken").field("id", &self.id).finish_non_exhaustive()
-    }
-}
 
 /// A node that wants to join.
 #[derive(Clone, Debug)]
@@ -129,55 +55,6 @@ pub struct Admitted {
 impl std::fmt::Debug for Admitted {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Admitted").field("node", &self.node).finish_non_exhaustive()
-    }
-}
-
-/// Changes to a node. Absent fields stay as they are.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct MemberEdit {
-    /// The address for its peers.
-    pub address: Option<String>,
-    /// If several nodes can lead, the one with the highest priority does.
-    pub priority: Option<u8>,
-}
-
-/// The result of a removal.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct RemovalView {
-    /// Whether the node is out of the membership. Until it is, its vote may be needed.
-    pub left: bool,
-}
-
-/// The leader.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct LeaderView {
-    /// Its id.
-    pub leader: Option<NodeId>,
-}
-
-/// The result of taking a node out of service, or putting it back.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct DrainView {
-    /// The leader's id.
-    pub leader: Option<NodeId>,
-    /// Whether the others could decide something without the node, if it stopped now.
-    pub can_stop: bool,
-    /// Whether another node is ready for clients. If none is, nobody can log in while this one is
-    /// out of service.
-    #[serde(default = "yes")]
-    pub others_serve: bool,
-}
-
-impl DrainView {
-    /// What an administrator must know about a node that is out of service now.
-    pub fn warnings(&self) -> Vec<&'static str> {
-        let alone = "no other node is ready, so nobody can log in now; to put this one back into \
-                     service: watchword drain --undo";
-        let needed = "do not stop it: without it too few of the voters answer, and nobody can log \
-                      in until it is back";
-        let all = [(self.others_serve, alone), (self.can_stop, needed)];
-        all.into_iter().filter(|(harmless, _)| !harmless).map(|(_, warning)| warning).collect()
     }
 }
 
@@ -230,12 +107,12 @@ impl Admin {
         let votes = present(&status.voters);
         let role = match (votes, present(&status.learners)) {
             (false, false) if node.removed.is_some() => return None,
-            _ if node.removed.is_some() => "leaving",
-            (true, _) if status.leader == Some(id) => "leader",
-            (true, _) | (_, true) if !status.up.contains(&id) => "down",
-            (true, _) => "voter",
-            (false, true) => "learner",
-            (false, false) => "joining",
+            _ if node.removed.is_some() => MemberRole::Leaving,
+            (true, _) if status.leader == Some(id) => MemberRole::Leader,
+            (true, _) | (_, true) if !status.up.contains(&id) => MemberRole::Down,
+            (true, _) => MemberRole::Voter,
+            (false, true) => MemberRole::Learner,
+            (false, false) => MemberRole::Joining,
         };
         let peer = status.peers.iter().find(|peer| peer.id == id);
         let (state, problem) = match peer {
@@ -244,14 +121,14 @@ impl Admin {
                 Some(reason) => {
                     condition(peer.drained, Some(reason.clone()).filter(|it| !it.is_empty()))
                 }
-                None => ("up", None),
+                None => (MemberState::Up, None),
             },
-            _ => ("down", self.cluster.trouble(id)),
+            _ => (MemberState::Down, self.cluster.trouble(id)),
         };
         let mut member = MemberView {
             node: id,
             address: node.address.to_string(),
-            role: role.to_owned(),
+            role,
             votes,
             priority: node.priority,
             term: None,
@@ -260,7 +137,7 @@ impl Admin {
             clock_offset_ms: None,
             last_contact_ms: None,
             admitted: rfc3339(node.admitted),
-            state: state.to_owned(),
+            state,
             problem,
         };
         if id == status.node_id {
@@ -495,18 +372,13 @@ impl Admin {
     }
 }
 
-/// For answers of a release that does not tell.
-fn yes() -> bool {
-    true
-}
-
 /// How a node is that answers, and why it is not ready.
-fn condition(drained: bool, not_ready: Option<String>) -> (&'static str, Option<String>) {
+fn condition(drained: bool, not_ready: Option<String>) -> (MemberState, Option<String>) {
     match not_ready {
-        None => ("ready", None),
+        None => (MemberState::Ready, None),
         // That says it all.
-        Some(_) if drained => ("drained", None),
-        reason => ("not ready", reason),
+        Some(_) if drained => (MemberState::Drained, None),
+        reason => (MemberState::NotReady, reason),
     }
 }
 
@@ -533,23 +405,5 @@ impl From<AddressError> for AdminError {
 impl From<TransferError> for AdminError {
     fn from(error: TransferError) -> Self {
         Self::Conflict(error.to_string())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn whoever_takes_a_node_out_of_service_is_told_what_ends_with_it() {
-        let warnings = |can_stop, others_serve| {
-            DrainView { leader: Some(1), can_stop, others_serve }.warnings().join("; ")
-        };
-        assert_eq!(warnings(true, true), "");
-        assert!(warnings(false, true).starts_with("do not stop it"));
-        assert!(warnings(true, false).contains("nobody can log in now"));
-        let released: DrainView =
-            serde_json::from_str(r#"{"leader":1,"can_stop":true}"#).expect("read");
-        assert!(released.warnings().is_empty());
     }
 }

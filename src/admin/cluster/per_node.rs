@@ -6,13 +6,14 @@
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use watchword_api::{DrainView, LeaderView, StatusView};
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
 use watchword_cluster::AskError;
 use watchword_core::access::permission::Permission;
 use watchword_core::node::NodeId;
 
-use crate::{Admin, AdminError, By, DrainView, LeaderView, StatusView};
+use crate::{Admin, AdminError, By};
 
 /// What a node is asked to do.
 #[derive(Serialize, Deserialize)]

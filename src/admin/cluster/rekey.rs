@@ -3,8 +3,7 @@
 //! The new key goes to every node over the connections between members. The log learns only its id.
 //! The state says how far the replacement is, so any node can continue what another has begun.
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{RekeySpec, RekeyView};
 use watchword_cluster::HandOutError;
 use watchword_core::access::permission::Permission;
 use watchword_core::command::Resealed;
@@ -22,29 +21,6 @@ const STEP_SECRETS: usize = 4_096;
 const ENTRY_SEALED_BYTES: usize = 32 * 1024;
 /// How often another key is handed out because nodes came or went meanwhile.
 const HAND_OUTS_MAX: usize = 3;
-
-/// The options of a step.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct RekeySpec {
-    /// Whether to begin if nothing is unfinished.
-    pub begin: bool,
-}
-
-/// How far a replacement of the data key is after a step.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct RekeyView {
-    /// Id of the current key.
-    pub key: String,
-    /// Whether this step has begun it.
-    pub begun: bool,
-    /// Secrets that the state holds.
-    pub secrets: u64,
-    /// The number of secrets that are still sealed under an earlier key.
-    pub left: u64,
-    /// Whether the earlier keys are dropped.
-    pub is_finished: bool,
-}
 
 impl Admin {
     /// Does the next step of replacing the data key: hands out a new key and uses it, seals some of

@@ -3,41 +3,13 @@
 //!
 //! Until then, nodes of both releases decide alike, and going back to the old release is possible.
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{NodeRelease, UpgradeView};
 use watchword_core::Command;
 use watchword_core::access::permission::Permission;
 use watchword_core::command::FEATURE_LEVEL;
 use watchword_core::node::NodeId;
 
 use crate::{Admin, AdminError};
-
-/// How far an upgrade is.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct UpgradeView {
-    /// The current feature level.
-    pub feature_level: u32,
-    /// The highest that the asked node understands.
-    pub newest: u32,
-    /// The release of each node.
-    pub nodes: Vec<NodeRelease>,
-}
-
-/// The request to finish an upgrade; there is nothing to choose.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct UpgradeEnd {}
-
-/// The release of a node.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct NodeRelease {
-    /// Its id.
-    pub node: NodeId,
-    /// The release, once it has answered.
-    pub version: Option<String>,
-    /// The highest feature level that it understands, once it has answered.
-    pub feature_level: Option<u32>,
-}
 
 impl Admin {
     /// How far the upgrade is.

@@ -2,44 +2,14 @@
 
 use std::sync::Arc;
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::LdapEdit;
 use watchword_core::directory::{Bind, Ldap, LdapServer, Search, Security, Trust};
 use watchword_core::id::DirectoryId;
-use watchword_core::limits::DIRECTORY_TIMEOUT_MS;
 
 use super::{TIMEOUT_MS, host_and_port};
 use crate::certificate::changed_trust;
 use crate::{Admin, AdminError};
 use watchword_keys::Owner;
-
-/// How nodes ask a directory by LDAP. In an edit, absent fields stay as they are.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct LdapEdit {
-    /// Servers, the preferred one first: `ldaps://HOST[:PORT]`, or `ldap://HOST[:PORT]` for
-    /// StartTLS.
-    pub servers: Option<Vec<String>>,
-    /// Whether `ldap://` means no TLS at all.
-    pub unprotected: Option<bool>,
-    /// Certificates of the authorities to trust, in PEM; none: those of the operating system.
-    pub authorities: Option<Vec<String>>,
-    /// SHA-256 digests of the servers' own certificates to trust, in hexadecimal.
-    pub fingerprints: Option<Vec<String>>,
-    /// The name by which a user binds, with `{user}` for the user's name.
-    pub template: Option<String>,
-    /// The entry below which users are searched.
-    pub base: Option<String>,
-    /// The filter that finds a user, with `{user}` for the user's name.
-    pub filter: Option<String>,
-    /// The account that searches. Empty: an anonymous search.
-    pub account: Option<String>,
-    /// The password of that account.
-    pub password: Option<String>,
-    /// How long one operation may take, in milliseconds.
-    #[schemars(range(min = *DIRECTORY_TIMEOUT_MS.start(), max = *DIRECTORY_TIMEOUT_MS.end()))]
-    pub timeout_ms: Option<u64>,
-}
 
 /// The values before anything is set.
 pub(super) fn none() -> Ldap {

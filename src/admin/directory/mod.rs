@@ -8,149 +8,26 @@ mod winbind;
 use std::sync::Arc;
 
 use data_encoding::HEXLOWER;
-pub use ldap::LdapEdit;
-pub use radius::RadiusEdit;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{
+    DirectoryEdit, DirectoryFields, DirectoryReport, DirectorySpec, DirectoryTest, DirectoryType,
+    DirectoryView, LdapView, Person, RadiusView,
+};
 use watchword_core::Command;
 use watchword_core::access::permission::Permission;
-use watchword_core::client::{FirstFactor, Requirement, Source};
+use watchword_core::client::{FirstFactor, Source};
 use watchword_core::command::{PutDirectory, Seen};
-use watchword_core::directory::{
-    Bind, Directory, DirectoryKind, Ldap, Probe, RadiusTarget, Security, Trust,
-};
+use watchword_core::directory::{Bind, Directory, DirectoryKind, Ldap, RadiusTarget, Trust};
 use watchword_core::id::DirectoryId;
 use watchword_core::state::State;
 use watchword_core::user::name::UserName;
-pub use winbind::WinbindEdit;
-use winbind::WinbindView;
 use zeroize::Zeroizing;
 
 use super::{Admin, AdminError, validation_hint};
 use watchword_base::error_chain::chain;
-pub use watchword_directory::Person;
 use watchword_directory::{Answer, Question, Relayed};
 
 /// How long one operation may take if nobody sets it.
 const TIMEOUT_MS: u64 = 2_000;
-
-/// A directory to add.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct DirectorySpec {
-    /// Unique name.
-    #[schemars(transform = crate::json_schema::name)]
-    pub name: String,
-    /// The other fields. They must contain the servers and everything that the protocol needs.
-    pub fields: DirectoryFields,
-}
-
-/// Changes to a directory. Absent fields stay as they are.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct DirectoryEdit {
-    /// A new name.
-    #[schemars(transform = crate::json_schema::name)]
-    pub name: Option<String>,
-    /// The other fields.
-    pub fields: Option<DirectoryFields>,
-}
-
-/// How nodes ask a directory, by its protocol.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum DirectoryFields {
-    /// LDAP.
-    Ldap(LdapEdit),
-    /// RADIUS.
-    Radius(RadiusEdit),
-    /// Winbind.
-    Winbind(WinbindEdit),
-}
-
-/// A directory as shown.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct DirectoryView {
-    /// Id.
-    pub id: String,
-    /// Name.
-    pub name: String,
-    /// `ldap`, `radius` or `winbind`.
-    pub kind: String,
-    /// Servers, the preferred one first.
-    pub servers: Vec<String>,
-    /// How long one operation may take, in milliseconds.
-    pub timeout_ms: u64,
-    /// The clients that ask it.
-    pub clients: Vec<String>,
-    /// The fields for LDAP.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub ldap: Option<LdapView>,
-    /// The fields for RADIUS.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub radius: Option<RadiusView>,
-    /// The fields for winbind.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub winbind: Option<WinbindView>,
-}
-
-/// How nodes ask a directory by LDAP.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct LdapView {
-    /// How connections are protected: `tls`, `starttls` or `none`, for each server.
-    #[schemars(with = "Vec<crate::json_schema::Security>")]
-    pub security: Vec<Security>,
-    /// `system`, `authorities` or `fingerprints`.
-    pub trust: String,
-    /// The digests, if the directory trusts certificates by these.
-    pub fingerprints: Vec<String>,
-    /// The name by which a user binds.
-    pub template: Option<String>,
-    /// The entry below which users are searched.
-    pub base: Option<String>,
-    /// The filter that finds a user.
-    pub filter: Option<String>,
-    /// The account that searches.
-    pub account: Option<String>,
-}
-
-/// How nodes ask a RADIUS server.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct RadiusView {
-    /// Whether to ignore an answer without Message-Authenticator.
-    #[schemars(with = "crate::json_schema::Requirement")]
-    pub require_message_authenticator: Requirement,
-    /// Whether each server has signed an answer. With `auto`, the node demands signatures from
-    /// those that have.
-    pub signs: Vec<bool>,
-    /// How nodes find out that a failed server answers again.
-    #[schemars(with = "crate::json_schema::Probe")]
-    pub probe: Probe,
-    /// The servers' port for accounting, if they get it.
-    pub accounting_port: Option<u16>,
-}
-
-/// A password to try at a directory.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct DirectoryTest {
-    /// The user name.
-    #[schemars(transform = crate::json_schema::user_name)]
-    pub username: String,
-    /// The password.
-    pub password: String,
-}
-
-/// The answer of a server of the directory.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct DirectoryReport {
-    /// The server.
-    pub server: String,
-    /// Whether it accepted the password.
-    pub accepted: bool,
-    /// Its answer, or the reason why there is none.
-    pub detail: String,
-}
 
 impl Admin {
     /// Adds a directory.
@@ -298,7 +175,16 @@ impl Admin {
                 "directory {name} lists nobody: only one that searches for users (--base, --filter) can"
             ))
         });
-        let mut people = people?;
+        let person =
+            |watchword_directory::Person { username, full_name, mail, groups, id, entry }| Person {
+                username,
+                full_name,
+                mail,
+                groups,
+                id,
+                entry,
+            };
+        let mut people: Vec<_> = people?.into_iter().map(person).collect();
         people.sort_by(|one, other| one.username.cmp(&other.username));
         Ok(people)
     }
@@ -359,11 +245,11 @@ pub(super) fn first_factor_text(state: &State, first: &FirstFactor) -> String {
     sources.iter().map(name).collect::<Vec<_>>().join(",")
 }
 
-fn protocol(kind: &DirectoryKind) -> &'static str {
+fn protocol(kind: &DirectoryKind) -> DirectoryType {
     match kind {
-        DirectoryKind::Ldap(_) => "ldap",
-        DirectoryKind::Radius(_) => "radius",
-        DirectoryKind::Winbind(_) => "winbind",
+        DirectoryKind::Ldap(_) => DirectoryType::Ldap,
+        DirectoryKind::Radius(_) => DirectoryType::Radius,
+        DirectoryKind::Winbind(_) => DirectoryType::Winbind,
     }
 }
 
@@ -385,7 +271,7 @@ fn view(state: &State, id: DirectoryId, directory: &Directory) -> DirectoryView 
     DirectoryView {
         id: id.to_string(),
         name: directory.name.to_string(),
-        kind: protocol(&directory.kind).to_owned(),
+        kind: protocol(&directory.kind),
         servers,
         timeout_ms: directory.kind.timeout_ms(),
         clients: clients.map(|(_, client)| client.name.to_string()).collect(),

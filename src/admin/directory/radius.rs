@@ -2,12 +2,10 @@
 
 use std::sync::Arc;
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::RadiusEdit;
 use watchword_core::client::Requirement;
 use watchword_core::directory::{Probe, RadiusServer, RadiusTarget, RadiusTransport, Trust};
 use watchword_core::id::DirectoryId;
-use watchword_core::limits::DIRECTORY_TIMEOUT_MS;
 use watchword_core::sealed::Sealed;
 
 use super::{TIMEOUT_MS, host_and_port};
@@ -21,33 +19,6 @@ const PORT: u16 = 1812;
 const RADSEC_PORT: u16 = 2083;
 /// The beginning of the address of a server that is reached over TLS.
 const SCHEME: &str = "radsec://";
-
-/// How nodes ask a RADIUS server. In an edit, absent fields stay as they are.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct RadiusEdit {
-    /// Servers, the preferred one first: `HOST[:PORT]`, or `radsec://HOST[:PORT]` for all that are
-    /// reached over TLS.
-    pub servers: Option<Vec<String>>,
-    /// The secret that they share with Watchword, over UDP.
-    pub secret: Option<String>,
-    /// Over TLS: certificates of the authorities to trust, in PEM; none: those of the operating
-    /// system.
-    pub authorities: Option<Vec<String>>,
-    /// Over TLS: SHA-256 digests of the servers' own certificates to trust, in hexadecimal.
-    pub fingerprints: Option<Vec<String>>,
-    /// Whether to ignore an answer without Message-Authenticator.
-    #[schemars(with = "Option<crate::json_schema::Requirement>")]
-    pub require_message_authenticator: Option<Requirement>,
-    /// How nodes find out that a failed server answers again.
-    #[schemars(with = "Option<crate::json_schema::Probe>")]
-    pub probe: Option<Probe>,
-    /// The servers' port for accounting; zero: they get no accounting.
-    pub accounting_port: Option<u16>,
-    /// How long a node waits for one server, in milliseconds.
-    #[schemars(range(min = *DIRECTORY_TIMEOUT_MS.start(), max = *DIRECTORY_TIMEOUT_MS.end()))]
-    pub timeout_ms: Option<u64>,
-}
 
 /// The values before anything is set.
 pub(super) fn none() -> RadiusTarget {

@@ -1,9 +1,7 @@
 //! Directories that are Windows domains, asked through winbind.
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{WinbindEdit, WinbindView};
 use watchword_core::directory::Winbind;
-use watchword_core::limits::{DIRECTORY_TIMEOUT_MS, WINBIND_HELPERS};
 
 use crate::AdminError;
 
@@ -15,31 +13,6 @@ const HELPERS: u8 = 4;
 /// How long one question may take if nobody sets it. winbind needs some seconds to notice that a
 /// controller is gone.
 const TIMEOUT_MS: u64 = 5_000;
-
-/// How nodes ask winbind. In an edit, absent fields stay as they are.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct WinbindEdit {
-    /// Short name of the domain.
-    pub domain: Option<String>,
-    /// Absolute path of `ntlm_auth`.
-    pub program: Option<String>,
-    /// How many helpers a node runs.
-    #[schemars(range(min = *WINBIND_HELPERS.start(), max = *WINBIND_HELPERS.end()))]
-    pub helpers: Option<u8>,
-    /// How long one question may take, in milliseconds.
-    #[schemars(range(min = *DIRECTORY_TIMEOUT_MS.start(), max = *DIRECTORY_TIMEOUT_MS.end()))]
-    pub timeout_ms: Option<u64>,
-}
-
-/// How nodes ask winbind.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct WinbindView {
-    /// Short name of the domain.
-    pub domain: String,
-    /// How many helpers a node runs.
-    pub helpers: u8,
-}
 
 /// The values before anything is set.
 pub(super) fn none() -> Winbind {

@@ -5,6 +5,7 @@ use std::ops::{ControlFlow, Range};
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use watchword_api::{ActorKind, AuditQuery, AuditView, FieldView, IntegrityView, PAGE_MAX};
 use watchword_cluster::{Cluster, Flaw, FlawKind, HistoryError, Key, Order, statement};
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
@@ -20,35 +21,6 @@ use crate::history::statistics::ChangeFilter;
 use crate::history::user_records::Whose;
 use crate::{Admin, AdminError, rfc3339};
 
-/// Events on one page at most.
-const PAGE_MAX: usize = 1_000;
-
-/// A selection of changes.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct AuditQuery {
-    /// Only what concerns this user.
-    #[schemars(transform = crate::json_schema::user_name)]
-    pub user: Option<String>,
-    /// Only what somebody of this name has done.
-    pub by: Option<String>,
-    /// Only actions that begin so, such as `client` or `user.block`.
-    pub action: Option<String>,
-    /// Only changes at this time or later, in milliseconds since 1970.
-    pub since: Option<u64>,
-    /// Only changes before this time, in milliseconds since 1970.
-    pub until: Option<u64>,
-    /// Only changes from this number on. If it is absent, the latest.
-    pub from: Option<u64>,
-    /// Only changes before this number.
-    pub before: Option<u64>,
-    /// At most so many changes.
-    pub limit: Option<usize>,
-    /// If there is no such change yet, wait for one, for at most so many seconds, and no longer than
-    /// a minute.
-    pub wait_seconds: Option<u64>,
-}
-
 /// One page of changes.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct AuditPage {
@@ -61,66 +33,6 @@ pub struct AuditPage {
     /// Whether there may be more at once.
     #[serde(skip)]
     pub is_full: bool,
-}
-
-/// A change as shown.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct AuditView {
-    /// Number in the history.
-    pub number: u64,
-    /// The time.
-    pub time: String,
-    /// Who has made it.
-    pub by: String,
-    /// How: `local`, `administrator`, `application`, `user` or `node`.
-    pub actor: String,
-    /// From where; empty for the node's own host.
-    pub from: String,
-    /// What was done, such as `user.block`.
-    pub action: String,
-    /// The record that was changed.
-    pub about: String,
-    /// The fields that have changed.
-    pub fields: Vec<FieldView>,
-    /// The request.
-    pub request: String,
-}
-
-/// A field that has changed.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct FieldView {
-    /// Its name.
-    pub field: String,
-    /// The value before.
-    pub before: Option<String>,
-    /// The value after.
-    pub after: Option<String>,
-}
-
-impl FieldView {
-    /// Whether people want to read it. A new record has many values only because nobody has chosen one.
-    pub fn tells(&self) -> bool {
-        let is_nothing = matches!(
-            self.after.as_deref(),
-            None | Some("" | "-" | "0" | "no" | "1970-01-01T00:00:00Z")
-        );
-        self.before.is_some() || !is_nothing
-    }
-}
-
-/// Whether a node's record of logins and changes is whole.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct IntegrityView {
-    /// How many records there are.
-    pub records: u64,
-    /// How many of them this node is still fetching from others.
-    pub missing: u64,
-    /// How many of the records were signed by a majority.
-    pub signed: u64,
-    /// The nodes that have signed them.
-    pub signed_by: Vec<u64>,
-    /// Each segment that is not whole, and each wrong signature, with the reason.
-    pub flaws: Vec<String>,
 }
 
 impl Admin {
@@ -339,12 +251,12 @@ fn described(flaw: &Flaw) -> String {
 /// A change as people read it.
 pub(crate) fn view(number: u64, event: &Event) -> AuditView {
     let (actor, through) = match &event.actor {
-        Actor::Node(_) => ("node", ""),
-        Actor::Local { .. } => ("local", ""),
-        Actor::Administrator { through, .. } => ("administrator", through.as_str()),
-        Actor::User(_) => ("user", ""),
-        Actor::Session { .. } => ("administrator", ""),
-        Actor::Application { .. } => ("application", ""),
+        Actor::Node(_) => (ActorKind::Node, ""),
+        Actor::Local { .. } => (ActorKind::Local, ""),
+        Actor::Administrator { through, .. } => (ActorKind::Administrator, through.as_str()),
+        Actor::User(_) => (ActorKind::User, ""),
+        Actor::Session { .. } => (ActorKind::Administrator, ""),
+        Actor::Application { .. } => (ActorKind::Application, ""),
     };
     let by = match &event.actor {
         Actor::Node(node) => format!("node {node}"),
@@ -361,7 +273,7 @@ pub(crate) fn view(number: u64, event: &Event) -> AuditView {
         number,
         time: rfc3339(event.time),
         by,
-        actor: actor.to_owned(),
+        actor,
         from: event.from.to_string(),
         action: event.action.to_string(),
         about: event.about.to_string(),

@@ -5,75 +5,16 @@
 
 use std::ops::ControlFlow;
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{EventQuery, EventView};
 use watchword_cluster::Order;
 use watchword_core::access::permission::Permission;
-use watchword_core::history::event::{BY_USER, Deed, Event};
+use watchword_core::history::event::{Deed, Event};
 use watchword_core::history::record::Record;
 use watchword_core::state::State;
 
 use crate::history::audit::{self, first_since};
 use crate::history::user_records::Whose;
-use crate::{Admin, AdminError, AuditView, rfc3339};
-
-/// A selection of events.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct EventQuery {
-    /// Only events of this user, who may have been deleted.
-    #[schemars(transform = crate::json_schema::user_name)]
-    pub user: Option<String>,
-    /// Only events at this time or later, in milliseconds since 1970.
-    pub since: Option<u64>,
-}
-
-/// An event as shown.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct EventView {
-    /// The time.
-    pub time: String,
-    /// The user's name at that time.
-    pub username: String,
-    /// The event.
-    pub event: String,
-    /// The time at which it ends. Empty if it has no end.
-    pub until: String,
-    /// The administrator or user who did it.
-    pub by: String,
-    /// The reason; for an app, the name of the phone.
-    pub detail: String,
-}
-
-impl EventView {
-    /// A change as an event. `None` if it is about anything but a block, a bypass or an app.
-    pub fn of(change: &AuditView) -> Option<Self> {
-        let after = |name: &str| {
-            let field = change.fields.iter().find(|field| field.field == name);
-            field.and_then(|field| field.after.clone())
-        };
-        let reason = |name: &str| after(name).or_else(|| after("reason"));
-        let (event, until, detail) = match &*change.action {
-            "user.block" => ("blocked", after("block.until"), reason("block.reason")),
-            "user.unblock" => ("unblocked", None, after("reason")),
-            "user.bypass" => ("bypass granted", after("bypass.until"), reason("bypass.reason")),
-            "user.withdraw_bypass" => ("bypass withdrawn", None, None),
-            "user.use_bypass" => ("bypass used", None, None),
-            "user.invite" => ("app invited", None, None),
-            "device.add" if change.actor == "user" => ("app enrolled", None, after("label")),
-            _ => return None,
-        };
-        let is_own = change.actor == "user" && change.by == change.about;
-        Some(Self {
-            time: change.time.clone(),
-            username: change.about.clone(),
-            event: event.to_owned(),
-            until: until.unwrap_or_default(),
-            by: if is_own { BY_USER.to_owned() } else { change.by.clone() },
-            detail: detail.unwrap_or_default(),
-        })
-    }
-}
+use crate::{Admin, AdminError, rfc3339};
 
 impl Admin {
     /// Returns the events about users, the oldest first.

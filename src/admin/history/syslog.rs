@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use watchword_api::AttemptView;
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
 use watchword_cluster::{Cluster, HistoryError, Order, off_thread};
@@ -156,7 +157,7 @@ fn parts(state: &State, number: u64, record: &Record) -> Option<(u8, String, &'s
             let view = attempt::view(state, (*number, attempt), false, None);
             let priority = if view.accepted { INFO } else { NOTICE };
             let kind = if attempt.asker.is_login() { "login" } else { "confirmation" };
-            let view = attempt::AttemptView { advice: String::new(), ..view };
+            let view = AttemptView { advice: String::new(), ..view };
             (priority, rfc3339(attempt.time), kind, json!(view))
         }
         Record::Event(event) => {

@@ -1,10 +1,8 @@
 //! How many logins there were, how they ended, and how often telephones were reached.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{PeriodCount, UsageQuery, UsageReport};
 use watchword_base::{clock, compiled_here};
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::Reach;
@@ -13,59 +11,11 @@ use watchword_core::time::Timestamp;
 
 use crate::history::statistics::{HOUR_MS, Hours};
 use crate::search::covered;
-use crate::user::phone_number::country_of;
+use crate::user::calling_code::country_of;
 use crate::{Admin, AdminError, rfc3339};
 
 /// Periods of one report at most.
 const PERIODS_MAX: u32 = 3_660;
-
-/// Which logins to count.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct UsageQuery {
-    /// Count the last so many periods, the present one included: 1 to 3,660. Absent: 24. Another number
-    /// counts as the nearest of these.
-    pub periods: Option<u32>,
-    /// Count by days, which begin at midnight UTC. Otherwise by hours.
-    pub daily: bool,
-}
-
-/// How many logins there were. A login that took several attempts counts once.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct UsageReport {
-    /// The periods, the oldest first.
-    pub periods: Vec<PeriodCount>,
-    /// The refused logins, by their reasons.
-    pub reasons: BTreeMap<String, u64>,
-    /// The logins by text or call, by the country of the telephone, such as `GB +44`.
-    pub countries: BTreeMap<String, DeliveryCount>,
-    /// Whether this node has read all logins. Until then the report is empty.
-    pub is_complete: bool,
-}
-
-/// The logins of an hour or a day.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct PeriodCount {
-    /// When it begins.
-    pub since: String,
-    /// How many were accepted.
-    pub accepted: u64,
-    /// How many were refused.
-    pub refused: u64,
-    /// The accepted ones, by what the user has shown.
-    pub methods: BTreeMap<String, u64>,
-}
-
-/// Logins that needed a text or a call.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct DeliveryCount {
-    /// The user got in by it.
-    pub reached: u64,
-    /// No provider has taken it, or the text did not arrive.
-    pub undelivered: u64,
-    /// The telephone rang, and nobody confirmed.
-    pub unanswered: u64,
-}
 
 impl Admin {
     /// Counts the logins that the caller may see.

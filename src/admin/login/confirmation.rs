@@ -5,8 +5,7 @@
 
 use std::time::Duration;
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{ConfirmationSpec, ConfirmationState, ConfirmationView};
 use watchword_base::compiled_here;
 use watchword_core::access::permission::Permission;
 use watchword_core::client::CONSOLE;
@@ -17,45 +16,6 @@ use crate::history::attempt::refused_event;
 use crate::login::{checked_text, timeout};
 use crate::{Admin, AdminError, rfc3339};
 use watchword_auth::{OpenLogin, ProgramLogin, Standing, Typed};
-
-/// An event to confirm.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct ConfirmationSpec {
-    /// The user's name.
-    pub username: String,
-    /// What the user confirms, such as `Pay 1,200.00 EUR to Miller Ltd`. The app shows it.
-    #[schemars(transform = crate::json_schema::name)]
-    pub text: String,
-    /// The address from which the user comes.
-    #[serde(default)]
-    pub remote: String,
-}
-
-/// How a confirmation stands.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct ConfirmationView {
-    /// `confirmed`, `refused` or `open`.
-    pub status: String,
-    /// Names an open confirmation in the next request.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub id: Option<String>,
-    /// The number that the user must enter in the app, if a help desk verifies its caller.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub number: Option<u8>,
-    /// When it is too late to answer.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub expires: Option<String>,
-    /// Why it was refused, for programs that may see logins.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub reason: Option<String>,
-    /// When it was decided.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub time: Option<String>,
-    /// Number in the record of logins.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub attempt: Option<u64>,
-}
 
 impl Admin {
     /// Asks a user to confirm an event in the app.
@@ -176,8 +136,8 @@ impl Admin {
     }
 
     fn shown_event(&self, standing: &Standing) -> ConfirmationView {
-        let decided = |status: &str, reason: Option<String>, attempt: u64| ConfirmationView {
-            status: status.to_owned(),
+        let decided = |status, reason: Option<String>, attempt: u64| ConfirmationView {
+            status,
             id: None,
             number: None,
             expires: None,
@@ -188,12 +148,14 @@ impl Admin {
             attempt: Some(attempt),
         };
         match standing {
-            Standing::Accepted { attempt, .. } => decided("confirmed", None, *attempt),
+            Standing::Accepted { attempt, .. } => {
+                decided(ConfirmationState::Confirmed, None, *attempt)
+            }
             Standing::Refused { reason, attempt } => {
-                decided("refused", Some(refused_event(*reason)), *attempt)
+                decided(ConfirmationState::Refused, Some(refused_event(*reason)), *attempt)
             }
             Standing::Open(OpenLogin { name, expires, number, .. }) => ConfirmationView {
-                status: "open".to_owned(),
+                status: ConfirmationState::Open,
                 id: Some(name.clone()),
                 number: *number,
                 expires: Some(rfc3339(*expires)),

@@ -6,9 +6,11 @@ pub(crate) mod test_login;
 
 use std::time::Duration;
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
+use watchword_api::{
+    LoginAnswer, LoginSpec, LoginState, LoginStep, LoginView, PasskeyRequest, PasskeySignature,
+    WAIT_SECONDS_MAX,
+};
 use watchword_base::compiled_here;
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
@@ -23,136 +25,6 @@ use super::{Admin, AdminError, find_user, rfc3339};
 use watchword_auth::{
     Asks, OpenLogin, PasskeyAnswer, PasskeyQuestion, ProgramLogin, Reply, Standing, Typed,
 };
-
-/// Longest wait for a user, in seconds. Proxies close connections that are silent for longer.
-pub const WAIT_SECONDS_MAX: u64 = 50;
-
-/// A user to authenticate.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct LoginSpec {
-    /// The user's name, as it was typed.
-    pub username: String,
-    /// The password. Leave it out if the program has checked it itself, and the client's first
-    /// factor is `none`.
-    #[serde(default)]
-    pub password: Option<String>,
-    /// A passcode, or how the user wants to be asked: `app`, `call` or `text`. If it is absent, the
-    /// nodes ask the user.
-    #[serde(default)]
-    pub passcode: Option<String>,
-    /// The address from which the user comes.
-    #[serde(default)]
-    pub remote: String,
-    /// What the app tells the user about this login, such as `Change the address of delivery`.
-    #[serde(default)]
-    #[schemars(transform = crate::json_schema::line)]
-    pub text: String,
-}
-
-/// What a user has typed to go on with a login.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct LoginAnswer {
-    /// The passcode, the new PIN, the answer, or how the user wants to be asked instead: `app`,
-    /// `call` or `text`.
-    pub answer: String,
-}
-
-/// A signature of a passkey, as `navigator.credentials.get` gives it to a page. All fields are in
-/// base64url.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct PasskeySignature {
-    /// `id`.
-    pub credential: String,
-    /// `clientDataJSON`.
-    pub client_data: String,
-    /// `authenticatorData`.
-    pub authenticator_data: String,
-    /// `signature`.
-    pub signature: String,
-}
-
-/// What a page of the nodes needs to ask for a passkey.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct PasskeyRequest {
-    /// The domain to which the passkeys belong.
-    pub domain: String,
-    /// What they sign, in base64url.
-    pub challenge: String,
-    /// Their ids, in base64url.
-    pub credentials: Vec<String>,
-}
-
-/// How a login stands.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct LoginView {
-    /// `accepted`, `refused` or `open`.
-    pub status: String,
-    /// Names an open login in the next request.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub id: Option<String>,
-    /// What the user of an open login must do: approve it in the `app`, in a `call` or by a `reply`
-    /// to a text; or type a `text` that was sent, a `passcode`, a new `pin` or the answer to a
-    /// `question`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub asks: Option<String>,
-    /// Whether the user types the answer into the program.
-    #[serde(default)]
-    pub typed: bool,
-    /// The question, in the user's language. Keep it: later answers about the same step leave it out.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub prompt: Option<String>,
-    /// Show this number: the user repeats it in the app.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub number: Option<u8>,
-    /// When it is too late to answer.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub expires: Option<String>,
-    /// How a page of the nodes can ask for a passkey instead. Passkeys belong to the nodes' address, so
-    /// other programs get none.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub passkey: Option<PasskeyRequest>,
-    /// By what else the user of an open login can answer: `app`, `call`, `text`, `passcode`, `codes`,
-    /// `questions`, `passkey` or `invitation`. Type the first three, or `?` for questions, to be asked so.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub ways: Vec<String>,
-    /// Why the user was accepted or refused, for programs that may see logins. Never show it to the
-    /// user.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub reason: Option<String>,
-    /// Number of the attempt in the record.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub attempt: Option<u64>,
-}
-
-/// A sign-in to the nodes' own pages and to the command line.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct SignIn {
-    /// The user's name.
-    pub username: String,
-    /// The password.
-    pub password: Option<String>,
-    /// A passcode, or the answer to a question.
-    pub passcode: Option<String>,
-    /// A signature of a passkey.
-    pub passkey: Option<PasskeySignature>,
-    /// The id of an open sign-in, to go on with it.
-    pub login: Option<String>,
-    /// How long to wait for an open sign-in, in seconds.
-    pub wait_seconds: u64,
-    /// Signs in to the portal, where people look after their own methods. Its policy applies, and
-    /// the session shows nothing else.
-    pub portal: bool,
-}
-
-impl SignIn {
-    pub(super) fn timeout(&self) -> Duration {
-        timeout(self.wait_seconds)
-    }
-}
 
 /// What somebody answers, if it is anything.
 pub(super) fn reply(
@@ -346,8 +218,8 @@ impl Admin {
 
 /// A login as programs read it.
 pub(super) fn view(standing: &Standing, may_know: bool) -> LoginView {
-    let decided = |status: &str, reason: String, attempt: u64| LoginView {
-        status: status.to_owned(),
+    let decided = |status, reason: String, attempt: u64| LoginView {
+        status,
         id: None,
         asks: None,
         typed: false,
@@ -360,13 +232,17 @@ pub(super) fn view(standing: &Standing, may_know: bool) -> LoginView {
         attempt: Some(attempt),
     };
     match standing {
-        Standing::Accepted { by, attempt } => decided("accepted", by.to_string(), *attempt),
-        Standing::Refused { reason, attempt } => decided("refused", reason.to_string(), *attempt),
+        Standing::Accepted { by, attempt } => {
+            decided(LoginState::Accepted, by.to_string(), *attempt)
+        }
+        Standing::Refused { reason, attempt } => {
+            decided(LoginState::Refused, reason.to_string(), *attempt)
+        }
         Standing::Open(OpenLogin { name, asks, prompt, number, expires, passkeys, ways }) => {
             LoginView {
                 ways: ways.iter().map(|way| (*way).to_owned()).collect(),
                 id: Some(name.clone()),
-                asks: Some(asks_name(*asks).to_owned()),
+                asks: Some(step(*asks)),
                 typed: asks.is_typed(),
                 prompt: Some(prompt.clone()).filter(|prompt| !prompt.is_empty()),
                 number: *number,
@@ -377,20 +253,20 @@ pub(super) fn view(standing: &Standing, may_know: bool) -> LoginView {
                 }),
                 reason: None,
                 attempt: None,
-                status: "open".to_owned(),
+                status: LoginState::Open,
             }
         }
     }
 }
 
-fn asks_name(asks: Asks) -> &'static str {
+fn step(asks: Asks) -> LoginStep {
     match asks {
-        Asks::App => "app",
-        Asks::Call => "call",
-        Asks::Reply => "reply",
-        Asks::Text => "text",
-        Asks::Passcode => "passcode",
-        Asks::NewPin => "pin",
-        Asks::Question => "question",
+        Asks::App => LoginStep::App,
+        Asks::Call => LoginStep::Call,
+        Asks::Reply => LoginStep::Reply,
+        Asks::Text => LoginStep::Text,
+        Asks::Passcode => LoginStep::Passcode,
+        Asks::NewPin => LoginStep::Pin,
+        Asks::Question => LoginStep::Question,
     }
 }

@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use data_encoding::BASE64;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{TestLogin, TestOutcome, TestReport};
 use watchword_core::access::permission::Permission;
 use watchword_core::client::{ClientPolicy, FirstFactor};
 use watchword_core::id::RequestId;
@@ -19,35 +18,6 @@ use watchword_base::random;
 
 /// How long a test may take, in addition to the time that the user has for a call and in an app.
 const TIMEOUT: Duration = Duration::from_secs(10);
-
-/// A login to try. It is a real one: a right passcode is used up, a wrong one counts.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct TestLogin {
-    /// The user.
-    pub username: String,
-    /// The input of the user.
-    pub credential: String,
-    /// The challenge that this answers, from the earlier report.
-    #[serde(default)]
-    pub challenge: Option<String>,
-    /// The client whose policy applies; absent: password and passcode are both checked here.
-    #[serde(default)]
-    pub client: Option<String>,
-}
-
-/// The result.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct TestReport {
-    /// The findings of the node, in order.
-    pub steps: Vec<String>,
-    /// `accept`, `reject` or `challenge`.
-    pub outcome: String,
-    /// The reason, or the question for the user.
-    pub detail: String,
-    /// The challenge to answer.
-    pub challenge: Option<String>,
-}
 
 impl Admin {
     /// Tries a login.
@@ -93,18 +63,20 @@ impl Admin {
         request.trace = Some(trace.clone());
         let outcome = self.logins.authenticate(request).await?;
         let (outcome, detail, challenge) = match outcome {
-            Outcome::Accept { attempt, .. } => ("accept", format!("attempt {attempt}"), None),
+            Outcome::Accept { attempt, .. } => {
+                (TestOutcome::Accept, format!("attempt {attempt}"), None)
+            }
             Outcome::Reject { reason, attempt, .. } => {
-                ("reject", format!("{reason} (attempt {attempt})"), None)
+                (TestOutcome::Reject, format!("{reason} (attempt {attempt})"), None)
             }
             Outcome::Challenge { token, prompt, .. } => {
-                ("challenge", prompt.to_string(), Some(BASE64.encode(&token)))
+                (TestOutcome::Challenge, prompt.to_string(), Some(BASE64.encode(&token)))
             }
             Outcome::Asks { token, said } => {
                 let asked = said.map(|said| said.message()).unwrap_or_default();
-                ("challenge", asked, Some(BASE64.encode(&token)))
+                (TestOutcome::Challenge, asked, Some(BASE64.encode(&token)))
             }
         };
-        Ok(TestReport { steps: trace.steps(), outcome: outcome.to_owned(), detail, challenge })
+        Ok(TestReport { steps: trace.steps(), outcome, detail, challenge })
     }
 }

@@ -9,12 +9,9 @@ use std::sync::Arc;
 
 use index::Index;
 pub(crate) use index::SearchIndex;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 use user_count::Marker;
 pub(crate) use user_count::covered;
-pub use user_count::{PeopleCount, PeopleReport};
-pub use user_flag::UserStatus;
+use watchword_api::{PAGE_MAX, UserFilter, UserStatus};
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::Reach;
 use watchword_core::id::UserId;
@@ -24,25 +21,8 @@ use watchword_core::user::{User, UserEntry};
 
 use super::history::statistics::Tally;
 use super::user::name::first_after;
-use super::user::{PAGE_MAX, view};
+use super::user::view;
 use super::{Admin, AdminError, UsersPage};
-
-/// A selection of users.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct UserFilter {
-    /// The `next` of the page before.
-    #[schemars(transform = crate::json_schema::user_name)]
-    pub after: Option<String>,
-    /// How many users at most: 1 to 1,000. Another number counts as the nearest of these.
-    pub limit: Option<usize>,
-    /// Only users with this in a name, the mail address, a telephone number or a serial number.
-    pub q: Option<String>,
-    /// Only users in this group.
-    pub group: Option<String>,
-    /// Only users of whom this is true.
-    pub status: Option<UserStatus>,
-}
 
 impl Admin {
     /// A page of the users whom the filter selects, by name.
@@ -67,7 +47,7 @@ impl Admin {
                 return Err(AdminError::Conflict(reason.to_owned()));
             }
             let marker = Marker::new(&state, tally);
-            Ok(filter.page(&state, &reach, &marker, index.as_deref(), after.as_ref()))
+            Ok(page(&filter, &state, &reach, &marker, index.as_deref(), after.as_ref()))
         };
         if needs_logins {
             return self.with_tally(find).await;
@@ -77,44 +57,42 @@ impl Admin {
     }
 }
 
-impl UserFilter {
-    /// Blocks.
-    fn page(
-        &self,
-        state: &State,
-        reach: &Reach,
-        marker: &Marker<'_>,
-        index: Option<&Index>,
-        after: Option<&UserName>,
-    ) -> UsersPage {
-        let sought = self.q.as_deref().map(Sought::new);
-        let needles = sought.as_ref().map(Sought::needles).unwrap_or_default();
-        let takes_groups = |groups: &[Arc<str>]| {
-            let is_in = |wanted: &String| groups.iter().any(|group| **group == **wanted);
-            user_count::covers(reach, groups) && self.group.as_ref().is_none_or(is_in)
-        };
-        let all: Box<dyn Iterator<Item = UserEntry<'_>>> = match index {
-            Some(index) => {
-                let takes_groups = index.by_groups(takes_groups);
-                let found = index.find(state, after, &needles, move |line| {
-                    takes_groups(line)
-                        && self.status.is_none_or(|status| marker.of_line(line).has(status))
-                });
-                Box::new(found.filter_map(|id| Some((id, state.user(id)?))))
-            }
-            None => Box::new(state.users_after(after)),
-        };
-        let found = all.filter(|(id, user)| {
-            takes_groups(&user.profile.groups)
-                && sought.as_ref().is_none_or(|sought| sought.is_in(state, *id, user))
-                && self.status.is_none_or(|status| marker.of_user(*id, user).has(status))
-        });
-        let mut found = found.map(|(id, user)| view(state, id, user)).peekable();
-        let limit = self.limit.unwrap_or(100).clamp(1, PAGE_MAX);
-        let users: Vec<_> = found.by_ref().take(limit).collect();
-        let next = found.peek().and(users.last()).map(|last| last.username.clone());
-        UsersPage { users, next, total: state.user_count() }
-    }
+/// Blocks.
+fn page(
+    filter: &UserFilter,
+    state: &State,
+    reach: &Reach,
+    marker: &Marker<'_>,
+    index: Option<&Index>,
+    after: Option<&UserName>,
+) -> UsersPage {
+    let sought = filter.q.as_deref().map(Sought::new);
+    let needles = sought.as_ref().map(Sought::needles).unwrap_or_default();
+    let takes_groups = |groups: &[Arc<str>]| {
+        let is_in = |wanted: &String| groups.iter().any(|group| **group == **wanted);
+        user_count::covers(reach, groups) && filter.group.as_ref().is_none_or(is_in)
+    };
+    let all: Box<dyn Iterator<Item = UserEntry<'_>>> = match index {
+        Some(index) => {
+            let takes_groups = index.by_groups(takes_groups);
+            let found = index.find(state, after, &needles, move |line| {
+                takes_groups(line)
+                    && filter.status.is_none_or(|status| marker.of_line(line).has(status))
+            });
+            Box::new(found.filter_map(|id| Some((id, state.user(id)?))))
+        }
+        None => Box::new(state.users_after(after)),
+    };
+    let found = all.filter(|(id, user)| {
+        takes_groups(&user.profile.groups)
+            && sought.as_ref().is_none_or(|sought| sought.is_in(state, *id, user))
+            && filter.status.is_none_or(|status| marker.of_user(*id, user).has(status))
+    });
+    let mut found = found.map(|(id, user)| view(state, id, user)).peekable();
+    let limit = filter.limit.unwrap_or(100).clamp(1, PAGE_MAX);
+    let users: Vec<_> = found.by_ref().take(limit).collect();
+    let next = found.peek().and(users.last()).map(|last| last.username.clone());
+    UsersPage { users, next, total: state.user_count() }
 }
 
 /// What somebody looks for, in small letters.

@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{PeopleCount, PeopleReport, UserStatus};
 use watchword_base::{clock, compiled_here};
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::Reach;
@@ -15,42 +14,15 @@ use watchword_core::time::Timestamp;
 use watchword_core::user::User;
 
 use super::index::{Ids, Index, Line};
-use super::user_flag::{INACTIVE_MS, Marks, UserStatus};
+use super::user_flag::{INACTIVE_MS, Marks};
 use crate::history::statistics::Tally;
 use crate::{Admin, AdminError};
 
-/// How many users there are.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct PeopleReport {
-    /// All users whom the caller may see.
-    pub all: PeopleCount,
-    /// The same for each group.
-    pub groups: BTreeMap<String, PeopleCount>,
-    /// Whether this node has read all logins. Until then it counts nobody as `inactive`.
-    pub is_complete: bool,
-}
-
-/// How many users there are, and of how many of them something is true.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct PeopleCount {
-    /// All of them.
-    pub total: u64,
-    /// By the `status` with which the list of users finds them.
-    pub status: BTreeMap<String, u64>,
-}
-
-impl PeopleCount {
-    /// Of how many this is true.
-    pub fn of(&self, status: UserStatus) -> u64 {
-        self.status.get(status.name()).copied().unwrap_or(0)
-    }
-
-    fn add(&mut self, marks: Marks, count: u64) {
-        self.total += count;
-        for status in UserStatus::ALL {
-            let count = if marks.has(status) { count } else { 0 };
-            *self.status.entry(status.name().to_owned()).or_default() += count;
-        }
+fn add_users(people: &mut PeopleCount, marks: Marks, count: u64) {
+    people.total += count;
+    for status in UserStatus::ALL {
+        let count = if marks.has(status) { count } else { 0 };
+        *people.status.entry(status.name().to_owned()).or_default() += count;
     }
 }
 
@@ -154,13 +126,13 @@ fn count(marker: &Marker<'_>, index: Option<&Index>, reach: &Reach) -> PeopleRep
         add(alike.entry(&user.profile.groups).or_default(), marker.of_user(id, user));
     }
     let mut report = PeopleReport::default();
-    report.all.add(Marks::default(), 0);
+    add_users(&mut report.all, Marks::default(), 0);
     for (groups, counts) in alike.into_iter().filter(|(groups, _)| covers(reach, groups)) {
         for (marks, count) in counts {
-            report.all.add(marks, count);
+            add_users(&mut report.all, marks, count);
             // Of another group, the caller would see only some.
             for group in groups.iter().filter(|group| covers(reach, std::slice::from_ref(group))) {
-                report.groups.entry(group.to_string()).or_default().add(marks, count);
+                add_users(report.groups.entry(group.to_string()).or_default(), marks, count);
             }
         }
     }

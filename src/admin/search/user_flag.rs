@@ -1,7 +1,6 @@
 //! What a help desk looks for in a list of users, and counts.
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::UserStatus;
 use watchword_core::history::event::BY_USER;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -9,64 +8,6 @@ use watchword_core::user::User;
 
 /// After so many milliseconds without a login, a user counts as inactive.
 pub(super) const INACTIVE_MS: u64 = 30 * 24 * 3_600 * 1_000;
-
-/// Something that is true of some users.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum UserStatus {
-    /// The user may log in.
-    Enabled,
-    /// An administrator has disabled the user.
-    Disabled,
-    /// An administrator has blocked the user, or the user has reported a fraud.
-    Blocked,
-    /// Too many passwords or passcodes were wrong.
-    Locked,
-    /// The user is blocked after reporting a fraud.
-    Fraud,
-    /// The user is not disabled, and has no method for every day.
-    Unenrolled,
-    /// The user is not disabled, and has no method for every day but texts and calls.
-    Telephone,
-    /// The user has a bypass.
-    Bypassed,
-    /// The user has the code of an invitation.
-    Invited,
-    /// The user is not disabled, and has not logged in for 30 days. Nobody is while the history is shorter.
-    Inactive,
-}
-
-impl UserStatus {
-    /// All of them.
-    pub const ALL: [Self; 10] = [
-        Self::Enabled,
-        Self::Disabled,
-        Self::Blocked,
-        Self::Locked,
-        Self::Fraud,
-        Self::Unenrolled,
-        Self::Telephone,
-        Self::Bypassed,
-        Self::Invited,
-        Self::Inactive,
-    ];
-
-    /// Its name in requests and answers.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Enabled => "enabled",
-            Self::Disabled => "disabled",
-            Self::Blocked => "blocked",
-            Self::Locked => "locked",
-            Self::Fraud => "fraud",
-            Self::Unenrolled => "unenrolled",
-            Self::Telephone => "telephone",
-            Self::Bypassed => "bypassed",
-            Self::Invited => "invited",
-            Self::Inactive => "inactive",
-        }
-    }
-}
 
 /// A set of [`UserStatus`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

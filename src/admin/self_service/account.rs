@@ -5,8 +5,10 @@
 
 use std::collections::BTreeMap;
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{
+    AccountEdit, AccountView, AttemptQuery, AttemptView, CodesSpec, LoginView, MethodKind,
+    MethodView, OwnBypass, PortalView, QuestionsSpec, Reassurance, SessionView, Sheet,
+};
 use watchword_base::{clock, compiled_here};
 use watchword_core::access::Holder;
 use watchword_core::access::actor::Actor;
@@ -24,124 +26,14 @@ use watchword_core::{Command, Refusal};
 use zeroize::Zeroizing;
 
 use crate::history::attempt::Readers;
-use crate::login::{LoginView, PasskeySignature, timeout, view};
+use crate::login::{timeout, view};
 use crate::user::device::parse_id;
 use crate::user::{check_method, parse_language, parse_method};
-use crate::{
-    Admin, AdminError, AttemptQuery, AttemptView, CodesSpec, QuestionsSpec, SessionView, Sheet,
-    rfc3339,
-};
+use crate::{Admin, AdminError, rfc3339};
 use watchword_auth::{ProgramLogin, Standing, Typed};
 
 /// Recovery codes on a sheet that somebody makes without saying how many.
 const CODES: usize = 10;
-
-/// An own account.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct AccountView {
-    /// The name with which the person signs in.
-    pub username: String,
-    /// The full name.
-    pub full_name: String,
-    /// The language of messages and pages, if the person has chosen one.
-    pub language: Option<String>,
-    /// How the person wants to be asked: `app`, `call`, `text` or `passcode`.
-    pub method: Option<String>,
-    /// The methods, in the order in which they were added.
-    pub methods: Vec<MethodView>,
-    /// What an administrator lets the person do here, as far as the nodes are set up for it.
-    pub offers: Vec<String>,
-    /// Which of the offers everybody should take, the most important first.
-    pub suggests: Vec<String>,
-    /// Security questions to propose.
-    pub questions: Vec<String>,
-    /// How long a one-time bypass lasts, in seconds.
-    pub bypass_seconds: u64,
-    /// How long it may last if the person asks for more.
-    pub bypass_seconds_max: u64,
-    /// Whether there is a PIN.
-    pub has_pin: bool,
-    /// Whether methods can be changed now. If not, show the second factor again first.
-    pub may_change: bool,
-    /// Until when the next login needs no second factor.
-    pub bypass_until: Option<String>,
-    /// The id of this session.
-    pub session: String,
-}
-
-/// One of somebody's own methods.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct MethodView {
-    /// Id.
-    pub id: String,
-    /// `app`, `passkey`, `text`, `call`, `reply`, `authenticator`, `token`, `codes` or `questions`.
-    pub kind: String,
-    /// The name that the person has given it.
-    pub label: String,
-    /// The last digits of its number (telephone), or its serial number (token).
-    pub number: Option<String>,
-    /// Codes that are left (recovery codes).
-    pub codes_left: Option<usize>,
-    /// When it was added.
-    pub added: String,
-    /// When it was used last, as far as the nodes have that in memory.
-    pub used: Option<String>,
-}
-
-/// A change of an own account. Absent fields stay as they are.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct AccountEdit {
-    /// The language by two letters; `any` leaves it to the settings.
-    #[schemars(regex(pattern = "^([a-z]{2}|any)$"))]
-    pub language: Option<String>,
-    /// How to be asked: `app`, `call`, `text` or `passcode`; `any` leaves that open.
-    #[schemars(regex(pattern = "^(app|call|text|passcode|any)$"))]
-    pub method: Option<String>,
-    /// A new PIN.
-    pub pin: Option<String>,
-}
-
-/// Shows the second factor again.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct Reassurance {
-    /// A passcode, or how to be asked: `app`, `call` or `text`. If it is absent, the nodes ask.
-    pub passcode: Option<String>,
-    /// A signature of a passkey.
-    pub passkey: Option<PasskeySignature>,
-    /// The id of the confirmation, to go on with it.
-    pub login: Option<String>,
-    /// How long to wait for an open confirmation, in seconds.
-    pub wait_seconds: u64,
-}
-
-/// Lets the person in once without second factor.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct OwnBypass {
-    /// How long the bypass lasts, in seconds. If it is absent, the settings decide.
-    #[schemars(range(min = 10, max = 86_400))]
-    pub seconds: Option<u64>,
-}
-
-/// How the portal looks, and what people need to know before they sign in.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
-pub struct PortalView {
-    /// The organisation's name.
-    pub name: String,
-    /// The colour of buttons and links, such as `#0a5a8c`. Empty: the usual one.
-    pub colour: String,
-    /// The organisation's logo as a `data:` URI. Empty: the usual one.
-    #[serde(default)]
-    pub logo: String,
-    /// Whom people turn to if they cannot sign in. May be empty.
-    pub help: String,
-    /// The language of people who have chosen none, by two letters.
-    pub language: String,
-    /// The time of the nodes, by which logins expire.
-    pub time: String,
-}
 
 /// The person who calls, with the session.
 #[derive(Clone, Copy)]
@@ -475,24 +367,24 @@ const LOOKED_THROUGH: u64 = 16_384;
 
 pub(crate) fn method_view(id: DeviceId, device: &Device) -> MethodView {
     let (kind, number) = match &device.kind {
-        Kind::App { .. } => ("app", None),
-        Kind::Passkey(_) => ("passkey", None),
+        Kind::App { .. } => (MethodKind::App, None),
+        Kind::Passkey(_) => (MethodKind::Passkey, None),
         Kind::Phone(phone) => {
             let kind = match phone.contact {
-                Contact::Text => "text",
-                Contact::Call => "call",
-                Contact::Reply => "reply",
+                Contact::Text => MethodKind::Text,
+                Contact::Call => MethodKind::Call,
+                Contact::Reply => MethodKind::Reply,
             };
             (kind, Some(phone.hint()))
         }
-        Kind::Oath { .. } if device.serial.is_empty() => ("authenticator", None),
-        Kind::Oath { .. } => ("token", Some(device.serial.to_string())),
-        Kind::Codes(_) => ("codes", None),
-        Kind::Questions(_) => ("questions", None),
+        Kind::Oath { .. } if device.serial.is_empty() => (MethodKind::Authenticator, None),
+        Kind::Oath { .. } => (MethodKind::Token, Some(device.serial.to_string())),
+        Kind::Codes(_) => (MethodKind::Codes, None),
+        Kind::Questions(_) => (MethodKind::Questions, None),
     };
     MethodView {
         id: id.to_string(),
-        kind: kind.to_owned(),
+        kind,
         label: device.label.to_string(),
         number,
         codes_left: device.codes().map(<[_]>::len),

@@ -4,8 +4,10 @@
 //! answer to each request.
 
 use data_encoding::{BASE32_NOPAD, BASE64URL_NOPAD};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{
+    Country, DeviceKind, DeviceSpec, EnrolmentAnswer, EnrolmentSpec, EnrolmentStep, EnrolmentView,
+    PasskeyOptions, PhoneSpec, parse_phone,
+};
 use watchword_auth::{self as auth, ProgramLogin, Standing, Typed, new_passkey};
 use watchword_base::{clock, compiled_here};
 use watchword_core::command::{NewDevice, NewEnrolment, NewMethod};
@@ -18,107 +20,12 @@ use watchword_core::user::self_service::Offer;
 use watchword_core::{Command, Refusal};
 use zeroize::Zeroizing;
 
-use crate::login::{LoginView, PasskeySignature, reply, timeout, view};
+use crate::login::{reply, timeout, view};
 use crate::self_service::account::SessionHolder;
 use crate::user::device::parse_id;
 use crate::user::invitation::activation_url;
-use crate::user::phone_number::{Country, parse_phone};
-use crate::user::token_key::otpauth_uri;
-use crate::{Admin, AdminError, DeviceKind, DeviceSpec, PhoneSpec, rfc3339};
-
-/// A method to add.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-#[schemars(extend("required" = ["kind"]))]
-pub struct EnrolmentSpec {
-    /// `app`, `passkey`, `text`, `call`, `authenticator` or `token`.
-    #[schemars(regex(pattern = "^(app|passkey|text|call|authenticator|token)$"))]
-    pub kind: String,
-    /// The telephone's number, or the serial number on a token.
-    pub number: String,
-    /// The digits to dial when somebody has answered a call.
-    pub extension: String,
-    /// The country of a number that does not name its own, by two letters. Absent: `portal.country`.
-    pub country: String,
-    /// A name for people.
-    #[schemars(transform = crate::json_schema::line)]
-    pub label: String,
-    /// The ids of methods that it replaces, as soon as it has worked.
-    pub replaces: Vec<String>,
-    /// The passkey that the browser has made.
-    pub passkey: Option<CreatedPasskey>,
-}
-
-/// A passkey, as a browser has made it. All fields are in base64url.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct CreatedPasskey {
-    /// `clientDataJSON`.
-    pub client_data: String,
-    /// `attestationObject`.
-    pub attestation: String,
-}
-
-/// How the enrolment of a method stands.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
-pub struct EnrolmentView {
-    /// Names it in the next request.
-    pub id: String,
-    /// What comes next: `connect` the app by the code, `type` a passcode that the device shows, `try` it as
-    /// `login` says; or `done`.
-    pub next: String,
-    /// The trial, if one is open. Answer it here.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub login: Option<LoginView>,
-    /// Whether the last answer was wrong, or nobody has answered.
-    pub failed: bool,
-    /// Why the user could not be asked, such as `the phone was busy`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub reason: Option<String>,
-    /// The code that connects the app. Shown once.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub code: Option<String>,
-    /// The link that opens the app on a phone, with the code. Shown once.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub url: Option<String>,
-    /// The key of an authenticator app in base32. Shown once.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub key: Option<String>,
-    /// The same as an `otpauth://` URI, for a QR code. Shown once.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub uri: Option<String>,
-    /// The ids of the methods that it will replace.
-    pub replaces: Vec<String>,
-    /// When it is forgotten.
-    pub expires: String,
-}
-
-/// An answer to the trial of a method.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct EnrolmentAnswer {
-    /// The login that asks for it, as the enrolment names it.
-    pub login: Option<String>,
-    /// The passcode.
-    pub answer: Option<String>,
-    /// A signature of the passkey.
-    pub passkey: Option<PasskeySignature>,
-}
-
-/// What a browser needs to make a passkey.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct PasskeyOptions {
-    /// The domain to which it will belong.
-    pub domain: String,
-    /// What the browser must repeat, in base64url.
-    pub challenge: String,
-    /// The id of the user, in base64url.
-    pub user: String,
-    /// The user's name.
-    pub username: String,
-    /// The passkeys that the user has already, in base64url.
-    pub known: Vec<String>,
-}
+use crate::user::otpauth_uri::otpauth_uri;
+use crate::{Admin, AdminError, rfc3339};
 
 /// What a new method is shown with, once.
 #[derive(Default)]
@@ -261,7 +168,7 @@ impl Admin {
         let id = id.parse().map_err(|_| Refusal::EnrolmentUnknown)?;
         let (user, enrolment) = self.own_enrolment(id).await?;
         if enrolment.added.is_some() {
-            return Ok(seen(id, &enrolment, "done"));
+            return Ok(seen(id, &enrolment, EnrolmentStep::Done));
         }
         let trial = self.trial(id, user, &enrolment)?;
         let login = ProgramLogin { id: RequestId(self.draw()?), ..trial.clone() };
@@ -342,15 +249,15 @@ impl Admin {
             let changed = self.stop.run_until_cancelled(changes.changed());
             match tokio::time::timeout_at(until, changed).await {
                 Ok(Some(Ok(()))) => {}
-                _ => return Ok(seen(id, &enrolment, "connect")),
+                _ => return Ok(seen(id, &enrolment, EnrolmentStep::Connect)),
             }
         };
         let Some((_, device)) = enrolment.method.as_ref().filter(|_| enrolment.added.is_none())
         else {
-            return Ok(seen(id, &enrolment, "done"));
+            return Ok(seen(id, &enrolment, EnrolmentStep::Done));
         };
         if let Kind::Oath { .. } = device.kind {
-            return Ok(seen(id, &enrolment, "type"));
+            return Ok(seen(id, &enrolment, EnrolmentStep::Type));
         }
         let trial = self.trial(id, user, &enrolment)?;
         let left = until.saturating_duration_since(tokio::time::Instant::now());
@@ -369,9 +276,9 @@ impl Admin {
         match standing {
             Standing::Open(_) => {
                 let login = Some(view(&standing, false));
-                Ok(EnrolmentView { login, ..seen(id, &enrolment, "try") })
+                Ok(EnrolmentView { login, ..seen(id, &enrolment, EnrolmentStep::Try) })
             }
-            Standing::Accepted { .. } => Ok(seen(id, &enrolment, "done")),
+            Standing::Accepted { .. } => Ok(seen(id, &enrolment, EnrolmentStep::Done)),
             Standing::Refused { .. } => {
                 let (user, enrolment) = self.own_enrolment(id).await?;
                 Ok(EnrolmentView { failed: true, ..self.failed(id, user, &enrolment)? })
@@ -415,15 +322,15 @@ impl Admin {
             Some(Verdict::Refused(reason)) if reason.is_unreached() => Some(reason.to_string()),
             _ => None,
         };
-        Ok(EnrolmentView { reason, ..seen(id, enrolment, "try") })
+        Ok(EnrolmentView { reason, ..seen(id, enrolment, EnrolmentStep::Try) })
     }
 }
 
-fn seen(id: EnrolmentId, enrolment: &Enrolment, next: &str) -> EnrolmentView {
+fn seen(id: EnrolmentId, enrolment: &Enrolment, next: EnrolmentStep) -> EnrolmentView {
     EnrolmentView {
         id: id.to_string(),
-        next: next.to_owned(),
-        failed: enrolment.failures > 0 && next != "done",
+        next,
+        failed: enrolment.failures > 0 && next != EnrolmentStep::Done,
         replaces: enrolment.replaces.iter().map(ToString::to_string).collect(),
         expires: rfc3339(enrolment.until),
         ..EnrolmentView::default()

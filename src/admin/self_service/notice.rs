@@ -11,6 +11,7 @@ use futures::StreamExt;
 use futures::future::join_all;
 use futures::stream::FuturesUnordered;
 use tokio_util::sync::CancellationToken;
+use watchword_api::PORTAL_PAGE;
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
 use watchword_core::provider::Medium;
@@ -23,8 +24,6 @@ use zeroize::Zeroizing;
 
 use crate::{Admin, AdminError};
 
-/// Where people look after their own methods.
-pub const PORTAL_PAGE: &str = "/MultiFactorAuth/";
 /// Pause between two looks for notices that nobody has sent.
 const LOOK: Duration = Duration::from_secs(1);
 /// How long the leader tries to send one of them.

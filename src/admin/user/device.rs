@@ -1,8 +1,10 @@
 //! Devices: enrol tokens, telephones and recovery codes, revoke, resynchronise.
 
 use data_encoding::BASE32_NOPAD;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{
+    ANSWER_LETTERS_MIN, CodesSpec, DeviceKind, DeviceSpec, DeviceView, Enrolled, PhoneSpec,
+    QuestionsSpec, ResyncSpec, Sheet, parse_key, parse_phone,
+};
 use watchword_core::Command;
 use watchword_core::access::permission::Permission;
 use watchword_core::command::{NewDevice, Seen};
@@ -12,273 +14,59 @@ use watchword_core::factor::{
     Algorithm, DIGITS_MAX, DIGITS_MIN, Passcode, hotp, is_same_key, totp,
 };
 use watchword_core::id::{DeviceId, UserId};
-use watchword_core::limits::{PHONE_DIGITS, QUESTIONS_MAX, RECOVERY_CODES_MAX};
+use watchword_core::limits::RECOVERY_CODES_MAX;
 use watchword_core::state::State;
 use watchword_core::user::User;
-use watchword_core::user::device::{Contact, Device, Kind, Oath, Question, Totp};
+use watchword_core::user::device::{Device, Kind, Oath, Question, Totp};
 use zeroize::Zeroizing;
 
-use crate::user::phone_number::parse_phone;
-use crate::user::token_key::{otpauth_uri, parse_key};
+use crate::user::otpauth_uri::otpauth_uri;
 use crate::{Admin, AdminError, find_user, rfc3339};
 use watchword_auth as auth;
 use watchword_base::clock;
 use watchword_base::random;
 use watchword_keys::{KeyError, Owner};
 
-/// Fewest letters and digits of an answer to a question.
-const ANSWER_LETTERS_MIN: usize = 3;
-
-/// The kind of an OATH token.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum DeviceKind {
-    /// RFC 6238.
-    Totp,
-    /// RFC 4226.
-    Hotp,
-}
-
-/// A device to enrol.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct DeviceSpec {
-    /// The kind.
-    pub kind: DeviceKind,
-    /// The serial number that is printed on it. No other device has the same.
-    #[serde(default)]
-    #[schemars(transform = crate::json_schema::line)]
-    pub serial: String,
-    /// A name for people.
-    #[serde(default)]
-    #[schemars(transform = crate::json_schema::line)]
-    pub label: String,
-    /// The shared key in base32 or hexadecimal, or an `otpauth://` URI, whose parameters
-    /// then count. Absent: Watchword makes a new key.
-    #[serde(default)]
-    pub key: Option<String>,
-    /// Hash function; absent: SHA-1, which every authenticator app knows.
-    #[serde(default = "DeviceSpec::algorithm")]
-    #[schemars(with = "crate::json_schema::Algorithm")]
-    pub algorithm: Algorithm,
-    /// Digits of a passcode.
-    #[serde(default = "DeviceSpec::digits")]
-    #[schemars(range(min = DIGITS_MIN, max = DIGITS_MAX))]
-    pub digits: u8,
-    /// Seconds of a time step (TOTP).
-    #[serde(default = "DeviceSpec::period_seconds")]
-    pub period_seconds: u32,
-    /// First counter to accept (HOTP).
-    #[serde(default)]
-    pub counter: u64,
-    /// Steps by which its clock is known to be ahead (TOTP).
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub drift_steps: i32,
-    /// The last step whose passcode was accepted elsewhere (TOTP).
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub last_step: Option<u64>,
-}
-
-fn is_zero(steps: &i32) -> bool {
-    *steps == 0
-}
-
-impl DeviceSpec {
-    fn algorithm() -> Algorithm {
-        Algorithm::Sha1
-    }
-
-    fn digits() -> u8 {
-        DIGITS_MIN
-    }
-
-    fn period_seconds() -> u32 {
-        30
-    }
-
-    /// A device of `kind` with a new key and the parameters that every authenticator app knows.
-    pub fn new(kind: DeviceKind) -> Self {
-        Self {
-            kind,
-            serial: String::new(),
-            label: String::new(),
-            key: None,
-            algorithm: Self::algorithm(),
-            digits: Self::digits(),
-            period_seconds: Self::period_seconds(),
-            counter: 0,
-            drift_steps: 0,
-            last_step: None,
-        }
-    }
-}
-
-/// A device that was enrolled, with its key: shown once.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-pub struct Enrolled {
-    /// The device.
-    pub device: DeviceView,
-    /// The shared key in base32.
-    pub key: String,
-    /// The key and all parameters as an `otpauth://` URI, for a QR code.
-    pub uri: String,
-}
-
-/// A telephone to enrol.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct PhoneSpec {
-    /// The number with its country's code, in any spelling. An extension may follow it.
-    #[schemars(length(min = *PHONE_DIGITS.start()))]
-    pub number: String,
-    /// The digits to dial when somebody has answered a call.
-    #[serde(default)]
-    #[schemars(regex(pattern = "^[0-9*#, ]*$"))]
-    pub extension: String,
-    /// `text` or `call`.
-    #[schemars(with = "crate::json_schema::Contact")]
-    pub contact: Contact,
-    /// A name for people.
-    #[serde(default)]
-    #[schemars(transform = crate::json_schema::line)]
-    pub label: String,
-}
-
-/// Questions that only the user can answer.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct QuestionsSpec {
-    /// Each with its answer.
-    #[schemars(length(min = 1, max = QUESTIONS_MAX))]
-    pub questions: Vec<QuestionSpec>,
-}
-
-/// One of them.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct QuestionSpec {
-    /// As the user is asked.
-    #[schemars(transform = crate::json_schema::name)]
-    pub text: String,
-    /// The answer. Letters and digits count, whatever their case.
-    #[schemars(with = "String", length(min = ANSWER_LETTERS_MIN))]
-    pub answer: Zeroizing<String>,
-}
-
-/// Recovery codes to make.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct CodesSpec {
-    /// How many.
-    #[schemars(range(min = 1, max = RECOVERY_CODES_MAX))]
-    pub count: usize,
-}
-
-/// Recovery codes that were made: shown once.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-pub struct Sheet {
-    /// The device that they are.
-    pub device: DeviceView,
-    /// The codes.
-    pub codes: Vec<String>,
-}
-
-/// Two consecutive passcodes of a device.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct ResyncSpec {
-    /// The first.
-    #[schemars(length(min = DIGITS_MIN))]
-    pub first: String,
-    /// The one right after it.
-    #[schemars(length(min = DIGITS_MIN))]
-    pub second: String,
-}
-
 /// A device as shown.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct DeviceView {
-    /// Id.
-    pub id: String,
-    /// `totp`, `hotp`, `app`, `text`, `call`, `recovery`, `questions` or `passkey`.
-    pub kind: String,
-    /// The serial number that is printed on it, if known.
-    pub serial: Option<String>,
-    /// Name for people.
-    pub label: String,
-    /// Hash function (OATH).
-    #[schemars(with = "Option<crate::json_schema::Algorithm>")]
-    pub algorithm: Option<Algorithm>,
-    /// Digits of a passcode (OATH).
-    pub digits: Option<u8>,
-    /// Seconds of a time step (TOTP).
-    pub period_seconds: Option<u32>,
-    /// Steps by which its clock is ahead (TOTP).
-    pub drift_steps: Option<i32>,
-    /// The next counter (HOTP).
-    pub next_counter: Option<u64>,
-    /// Whether a passcode of it has been used (OATH).
-    pub used: Option<bool>,
-    /// Its number (telephone).
-    pub number: Option<String>,
-    /// The digits to dial when somebody has answered (telephone).
-    pub extension: Option<String>,
-    /// How its user is asked (telephone).
-    #[schemars(with = "Option<crate::json_schema::Contact>")]
-    pub contact: Option<Contact>,
-    /// Codes that are left (recovery codes).
-    pub codes_left: Option<usize>,
-    /// The questions, without the answers.
-    pub questions: Option<Vec<String>>,
-    /// When its key was last handed out.
-    pub exported: Option<String>,
-    /// The administrator who got it.
-    pub exported_to: Option<String>,
-    /// When it was enrolled.
-    pub created: String,
-}
-
-impl DeviceView {
-    pub(crate) fn new(id: DeviceId, device: &Device) -> Self {
-        let view = Self {
-            id: id.to_string(),
-            kind: device.factor().name().to_owned(),
-            serial: Some(device.serial.to_string()).filter(|serial| !serial.is_empty()),
-            label: device.label.to_string(),
-            algorithm: device.oath().map(Oath::algorithm),
-            digits: device.oath().map(Oath::digits),
-            period_seconds: None,
-            drift_steps: None,
-            next_counter: None,
-            used: None,
-            number: device.phone().map(|phone| phone.number.to_string()),
-            extension: device
-                .phone()
-                .map(|phone| phone.extension.to_string())
-                .filter(|extension| !extension.is_empty()),
-            contact: device.phone().map(|phone| phone.contact),
-            codes_left: device.codes().map(<[_]>::len),
-            questions: device
-                .questions()
-                .map(|all| all.iter().map(|question| question.text.to_string()).collect()),
-            exported: device.exported.as_ref().map(|export| rfc3339(export.at)),
-            exported_to: device.exported.as_ref().map(|export| export.by.to_string()),
-            created: rfc3339(device.created),
-        };
-        match device.oath() {
-            Some(Oath::Totp(token)) => Self {
-                period_seconds: Some(token.period_seconds),
-                drift_steps: Some(token.drift),
-                used: Some(token.last_step.is_some()),
-                ..view
-            },
-            Some(Oath::Hotp(token)) => Self {
-                next_counter: Some(token.next_counter),
-                used: Some(token.next_counter > 0),
-                ..view
-            },
-            None => view,
-        }
+pub(crate) fn device_view(id: DeviceId, device: &Device) -> DeviceView {
+    let view = DeviceView {
+        id: id.to_string(),
+        kind: device.factor().into(),
+        serial: Some(device.serial.to_string()).filter(|serial| !serial.is_empty()),
+        label: device.label.to_string(),
+        algorithm: device.oath().map(Oath::algorithm),
+        digits: device.oath().map(Oath::digits),
+        period_seconds: None,
+        drift_steps: None,
+        next_counter: None,
+        used: None,
+        number: device.phone().map(|phone| phone.number.to_string()),
+        extension: device
+            .phone()
+            .map(|phone| phone.extension.to_string())
+            .filter(|extension| !extension.is_empty()),
+        contact: device.phone().map(|phone| phone.contact),
+        codes_left: device.codes().map(<[_]>::len),
+        questions: device
+            .questions()
+            .map(|all| all.iter().map(|question| question.text.to_string()).collect()),
+        exported: device.exported.as_ref().map(|export| rfc3339(export.at)),
+        exported_to: device.exported.as_ref().map(|export| export.by.to_string()),
+        created: rfc3339(device.created),
+    };
+    match device.oath() {
+        Some(Oath::Totp(token)) => DeviceView {
+            period_seconds: Some(token.period_seconds),
+            drift_steps: Some(token.drift),
+            used: Some(token.last_step.is_some()),
+            ..view
+        },
+        Some(Oath::Hotp(token)) => DeviceView {
+            next_counter: Some(token.next_counter),
+            used: Some(token.next_counter > 0),
+            ..view
+        },
+        None => view,
     }
 }
 
@@ -305,7 +93,7 @@ impl Admin {
             Ok((Seen::devices(state, user), add))
         })
         .await?;
-        Ok(Enrolled { device: self.device_view(id).await?, key: BASE32_NOPAD.encode(&key), uri })
+        Ok(Enrolled { device: self.current_device(id).await?, key: BASE32_NOPAD.encode(&key), uri })
     }
 
     /// Enrols a telephone.
@@ -409,7 +197,7 @@ impl Admin {
         let (serial, label) = ("".into(), label.trim().into());
         let device = NewDevice { id, serial, label, kind: kind(id)? };
         self.propose(command(user, device)).await?;
-        self.device_view(id).await
+        self.current_device(id).await
     }
 
     /// Refuses a key that a device of the user has already: each passcode would work twice.
@@ -557,7 +345,7 @@ impl Admin {
         self.propose(Command::ResyncDevice { device, first }).await?;
         let state = self.state().await?;
         let record = state.device(device).ok_or_else(|| unknown(name))?;
-        Ok(DeviceView::new(device, record))
+        Ok(device_view(device, record))
     }
 }
 

@@ -4,31 +4,15 @@
 //! batches. Adding a row that exists already changes nothing. So after an interrupted import, the
 //! administrator runs it again.
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{BATCH_ROWS_MAX, ImportRow, RowOutcome};
 use watchword_core::access::permission::Permission;
 use watchword_core::command::Entry;
 use watchword_core::user::name_index::FullName;
 use watchword_core::{Applied, Command, Refusal, State};
 
 use crate::user::device::new_phone;
-use crate::{Admin, AdminError, ImportRow};
+use crate::{Admin, AdminError};
 use watchword_base::clock;
-
-/// Rows that one request may carry.
-pub const BATCH_ROWS_MAX: usize = 1_000;
-
-/// The result for one row.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum RowOutcome {
-    /// The user was added.
-    Added,
-    /// There is a user of this name; nothing was changed.
-    Exists,
-    /// The row was refused; nothing was changed.
-    Refused(String),
-}
 
 /// Refuses a request that carries too many rows.
 pub(crate) fn check_batch<T>(rows: &[T]) -> Result<(), AdminError> {
@@ -176,17 +160,4 @@ fn without_token(name: &str) -> AdminError {
     AdminError::Invalid(format!(
         "user {name:?} is there already, and has no token with this key; add it with `watchword device import`"
     ))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::RowOutcome;
-
-    #[test]
-    fn programs_of_the_first_release_can_read_the_answer() {
-        let outcomes =
-            [RowOutcome::Added, RowOutcome::Exists, RowOutcome::Refused("why".to_owned())];
-        let text = serde_json::to_string(&outcomes).expect("JSON");
-        assert_eq!(text, r#"["added","exists",{"refused":"why"}]"#);
-    }
 }

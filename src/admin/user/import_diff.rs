@@ -3,29 +3,16 @@
 //! An import adds users and changes none. If somebody has corrected the file, the administrator must
 //! hear which corrections have no effect: a group that was taken away there still counts here.
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{Comparison, ImportRow, parse_phone};
 use watchword_core::State;
 use watchword_core::access::permission::Permission;
 use watchword_core::user::device::Kind;
 use watchword_core::user::name_index::FullName;
 use watchword_core::user::{User, UserEntry};
 
-use crate::user::import::{BATCH_ROWS_MAX, check_batch};
-use crate::user::phone_number::parse_phone;
-use crate::{Admin, AdminError, ImportRow};
+use crate::user::import::check_batch;
+use crate::{Admin, AdminError};
 use watchword_keys::Owner;
-
-/// Rows of a table whose users are there already.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Comparison {
-    /// Our names of the columns that the table has. The rows say nothing about others.
-    pub columns: Vec<String>,
-    /// The rows.
-    #[schemars(length(max = BATCH_ROWS_MAX))]
-    pub rows: Vec<ImportRow>,
-}
 
 impl Admin {
     /// Returns for each row, in order, how its user differs from it, in words. A row without a user
@@ -134,7 +121,7 @@ mod tests {
 
     use super::*;
     use crate::user::device::new_phone;
-    use crate::{Reading, read_rows};
+    use watchword_import::{Reading, read_rows};
 
     fn rows(text: &str) -> (Vec<String>, Vec<ImportRow>) {
         let rows = read_rows(text.as_bytes(), &Reading::default()).expect("a heading");

@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use chrono::{DateTime, Datelike, Local, Offset, TimeZone};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{Invitation, InvitationSpec, UserView};
 use watchword_core::access::permission::Permission;
 use watchword_core::language::Language;
 use watchword_core::limits::ACTIVATION_MS;
@@ -14,7 +13,7 @@ use watchword_core::time::Timestamp;
 use watchword_core::user::User;
 use watchword_core::{Command, Refusal};
 
-use crate::{Admin, AdminError, UserView, rfc3339};
+use crate::{Admin, AdminError, rfc3339};
 use watchword_auth as auth;
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
@@ -37,43 +36,6 @@ const MONTHS: [&str; 12] = [
     "November",
     "Dezember",
 ];
-
-/// How long an activation code is valid, and how the user gets it.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct InvitationSpec {
-    /// Seconds.
-    #[serde(default = "InvitationSpec::seconds")]
-    #[schemars(range(min = *ACTIVATION_MS.start() / 1000, max = *ACTIVATION_MS.end() / 1000))]
-    pub seconds: u64,
-    /// Whether the link goes to the user's mail address, too.
-    #[serde(default)]
-    pub mail: bool,
-    /// The id of the user's old phone. It is switched off when the new one is there.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub replaces: Option<String>,
-}
-
-impl InvitationSpec {
-    fn seconds() -> u64 {
-        600
-    }
-}
-
-/// A code by which a user enrols an app: shown once.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-pub struct Invitation {
-    /// The code.
-    pub code: String,
-    /// When it expires. It can be used once.
-    pub expires: String,
-    /// The link that opens the app on a phone and fills in the code. Absent if the settings do not
-    /// say where phones reach the nodes.
-    pub url: Option<String>,
-    /// Why the mail was not sent, if the administrator asked for one.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub unsent: Option<String>,
-}
 
 impl Admin {
     /// Makes a code with which the user can enrol an app. It replaces an earlier code. It is valid

@@ -1,24 +1,29 @@
 //! Users: add, look up, edit, block, bypass, delete; their PINs.
 
+pub(crate) mod calling_code;
 pub(crate) mod device;
 pub(crate) mod import;
 pub(crate) mod import_diff;
 pub(crate) mod invitation;
 pub(crate) mod name;
+pub(crate) mod otpauth_uri;
 pub(crate) mod personal_data;
-pub(crate) mod phone_number;
 pub(crate) mod token_export;
-pub(crate) mod token_key;
 pub(crate) mod token_stock;
 
 use std::sync::Arc;
 
 use data_encoding::HEXLOWER_PERMISSIVE;
+use device::device_view;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use watchword_api::{
+    BlockSpec, BypassSpec, PAGE_MAX, PinSpec, PinView, UserEdit, UserSpec, UserState, UserView,
+};
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::Reach;
 use watchword_core::command::{NewDevice, NewPassword, NewUser, UserChange};
+use watchword_core::factor::PASSWORD_BYTES;
 use watchword_core::factor::digits;
 use watchword_core::id::UserId;
 use watchword_core::language::Language;
@@ -33,194 +38,12 @@ use watchword_core::{Command, Refusal};
 use zeroize::Zeroizing;
 
 use super::user::name::{NewNames, first_after, new_names, shown_name};
-use super::{Admin, AdminError, DeviceView, rfc3339};
-use watchword_auth::{PASSWORD_BYTES, UnfitPin, check_hash, hash_password};
+use super::{Admin, AdminError, rfc3339};
+use watchword_auth::{UnfitPin, check_hash, hash_password};
 use watchword_base::clock;
 use watchword_delivery::is_mail_address;
 use watchword_keys::Owner;
 use watchword_radius::mschap::NtHash;
-
-/// Users on one page of a listing at most.
-pub(super) const PAGE_MAX: usize = 1_000;
-
-/// A user to add.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-#[schemars(extend("required" = ["username"]))]
-pub struct UserSpec {
-    /// Name, in any spelling.
-    #[schemars(transform = crate::json_schema::user_name)]
-    pub username: String,
-    /// Further names.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(transform = crate::json_schema::user_names)]
-    pub aliases: Vec<String>,
-    /// Full name.
-    #[schemars(transform = crate::json_schema::line)]
-    pub full_name: String,
-    /// Mail address.
-    #[schemars(transform = crate::json_schema::line)]
-    pub mail: String,
-    /// Groups.
-    #[schemars(transform = crate::json_schema::groups)]
-    pub groups: Vec<String>,
-    /// The language of messages and calls, by two letters; absent: as the settings say.
-    #[schemars(regex(pattern = "^([a-z]{2}|any)$"))]
-    pub language: Option<String>,
-    /// A local password, in the clear.
-    #[schemars(length(min = *PASSWORD_BYTES.start(), max = *PASSWORD_BYTES.end()))]
-    pub password: Option<String>,
-    /// A local password's argon2id hash, in place of `password`.
-    #[schemars(regex(pattern = r"^\$argon2id\$"))]
-    pub password_hash: Option<String>,
-    /// Whether the user may log in by MS-CHAPv2 with `password`. The node keeps the password's NT
-    /// hash for that.
-    pub mschap: bool,
-    /// The NT hash of the password in `password_hash`, 32 hexadecimal digits, for MS-CHAPv2 as
-    /// well.
-    #[schemars(regex(pattern = "^[0-9A-Fa-f]{32}$"))]
-    pub nt_hash: Option<String>,
-    /// Adds the user disabled.
-    pub disabled: bool,
-}
-
-/// Changes to a user. Absent fields stay as they are.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct UserEdit {
-    /// A new name.
-    #[schemars(transform = crate::json_schema::user_name)]
-    pub username: Option<String>,
-    /// A new full name.
-    #[schemars(transform = crate::json_schema::line)]
-    pub full_name: Option<String>,
-    /// A new mail address.
-    #[schemars(transform = crate::json_schema::line)]
-    pub mail: Option<String>,
-    /// New groups.
-    #[schemars(transform = crate::json_schema::groups)]
-    pub groups: Option<Vec<String>>,
-    /// The language of messages and calls, by two letters; `any` leaves it to the settings.
-    #[schemars(regex(pattern = "^([a-z]{2}|any)$"))]
-    pub language: Option<String>,
-    /// Enables or disables.
-    pub enabled: Option<bool>,
-    /// A new local password.
-    #[schemars(length(min = *PASSWORD_BYTES.start(), max = *PASSWORD_BYTES.end()))]
-    pub password: Option<String>,
-    /// Whether the user may log in by MS-CHAPv2 with the new password. Without a new password, this
-    /// can only forbid it.
-    pub mschap: Option<bool>,
-    /// How the user wants to be asked: `app`, `call`, `text` or `passcode`; `any` leaves that open.
-    #[schemars(regex(pattern = "^(app|call|text|passcode|any)$"))]
-    pub method: Option<String>,
-}
-
-impl UserEdit {
-    /// Takes away all that a user need not have. A password stays.
-    pub fn blank() -> Self {
-        Self {
-            full_name: Some(String::new()),
-            mail: Some(String::new()),
-            groups: Some(Vec::new()),
-            language: Some("any".to_owned()),
-            method: Some("any".to_owned()),
-            ..Self::default()
-        }
-    }
-}
-
-/// A PIN to set.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct PinSpec {
-    /// Its digits; absent: it is drawn at random.
-    #[schemars(length(min = *PIN_DIGITS.start()))]
-    pub pin: Option<String>,
-    /// Whether the user must choose another at the next login.
-    #[serde(default)]
-    pub temporary: bool,
-}
-
-/// A PIN that was set.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-pub struct PinView {
-    /// Its digits.
-    pub pin: String,
-}
-
-/// Blocks a user.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct BlockSpec {
-    /// The reason.
-    #[schemars(transform = crate::json_schema::name)]
-    pub reason: String,
-    /// How long the block lasts, in seconds. If it is absent, the settings decide.
-    pub seconds: Option<u64>,
-}
-
-/// Lets a user in once without second factor.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct BypassSpec {
-    /// The reason.
-    #[schemars(transform = crate::json_schema::name)]
-    pub reason: String,
-    /// How long the bypass lasts, in seconds. If it is absent, the settings decide.
-    #[schemars(range(min = 10, max = 86_400))]
-    pub seconds: Option<u64>,
-}
-
-/// A user as shown.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct UserView {
-    /// Id.
-    pub id: String,
-    /// Canonical name.
-    pub username: String,
-    /// Further names.
-    #[serde(default)]
-    pub aliases: Vec<String>,
-    /// Full name.
-    pub full_name: String,
-    /// Mail address.
-    pub mail: String,
-    /// Groups.
-    pub groups: Vec<String>,
-    /// The language of messages and calls, if one was set.
-    pub language: Option<String>,
-    /// `enabled`, `disabled`, `blocked` or `locked`.
-    pub state: String,
-    /// Why, and until when, for a user who is blocked or locked.
-    pub state_detail: Option<String>,
-    /// Whether there is a local password.
-    pub has_password: bool,
-    /// Whether it works for MS-CHAPv2.
-    pub mschap: bool,
-    /// Whether there is a PIN.
-    pub has_pin: bool,
-    /// Whether the user must choose another at the next login.
-    pub pin_expired: bool,
-    /// How the user wants to be asked, if the user has chosen.
-    #[schemars(with = "Option<crate::json_schema::Method>")]
-    pub method: Option<Method>,
-    /// The time at which the bypass ends.
-    pub bypass_until: Option<String>,
-    /// The reason for the bypass, and the administrator who has granted it.
-    pub bypass_detail: Option<String>,
-    /// The time at which the code of the user's invitation ends, if there is one.
-    #[serde(default)]
-    pub invited_until: Option<String>,
-    /// Wrong passwords that still count.
-    pub password_failures: u32,
-    /// Wrong passcodes that still count.
-    pub passcode_failures: u32,
-    /// When the user was added.
-    pub created: String,
-    /// The user's devices.
-    pub devices: Vec<DeviceView>,
-}
 
 /// One page of users.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -625,14 +448,14 @@ pub(super) fn view(state: &State, id: UserId, user: &User) -> UserView {
         .filter_map(|lockout| lockout.locked_until(now))
         .max();
     let (status, detail) = if !user.enabled {
-        ("disabled", None)
+        (UserState::Disabled, None)
     } else if let Some(block) = user.block_at(now) {
         let until = block.until.map_or("unblocked".to_owned(), rfc3339);
-        ("blocked", Some(format!("until {until} by {}: {}", block.by, block.reason)))
+        (UserState::Blocked, Some(format!("until {until} by {}: {}", block.by, block.reason)))
     } else if let Some(until) = locked_until {
-        ("locked", Some(format!("until {}", rfc3339(until))))
+        (UserState::Locked, Some(format!("until {}", rfc3339(until))))
     } else {
-        ("enabled", None)
+        (UserState::Enabled, None)
     };
     let username = state.own_name(id).to_string();
     let aliases = state.other_names(id).map(ToString::to_string);
@@ -644,7 +467,7 @@ pub(super) fn view(state: &State, id: UserId, user: &User) -> UserView {
         mail: user.profile.mail.to_string(),
         groups: user.profile.groups.iter().map(ToString::to_string).collect(),
         language: user.profile.language.map(|language| language.to_string()),
-        state: status.to_owned(),
+        state: status,
         state_detail: detail,
         has_password: user.password.is_some(),
         mschap: user.password.as_ref().is_some_and(|password| password.nt_hash.is_some()),
@@ -657,6 +480,6 @@ pub(super) fn view(state: &State, id: UserId, user: &User) -> UserView {
         password_failures: user.password_lockout.failures(now, settings.password_limits()),
         passcode_failures: user.passcode_lockout.failures(now, settings.passcode_limits()),
         created: rfc3339(user.created),
-        devices: state.devices_of(user).map(|(id, device)| DeviceView::new(id, device)).collect(),
+        devices: state.devices_of(user).map(|(id, device)| device_view(id, device)).collect(),
     }
 }

@@ -1,7 +1,6 @@
 //! The names of people: how a typed name becomes one, and further names.
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{NamesEdit, UserView};
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::Reach;
 use watchword_core::id::UserId;
@@ -9,19 +8,7 @@ use watchword_core::user::name::UserName;
 use watchword_core::user::name_index::FullName;
 use watchword_core::{Command, State};
 
-use crate::{Admin, AdminError, UserView};
-
-/// A change of a user's further names.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct NamesEdit {
-    /// Names to add.
-    #[schemars(transform = crate::json_schema::user_names)]
-    pub add: Vec<String>,
-    /// Names to take away.
-    #[schemars(transform = crate::json_schema::user_names)]
-    pub remove: Vec<String>,
-}
+use crate::{Admin, AdminError};
 
 /// The names of a new user.
 pub(crate) struct NewNames {

@@ -2,8 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{AttemptQuery, AttemptView, AuditQuery, AuditView, FormerUser, PersonalData};
 use watchword_cluster::Order;
 use watchword_core::Command;
 use watchword_core::access::permission::Permission;
@@ -12,43 +11,10 @@ use watchword_core::id::UserId;
 use watchword_core::state::State;
 use watchword_core::user::name_index::FullName;
 
-use crate::{
-    Admin, AdminError, AttemptQuery, AttemptView, AuditQuery, AuditView, SessionView, UserView,
-    rfc3339,
-};
+use crate::{Admin, AdminError, rfc3339};
 
 /// Records that are read at once.
 const PAGE: usize = 1_000;
-
-/// All that the nodes know of one person.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct PersonalData {
-    /// Names the person in requests, also when a namesake is there now.
-    pub id: String,
-    /// The user, if there still is one.
-    pub user: Option<UserView>,
-    /// Where the person is signed in.
-    pub sessions: Vec<SessionView>,
-    /// Logins, oldest first.
-    pub logins: Vec<AttemptView>,
-    /// Events that the person has confirmed or declined, oldest first.
-    pub confirmations: Vec<AttemptView>,
-    /// What was changed about the person, oldest first.
-    pub changes: Vec<AuditView>,
-    /// Former users who were called the same. Ask for each by the id.
-    pub namesakes: Vec<FormerUser>,
-}
-
-/// Somebody who was deleted.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct FormerUser {
-    /// Names the person in requests.
-    pub id: String,
-    /// The name at the end.
-    pub username: String,
-    /// When the user was deleted.
-    pub deleted: String,
-}
 
 impl Admin {
     /// All that the nodes know of a present or former user.

@@ -5,6 +5,9 @@ use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use watchword_api::{
+    Assignment, DeviceKind, DeviceSpec, DeviceView, RowOutcome, TokenRow, parse_key,
+};
 use watchword_core::access::permission::Permission;
 use watchword_core::command::{NewDevice, Seen};
 use watchword_core::factor::{Algorithm, is_same_key};
@@ -14,10 +17,9 @@ use watchword_core::{Command, Refusal, State};
 use zeroize::Zeroizing;
 
 use crate::read_modify_write::guarded;
-use crate::user::device::{find_device, same_key};
-use crate::user::import::{RowOutcome, check_batch};
-use crate::user::token_key::parse_key;
-use crate::{Admin, AdminError, DeviceKind, DeviceSpec, DeviceView, TokenRow};
+use crate::user::device::{device_view, find_device, same_key};
+use crate::user::import::check_batch;
+use crate::{Admin, AdminError};
 use watchword_keys::Owner;
 
 /// Tokens in stock.
@@ -27,17 +29,6 @@ pub struct StockPage {
     pub tokens: Vec<DeviceView>,
     /// The number of all tokens in stock.
     pub total: usize,
-}
-
-/// The user who gets a token.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-#[schemars(extend("required" = ["username"]))]
-pub struct Assignment {
-    /// The user. `null` takes the token away from its user, so the field must not be left out.
-    #[serde(deserialize_with = "Option::deserialize")]
-    #[schemars(transform = crate::json_schema::user_name)]
-    pub username: Option<String>,
 }
 
 /// The tokens that the rows of one import have added so far.
@@ -71,7 +62,7 @@ impl Admin {
         let mut rest = in_stock.peekable();
         let limit = limit.clamp(1, 1_000);
         let page: Vec<_> =
-            rest.by_ref().take(limit).map(|(id, device)| DeviceView::new(id, device)).collect();
+            rest.by_ref().take(limit).map(|(id, device)| device_view(id, device)).collect();
         let next = rest.peek().and(page.last()).and_then(|last| last.serial.clone());
         Ok((page, next))
     }
@@ -153,7 +144,7 @@ impl Admin {
     /// When no fresh state can be read.
     pub async fn stock(&self, limit: usize) -> Result<StockPage, AdminError> {
         let state = self.see(Permission::SeeUsers).await?;
-        let tokens = state.stock().take(limit).map(|(id, token)| DeviceView::new(id, token));
+        let tokens = state.stock().take(limit).map(|(id, token)| device_view(id, token));
         Ok(StockPage { tokens: tokens.collect(), total: state.stock().count() })
     }
 
@@ -169,7 +160,7 @@ impl Admin {
         let device = self.find_visible_device(&self.see(Permission::HelpUsers).await?, name)?;
         let Some(username) = &to.username else {
             self.propose(Command::AssignDevice { device, user: None }).await?;
-            return self.device_view(device).await;
+            return self.current_device(device).await;
         };
         self.change(|state| {
             let (id, user) = self.find_visible(state, Permission::HelpUsers, username)?;
@@ -181,14 +172,14 @@ impl Admin {
             Ok((Seen::devices(state, id), Command::AssignDevice { device, user: Some(id) }))
         })
         .await?;
-        self.device_view(device).await
+        self.current_device(device).await
     }
 
     /// A device as it is now.
-    pub(crate) async fn device_view(&self, id: DeviceId) -> Result<DeviceView, AdminError> {
+    pub(crate) async fn current_device(&self, id: DeviceId) -> Result<DeviceView, AdminError> {
         let state = self.state().await?;
         let device = state.device(id).ok_or(AdminError::UnexpectedResult)?;
-        Ok(DeviceView::new(id, device))
+        Ok(device_view(id, device))
     }
 }
 

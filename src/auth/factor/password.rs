@@ -12,15 +12,12 @@ use argon2::password_hash::{self, phc::PasswordHash};
 use argon2::{Algorithm, Argon2, Params, PasswordHasher, PasswordVerifier, Version};
 use metrics::counter;
 use tokio::sync::Semaphore;
-use watchword_core::factor::DIGITS_MAX;
-use watchword_core::limits::PIN_DIGITS;
 use zeroize::Zeroizing;
 
 use crate::Error;
 use crate::factor::password_cache::Remembered;
 use crate::limit::idle_pool::Leisure;
 use crate::metrics::COMPARISONS;
-use crate::request::TYPED_BYTES_MAX;
 use watchword_base::clock;
 use watchword_base::random::{self, RandomError};
 
@@ -29,11 +26,6 @@ use watchword_base::random::{self, RandomError};
 const MEMORY_KIB_MAX: u32 = 256 * 1024;
 const PASSES_MAX: u32 = 10;
 const LANES_MAX: u32 = 8;
-
-/// Shortest and longest password, in bytes. There must be room for a comma, the longest passcode
-/// and the longest PIN after it.
-pub const PASSWORD_BYTES: std::ops::RangeInclusive<usize> =
-    1..=TYPED_BYTES_MAX - 1 - DIGITS_MAX as usize - *PIN_DIGITS.end() as usize;
 
 /// How long a comparison may wait for its turn. Clients wait longer for their answers.
 const TIMEOUT: Duration = Duration::from_secs(2);

@@ -1,8 +1,6 @@
 //! The users of a directory, as their entries describe them.
 
 use ldap3::{SearchEntry, ldap_escape};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 use watchword_core::directory::USER;
 
@@ -12,7 +10,7 @@ pub(super) const ATTRIBUTES: [&str; 6] =
     ["objectGUID", "entryUUID", "displayName", "cn", "mail", "memberOf"];
 
 /// A user of a directory.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Person {
     /// The name with which the user logs in.
     pub username: String,

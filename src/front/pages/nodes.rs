@@ -18,7 +18,7 @@ use watchword_base::{log_throttle, random};
 
 use super::remote::REQUEST_KEY;
 
-/// Sends a request to a node, for a person at this address. The path begins behind that of the API.
+/// Sends a request to a node, for a person at this address.
 pub type Ask = dyn Fn(Request<Body>, IpAddr) -> BoxFuture<'static, Response<Body>> + Send + Sync;
 
 /// Longest answer, in bytes.
@@ -211,6 +211,8 @@ impl Api<'_> {
         mut request: Builder,
         json: Option<Body>,
     ) -> Result<(HeaderMap, Bytes), Problem> {
+        let path = request.uri_ref().map(ToString::to_string).unwrap_or_default();
+        request = request.uri(format!("{}{path}", watchword_api::SDK_PATH));
         if let Some(secret) = self.secret {
             request = request.header(AUTHORIZATION, format!("Bearer {secret}"));
         }

@@ -109,18 +109,13 @@ impl Remote {
         }
     }
 
-    /// The API for programs, which is below `path` at each node.
-    pub fn api(self: &Arc<Self>, path: &'static str) -> Nodes {
+    /// The API for programs.
+    pub fn api(self: &Arc<Self>) -> Nodes {
         let remote = self.clone();
         Nodes::new(Arc::new(move |request: Request, from| {
             let remote = remote.clone();
             Box::pin(async move {
-                let (mut parts, body) = request.into_parts();
-                let behind = parts.uri.path_and_query().map_or("/", |path| path.as_str());
-                match format!("{path}{behind}").parse() {
-                    Ok(uri) => parts.uri = uri,
-                    Err(_) => return StatusCode::BAD_REQUEST.into_response(),
-                }
+                let (parts, body) = request.into_parts();
                 remote.ask(parts, body, from).await
             })
         }))

@@ -4,13 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{ControlFlow, Range};
 use std::sync::Arc;
 
+use watchword_api::{AttemptQuery, AttemptView};
 use watchword_cluster::{Cluster, HistoryError, Order};
 use watchword_core::history::record::{Glance, Record};
 use watchword_core::limits::CHALLENGE_MS_MAX;
 use watchword_core::login::attempt::{Attempt, Verdict};
 use watchword_core::state::State;
 
-use crate::history::attempt::{AttemptQuery, AttemptView, Wanted, in_words, view};
+use crate::history::attempt::{Wanted, in_words, view};
 use crate::history::audit::{first_since, visit_places};
 use crate::history::statistics::{Sample, Tallied};
 use crate::history::user_records::Whose;

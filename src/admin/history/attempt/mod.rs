@@ -5,6 +5,7 @@ mod archived;
 use archived::Archived;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use watchword_api::{AttemptQuery, AttemptView};
 use watchword_core::access::permission::Permission;
 use watchword_core::id::{ClientId, UserId};
 use watchword_core::login::attempt::{Asker, Attempt, Reason, Verdict};
@@ -14,37 +15,6 @@ use crate::client::find_client;
 use crate::history::user_records::Whose;
 use crate::login::refusal_advice::advice;
 use crate::{Admin, AdminError, rfc3339};
-
-/// A selection of attempts.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct AttemptQuery {
-    /// Only the attempts of this user, who may have been deleted, or under a name that no user has.
-    #[schemars(transform = crate::json_schema::user_name)]
-    pub user: Option<String>,
-    /// Only attempts decided at this time or later, in milliseconds since 1970.
-    pub since: Option<u64>,
-    /// Only attempts decided before this time, in milliseconds since 1970.
-    pub until: Option<u64>,
-    /// Only attempts at this client.
-    pub client: Option<String>,
-    /// Only attempts with these words in the reason.
-    pub reason: Option<String>,
-    /// Only accepted attempts, or only refused ones.
-    pub accepted: Option<bool>,
-    /// Only attempts from this number on. If it is absent, the latest.
-    pub from: Option<u64>,
-    /// Without `from`: the latest attempts before this number.
-    pub before: Option<u64>,
-    /// At most so many attempts.
-    pub limit: Option<usize>,
-    /// What users have confirmed or declined in place of logins: events, new methods, and their second
-    /// factor in the portal.
-    pub events: bool,
-    /// If there is no attempt yet, wait for one, for at most so many seconds, and no longer than a
-    /// minute.
-    pub wait_seconds: Option<u64>,
-}
 
 /// One page of attempts.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -64,41 +34,6 @@ pub struct AttemptsPage {
 impl AttemptsPage {
     /// Attempts on one page at most.
     pub const MAX: usize = 1_000;
-}
-
-/// An attempt as shown.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct AttemptView {
-    /// Number in the record.
-    pub number: u64,
-    /// The time of the decision.
-    pub time: String,
-    /// The user name as presented.
-    pub username: String,
-    /// Name of the client, or `console`.
-    pub client: String,
-    /// The application to which the user logs in: that of the client, or the client's name if it
-    /// has none.
-    pub application: String,
-    /// The user's address, as the client says.
-    pub remote: String,
-    /// Whether the user got in, or has confirmed the event.
-    pub accepted: bool,
-    /// Whether the login went on with another request, which is an attempt of its own.
-    pub continued: bool,
-    /// The basis of the decision.
-    pub reason: String,
-    /// The request.
-    pub request: String,
-    /// What the program has told the user; empty if it has said nothing.
-    #[serde(default)]
-    pub text: String,
-    /// The reason without the id of a device, as reports count it.
-    #[serde(default)]
-    pub basis: String,
-    /// What a help desk does about a refusal. Empty if there is nothing to do.
-    #[serde(default)]
-    pub advice: String,
 }
 
 impl Admin {

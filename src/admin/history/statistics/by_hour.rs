@@ -10,7 +10,7 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::device::Phone;
 
-use crate::user::phone_number::calling_code;
+use crate::user::calling_code::calling_code;
 
 pub(crate) const HOUR_MS: u64 = 3_600_000;
 /// A login that goes on after so many attempts of others counts twice. They take 6 MB.

@@ -1,8 +1,9 @@
 //! Adds people from a table, after a preview. The preview carries the file, so any node can go on.
 
 use data_encoding::BASE64URL_NOPAD;
-use watchword_admin::{BATCH_ROWS_MAX, Reading, RowOutcome, read_rows};
+use watchword_admin::{BATCH_ROWS_MAX, RowOutcome};
 use watchword_base::text::CodePages;
+use watchword_import::{Reading, read_rows};
 
 use super::desk::{Desk, View};
 use super::part::{Action, Actions, Card, Cell, Field, Form, Table, Text, Tone, capital, counted};

@@ -171,7 +171,7 @@ async fn piece(desk: &Desk, after: &str) -> Result<Piece, Problem> {
             user.full_name,
             user.mail,
             user.groups.join(";"),
-            user.state,
+            user.state.to_string(),
             detail,
             methods,
             user.created,

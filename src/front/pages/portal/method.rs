@@ -65,7 +65,7 @@ impl Method {
 
 fn name(page: &Page, method: &MethodView) -> String {
     let number = method.number.as_deref().unwrap_or_default();
-    let is_unnamed = method.label.is_empty() || method.label == method.kind;
+    let is_unnamed = method.label.is_empty() || method.label == method.kind.as_str();
     match method.kind.as_str() {
         "text" | "reply" => page.say("Text to {number}").replace("{number}", number),
         "call" => page.say("Call to {number}").replace("{number}", number),

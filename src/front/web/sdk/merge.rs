@@ -30,13 +30,13 @@ pub(super) trait Blank: Serialize + DeserializeOwned {
 
 impl Blank for UserEdit {
     fn blank() -> Self {
-        Self::blank()
+        watchword_api::Blank::blank()
     }
 }
 
 impl Blank for ClientEdit {
     fn blank() -> Self {
-        Self::blank()
+        watchword_api::Blank::blank()
     }
 }
 

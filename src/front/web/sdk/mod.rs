@@ -34,13 +34,11 @@ pub use merge::without_nulls;
 use operations::Table;
 use tower_service::Service;
 use watchword_admin::Admin;
+pub use watchword_api::SDK_PATH;
 
 use super::error::ApiError;
 use super::route::{Bodies, discard};
 use super::server::Source;
-
-/// Where the API is.
-pub const SDK_PATH: &str = "/MultiFactorAuthWebServiceSdk/v1";
 
 /// Bodies of callers who are known: a batch of imported rows is the largest.
 const BODIES: Bodies =
@@ -74,10 +72,9 @@ pub(super) fn router(admin: Admin) -> Router {
 /// Calls the API inside of this process, for somebody at this address.
 pub type Inside = dyn Fn(Request, IpAddr) -> BoxFuture<'static, Response> + Send + Sync;
 
-/// The API for pages of this node. They have no rights but those of the person who is signed in. Paths
-/// begin behind [`SDK_PATH`].
+/// The API for pages of this node. They have no rights but those of the person who is signed in.
 pub fn inside(admin: Admin) -> Arc<Inside> {
-    let router = router(admin);
+    let router = Router::new().nest_service(SDK_PATH, router(admin));
     Arc::new(move |mut request, from| {
         request.extensions_mut().insert(Source(from));
         let mut router = router.clone();

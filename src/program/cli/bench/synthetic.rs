@@ -101,7 +101,7 @@ mod tests {
         for kind in [Kind::Hotp, Kind::Totp] {
             let text = written(kind, UsersFormat::Csv, 1);
             let rows =
-                watchword_admin::read_rows(text.as_bytes(), &Default::default()).expect("header");
+                watchword_import::read_rows(text.as_bytes(), &Default::default()).expect("header");
             let rows: Vec<_> = rows.map(|(_, row)| row.expect("a user")).collect();
             assert_eq!(rows.len(), 3);
             assert_eq!(rows[2].user.username, "bench0000003");

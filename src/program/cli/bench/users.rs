@@ -12,8 +12,8 @@ use watchword_core::time::Timestamp;
 use zeroize::Zeroizing;
 
 use super::BenchError;
-use watchword_admin as admin;
-use watchword_admin::{DeviceKind, ImportRow};
+use watchword_api::{DeviceKind, ImportRow, parse_key};
+use watchword_import::{Reading, read_rows};
 
 /// What the passcodes of these users are computed from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,7 +62,7 @@ impl Users {
         let read = |source| BenchError::Read { path: path.to_owned(), source };
         let line = |line, reason| BenchError::Line { path: path.to_owned(), line, reason };
         let file = BufReader::new(File::open(path).map_err(read)?);
-        let rows = admin::read_rows(file, &admin::Reading::default());
+        let rows = read_rows(file, &Reading::default());
         let rows = rows.map_err(|error| line(1, error.to_string()))?;
         let mut all = Vec::new();
         let mut kind = None;
@@ -94,7 +94,7 @@ impl Users {
 fn parse(row: ImportRow) -> Result<(User, Moving), String> {
     let absent = || format!("user {:?} has no key", row.user.username);
     let device = row.device.as_ref().ok_or_else(absent)?;
-    let key = admin::parse_key(device.key.as_deref().ok_or_else(absent)?);
+    let key = parse_key(device.key.as_deref().ok_or_else(absent)?);
     let moving = match device.kind {
         DeviceKind::Hotp => Moving::Counter,
         DeviceKind::Totp => Moving::Step { period_seconds: device.period_seconds },

@@ -162,7 +162,7 @@ fn sign_in(node: &mut Connection, user: &str) -> Result<String, Failure> {
             next.passcode = Some(ask(&format!("{prompt} "))?.unwrap_or_default());
         } else {
             next.wait_seconds = WAIT_SECONDS;
-            let way = asks.unwrap_or_default();
+            let way = asks.map(|asks| asks.to_string()).unwrap_or_default();
             if shown.as_ref() != Some(&way) {
                 eprintln!("{}", told(&way, number));
                 shown = Some(way);

@@ -432,7 +432,7 @@ fn show(client: &ClientView) -> Listing {
     properties([
         ("client", client.name.clone()),
         ("id", client.id.clone()),
-        ("kind", client.kind.clone()),
+        ("kind", client.kind.to_string()),
         ("known by", client.known_by.join(", ")),
         ("old secret counts until", client.old_secret_until.clone().unwrap_or_default()),
         ("application", client.application.clone()),
@@ -499,7 +499,7 @@ fn listing(clients: &[ClientView]) -> Listing {
         };
         table.add_row([
             client.name.clone(),
-            client.kind.clone(),
+            client.kind.to_string(),
             client.known_by.join(", "),
             client.first_factor.clone(),
             client.second_factor.clone(),

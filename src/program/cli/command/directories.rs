@@ -6,6 +6,7 @@ use std::time::Duration;
 use clap::{Args, Subcommand};
 use watchword_core::client::Requirement;
 use watchword_core::directory::Probe;
+use watchword_import::listed;
 
 use crate::cli::client::connection::{Connection, path};
 use crate::cli::command::clients::{read_secret, read_texts, words};
@@ -17,7 +18,7 @@ use crate::cli::terminal::output::{
 use crate::cli::{Done, Failure, NodeArgs};
 use watchword_admin::{
     DirectoryEdit, DirectoryFields, DirectoryReport, DirectorySpec, DirectoryTest, DirectoryView,
-    LdapEdit, Person, RadiusEdit, WinbindEdit, listed,
+    LdapEdit, Person, RadiusEdit, WinbindEdit,
 };
 
 #[derive(Subcommand)]
@@ -419,7 +420,7 @@ fn listing(directories: &[DirectoryView]) -> Listing {
     for directory in directories {
         table.add_row([
             directory.name.clone(),
-            directory.kind.clone(),
+            directory.kind.to_string(),
             servers(directory).join("\n"),
             asked(directory),
             format!("{} ms", directory.timeout_ms),

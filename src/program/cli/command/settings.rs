@@ -138,7 +138,7 @@ pub(crate) fn run(command: SettingsCommand) -> Done {
         SettingsCommand::Plan(args) => {
             let view = fetch(&mut Connection::open(&args.node)?)?;
             let edit = SettingsEdit { changes: differences(&view, &args.file)?, if_revision: None };
-            edit.check()
+            watchword_admin::check_settings(&edit)
                 .map_err(|error| Failure::new(format!("{}: {error}", args.file.display())))?;
             let lines = describe(&view, &edit.changes);
             print_line(&format!("{lines}\nrevision {}", view.revision))

@@ -104,12 +104,7 @@ fn router(remote: &Arc<Remote>) -> Router {
         .route(APP_PAGE.trim_end_matches('/'), pass.clone())
         .route(APP_PAGE, pass.clone())
         .route(&format!("{APP_PAGE}{{*rest}}"), pass);
-    web::with_pages(
-        router,
-        PORTAL_PATH,
-        pages::portal(remote.api(web::SDK_PATH)),
-        pages::PORTAL_FORM_BYTES_MAX,
-    )
+    web::with_pages(router, PORTAL_PATH, pages::portal(remote.api()), pages::PORTAL_FORM_BYTES_MAX)
 }
 
 /// Applies the log level and the certificate that the file names now.

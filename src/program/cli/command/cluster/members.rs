@@ -102,8 +102,8 @@ fn listing(members: &[MemberView]) -> Listing {
         let number = |value: Option<u64>| value.map_or_else(String::new, |v| v.to_string());
         table.add_row([
             member.node.to_string(),
-            member.role.clone(),
-            member.state.clone(),
+            member.role.to_string(),
+            member.state.to_string(),
             member.address.clone(),
             member.priority.to_string(),
             number(member.term),

@@ -10,6 +10,7 @@ use qrcode::QrCode;
 use qrcode::render::unicode::Dense1x2;
 use watchword_core::factor::Algorithm;
 use watchword_core::user::device::Contact;
+use watchword_import::{PskcSecret, Reading, read_pskc, read_tokens, write_pskc};
 use zeroize::Zeroizing;
 
 use crate::cli::client::connection::{Connection, path};
@@ -23,8 +24,8 @@ use crate::cli::terminal::output::{
 use crate::cli::{Done, Failure, NodeArgs};
 use watchword_admin::{
     Assignment, CodesSpec, DeviceKind, DeviceSpec, DeviceView, Enrolled, ExportPage, ExportSpec,
-    Invitation, InvitationSpec, PhoneSpec, PskcSecret, QuestionSpec, QuestionsSpec, Reading,
-    ResyncSpec, Sheet, StockPage, TokenRow, UserView, read_pskc, read_tokens, write_pskc,
+    Invitation, InvitationSpec, PhoneSpec, QuestionSpec, QuestionsSpec, ResyncSpec, Sheet,
+    StockPage, TokenRow, UserView,
 };
 use watchword_base::text::Lines;
 use watchword_keys::create_private;
@@ -574,7 +575,7 @@ fn listing(devices: &[DeviceView]) -> Listing {
     let mut table = table(&["ID", "KIND", "LABEL", "DETAIL", "CREATED"]).sparing(&["CREATED"]);
     for device in devices {
         let DeviceView { id, kind, label, created, .. } = device;
-        table.add_row([id, kind, label, &detail(device), created]);
+        table.add_row([id, &kind.to_string(), label, &detail(device), created]);
     }
     table
 }

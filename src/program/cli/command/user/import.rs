@@ -12,9 +12,8 @@ use crate::cli::client::connection::Connection;
 use crate::cli::terminal::input::{EncodingArgs, note_code_page, warn_of_exposed};
 use crate::cli::terminal::output::{print_line, progress_bar};
 use crate::cli::{Done, Failure, NodeArgs};
-use watchword_admin::{
-    BATCH_ROWS_MAX, Country, ImportRow, Reading, RowError, RowOutcome, Rows, read_rows,
-};
+use watchword_admin::{BATCH_ROWS_MAX, Country, ImportRow, RowOutcome};
+use watchword_import::{Reading, RowError, Rows, read_rows};
 
 /// How many bad rows are shown.
 const SHOWN_MAX: usize = 100;

@@ -425,7 +425,7 @@ fn listed(users: &[UserView]) -> Listing {
         table.add_row([
             user.username.clone(),
             user.full_name.clone(),
-            user.state.clone(),
+            user.state.to_string(),
             if user.has_password { "yes" } else { "no" }.to_owned(),
             kinds.collect::<Vec<_>>().join(", "),
             user.groups.join(", "),
@@ -437,7 +437,7 @@ fn listed(users: &[UserView]) -> Listing {
 fn show(user: &UserView) -> Listing {
     let state = match &user.state_detail {
         Some(detail) => format!("{} {detail}", user.state),
-        None => user.state.clone(),
+        None => user.state.to_string(),
     };
     let devices: Vec<String> = user
         .devices

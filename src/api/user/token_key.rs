@@ -1,13 +1,10 @@
-//! Keys that tokens share with the cluster, as people copy them and as authenticator apps read
-//! them.
+//! Keys of tokens, as people copy them. Nodes and the readers of files must understand them alike.
 
 use data_encoding::{BASE32_NOPAD, HEXUPPER};
 use watchword_core::factor::{Algorithm, KEY_BYTES_MAX, KEY_BYTES_MIN};
-use watchword_delivery::percent_encoded;
 use zeroize::Zeroizing;
 
-use crate::table::read_algorithm;
-use crate::{AdminError, DeviceKind, DeviceSpec};
+use crate::{DeviceKind, DeviceSpec, InvalidRequest};
 
 const URI_SCHEME: &str = "otpauth://";
 
@@ -17,8 +14,8 @@ const URI_SCHEME: &str = "otpauth://";
 /// # Errors
 /// When it is neither, has another length than keys have, or may be either. `0x` in front says that
 /// it is hexadecimal, `=` at its end that it is base32.
-pub fn parse_key(text: &str) -> Result<Zeroizing<Vec<u8>>, AdminError> {
-    let invalid = |reason: &str| Err(AdminError::Invalid(reason.to_owned()));
+pub fn parse_key(text: &str) -> Result<Zeroizing<Vec<u8>>, InvalidRequest> {
+    let invalid = |reason: &str| Err(InvalidRequest::new(reason));
     // Somebody may have copied the key from a URI, with its padding.
     let text = Zeroizing::new(text.trim().to_ascii_uppercase().replace("%3D", "="));
     let told = text.strip_prefix("0X");
@@ -52,8 +49,8 @@ impl DeviceSpec {
     /// parameters from the URI.
     ///
     /// # Errors
-    /// When the URI is for another kind of token, or has a parameter with a senseless value.
-    pub(crate) fn resolved(mut self) -> Result<Self, AdminError> {
+    /// When the URI is for another kind of token, or has a parameter with a malformed value.
+    pub fn resolved(mut self) -> Result<Self, InvalidRequest> {
         let Some(uri) = self.key.as_deref().map(str::trim) else { return Ok(self) };
         let is_uri =
             uri.get(..URI_SCHEME.len()).is_some_and(|it| it.eq_ignore_ascii_case(URI_SCHEME));
@@ -61,7 +58,7 @@ impl DeviceSpec {
             return Ok(self);
         }
         let uri = Zeroizing::new(uri.to_owned());
-        let invalid = |what: &str| AdminError::Invalid(format!("the otpauth:// URI {what}"));
+        let invalid = |what: &str| InvalidRequest::new(format!("the otpauth:// URI {what}"));
         let rest = uri.get(URI_SCHEME.len()..).unwrap_or_default();
         let (path, query) = rest.split_once('?').ok_or_else(|| invalid("holds no key"))?;
         let kind = match path.split('/').next().unwrap_or_default().to_ascii_lowercase().as_str() {
@@ -74,13 +71,13 @@ impl DeviceSpec {
         }
         self.key = None;
         for (name, value) in query.split('&').filter_map(|pair| pair.split_once('=')) {
-            let senseless = || invalid(&format!("has a {name} that makes no sense"));
+            let malformed = || invalid(&format!("has an invalid {name}"));
             match name.to_ascii_lowercase().as_str() {
                 "secret" => self.key = Some(format!("{value}=")),
-                "algorithm" => self.algorithm = read_algorithm(value).ok_or_else(senseless)?,
-                "digits" => self.digits = value.parse().map_err(|_| senseless())?,
-                "period" => self.period_seconds = value.parse().map_err(|_| senseless())?,
-                "counter" => self.counter = value.parse().map_err(|_| senseless())?,
+                "algorithm" => self.algorithm = read_algorithm(value).ok_or_else(malformed)?,
+                "digits" => self.digits = value.parse().map_err(|_| malformed())?,
+                "period" => self.period_seconds = value.parse().map_err(|_| malformed())?,
+                "counter" => self.counter = value.parse().map_err(|_| malformed())?,
                 _ => {}
             }
         }
@@ -88,29 +85,15 @@ impl DeviceSpec {
     }
 }
 
-/// The de-facto key URI of authenticator apps. They take the text before its first colon for the
-/// issuer, so neither name may have a colon.
-pub(crate) fn otpauth_uri(issuer: &str, user: &str, spec: &DeviceSpec, key: &[u8]) -> String {
-    let (kind, moving) = match spec.kind {
-        DeviceKind::Totp => ("totp", format!("period={}", spec.period_seconds)),
-        DeviceKind::Hotp => ("hotp", format!("counter={}", spec.counter)),
-    };
-    let algorithm = match spec.algorithm {
-        Algorithm::Sha1 => "SHA1",
-        Algorithm::Sha256 => "SHA256",
-        Algorithm::Sha512 => "SHA512",
-    };
-    let without_colon = |name: &str| {
-        let words: Vec<&str> = name.split([':', ' ']).filter(|word| !word.is_empty()).collect();
-        percent_encoded(&words.join(" "))
-    };
-    let (issuer, user) = (without_colon(issuer), without_colon(user));
-    let key = BASE32_NOPAD.encode(key);
-    let digits = spec.digits;
-    format!(
-        "otpauth://{kind}/{issuer}:{user}?secret={key}&issuer={issuer}\
-         &algorithm={algorithm}&digits={digits}&{moving}"
-    )
+/// The hash function by any of its usual names: `SHA-1`, `HMAC-SHA1`, `HmacSHA1`.
+pub fn read_algorithm(name: &str) -> Option<Algorithm> {
+    let name = name.to_ascii_lowercase().replace(['-', '_', ' '], "");
+    match name.strip_prefix("hmac").unwrap_or(&name) {
+        "sha1" => Some(Algorithm::Sha1),
+        "sha256" => Some(Algorithm::Sha256),
+        "sha512" => Some(Algorithm::Sha512),
+        _ => None,
+    }
 }
 
 #[cfg(test)]
@@ -154,23 +137,5 @@ mod tests {
         {
             assert!(spec(uri).resolved().is_err(), "{uri}");
         }
-    }
-
-    #[test]
-    fn the_uri_holds_every_parameter_and_escapes_names() {
-        let spec = DeviceSpec { digits: 8, ..DeviceSpec::new(DeviceKind::Totp) };
-        assert_eq!(
-            otpauth_uri("Example & Co", "jo", &spec, b"12345678901234567890"),
-            "otpauth://totp/Example%20%26%20Co:jo?secret=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ\
-             &issuer=Example%20%26%20Co&algorithm=SHA1&digits=8&period=30"
-        );
-    }
-
-    #[test]
-    fn names_with_a_colon_do_not_confuse_apps() {
-        let spec = DeviceSpec::new(DeviceKind::Totp);
-        let uri = otpauth_uri("Acme: VPN", "host:jo", &spec, b"12345678901234567890");
-        assert!(uri.starts_with("otpauth://totp/Acme%20VPN:host%20jo?"), "{uri}");
-        assert!(uri.contains("&issuer=Acme%20VPN&"), "{uri}");
     }
 }

@@ -1,11 +1,10 @@
 //! The names, groups and telephones of people in tables.
 
+use watchword_api::{Country, PhoneSpec, parse_phone};
 use watchword_core::user::device::Contact;
 
 use super::cell::{has_word, shown};
 use super::{Row, RowError, bad};
-use crate::PhoneSpec;
-use crate::user::phone_number::{Country, parse_phone};
 
 /// Signs that separate names or columns. They are in no user name.
 const NO_NAME: [char; 3] = [';', '|', '<'];

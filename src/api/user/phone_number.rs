@@ -3,10 +3,9 @@
 use std::str::FromStr;
 
 use phonenumber::country;
-use phonenumber::metadata::DATABASE;
 use watchword_core::user::device::{Contact, Phone};
 
-use crate::{AdminError, PhoneSpec};
+use crate::{InvalidRequest, PhoneSpec};
 
 /// The country of numbers that do not name theirs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,24 +24,14 @@ impl FromStr for Country {
     }
 }
 
-/// The calling code of a number in E.164 format. No code is the beginning of another.
-pub(crate) fn calling_code(number: &str) -> Option<u16> {
-    let mut codes = (2..=4).filter_map(|end| number.get(1..end)?.parse().ok());
-    codes.find(|code| DATABASE.region(code).is_some())
-}
-
-/// A calling code with its main country, such as `GB +44`.
-pub(crate) fn country_of(code: u16) -> String {
-    let countries = DATABASE.by_code(&code).unwrap_or_default();
-    let main = countries.iter().find(|one| one.is_main_country_for_code()).or(countries.first());
-    format!("{} +{code}", main.map_or("", |country| country.id()))
-}
-
 /// A number as people write it, and its extension.
 ///
 /// Without a `country` the number must name its own.
-pub(crate) fn parse_phone(spec: &PhoneSpec, country: Option<Country>) -> Result<Phone, AdminError> {
-    let reason = |why: &str| AdminError::Invalid(format!("{:?} {why}", spec.number));
+///
+/// # Errors
+/// When no phone can have the number or the extension.
+pub fn parse_phone(spec: &PhoneSpec, country: Option<Country>) -> Result<Phone, InvalidRequest> {
+    let reason = |why: &str| InvalidRequest::new(format!("{:?} {why}", spec.number));
     // No number within a country begins like this. From most countries, `00` leads abroad.
     let abroad = spec.number.trim().strip_prefix("00").map(|rest| format!("+{rest}"));
     let number = abroad.as_ref().unwrap_or(&spec.number);
@@ -62,12 +51,11 @@ pub(crate) fn parse_phone(spec: &PhoneSpec, country: Option<Country>) -> Result<
     };
     match phone.is_well_formed() {
         true if !phone.extension.is_empty() && phone.contact != Contact::Call => {
-            Err(AdminError::Invalid("an extension is for calls; texts do not get there".to_owned()))
+            Err(InvalidRequest::new("an extension is for calls; texts do not get there"))
         }
         true => Ok(phone),
-        false => Err(AdminError::Invalid(
-            "an extension is up to 32 digits, * and #, and a comma for a pause of a second"
-                .to_owned(),
+        false => Err(InvalidRequest::new(
+            "an extension is up to 32 digits, * and #, and a comma for a pause of a second",
         )),
     }
 }

@@ -20,9 +20,9 @@ mod user;
 
 use std::io::Read;
 
+use watchword_api::Country;
 use watchword_base::text::{CodePages, Lines};
 
-use super::user::phone_number::Country;
 use cell::narrow;
 use columns::{Columns, Titles};
 use heading::{ACCESS, Column, Heading};
@@ -32,9 +32,8 @@ use row::{Row, bad};
 
 pub use error::RowError;
 pub use person::listed;
-pub(super) use token::read_algorithm;
-pub use token::{TokenRow, read_tokens};
-pub use user::{ImportRow, read_rows};
+pub use token::read_tokens;
+pub use user::read_rows;
 
 /// Possible separators of columns. Spreadsheets use that of the country.
 const SEPARATORS: [char; 4] = [',', ';', '\t', '|'];

@@ -3,16 +3,13 @@
 use std::collections::BTreeMap;
 use std::io::Read;
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{DeviceKind, DeviceSpec, TokenRow, parse_key, read_algorithm};
 use watchword_core::factor::{Algorithm, is_same_key};
 use zeroize::Zeroizing;
 
 use super::cell::shown;
 use super::heading::{Column, Heading};
 use super::{Reading, Row, RowError, Rows, bad};
-use crate::user::token_key::parse_key;
-use crate::{DeviceKind, DeviceSpec};
 
 /// The columns about a token, in a table of tokens or of users.
 pub(super) const TOKEN: &[Column] = &[
@@ -98,17 +95,6 @@ pub(super) const SERIAL: &[Column] = &[Column(
     "serial",
     &["serial", "serialnumber", "serialno", "serialnr", "seriennummer", "tokenserial", "sn"],
 )];
-
-/// One token of such a file.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct TokenRow {
-    /// The user who gets it; absent: it goes into stock.
-    #[serde(default)]
-    pub username: Option<String>,
-    /// The token, with its serial number.
-    pub device: DeviceSpec,
-}
 
 /// The tokens of a CSV file.
 ///
@@ -205,17 +191,6 @@ pub(super) fn read_device(row: &Row<'_>) -> Result<Option<DeviceSpec>, RowError>
         device.counter = number(value).ok_or_else(|| bad("counter", "a whole number", value))?;
     }
     Ok(Some(device))
-}
-
-/// The hash function by any of its usual names: `SHA-1`, `HMAC-SHA1`, `HmacSHA1`.
-pub(crate) fn read_algorithm(name: &str) -> Option<Algorithm> {
-    let name = name.to_ascii_lowercase().replace(['-', '_', ' '], "");
-    match name.strip_prefix("hmac").unwrap_or(&name) {
-        "sha1" => Some(Algorithm::Sha1),
-        "sha256" => Some(Algorithm::Sha256),
-        "sha512" => Some(Algorithm::Sha512),
-        _ => None,
-    }
 }
 
 /// The kind of a token whose key is in a column that does not name the kind.

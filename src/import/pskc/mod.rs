@@ -5,17 +5,17 @@
 mod element;
 mod opener;
 mod owner;
+mod write;
 
 use data_encoding::{BASE32_NOPAD, BASE64};
+use watchword_api::{DeviceKind, DeviceSpec, TokenRow, read_algorithm};
 use zeroize::Zeroizing;
 
-use super::table::read_algorithm;
-use super::{DeviceKind, DeviceSpec, TokenRow};
 use element::Element;
 use opener::Opener;
 use owner::owner;
 
-pub(super) use owner::distinguished;
+pub use write::{PskcWriteError, write_pskc};
 
 /// A key of 16 bytes has 26 letters in base32, and 32 digits in hexadecimal.
 const TEXT_KEY_BYTES_MIN: usize = 26;

@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::Read;
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use watchword_api::{Country, ImportRow, UserSpec};
 use watchword_core::language::Language;
 use watchword_core::user::name::UserName;
 use watchword_core::user::name_index::FullName;
@@ -16,8 +15,6 @@ use super::password::read_password;
 use super::person::{check_name, read_aliases, read_groups, read_phone};
 use super::token::{SERIAL, TOKEN, read_device};
 use super::{Reading, Row, RowError, Rows, bad};
-use crate::user::phone_number::Country;
-use crate::{DeviceSpec, PhoneSpec, UserSpec};
 
 /// The user's name. Names of accounts come before mail addresses, because addresses change. Columns
 /// that may as well hold a full name or a number come last.
@@ -87,27 +84,6 @@ const PERSON: &[Column] = &[
         ],
     ),
 ];
-
-/// One row: a user with at most one token and one telephone.
-#[derive(Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct ImportRow {
-    /// The user.
-    pub user: UserSpec,
-    /// A token to enrol.
-    pub device: Option<DeviceSpec>,
-    /// A telephone to enrol.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub phone: Option<PhoneSpec>,
-}
-
-impl ImportRow {
-    /// Whether it holds a secret.
-    pub fn is_secret(&self) -> bool {
-        let UserSpec { password, password_hash, nt_hash, .. } = &self.user;
-        [password, password_hash, nt_hash].into_iter().any(Option::is_some) || self.device.is_some()
-    }
-}
 
 /// The users in a CSV file.
 ///
@@ -184,7 +160,7 @@ pub(super) mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::DeviceKind;
+    use watchword_api::DeviceKind;
 
     fn rows_of(text: &[u8]) -> Vec<(u64, Result<ImportRow, String>)> {
         let reading = Reading { country: "de".parse().ok(), ..Reading::default() };

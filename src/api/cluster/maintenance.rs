@@ -1,0 +1,105 @@
+//! Backups, upgrades, and the replacement of the data key.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_core::node::NodeId;
+use zeroize::Zeroizing;
+
+use crate::operation::operations;
+use crate::wire::{Download, Json};
+
+operations! {
+    tag: "Nodes";
+
+    /// Take a backup.
+    TakeBackup: POST "/backup" {
+        audience: Needs(BackUp),
+        body: Json<BackupSpec>,
+        answer: Download,
+    }
+
+    /// Show which release each node runs.
+    ShowUpgrade: GET "/upgrade" {
+        audience: Needs(SeeNodes),
+        answer: Json<UpgradeView>,
+    }
+
+    /// Enable the features that all nodes know.
+    FinishUpgrade: POST "/upgrade" {
+        audience: Needs(EditNodes),
+        body: Json<UpgradeEnd>,
+        answer: Json<UpgradeView>,
+    }
+
+    /// Replace the data key, step by step.
+    ReplaceDataKey: POST "/rekey" {
+        audience: Needs(EditNodes),
+        body: Json<RekeySpec>,
+        answer: Json<RekeyView>,
+    }
+}
+
+/// The administrator's input for a backup.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BackupSpec {
+    /// The passphrase under which the backup is encrypted: at least 8 characters.
+    #[schemars(with = "String")]
+    pub passphrase: Zeroizing<String>,
+}
+
+impl std::fmt::Debug for BackupSpec {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("BackupSpec(..)")
+    }
+}
+
+/// How far an upgrade is.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct UpgradeView {
+    /// The current feature level.
+    pub feature_level: u32,
+    /// The highest that the asked node understands.
+    pub newest: u32,
+    /// The release of each node.
+    pub nodes: Vec<NodeRelease>,
+}
+
+/// The request to finish an upgrade; there is nothing to choose.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct UpgradeEnd {}
+
+/// The release of a node.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct NodeRelease {
+    /// Its id.
+    pub node: NodeId,
+    /// The release, once it has answered.
+    pub version: Option<String>,
+    /// The highest feature level that it understands, once it has answered.
+    pub feature_level: Option<u32>,
+}
+
+/// The options of a step.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RekeySpec {
+    /// Whether to begin if nothing is unfinished.
+    pub begin: bool,
+}
+
+/// How far a replacement of the data key is after a step.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RekeyView {
+    /// Id of the current key.
+    pub key: String,
+    /// Whether this step has begun it.
+    pub begun: bool,
+    /// Secrets that the state holds.
+    pub secrets: u64,
+    /// The number of secrets that are still sealed under an earlier key.
+    pub left: u64,
+    /// Whether the earlier keys are dropped.
+    pub is_finished: bool,
+}

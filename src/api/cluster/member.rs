@@ -1,0 +1,279 @@
+//! The nodes of the cluster: which belong to it, which may join, and which leads.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_core::limits::{NODES_MAX, TOKEN_MS_MAX};
+use watchword_core::node::NodeId;
+
+use crate::operation::operations;
+use crate::state_word::state_words;
+use crate::wire::{Created, Items, Json, NoContent};
+
+operations! {
+    tag: "Nodes";
+
+    /// List nodes.
+    ListMembers: GET "/members" {
+        audience: Needs(SeeNodes),
+        query: MemberQuery,
+        answer: Items<MemberView>,
+    }
+
+    /// Change a node.
+    EditMember: PATCH "/members/{id}" {
+        audience: Needs(EditNodes),
+        path: { id: u64 },
+        body: Json<MemberEdit>,
+        answer: NoContent,
+    }
+
+    /// Remove a node.
+    RemoveMember: DELETE "/members/{id}" {
+        audience: Needs(EditNodes),
+        path: { id: u64 },
+        answer: Json<RemovalView>,
+    }
+
+    /// List tokens that admit nodes.
+    ListJoinTokens: GET "/members/tokens" {
+        id: "list_member_tokens",
+        audience: Needs(SeeNodes),
+        answer: Items<TokenView>,
+    }
+
+    /// Make a token that admits nodes.
+    AddJoinToken: POST "/members/tokens" {
+        id: "add_member_token",
+        audience: Needs(EditNodes),
+        body: Json<TokenSpec>,
+        answer: Created<NewToken>,
+    }
+
+    /// Revoke a token that admits nodes.
+    RemoveJoinToken: DELETE "/members/tokens/{id}" {
+        id: "remove_member_token",
+        audience: Needs(EditNodes),
+        path: { id: String },
+        answer: NoContent,
+    }
+
+    /// Take a node out of service, or put it back.
+    DrainMember: POST "/members/{id}/drain" {
+        id: "drain_one",
+        audience: Needs(EditNodes),
+        path: { id: u64 },
+        body: Json<bool>,
+        answer: Json<DrainView>,
+    }
+
+    /// Take this node out of service, or put it back.
+    DrainThisNode: POST "/drain" {
+        id: "drain_node",
+        audience: Needs(EditNodes),
+        body: Json<bool>,
+        answer: Json<DrainView>,
+    }
+
+    /// Hand the leadership over.
+    TransferLeadership: POST "/transfer" {
+        audience: Needs(EditNodes),
+        body: Json<LeaderView>,
+        answer: Json<LeaderView>,
+    }
+
+    /// Hand the leadership over, if this node has it.
+    TransferOwnLeadership: POST "/v1/transfer" {
+        audience: Local(EditNodes),
+        body: Json<LeaderView>,
+        answer: Json<LeaderView>,
+    }
+}
+
+/// A member as shown.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct MemberView {
+    /// Its id.
+    pub node: NodeId,
+    /// The address for its peers.
+    pub address: String,
+    /// `leader`, `voter`, `learner`, `joining` or `leaving`; `down` for a member that does not
+    /// answer the asked node or has stopped.
+    pub role: MemberRole,
+    /// Whether its vote is counted, up or down.
+    #[serde(default)]
+    pub votes: bool,
+    /// If several nodes can lead, the one with the highest priority does.
+    pub priority: u8,
+    /// Its term.
+    pub term: Option<u64>,
+    /// Entries of the asked node's log that are not in its state yet.
+    pub lag: Option<u64>,
+    /// The release that it runs.
+    pub version: Option<String>,
+    /// Milliseconds by which its clock is ahead of the asked node's.
+    pub clock_offset_ms: Option<i64>,
+    /// Milliseconds since it last answered the asked node.
+    pub last_contact_ms: Option<u64>,
+    /// When it was admitted.
+    pub admitted: String,
+    /// `ready`, `not ready`, `drained` or `down`; `up` for a member of the first release that
+    /// answers.
+    #[serde(default)]
+    pub state: MemberState,
+    /// Why it is not ready, or not reached.
+    #[serde(default)]
+    pub problem: Option<String>,
+}
+
+state_words! {
+    /// A member's role, as the asked node knows it.
+    MemberRole {
+        /// It leads.
+        Leader = "leader",
+        /// It votes.
+        Voter = "voter",
+        /// It does not vote.
+        Learner = "learner",
+        /// It is admitted, and not yet in the membership.
+        Joining = "joining",
+        /// It is removed, and still in the membership.
+        Leaving = "leaving",
+        /// It does not answer, or has stopped.
+        Down = "down",
+    }
+
+    /// Whether a member serves clients.
+    #[derive(Default)]
+    MemberState {
+        /// It does.
+        Ready = "ready",
+        /// It cannot decide logins now.
+        NotReady = "not ready",
+        /// An administrator has taken it out of service.
+        Drained = "drained",
+        /// It does not answer.
+        Down = "down",
+        /// It answers, but runs the first release, which does not say more.
+        #[default]
+        Up = "up",
+    }
+}
+
+/// Changes to a node. Absent fields stay as they are.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MemberEdit {
+    /// The address for its peers.
+    pub address: Option<String>,
+    /// If several nodes can lead, the one with the highest priority does.
+    pub priority: Option<u8>,
+}
+
+/// The result of a removal.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RemovalView {
+    /// Whether the node is out of the membership. Until it is, its vote may be needed.
+    pub left: bool,
+}
+
+/// A token to make.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct TokenSpec {
+    /// How long it is valid.
+    #[schemars(range(min = 1, max = TOKEN_MS_MAX / 1000))]
+    pub seconds: u64,
+    /// How many nodes it admits.
+    #[schemars(range(min = 1, max = NODES_MAX))]
+    pub uses: u32,
+}
+
+/// A token as listed: never the token itself.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct TokenView {
+    /// Its id.
+    pub id: String,
+    /// When it expires.
+    pub expires: String,
+    /// Nodes that it may still admit.
+    pub uses_left: u32,
+}
+
+/// A new token.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+pub struct NewToken {
+    /// The token: shown once, stored nowhere.
+    pub token: String,
+    /// Its id, to revoke it.
+    pub id: String,
+    /// When it expires.
+    pub expires: String,
+}
+
+impl std::fmt::Debug for NewToken {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("NewToken").field("id", &self.id).finish_non_exhaustive()
+    }
+}
+
+/// The leader.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct LeaderView {
+    /// Its id.
+    pub leader: Option<NodeId>,
+}
+
+/// The result of taking a node out of service, or putting it back.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct DrainView {
+    /// The leader's id.
+    pub leader: Option<NodeId>,
+    /// Whether the others could decide something without the node, if it stopped now.
+    pub can_stop: bool,
+    /// Whether another node is ready for clients. If none is, nobody can log in while this one is
+    /// out of service.
+    #[serde(default = "yes")]
+    pub others_serve: bool,
+}
+
+/// For answers of a release that does not tell.
+fn yes() -> bool {
+    true
+}
+
+impl DrainView {
+    /// What an administrator must know about a node that is out of service now.
+    pub fn warnings(&self) -> Vec<&'static str> {
+        let alone = "no other node is ready, so nobody can log in now; to put this one back into \
+                     service: watchword drain --undo";
+        let needed = "do not stop it: without it too few of the voters answer, and nobody can log \
+                      in until it is back";
+        let all = [(self.others_serve, alone), (self.can_stop, needed)];
+        all.into_iter().filter(|(harmless, _)| !harmless).map(|(_, warning)| warning).collect()
+    }
+}
+
+/// How fresh the list of members must be.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct MemberQuery {
+    /// Answer from what this node knows, without asking the others.
+    pub known: bool,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_drain_warns_of_what_ends_with_it() {
+        let warnings = |can_stop, others_serve| {
+            DrainView { leader: Some(1), can_stop, others_serve }.warnings().join("; ")
+        };
+        assert_eq!(warnings(true, true), "");
+        assert!(warnings(false, true).starts_with("do not stop it"));
+        assert!(warnings(true, false).contains("nobody can log in now"));
+        let released: DrainView =
+            serde_json::from_str(r#"{"leader":1,"can_stop":true}"#).expect("read");
+        assert!(released.warnings().is_empty());
+    }
+}

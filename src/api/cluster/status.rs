@@ -1,0 +1,167 @@
+//! The status and the clocks of nodes.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::AlertView;
+use crate::operation::operations;
+use crate::state_word::state_words;
+use crate::wire::Json;
+
+operations! {
+    tag: "Nodes";
+
+    /// Show the status of this node and the cluster.
+    ShowStatus: GET "/status" {
+        audience: Needs(SeeNodes),
+        answer: Json<StatusView>,
+    }
+
+    /// Show the status of a node.
+    ShowNode: GET "/members/{id}/status" {
+        audience: Needs(SeeNodes),
+        path: { id: u64 },
+        answer: Json<StatusView>,
+    }
+
+    /// Show the nodes' clocks.
+    ShowClocks: GET "/clock" {
+        audience: Needs(SeeNodes),
+        answer: Json<ClocksView>,
+    }
+
+    /// Accept the nodes' time.
+    AcceptTime: POST "/clock" {
+        audience: Needs(EditNodes),
+        answer: Json<ClocksView>,
+    }
+}
+
+/// Node and cluster as shown.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct StatusView {
+    /// This release.
+    pub version: String,
+    /// This node's id.
+    pub node: u64,
+    /// `leader`, `follower`, `learner`, `candidate` or `stopped`.
+    pub role: NodeRole,
+    /// The leader's id.
+    pub leader: Option<u64>,
+    /// The term.
+    pub term: u64,
+    /// Ids of the voters.
+    pub voters: Vec<u64>,
+    /// How many more voters may fail.
+    pub failure_tolerance: usize,
+    /// Ids of the members that do not answer, or have stopped.
+    #[serde(default)]
+    pub down: Vec<u64>,
+    /// Whether this node can commit.
+    pub ready: bool,
+    /// Why it cannot.
+    pub not_ready: Option<String>,
+    /// Milliseconds by which its clock is ahead of the voters' median, once that is known.
+    pub clock_error_ms: Option<i64>,
+    /// Index of the latest checkpoint at which all voters that answer held the same state.
+    pub states_equal_at: Option<u64>,
+    /// Index of the first checkpoint at which another node's state differed from this node's.
+    pub states_differ_at: Option<u64>,
+    /// The problem of this node, if there is one.
+    pub fault: Option<String>,
+    /// Index of the last entry in the log.
+    pub last_log: u64,
+    /// Index of the last entry applied.
+    pub applied: u64,
+    /// Index of the last entry that the snapshot covers.
+    pub snapshot: u64,
+    /// The state's time.
+    pub time: String,
+    /// The problem with that time, and the remedy.
+    #[serde(default)]
+    pub time_problem: Option<String>,
+    /// Users.
+    pub users: usize,
+    /// Devices.
+    pub devices: usize,
+    /// Clients.
+    pub clients: usize,
+    /// Attempts ever recorded.
+    pub attempts: u64,
+    /// The current feature level.
+    pub feature_level: u32,
+    /// The highest level that this node understands. If it is above the current one, an
+    /// administrator must finish the upgrade.
+    #[serde(default)]
+    pub newest_feature_level: u32,
+    /// Id of the data key.
+    pub data_key: Option<String>,
+    /// Data keys that this node's keyring file holds.
+    pub data_keys_held: usize,
+    /// Whether something may still be sealed under an earlier one.
+    pub rekey_unfinished: bool,
+    /// Revision of the settings.
+    pub settings_revision: u64,
+    /// The certificates that this node shows.
+    #[serde(default)]
+    pub certificates: Vec<CertificateView>,
+    /// Room on the disk of its data directory, in bytes.
+    #[serde(default)]
+    pub disk_free_bytes: Option<u64>,
+    /// What has lately failed at this node: directories, providers, gateways.
+    #[serde(default)]
+    pub alerts: Vec<AlertView>,
+}
+
+state_words! {
+    /// A node's role in Raft, as it says itself.
+    NodeRole {
+        /// It leads.
+        Leader = "leader",
+        /// It follows a leader, and votes.
+        Follower = "follower",
+        /// It follows a leader, and does not vote.
+        Learner = "learner",
+        /// It stands for election.
+        Candidate = "candidate",
+        /// It has stopped.
+        Stopped = "stopped",
+    }
+}
+
+/// A certificate that the node shows to others.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct CertificateView {
+    /// The section of the node's file that names it, or `peers` for the one from the cluster's
+    /// authority.
+    pub name: String,
+    /// When it expires.
+    pub expires: String,
+    /// When it expires, in milliseconds since 1970.
+    pub expires_ms: u64,
+    /// A warning if it expires soon, or has expired.
+    pub warning: Option<String>,
+}
+
+/// The times of the clocks.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ClocksView {
+    /// The clocks of this node and of the members that answer it, its own first.
+    pub clocks: Vec<ClockView>,
+    /// The members that do not answer.
+    #[serde(default)]
+    pub silent: Vec<u64>,
+    /// The state's time. Everything that expires does so by this time.
+    pub latest_entry: String,
+    /// Why this node does not use its clock; `None` if it does.
+    pub problem: Option<String>,
+}
+
+/// The time of one node's clock.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ClockView {
+    /// The node.
+    pub node: u64,
+    /// Its time.
+    pub time: String,
+}

@@ -1,0 +1,39 @@
+//! Queries and answers that several operations share.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// Longest wait for a user or a record, in seconds. Proxies close connections that are silent for
+/// longer.
+pub const WAIT_SECONDS_MAX: u64 = 50;
+
+/// How long to wait.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct Wait {
+    /// Seconds to wait, up to 50. The answer comes as soon as something is decided.
+    pub wait: u64,
+}
+
+/// Whether a change is only checked.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct DryRun {
+    /// Only find out what the result would be.
+    pub dry_run: bool,
+}
+
+/// The path says everything, so send `{}`.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NoFields {}
+
+/// A record and its version, which travels in the header `ETag`. A change can name the version that
+/// its sender has read: see [`Client::if_match`](crate::Client::if_match).
+#[derive(Clone, Debug)]
+pub struct Versioned<T> {
+    /// The same at every node.
+    pub version: String,
+    /// The record.
+    pub record: T,
+}

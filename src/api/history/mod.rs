@@ -1,0 +1,5 @@
+//! Operations that read what has happened.
+
+pub(crate) mod attempt;
+pub(crate) mod audit;
+pub(crate) mod report;

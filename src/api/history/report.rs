@@ -1,0 +1,166 @@
+//! Alerts, and counts of users and logins.
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::UserStatus;
+use crate::operation::operations;
+use crate::wire::{Items, Json};
+
+operations! {
+    tag: "Reports";
+
+    /// List what needs attention.
+    ListAlerts: GET "/alerts" {
+        audience: Needs(SeeLogins),
+        answer: Items<AlertView>,
+    }
+
+    /// Count users by status and group.
+    CountPeople: GET "/reports/people" {
+        audience: Needs(SeeUsers),
+        answer: Json<PeopleReport>,
+    }
+
+    /// Count logins by period, method, reason and country.
+    CountLogins: GET "/reports/logins" {
+        audience: Needs(SeeLogins),
+        query: UsageQuery,
+        answer: Json<UsageReport>,
+    }
+}
+
+/// Something that needs attention.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct AlertView {
+    /// What it is about.
+    pub kind: AlertKind,
+    /// Which one: a node's id, the name of a directory, a provider or a user, or a gateway's address.
+    pub subject: String,
+    /// What is wrong, in a sentence or two.
+    pub text: String,
+}
+
+/// What an alert is about.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "lowercase")]
+pub enum AlertKind {
+    /// A node is down.
+    Node,
+    /// The cluster can lose no other node.
+    Tolerance,
+    /// A certificate expires soon.
+    Certificate,
+    /// A node's disk is nearly full.
+    Disk,
+    /// The syslog server does not take the records.
+    Syslog,
+    /// A directory does not answer.
+    Directory,
+    /// A provider takes no texts, calls, pushes or mail.
+    Provider,
+    /// A gateway's requests are dropped.
+    Gateway,
+    /// A user has reported a fraud.
+    Fraud,
+    /// Refusals are unusually frequent for this hour of the week.
+    Refusals,
+    /// A node reaches no leader. The node itself sends this; no list has it.
+    Leader,
+}
+
+impl AlertKind {
+    /// An alert of this kind.
+    pub fn about(self, subject: impl ToString, text: String) -> AlertView {
+        AlertView { kind: self, subject: subject.to_string(), text }
+    }
+
+    /// Whether it is about the nodes themselves.
+    pub fn is_of_nodes(self) -> bool {
+        matches!(self, Self::Node | Self::Leader | Self::Tolerance | Self::Certificate | Self::Disk)
+    }
+
+    /// Whether it keeps people from logging in. Help desks need to know that, too.
+    pub fn stops_logins(self) -> bool {
+        matches!(self, Self::Directory | Self::Provider | Self::Gateway)
+    }
+}
+
+/// How many users there are.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PeopleReport {
+    /// All users whom the caller may see.
+    pub all: PeopleCount,
+    /// The same for each group.
+    pub groups: BTreeMap<String, PeopleCount>,
+    /// Whether this node has read all logins. Until then it counts nobody as `inactive`.
+    pub is_complete: bool,
+}
+
+/// How many users there are, and of how many of them something is true.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PeopleCount {
+    /// All of them.
+    pub total: u64,
+    /// By the `status` with which the list of users finds them.
+    pub status: BTreeMap<String, u64>,
+}
+
+impl PeopleCount {
+    /// Of how many this is true.
+    pub fn of(&self, status: UserStatus) -> u64 {
+        self.status.get(status.name()).copied().unwrap_or(0)
+    }
+}
+
+/// Which logins to count.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct UsageQuery {
+    /// Count the last so many periods, the present one included: 1 to 3,660. Absent: 24. Another number
+    /// counts as the nearest of these.
+    pub periods: Option<u32>,
+    /// Count by days, which begin at midnight UTC. Otherwise by hours.
+    pub daily: bool,
+}
+
+/// How many logins there were. A login that took several attempts counts once.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct UsageReport {
+    /// The periods, the oldest first.
+    pub periods: Vec<PeriodCount>,
+    /// The refused logins, by their reasons.
+    pub reasons: BTreeMap<String, u64>,
+    /// The logins by text or call, by the country of the telephone, such as `GB +44`.
+    pub countries: BTreeMap<String, DeliveryCount>,
+    /// Whether this node has read all logins. Until then the report is empty.
+    pub is_complete: bool,
+}
+
+/// The logins of an hour or a day.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PeriodCount {
+    /// When it begins.
+    pub since: String,
+    /// How many were accepted.
+    pub accepted: u64,
+    /// How many were refused.
+    pub refused: u64,
+    /// The accepted ones, by what the user has shown.
+    pub methods: BTreeMap<String, u64>,
+}
+
+/// Logins that needed a text or a call.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct DeliveryCount {
+    /// The user got in by it.
+    pub reached: u64,
+    /// No provider has taken it, or the text did not arrive.
+    pub undelivered: u64,
+    /// The telephone rang, and nobody confirmed.
+    pub unanswered: u64,
+}

@@ -1,0 +1,87 @@
+//! The API of a node: each operation, declared once, with its types and one [`Client`].
+//!
+//! A declaration has the route, the permission, the request and the answer of an operation: see
+//! [`BlockUser`]. The nodes' router, their check of permissions, the OpenAPI document and the client all
+//! follow from it. This crate does no I/O, and knows nothing of how a node carries an operation out.
+
+mod client;
+mod cluster;
+mod common;
+mod history;
+mod login;
+mod openapi;
+mod operation;
+mod page;
+mod problem;
+mod self_service;
+mod state_word;
+mod system;
+mod user;
+pub mod wire;
+
+pub use client::{CallError, Client, Transport};
+pub use common::{DryRun, NoFields, Versioned, WAIT_SECONDS_MAX, Wait};
+use http::HeaderName;
+pub use openapi::{OpenApiVersion, openapi};
+pub use operation::{Audience, Declaration, Operation, Visit};
+pub use page::{PAGE_MAX, Page, PageQuery, Paged, Records, collect_pages, page_size};
+pub use problem::{Problem, ProblemKind};
+pub use user::phone_number::{Country, CountryError, parse_phone};
+pub use user::token_key::{parse_key, read_algorithm};
+pub use watchword_core::access::permission::Permission;
+pub use watchword_core::user::self_service::Offer;
+pub use wire::{Blank, InvalidRequest, RequestParts, UnexpectedAnswer};
+
+/// Where the API is, at a node's socket and at its HTTPS ports.
+pub const SDK_PATH: &str = "/MultiFactorAuthWebServiceSdk/v1";
+/// The header that names a request, so that it is carried out once however often it is sent.
+pub const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
+/// The header that names the administrator whose rights a request at a node's socket has.
+pub const ACTING_AS: HeaderName = HeaderName::from_static("watchword-as");
+
+/// Exports the modules that declare operations, and visits their operations.
+macro_rules! modules {
+    ($($folder:ident::$module:ident),+ $(,)?) => {
+        $(pub use $folder::$module::*;)+
+
+        /// Has `visitor` visit each operation once.
+        pub fn visit_all<V: $($folder::$module::list::Visitor +)+>(visitor: &mut V) {
+            $($folder::$module::list::visit(visitor);)+
+        }
+    };
+}
+
+modules! {
+    login::authentication,
+    login::confirmation,
+    login::test_login,
+    login::session,
+    user::record,
+    user::help_desk,
+    user::import,
+    user::device,
+    user::invitation,
+    user::stock,
+    self_service::account,
+    self_service::enrolment,
+    history::attempt,
+    history::audit,
+    history::report,
+    system::role,
+    system::application,
+    system::api_key,
+    system::directory,
+    system::provider,
+    system::setting,
+    system::dictionary,
+    cluster::status,
+    cluster::member,
+    cluster::maintenance,
+}
+
+/// The declarations of all operations.
+pub fn declarations() -> Vec<Declaration> {
+    let mut all = Vec::new();
+    visit_all(&mut all);
+    all
+}

@@ -1,0 +1,89 @@
+//! Events that programs have their users confirm, such as payments.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::Wait;
+use crate::openapi::schema;
+use crate::operation::operations;
+use crate::state_word::state_words;
+use crate::wire::{Created, Json};
+
+operations! {
+    tag: "Authentications";
+
+    /// Have a user confirm an event, such as a payment.
+    RequestConfirmation: POST "/confirmations" {
+        id: "confirm",
+        audience: Needs(LogUsersIn),
+        body: Json<ConfirmationSpec>,
+        answer: Created<ConfirmationView>,
+    }
+
+    /// Show the state of a confirmation, and wait for the user.
+    ShowConfirmation: GET "/confirmations/{id}" {
+        id: "confirmation",
+        audience: Needs(LogUsersIn),
+        path: { id: String },
+        query: Wait,
+        answer: Json<ConfirmationView>,
+    }
+
+    /// Cancel a confirmation.
+    CancelConfirmation: DELETE "/confirmations/{id}" {
+        audience: Needs(LogUsersIn),
+        path: { id: String },
+        answer: Json<ConfirmationView>,
+    }
+}
+
+/// An event to confirm.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ConfirmationSpec {
+    /// The user's name.
+    pub username: String,
+    /// What the user confirms, such as `Pay 1,200.00 EUR to Miller Ltd`. The app shows it.
+    #[schemars(transform = schema::name)]
+    pub text: String,
+    /// The address from which the user comes.
+    #[serde(default)]
+    pub remote: String,
+}
+
+/// How a confirmation stands.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ConfirmationView {
+    /// `confirmed`, `refused` or `open`.
+    pub status: ConfirmationState,
+    /// Names an open confirmation in the next request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub id: Option<String>,
+    /// The number that the user must enter in the app, if a help desk verifies its caller.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub number: Option<u8>,
+    /// When it is too late to answer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expires: Option<String>,
+    /// Why it was refused, for programs that may see logins.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// When it was decided.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time: Option<String>,
+    /// Number in the record of logins.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub attempt: Option<u64>,
+}
+
+state_words! {
+    /// Whether a confirmation is decided, and how.
+    ConfirmationState {
+        /// The user has confirmed the event.
+        Confirmed = "confirmed",
+        /// The user has declined, or could not be asked.
+        Refused = "refused",
+        /// The confirmation waits for its user.
+        Open = "open",
+    }
+}

@@ -1,0 +1,6 @@
+//! Operations that authenticate somebody.
+
+pub(crate) mod authentication;
+pub(crate) mod confirmation;
+pub(crate) mod session;
+pub(crate) mod test_login;

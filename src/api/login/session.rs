@@ -1,0 +1,117 @@
+//! Sign-ins to the portal, the console and the command line.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_core::access::permission::Permission;
+
+use crate::operation::operations;
+use crate::wire::{Items, Json, NoContent};
+use crate::{LoginView, Operation, PasskeySignature};
+
+operations! {
+    tag: "Sessions";
+
+    /// Sign in with a password and a second factor.
+    CreateSession: POST "/sessions" {
+        id: "sign_in",
+        audience: Anybody,
+        body: Json<SignIn>,
+        answer: Json<SignedIn>,
+    }
+
+    /// List who has signed in.
+    ListSessions: GET "/sessions" {
+        audience: Needs(SeeAdministrators),
+        answer: Items<SessionView>,
+    }
+
+    /// Show the caller's name and permissions.
+    ShowCaller: GET "/sessions/current" {
+        audience: SignedIn,
+        answer: Json<CallerView>,
+    }
+
+    /// Sign out.
+    SignOut: DELETE "/sessions/current" {
+        audience: SignedIn,
+        answer: NoContent,
+    }
+
+    /// Sign somebody out.
+    EndSession: DELETE "/sessions/{id}" {
+        audience: Needs(HelpUsers),
+        path: { id: String },
+        answer: NoContent,
+    }
+}
+
+/// A sign-in to the nodes' own pages and to the command line.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct SignIn {
+    /// The user's name.
+    pub username: String,
+    /// The password.
+    pub password: Option<String>,
+    /// A passcode, or the answer to a question.
+    pub passcode: Option<String>,
+    /// A signature of a passkey.
+    pub passkey: Option<PasskeySignature>,
+    /// The id of an open sign-in, to go on with it.
+    pub login: Option<String>,
+    /// How long to wait for an open sign-in, in seconds.
+    pub wait_seconds: u64,
+    /// Signs in to the portal, where people look after their own methods. Its policy applies, and
+    /// the session shows nothing else.
+    pub portal: bool,
+}
+
+/// The result of a sign-in.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+pub struct SignedIn {
+    /// How the login stands. If it is open, it goes on with its id.
+    pub login: LoginView,
+    /// What the person shows from now on, as a bearer token. Shown once.
+    pub secret: Option<String>,
+    /// When it ends.
+    pub expires: Option<String>,
+}
+
+/// A session as shown.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct SessionView {
+    /// Id.
+    pub id: String,
+    /// The user's name.
+    pub username: String,
+    /// The address from which the user has signed in.
+    pub from: String,
+    /// When.
+    pub since: String,
+    /// When it ends.
+    pub expires: String,
+}
+
+/// Whoever calls, as the nodes know the caller.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct CallerView {
+    /// The name that the records of changes show.
+    pub name: String,
+    /// What the caller may do, to some users at least.
+    pub permissions: Vec<String>,
+    /// Those of them that are limited to some groups.
+    #[serde(default)]
+    pub limited: Vec<String>,
+}
+
+impl CallerView {
+    /// Whether the caller has this permission, for some users at least.
+    pub fn has(&self, permission: Permission) -> bool {
+        self.permissions.iter().any(|name| name == permission.name())
+    }
+
+    /// Whether the caller has the permission that the operation `O` needs.
+    pub fn may<O: Operation>(&self) -> bool {
+        O::DECLARATION.needs().is_none_or(|permission| self.has(permission))
+    }
+}

@@ -1,0 +1,273 @@
+//! What people see and change of their own accounts. They need a session, and no permission.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_core::user::self_service::Offer;
+
+use crate::operation::operations;
+use crate::state_word::state_words;
+use crate::wire::{Created, Items, Json, NoContent};
+use crate::{AttemptView, LoginView, PasskeySignature, QuestionsSpec, SessionView, Sheet};
+
+/// Where people look after their own methods.
+pub const PORTAL_PAGE: &str = "/MultiFactorAuth/";
+
+operations! {
+    tag: "Own account";
+
+    /// Show how the portal looks.
+    ShowPortal: GET "/portal" {
+        id: "portal",
+        audience: Anybody,
+        answer: Json<PortalView>,
+    }
+
+    /// Dispute a change, by the link in its notice.
+    DisputeChange: POST "/objections" {
+        id: "object",
+        audience: Anybody,
+        body: Json<Objection>,
+        answer: NoContent,
+    }
+
+    /// Show one's own account.
+    ShowAccount: GET "/account" {
+        id: "account",
+        audience: SignedIn,
+        answer: Json<AccountView>,
+    }
+
+    /// Change one's language, PIN or preferred method.
+    EditAccount: PATCH "/account" {
+        audience: SignedIn,
+        body: Json<AccountEdit>,
+        answer: Json<AccountView>,
+    }
+
+    /// Show one's second factor again.
+    StepUp: POST "/account/reassurance" {
+        id: "reassure",
+        audience: SignedIn,
+        body: Json<Reassurance>,
+        answer: Json<LoginView>,
+    }
+
+    /// Remove one's own method.
+    RemoveOwnMethod: DELETE "/account/methods/{id}" {
+        audience: SignedIn,
+        path: { id: String },
+        query: Removal,
+        answer: NoContent,
+    }
+
+    /// Make new recovery codes.
+    ReplaceOwnCodes: POST "/account/codes" {
+        id: "own_codes",
+        audience: SignedIn,
+        answer: Created<Sheet>,
+    }
+
+    /// Set security questions.
+    ReplaceOwnQuestions: POST "/account/questions" {
+        id: "own_questions",
+        audience: SignedIn,
+        body: Json<QuestionsSpec>,
+        answer: NoContent,
+    }
+
+    /// Be let in once without second factor.
+    GrantOwnBypass: POST "/account/bypass" {
+        id: "own_bypass",
+        audience: SignedIn,
+        body: Json<OwnBypass>,
+        answer: Json<AccountView>,
+    }
+
+    /// Withdraw one's own bypass.
+    EndOwnBypass: DELETE "/account/bypass" {
+        audience: SignedIn,
+        answer: Json<AccountView>,
+    }
+
+    /// List one's latest logins.
+    ListOwnLogins: GET "/account/logins" {
+        id: "own_logins",
+        audience: SignedIn,
+        answer: Items<AttemptView>,
+    }
+
+    /// Report that a login was somebody else's.
+    DisownLogin: DELETE "/account/logins/{number}" {
+        audience: SignedIn,
+        path: { number: u64 },
+        answer: NoContent,
+    }
+
+    /// List one's sessions.
+    ListOwnSessions: GET "/account/sessions" {
+        id: "own_sessions",
+        audience: SignedIn,
+        answer: Items<SessionView>,
+    }
+
+    /// End one of one's sessions.
+    EndOwnSession: DELETE "/account/sessions/{id}" {
+        audience: SignedIn,
+        path: { id: String },
+        answer: NoContent,
+    }
+}
+
+/// An own account.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct AccountView {
+    /// The name with which the person signs in.
+    pub username: String,
+    /// The full name.
+    pub full_name: String,
+    /// The language of messages and pages, if the person has chosen one.
+    pub language: Option<String>,
+    /// How the person wants to be asked: `app`, `call`, `text` or `passcode`.
+    pub method: Option<String>,
+    /// The methods, in the order in which they were added.
+    pub methods: Vec<MethodView>,
+    /// What an administrator lets the person do here, as far as the nodes are set up for it.
+    pub offers: Vec<String>,
+    /// Which of the offers everybody should take, the most important first.
+    pub suggests: Vec<String>,
+    /// Security questions to propose.
+    pub questions: Vec<String>,
+    /// How long a one-time bypass lasts, in seconds.
+    pub bypass_seconds: u64,
+    /// How long it may last if the person asks for more.
+    pub bypass_seconds_max: u64,
+    /// Whether there is a PIN.
+    pub has_pin: bool,
+    /// Whether methods can be changed now. If not, show the second factor again first.
+    pub may_change: bool,
+    /// Until when the next login needs no second factor.
+    pub bypass_until: Option<String>,
+    /// The id of this session.
+    pub session: String,
+}
+
+impl AccountView {
+    /// Whether the person may do this here.
+    pub fn is_offered(&self, offer: Offer) -> bool {
+        self.offers.iter().any(|name| name == offer.name())
+    }
+}
+
+/// One of somebody's own methods.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct MethodView {
+    /// Id.
+    pub id: String,
+    /// `app`, `passkey`, `text`, `call`, `reply`, `authenticator`, `token`, `codes` or `questions`.
+    pub kind: MethodKind,
+    /// The name that the person has given it.
+    pub label: String,
+    /// The last digits of its number (telephone), or its serial number (token).
+    pub number: Option<String>,
+    /// Codes that are left (recovery codes).
+    pub codes_left: Option<usize>,
+    /// When it was added.
+    pub added: String,
+    /// When it was used last, as far as the nodes have that in memory.
+    pub used: Option<String>,
+}
+
+state_words! {
+    /// A method as its user knows it.
+    MethodKind {
+        /// An app that approves logins.
+        App = "app",
+        /// A passkey or a security key.
+        Passkey = "passkey",
+        /// A phone that gets passcodes by SMS.
+        Text = "text",
+        /// A phone that is called.
+        Call = "call",
+        /// A phone from which the user replies to an SMS.
+        Reply = "reply",
+        /// An authenticator app.
+        Authenticator = "authenticator",
+        /// A token with a serial number.
+        Token = "token",
+        /// Recovery codes.
+        Codes = "codes",
+        /// Security questions.
+        Questions = "questions",
+    }
+}
+
+/// A change of an own account. Absent fields stay as they are.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct AccountEdit {
+    /// The language by two letters; `any` leaves it to the settings.
+    #[schemars(regex(pattern = "^([a-z]{2}|any)$"))]
+    pub language: Option<String>,
+    /// How to be asked: `app`, `call`, `text` or `passcode`; `any` leaves that open.
+    #[schemars(regex(pattern = "^(app|call|text|passcode|any)$"))]
+    pub method: Option<String>,
+    /// A new PIN.
+    pub pin: Option<String>,
+}
+
+/// Shows the second factor again.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct Reassurance {
+    /// A passcode, or how to be asked: `app`, `call` or `text`. If it is absent, the nodes ask.
+    pub passcode: Option<String>,
+    /// A signature of a passkey.
+    pub passkey: Option<PasskeySignature>,
+    /// The id of the confirmation, to go on with it.
+    pub login: Option<String>,
+    /// How long to wait for an open confirmation, in seconds.
+    pub wait_seconds: u64,
+}
+
+/// Lets the person in once without second factor.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct OwnBypass {
+    /// How long the bypass lasts, in seconds. If it is absent, the settings decide.
+    #[schemars(range(min = 10, max = 86_400))]
+    pub seconds: Option<u64>,
+}
+
+/// How the portal looks, and what people need to know before they sign in.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct PortalView {
+    /// The organisation's name.
+    pub name: String,
+    /// The colour of buttons and links, such as `#0a5a8c`. Empty: the usual one.
+    pub colour: String,
+    /// The organisation's logo as a `data:` URI. Empty: the usual one.
+    #[serde(default)]
+    pub logo: String,
+    /// Whom people turn to if they cannot sign in. May be empty.
+    pub help: String,
+    /// The language of people who have chosen none, by two letters.
+    pub language: String,
+    /// The time of the nodes, by which logins expire.
+    pub time: String,
+}
+
+/// Why a method is removed.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct Removal {
+    /// It is lost. Then it is removed even if it is the last.
+    pub lost: bool,
+}
+
+/// An objection to a change.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Objection {
+    /// The end of the link.
+    pub link: String,
+}

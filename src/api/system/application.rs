@@ -1,0 +1,308 @@
+//! Applications, which the rest of the code calls clients: gateways and programs that ask for logins.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_core::client::{Pace, PasscodeInput, Requirement, Scope};
+use watchword_core::limits::{CLIENT_TIMEOUT_MS, REMEMBERING_MS};
+
+use crate::Versioned;
+use crate::openapi::schema;
+use crate::operation::operations;
+use crate::state_word::state_words;
+use crate::wire::{Blank, Created, Items, Json, NoContent, Patch, Put};
+
+/// Length of a shared secret, in bytes. RFC 2865 section 3 recommends at least 16; one that is
+/// shorter than 8 can be found within hours.
+pub const SHARED_SECRET_BYTES: std::ops::RangeInclusive<usize> = 8..=128;
+
+operations! {
+    tag: "Applications";
+
+    /// List applications and gateways.
+    ListApplications: GET "/applications" {
+        audience: Needs(SeeClients),
+        answer: Items<ClientView>,
+    }
+
+    /// Add an application.
+    AddApplication: POST "/applications" {
+        audience: Needs(EditClients),
+        body: Json<ClientSpec>,
+        answer: Created<ClientView>,
+    }
+
+    /// Show an application.
+    ShowApplication: GET "/applications/{name}" {
+        audience: Needs(SeeClients),
+        path: { name: String },
+        answer: Versioned<ClientView>,
+    }
+
+    /// Change an application.
+    EditApplication: PATCH "/applications/{name}" {
+        audience: Needs(EditClients),
+        path: { name: String },
+        body: Patch<ClientEdit>,
+        answer: Versioned<ClientView>,
+    }
+
+    /// Replace the policy of an application.
+    ReplaceApplication: PUT "/applications/{name}" {
+        audience: Needs(EditClients),
+        path: { name: String },
+        body: Put<ClientEdit>,
+        answer: Versioned<ClientView>,
+    }
+
+    /// Remove an application with its keys.
+    RemoveApplication: DELETE "/applications/{name}" {
+        audience: Needs(EditClients),
+        path: { name: String },
+        answer: NoContent,
+    }
+}
+
+/// A client to add. Absent fields have their defaults.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ClientSpec {
+    /// Unique name.
+    #[schemars(transform = schema::name)]
+    pub name: String,
+    /// The protocol that it speaks, and how nodes recognise it.
+    pub protocol: ClientProtocol,
+    /// How its users are authenticated.
+    #[serde(default)]
+    pub policy: PolicyChange,
+}
+
+impl ClientSpec {
+    /// A client that sends RADIUS from `addresses` and knows `secret`.
+    pub fn radius(name: String, addresses: Vec<String>, secret: String) -> Self {
+        let (addresses, secret) = (Some(addresses), Some(secret));
+        let change = RadiusChange { addresses, secret, ..RadiusChange::default() };
+        Self { name, protocol: ClientProtocol::Radius(change), policy: PolicyChange::default() }
+    }
+}
+
+/// Changes to a client. Absent fields stay as they are.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct ClientEdit {
+    /// A new name.
+    #[schemars(transform = schema::name)]
+    pub name: Option<String>,
+    /// How nodes recognise it; the protocol stays the same.
+    pub protocol: Option<ClientProtocol>,
+    /// How its users are authenticated.
+    pub policy: PolicyChange,
+}
+
+impl Blank for ClientEdit {
+    /// Goes back to the policy of a new client, but for what decides how safe a login is.
+    fn blank() -> Self {
+        Self { policy: PolicyChange::blank(), ..Self::default() }
+    }
+}
+
+/// A client as shown.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct ClientView {
+    /// Id.
+    pub id: String,
+    /// Name.
+    pub name: String,
+    /// `radius`, `radsec` or `sdk`.
+    pub kind: ClientType,
+    /// How nodes recognise it: by addresses or ranges that it sends from, or by names or digests of
+    /// its certificate.
+    pub known_by: Vec<String>,
+    /// The systems that check the password.
+    pub first_factor: String,
+    /// Whether unknown users are refused.
+    pub require_user_match: bool,
+    /// How password and passcode share one field.
+    #[schemars(with = "Option<schema::PasscodeInput>")]
+    pub passcode_input: Option<PasscodeInput>,
+    /// Whether Message-Authenticator is demanded. This field and the next six are for RADIUS over
+    /// UDP only.
+    #[schemars(with = "Option<schema::Requirement>")]
+    pub require_message_authenticator: Option<Requirement>,
+    /// Whether Proxy-State without Message-Authenticator is refused.
+    #[schemars(with = "Option<schema::Requirement>")]
+    pub limit_proxy_state: Option<Requirement>,
+    /// Whether an accepted login has shown that it signs its requests.
+    pub seen_signing: bool,
+    /// The addresses from which it has signed requests. `auto` demands a signature from these;
+    /// before feature level 2, from all addresses of the client.
+    pub seen_signing_from: Vec<String>,
+    /// Whether an accepted login has shown that it sends requests of its own, without Proxy-State.
+    pub seen_without_proxy: bool,
+    /// From which addresses, in the same way.
+    pub seen_without_proxy_from: Vec<String>,
+    /// Until when the earlier shared secret is still valid.
+    pub old_secret_until: Option<String>,
+    /// The application to which users log in. If it is empty, users see the client's name.
+    pub application: String,
+    /// The second factor that the client demands.
+    pub second_factor: String,
+    /// Another second factor for the users of some groups.
+    pub second_factor_of: Vec<String>,
+    /// Whether users who approve in an app must repeat a number that the login shows.
+    pub number_matching: bool,
+    /// Users who need only the first factor nevertheless.
+    pub exempt: String,
+    /// Addresses or ranges whose users are not asked for the second factor.
+    pub trusted_networks: Vec<String>,
+    /// For how many seconds a login with both factors is remembered; zero: not at all.
+    pub remember_seconds: u64,
+    /// The clients at which a login is remembered, if it is.
+    #[schemars(with = "Option<schema::Scope>")]
+    pub remember_scope: Option<Scope>,
+    /// Milliseconds that the client waits for an answer.
+    pub timeout_ms: u64,
+    /// Requests per second that one node takes from it; zero: no limit.
+    pub rate: u32,
+    /// Attributes that an accept carries in addition, as administrators write them; secrets are
+    /// left out.
+    pub reply: Vec<String>,
+    /// The attributes of a RADIUS target that the client gets.
+    pub reply_filter: String,
+    /// A warning if a value does not fit the cluster's settings, with the command that corrects it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub advice: Option<String>,
+}
+
+state_words! {
+    /// The protocol of a client.
+    #[derive(Default)]
+    ClientType {
+        /// RADIUS over UDP.
+        #[default]
+        Radius = "radius",
+        /// RADIUS over TLS.
+        Radsec = "radsec",
+        /// This API.
+        Sdk = "sdk",
+    }
+}
+
+/// Changes to the policy of a client. Absent fields stay as they are.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct PolicyChange {
+    /// Who checks the password: `none` for the client, or `local` and names of directories, in
+    /// order, with commas between.
+    pub first_factor: Option<String>,
+    /// Whether unknown users are refused.
+    pub require_user_match: Option<bool>,
+    /// How password and passcode share one field.
+    #[schemars(with = "Option<schema::PasscodeInput>")]
+    pub passcode_input: Option<PasscodeInput>,
+    /// The name by which users know what they log in to.
+    #[schemars(transform = schema::line)]
+    pub application: Option<String>,
+    /// The second factors that the client accepts: `none`, `any`, or factors with commas between.
+    pub second_factor: Option<String>,
+    /// Other second factors for the users of some groups: `GROUP: FACTORS`. This replaces all
+    /// earlier ones.
+    pub second_factor_of: Option<Vec<String>>,
+    /// Whether users who approve in an app must repeat a number that the login shows.
+    pub number_matching: Option<bool>,
+    /// Users who need only the first factor nevertheless: `none`, or any of `disabled`,
+    /// `undelivered` and `unenrolled:DATE` with commas between.
+    pub exempt: Option<String>,
+    /// Addresses or ranges whose users are not asked for the second factor.
+    pub trusted_networks: Option<Vec<String>>,
+    /// For how many seconds a login with both factors is remembered; zero: not at all.
+    #[schemars(range(max = *REMEMBERING_MS.end() / 1000))]
+    pub remember_seconds: Option<u64>,
+    /// Where it is remembered.
+    #[schemars(with = "Option<schema::Scope>")]
+    pub remember_scope: Option<Scope>,
+    /// Milliseconds that the client waits for an answer.
+    #[schemars(range(min = *CLIENT_TIMEOUT_MS.start(), max = *CLIENT_TIMEOUT_MS.end()))]
+    pub timeout_ms: Option<u64>,
+    /// Requests per second that one node takes from it; zero: no limit.
+    pub rate: Option<u32>,
+    /// Attributes that an accept carries in addition: `NAME=VALUE`, `GROUP: NAME=VALUE`. These
+    /// replace all earlier ones.
+    pub reply: Option<Vec<String>>,
+    /// The attributes of a RADIUS target that go on to the client: `all`, `only:NAME,…`,
+    /// `except:NAME,…`.
+    pub reply_filter: Option<String>,
+}
+
+impl Blank for PolicyChange {
+    /// Goes back to the policy of a new client, but for what decides how safe a login is.
+    fn blank() -> Self {
+        let Pace { patience_ms, .. } = Pace::default();
+        Self {
+            first_factor: None,
+            require_user_match: Some(true),
+            passcode_input: None,
+            application: Some(String::new()),
+            second_factor: None,
+            second_factor_of: None,
+            number_matching: None,
+            exempt: Some("none".to_owned()),
+            trusted_networks: Some(Vec::new()),
+            remember_seconds: Some(0),
+            remember_scope: None,
+            timeout_ms: Some(patience_ms),
+            rate: Some(0),
+            reply: Some(Vec::new()),
+            reply_filter: Some("all".to_owned()),
+        }
+    }
+}
+
+/// Changes to how nodes recognise a client. Absent fields stay as they are.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum ClientProtocol {
+    /// RADIUS over UDP.
+    Radius(RadiusChange),
+    /// RADIUS over TLS.
+    Radsec(RadsecChange),
+    /// The API for programs. Its keys are made by themselves.
+    Sdk(SdkChange),
+}
+
+/// A program that shows a key.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct SdkChange {}
+
+/// A client that sends from known addresses and shares a secret.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct RadiusChange {
+    /// Addresses or ranges that it sends from.
+    pub addresses: Option<Vec<String>>,
+    /// The shared secret: 8 to 128 characters.
+    #[schemars(length(max = *SHARED_SECRET_BYTES.end()))]
+    pub secret: Option<String>,
+    /// For how many seconds the earlier shared secret stays valid beside a new one.
+    pub keep_old_secret_seconds: u64,
+    /// Whether Message-Authenticator is demanded.
+    #[schemars(with = "Option<schema::Requirement>")]
+    pub require_message_authenticator: Option<Requirement>,
+    /// Whether Proxy-State without Message-Authenticator is refused.
+    #[schemars(with = "Option<schema::Requirement>")]
+    pub limit_proxy_state: Option<Requirement>,
+}
+
+/// A client that shows a certificate: one with a known digest, or one for a known name from a known
+/// authority.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct RadsecChange {
+    /// SHA-256 digests of its certificates, in hexadecimal.
+    pub fingerprints: Option<Vec<String>>,
+    /// Certificates of the authorities that issue its certificate, in PEM.
+    pub authorities: Option<Vec<String>>,
+    /// Names or addresses that its certificate is for.
+    pub names: Option<Vec<String>>,
+}

@@ -1,0 +1,9 @@
+//! Operations that configure the cluster.
+
+pub(crate) mod api_key;
+pub(crate) mod application;
+pub(crate) mod dictionary;
+pub(crate) mod directory;
+pub(crate) mod provider;
+pub(crate) mod role;
+pub(crate) mod setting;

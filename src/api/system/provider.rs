@@ -1,0 +1,237 @@
+//! Providers of SMS, calls, pushes and mail, and recordings for calls.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_core::directory::Security;
+use watchword_core::limits::PROVIDER_TIMEOUT_MS;
+use watchword_core::provider::Medium;
+use watchword_core::recording::Prompt;
+
+use crate::openapi::schema;
+use crate::operation::operations;
+use crate::wire::{Items, Json, NoContent};
+
+operations! {
+    tag: "Providers";
+
+    /// List providers of SMS, calls, pushes and mail.
+    ListProviders: GET "/providers" {
+        audience: Needs(SeeProviders),
+        answer: Items<ProviderView>,
+    }
+
+    /// Add or replace a provider.
+    PutProvider: POST "/providers" {
+        audience: Needs(EditProviders),
+        body: Json<ProviderSpec>,
+        answer: Json<ProviderView>,
+    }
+
+    /// Remove a provider.
+    RemoveProvider: DELETE "/providers/{name}" {
+        audience: Needs(EditProviders),
+        path: { name: String },
+        answer: NoContent,
+    }
+
+    /// Send an SMS, a call or a mail.
+    TestProvider: POST "/providers/{name}/test" {
+        audience: Needs(EditProviders),
+        path: { name: String },
+        body: Json<ProviderTest>,
+        answer: Json<ProviderReport>,
+    }
+
+    /// List recordings for calls.
+    ListRecordings: GET "/recordings" {
+        audience: Needs(SeeProviders),
+        answer: Items<RecordingView>,
+    }
+
+    /// Add or replace a recording.
+    PutRecording: POST "/recordings" {
+        audience: Needs(EditProviders),
+        body: Json<RecordingSpec>,
+        answer: Json<RecordingView>,
+    }
+
+    /// Remove a recording.
+    RemoveRecording: DELETE "/recordings/{language}/{prompt}" {
+        audience: Needs(EditProviders),
+        path: { language: String, prompt: String },
+        answer: NoContent,
+    }
+}
+
+/// A provider to add.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ProviderSpec {
+    /// Unique name.
+    #[schemars(transform = schema::name)]
+    pub name: String,
+    /// Whether it may replace the provider that has this name.
+    #[serde(default)]
+    pub replace: bool,
+    /// The sender or caller that users see.
+    #[serde(default)]
+    #[schemars(transform = schema::line)]
+    pub sender: String,
+    /// The name of the account.
+    pub account: Option<String>,
+    /// The password of that account.
+    pub password: Option<String>,
+    /// How long it may take to accept a text or a call, in milliseconds.
+    #[schemars(range(min = *PROVIDER_TIMEOUT_MS.start(), max = *PROVIDER_TIMEOUT_MS.end()))]
+    pub timeout_ms: Option<u64>,
+    /// Certificates of the authorities to trust, in PEM; absent: those of the operating system.
+    pub authorities: Option<Vec<String>>,
+    /// SHA-256 digests of the certificates to trust, in hexadecimal.
+    pub fingerprints: Option<Vec<String>>,
+    /// SHA-256 digests of the certificates of the hosts that ask it for the nodes, in hexadecimal;
+    /// none: each node asks it itself.
+    #[serde(default)]
+    pub through: Vec<String>,
+    /// The protocol.
+    pub gateway: GatewaySpec,
+}
+
+/// The protocol of a provider, with its parameters.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase", deny_unknown_fields)]
+pub enum GatewaySpec {
+    /// SMPP 3.4.
+    Smpp {
+        /// `HOST[:PORT]`.
+        address: String,
+        /// Whether the connection uses TLS.
+        tls: bool,
+    },
+    /// HTTP.
+    Http {
+        /// The address, with placeholders.
+        url: String,
+        /// Fields of a form, with placeholders.
+        form: Option<String>,
+        /// A JSON text, with placeholders.
+        json: Option<String>,
+        /// Texts that show success: the provider has accepted a text if its answer contains one of
+        /// them. None: any answer that cannot be a refusal counts.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        taken: Vec<String>,
+    },
+    /// SIP.
+    Sip {
+        /// `HOST[:PORT]`.
+        address: String,
+        /// Whether a node must register there before it can make calls.
+        registers: bool,
+    },
+    /// Calls by HTTP, as Twilio offers them.
+    Voice {
+        /// The address at which nodes ask for calls.
+        url: String,
+    },
+    /// SMTP.
+    Smtp {
+        /// `HOST[:PORT]`.
+        address: String,
+        /// Whether the connection uses TLS, and from when on.
+        #[schemars(with = "schema::Security")]
+        security: Security,
+    },
+    /// Web Push. The account is an address for complaints, `mailto:` or `https:`. Watchword makes
+    /// its key.
+    WebPush {
+        /// The push services that nodes may ask, each as scheme and host.
+        services: Vec<String>,
+    },
+    /// Apple's push service. The account is a team there. Its password is the key that signs, in
+    /// PEM.
+    Apns {
+        /// The address of the service.
+        url: String,
+        /// The app's bundle ID.
+        topic: String,
+        /// The service's id of the key.
+        key_id: String,
+    },
+    /// Google's push service. The account is a service account there. Its password is the key that
+    /// signs, in PEM.
+    Fcm {
+        /// The address that messages go to.
+        url: String,
+        /// The address that grants access tokens.
+        tokens: String,
+    },
+}
+
+/// A provider as shown.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ProviderView {
+    /// Id.
+    pub id: String,
+    /// Name.
+    pub name: String,
+    /// `text`, `call`, `push` or `mail`.
+    #[schemars(with = "schema::Medium")]
+    pub carries: Medium,
+    /// `smpp`, `http`, `sip`, `voice`, `webpush`, `apns`, `fcm` or `smtp`.
+    pub protocol: String,
+    /// Its address.
+    pub address: String,
+    /// The sender or caller that users see.
+    pub sender: String,
+    /// The name of the account.
+    pub account: Option<String>,
+    /// How long it may take to accept a text or a call, in milliseconds.
+    pub timeout_ms: u64,
+    /// Whether connections to it use TLS.
+    pub tls: bool,
+    /// Digests of the certificates of the hosts that ask it in place of the nodes.
+    pub through: Vec<String>,
+}
+
+/// A telephone to try a provider with.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ProviderTest {
+    /// Its number; an address for mail.
+    pub number: String,
+}
+
+/// The result of a trial.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ProviderReport {
+    /// Whether the provider has accepted the text, or somebody has answered the call.
+    pub delivered: bool,
+    /// What happened.
+    pub detail: String,
+}
+
+/// A recording to add, or to replace the earlier one.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RecordingSpec {
+    /// The prompt: `greeting`, `greeting_pin`, `again`, `approved`, `refused`, `confirm_fraud`,
+    /// `fraud`, `new_pin`, `new_pin_again` or `unfit_pin`.
+    #[schemars(extend("enum" = Prompt::ALL.map(Prompt::name)))]
+    pub prompt: String,
+    /// Its language, by two letters.
+    #[schemars(regex(pattern = "^[a-z]{2}$"))]
+    pub language: String,
+    /// The WAV file in base64: 8,000 samples a second, 16 bits, one channel, twelve seconds at
+    /// most.
+    pub wav: String,
+}
+
+/// A recording as shown.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RecordingView {
+    /// The prompt.
+    pub prompt: String,
+    /// Its language.
+    pub language: String,
+    /// How long it lasts, in milliseconds.
+    pub milliseconds: usize,
+}

@@ -1,0 +1,109 @@
+//! Roles, and who has them.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::openapi::schema;
+use crate::operation::operations;
+use crate::wire::{Items, Json, NoContent};
+
+operations! {
+    tag: "Administrators";
+
+    /// List roles and what they allow.
+    ListRoles: GET "/roles" {
+        audience: Needs(SeeAdministrators),
+        answer: Items<RoleView>,
+    }
+
+    /// Add or replace a role.
+    PutRole: POST "/roles" {
+        audience: Needs(EditAdministrators),
+        body: Json<RoleSpec>,
+        answer: NoContent,
+    }
+
+    /// Remove a role.
+    RemoveRole: DELETE "/roles/{name}" {
+        audience: Needs(EditAdministrators),
+        path: { name: String },
+        answer: NoContent,
+    }
+
+    /// List who has a role.
+    ListAdministrators: GET "/administrators" {
+        audience: Needs(SeeAdministrators),
+        answer: Items<AdministratorView>,
+    }
+
+    /// Give a user a role.
+    AddAdministrator: POST "/administrators/{user}" {
+        audience: Needs(EditAdministrators),
+        path: { user: String },
+        body: Json<GrantView>,
+        answer: Json<AdministratorView>,
+    }
+
+    /// Take a user's role, or all roles.
+    RemoveAdministrator: DELETE "/administrators/{user}" {
+        audience: Needs(EditAdministrators),
+        path: { user: String },
+        query: RoleFilter,
+        answer: NoContent,
+    }
+}
+
+/// A role to add or replace.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RoleSpec {
+    /// Its name.
+    #[schemars(transform = schema::name)]
+    pub name: String,
+    /// What it allows, such as `users.see`.
+    #[schemars(transform = schema::permissions)]
+    pub permissions: Vec<String>,
+}
+
+/// A role as shown.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RoleView {
+    /// Its name.
+    pub name: String,
+    /// What it is for. Empty for a role that an administrator has made.
+    pub purpose: String,
+    /// Whether every cluster has it.
+    pub built_in: bool,
+    /// What it allows.
+    pub permissions: Vec<String>,
+}
+
+/// A role that a user has.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct GrantView {
+    /// The name of the role.
+    pub role: String,
+    /// The groups whose users it covers. Empty: everybody.
+    #[serde(default)]
+    pub groups: Vec<String>,
+}
+
+/// An administrator as shown.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct AdministratorView {
+    /// The user's name.
+    pub username: String,
+    /// The user's full name.
+    pub full_name: String,
+    /// The roles.
+    pub roles: Vec<GrantView>,
+}
+
+/// One role, or all.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct RoleFilter {
+    /// The role to take away. Absent: all.
+    pub role: Option<String>,
+}

@@ -1,0 +1,90 @@
+//! The settings of the cluster.
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::DryRun;
+use crate::operation::operations;
+use crate::wire::{Items, Json};
+
+operations! {
+    tag: "Settings";
+
+    /// List settings.
+    ListSettings: GET "/settings" {
+        audience: Needs(SeeSettings),
+        answer: Json<SettingsView>,
+    }
+
+    /// Change settings, all or none.
+    EditSettings: PATCH "/settings" {
+        id: "try_or_edit_settings",
+        audience: Needs(EditSettings),
+        query: DryRun,
+        body: Json<SettingsEdit>,
+        answer: Json<SettingsView>,
+    }
+
+    /// List the latest changes of settings.
+    ListSettingsHistory: GET "/settings/history" {
+        audience: Needs(SeeSettings),
+        answer: Items<SettingsChangeView>,
+    }
+
+    /// Go back to earlier settings.
+    RollBackSettings: POST "/settings/rollback/{revision}" {
+        audience: Needs(EditSettings),
+        path: { revision: u64 },
+        answer: Json<SettingsView>,
+    }
+}
+
+/// Changes to settings: key and text of the new value; `None` goes back to the default.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SettingsEdit {
+    /// The changes, by key. `None` restores the default.
+    pub changes: BTreeMap<String, Option<String>>,
+    /// Only if the settings still have this revision.
+    #[serde(default)]
+    pub if_revision: Option<u64>,
+}
+
+/// All settings.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct SettingsView {
+    /// Log index of the last change.
+    pub revision: u64,
+    /// One row per setting.
+    pub settings: Vec<SettingView>,
+}
+
+/// One setting as shown.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct SettingView {
+    /// Dotted name.
+    pub key: String,
+    /// Its value.
+    pub value: String,
+    /// Whether that is the default.
+    pub is_default: bool,
+    /// The possible values.
+    pub range: String,
+    /// Its effect.
+    pub doc: String,
+}
+
+/// One change as shown.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct SettingsChangeView {
+    /// The revision that it made.
+    pub revision: u64,
+    /// The time.
+    pub time: String,
+    /// The administrator.
+    pub by: String,
+    /// `key: before -> after`.
+    pub changes: Vec<String>,
+}

@@ -1,0 +1,329 @@
+//! The methods of users: tokens, phones, recovery codes and questions.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_core::factor::{Algorithm, DIGITS_MAX, DIGITS_MIN, Factor};
+use watchword_core::limits::{PHONE_DIGITS, QUESTIONS_MAX, RECOVERY_CODES_MAX};
+use watchword_core::user::device::Contact;
+use zeroize::Zeroizing;
+
+use crate::openapi::schema;
+use crate::operation::operations;
+use crate::state_word::state_words;
+use crate::wire::{Created, Items, Json, NoContent};
+use crate::{NoFields, ProviderReport};
+
+/// Fewest letters and digits of an answer to a question.
+pub const ANSWER_LETTERS_MIN: usize = 3;
+
+operations! {
+    tag: "Methods";
+
+    /// List a user's methods.
+    ListMethods: GET "/users/{user}/methods" {
+        audience: Needs(SeeUsers),
+        path: { user: String },
+        answer: Items<DeviceView>,
+    }
+
+    /// Enrol a token or an authenticator app.
+    AddToken: POST "/users/{user}/methods" {
+        audience: Needs(EditUsers),
+        path: { user: String },
+        body: Json<DeviceSpec>,
+        answer: Created<Enrolled>,
+    }
+
+    /// Enrol a phone.
+    AddPhone: POST "/users/{user}/phones" {
+        audience: Needs(EditUsers),
+        path: { user: String },
+        body: Json<PhoneSpec>,
+        answer: Created<DeviceView>,
+    }
+
+    /// Make recovery codes.
+    AddCodes: POST "/users/{user}/codes" {
+        audience: Needs(EditUsers),
+        path: { user: String },
+        body: Json<CodesSpec>,
+        answer: Created<Sheet>,
+    }
+
+    /// Set security questions.
+    AddQuestions: POST "/users/{user}/questions" {
+        audience: Needs(EditUsers),
+        path: { user: String },
+        body: Json<QuestionsSpec>,
+        answer: Created<DeviceView>,
+    }
+
+    /// Remove a method.
+    RemoveMethod: DELETE "/methods/{id}" {
+        audience: Needs(HelpUsers),
+        path: { id: String },
+        answer: NoContent,
+    }
+
+    /// Resynchronise a token.
+    ResyncToken: POST "/methods/{id}/resync" {
+        audience: Needs(HelpUsers),
+        path: { id: String },
+        body: Json<ResyncSpec>,
+        answer: Json<DeviceView>,
+    }
+
+    /// Send an SMS to a user's phone, or call it.
+    TestPhone: POST "/methods/{id}/test" {
+        audience: Needs(HelpUsers),
+        path: { id: String },
+        body: Json<NoFields>,
+        answer: Json<ProviderReport>,
+    }
+}
+
+/// The kind of an OATH token.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum DeviceKind {
+    /// RFC 6238.
+    Totp,
+    /// RFC 4226.
+    Hotp,
+}
+
+/// A device to enrol.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DeviceSpec {
+    /// The kind.
+    pub kind: DeviceKind,
+    /// The serial number that is printed on it. No other device has the same.
+    #[serde(default)]
+    #[schemars(transform = schema::line)]
+    pub serial: String,
+    /// A name for people.
+    #[serde(default)]
+    #[schemars(transform = schema::line)]
+    pub label: String,
+    /// The shared key in base32 or hexadecimal, or an `otpauth://` URI, whose parameters
+    /// then count. Absent: Watchword makes a new key.
+    #[serde(default)]
+    pub key: Option<String>,
+    /// Hash function; absent: SHA-1, which every authenticator app knows.
+    #[serde(default = "DeviceSpec::algorithm")]
+    #[schemars(with = "schema::Algorithm")]
+    pub algorithm: Algorithm,
+    /// Digits of a passcode.
+    #[serde(default = "DeviceSpec::digits")]
+    #[schemars(range(min = DIGITS_MIN, max = DIGITS_MAX))]
+    pub digits: u8,
+    /// Seconds of a time step (TOTP).
+    #[serde(default = "DeviceSpec::period_seconds")]
+    pub period_seconds: u32,
+    /// First counter to accept (HOTP).
+    #[serde(default)]
+    pub counter: u64,
+    /// Steps by which its clock is known to be ahead (TOTP).
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub drift_steps: i32,
+    /// The last step whose passcode was accepted elsewhere (TOTP).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_step: Option<u64>,
+}
+
+fn is_zero(steps: &i32) -> bool {
+    *steps == 0
+}
+
+impl DeviceSpec {
+    fn algorithm() -> Algorithm {
+        Algorithm::Sha1
+    }
+
+    fn digits() -> u8 {
+        DIGITS_MIN
+    }
+
+    fn period_seconds() -> u32 {
+        30
+    }
+
+    /// A device of `kind` with a new key and the parameters that every authenticator app knows.
+    pub fn new(kind: DeviceKind) -> Self {
+        Self {
+            kind,
+            serial: String::new(),
+            label: String::new(),
+            key: None,
+            algorithm: Self::algorithm(),
+            digits: Self::digits(),
+            period_seconds: Self::period_seconds(),
+            counter: 0,
+            drift_steps: 0,
+            last_step: None,
+        }
+    }
+}
+
+/// A device that was enrolled, with its key: shown once.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+pub struct Enrolled {
+    /// The device.
+    pub device: DeviceView,
+    /// The shared key in base32.
+    pub key: String,
+    /// The key and all parameters as an `otpauth://` URI, for a QR code.
+    pub uri: String,
+}
+
+/// A telephone to enrol.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PhoneSpec {
+    /// The number with its country's code, in any spelling. An extension may follow it.
+    #[schemars(length(min = *PHONE_DIGITS.start()))]
+    pub number: String,
+    /// The digits to dial when somebody has answered a call.
+    #[serde(default)]
+    #[schemars(regex(pattern = "^[0-9*#, ]*$"))]
+    pub extension: String,
+    /// `text` or `call`.
+    #[schemars(with = "schema::Contact")]
+    pub contact: Contact,
+    /// A name for people.
+    #[serde(default)]
+    #[schemars(transform = schema::line)]
+    pub label: String,
+}
+
+/// Questions that only the user can answer.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct QuestionsSpec {
+    /// Each with its answer.
+    #[schemars(length(min = 1, max = QUESTIONS_MAX))]
+    pub questions: Vec<QuestionSpec>,
+}
+
+/// One of them.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct QuestionSpec {
+    /// As the user is asked.
+    #[schemars(transform = schema::name)]
+    pub text: String,
+    /// The answer. Letters and digits count, whatever their case.
+    #[schemars(with = "String", length(min = ANSWER_LETTERS_MIN))]
+    pub answer: Zeroizing<String>,
+}
+
+/// Recovery codes to make.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CodesSpec {
+    /// How many.
+    #[schemars(range(min = 1, max = RECOVERY_CODES_MAX))]
+    pub count: usize,
+}
+
+/// Recovery codes that were made: shown once.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+pub struct Sheet {
+    /// The device that they are.
+    pub device: DeviceView,
+    /// The codes.
+    pub codes: Vec<String>,
+}
+
+/// Two consecutive passcodes of a device.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ResyncSpec {
+    /// The first.
+    #[schemars(length(min = DIGITS_MIN))]
+    pub first: String,
+    /// The one right after it.
+    #[schemars(length(min = DIGITS_MIN))]
+    pub second: String,
+}
+
+/// A device as shown.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct DeviceView {
+    /// Id.
+    pub id: String,
+    /// `totp`, `hotp`, `app`, `text`, `call`, `recovery`, `questions` or `passkey`.
+    pub kind: DeviceType,
+    /// The serial number that is printed on it, if known.
+    pub serial: Option<String>,
+    /// Name for people.
+    pub label: String,
+    /// Hash function (OATH).
+    #[schemars(with = "Option<schema::Algorithm>")]
+    pub algorithm: Option<Algorithm>,
+    /// Digits of a passcode (OATH).
+    pub digits: Option<u8>,
+    /// Seconds of a time step (TOTP).
+    pub period_seconds: Option<u32>,
+    /// Steps by which its clock is ahead (TOTP).
+    pub drift_steps: Option<i32>,
+    /// The next counter (HOTP).
+    pub next_counter: Option<u64>,
+    /// Whether a passcode of it has been used (OATH).
+    pub used: Option<bool>,
+    /// Its number (telephone).
+    pub number: Option<String>,
+    /// The digits to dial when somebody has answered (telephone).
+    pub extension: Option<String>,
+    /// How its user is asked (telephone).
+    #[schemars(with = "Option<schema::Contact>")]
+    pub contact: Option<Contact>,
+    /// Codes that are left (recovery codes).
+    pub codes_left: Option<usize>,
+    /// The questions, without the answers.
+    pub questions: Option<Vec<String>>,
+    /// When its key was last handed out.
+    pub exported: Option<String>,
+    /// The administrator who got it.
+    pub exported_to: Option<String>,
+    /// When it was enrolled.
+    pub created: String,
+}
+
+state_words! {
+    /// The factor of a device.
+    DeviceType {
+        /// A time-based token (RFC 6238).
+        Totp = "totp",
+        /// An event-based token (RFC 4226).
+        Hotp = "hotp",
+        /// An app that approves logins.
+        App = "app",
+        /// A phone that gets SMS.
+        Text = "text",
+        /// A phone that is called.
+        Call = "call",
+        /// Recovery codes.
+        Recovery = "recovery",
+        /// Security questions.
+        Questions = "questions",
+        /// A passkey or a security key.
+        Passkey = "passkey",
+    }
+}
+
+impl From<Factor> for DeviceType {
+    fn from(factor: Factor) -> Self {
+        match factor {
+            Factor::Totp => Self::Totp,
+            Factor::Hotp => Self::Hotp,
+            Factor::App => Self::App,
+            Factor::Text => Self::Text,
+            Factor::Call => Self::Call,
+            Factor::Recovery => Self::Recovery,
+            Factor::Questions => Self::Questions,
+            Factor::Passkey => Self::Passkey,
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! What a help desk does for a user: blocks, bypasses, PINs, and checks of who is calling.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_core::limits::{PIN_DIGITS, TEXT_BYTES_MAX};
+
+use crate::openapi::schema;
+use crate::operation::operations;
+use crate::wire::{Created, Json, NoContent};
+use crate::{ConfirmationView, NoFields, UserView, Wait};
+
+operations! {
+    tag: "Users";
+
+    /// Refuse every login of a user.
+    BlockUser: POST "/users/{user}/block" {
+        audience: Needs(HelpUsers),
+        path: { user: String },
+        body: Json<BlockSpec>,
+        answer: Json<UserView>,
+    }
+
+    /// Lift a block and any lock.
+    UnblockUser: DELETE "/users/{user}/block" {
+        audience: Needs(HelpUsers),
+        path: { user: String },
+        query: UnblockReason,
+        answer: Json<UserView>,
+    }
+
+    /// Let a user in once without second factor.
+    BypassUser: POST "/users/{user}/bypass" {
+        audience: Needs(HelpUsers),
+        path: { user: String },
+        body: Json<BypassSpec>,
+        answer: Json<UserView>,
+    }
+
+    /// Withdraw a bypass that was not used.
+    WithdrawBypass: DELETE "/users/{user}/bypass" {
+        audience: Needs(HelpUsers),
+        path: { user: String },
+        answer: Json<UserView>,
+    }
+
+    /// Set a PIN.
+    SetPin: POST "/users/{user}/pin" {
+        audience: Needs(EditUsers),
+        path: { user: String },
+        body: Json<PinSpec>,
+        answer: Json<PinView>,
+    }
+
+    /// Remove the PIN.
+    RemovePin: DELETE "/users/{user}/pin" {
+        audience: Needs(EditUsers),
+        path: { user: String },
+        answer: Json<UserView>,
+    }
+
+    /// Sign a user out everywhere.
+    EndSessions: DELETE "/users/{user}/sessions" {
+        audience: Needs(HelpUsers),
+        path: { user: String },
+        answer: NoContent,
+    }
+
+    /// Ask in the app whether the user is the one who calls.
+    VerifyCaller: POST "/users/{user}/verifications" {
+        audience: Needs(HelpUsers),
+        path: { user: String },
+        body: Json<NoFields>,
+        answer: Created<ConfirmationView>,
+    }
+
+    /// Show the state of a verification, and wait for the user.
+    ShowVerification: GET "/users/{user}/verifications/{id}" {
+        id: "verification",
+        audience: Needs(HelpUsers),
+        path: { user: String, id: String },
+        query: Wait,
+        answer: Json<ConfirmationView>,
+    }
+}
+
+/// Blocks a user.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BlockSpec {
+    /// The reason.
+    #[schemars(transform = schema::name)]
+    pub reason: String,
+    /// How long the block lasts, in seconds. If it is absent, the settings decide.
+    pub seconds: Option<u64>,
+}
+
+/// Lets a user in once without second factor.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BypassSpec {
+    /// The reason.
+    #[schemars(transform = schema::name)]
+    pub reason: String,
+    /// How long the bypass lasts, in seconds. If it is absent, the settings decide.
+    #[schemars(range(min = 10, max = 86_400))]
+    pub seconds: Option<u64>,
+}
+
+/// A PIN to set.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PinSpec {
+    /// Its digits; absent: it is drawn at random.
+    #[schemars(length(min = *PIN_DIGITS.start()))]
+    pub pin: Option<String>,
+    /// Whether the user must choose another at the next login.
+    #[serde(default)]
+    pub temporary: bool,
+}
+
+/// A PIN that was set.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+pub struct PinView {
+    /// Its digits.
+    pub pin: String,
+}
+
+/// Why a block is lifted.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct UnblockReason {
+    /// The reason, for the record.
+    #[schemars(length(max = TEXT_BYTES_MAX))]
+    pub reason: String,
+}

@@ -1,0 +1,10 @@
+//! Operations of administrators on users and their methods.
+
+pub(crate) mod device;
+pub(crate) mod help_desk;
+pub(crate) mod import;
+pub(crate) mod invitation;
+pub(crate) mod phone_number;
+pub(crate) mod record;
+pub(crate) mod stock;
+pub(crate) mod token_key;

@@ -1,0 +1,362 @@
+//! Users and their names.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use watchword_core::factor::PASSWORD_BYTES;
+use watchword_core::user::Method;
+
+use crate::openapi::schema;
+use crate::operation::operations;
+use crate::state_word::state_words;
+use crate::wire::{Blank, Created, Json, NoContent, Patch, Put};
+use crate::{AttemptView, AuditView, DeviceView, Page, Paged, SessionView, Versioned};
+
+operations! {
+    tag: "Users";
+
+    /// List users, or search them.
+    ListUsers: GET "/users" {
+        audience: Needs(SeeUsers),
+        query: UserFilter,
+        answer: Page<UserView>,
+    }
+
+    /// Add a user.
+    AddUser: POST "/users" {
+        audience: Needs(EditUsers),
+        body: Json<UserSpec>,
+        answer: Created<UserView>,
+    }
+
+    /// Show a user.
+    ShowUser: GET "/users/{user}" {
+        audience: Needs(SeeUsers),
+        path: { user: String },
+        answer: Versioned<UserView>,
+    }
+
+    /// Change a user.
+    EditUser: PATCH "/users/{user}" {
+        audience: Needs(EditUsers),
+        path: { user: String },
+        body: Patch<UserEdit>,
+        answer: Versioned<UserView>,
+    }
+
+    /// Replace what is known of a user.
+    ReplaceUser: PUT "/users/{user}" {
+        audience: Needs(EditUsers),
+        path: { user: String },
+        body: Put<UserEdit>,
+        answer: Versioned<UserView>,
+    }
+
+    /// Delete a user and all methods.
+    DeleteUser: DELETE "/users/{user}" {
+        audience: Needs(EditUsers),
+        path: { user: String },
+        query: Deletion,
+        answer: NoContent,
+    }
+
+    /// Read all that is known of a person.
+    ShowPersonalData: GET "/users/{user}/data" {
+        id: "personal_data",
+        audience: Needs(EditUsers),
+        path: { user: String },
+        answer: Json<PersonalData>,
+    }
+
+    /// Add and remove further names.
+    EditNames: PATCH "/users/{user}/names" {
+        audience: Needs(EditUsers),
+        path: { user: String },
+        body: Json<NamesEdit>,
+        answer: Json<UserView>,
+    }
+}
+
+impl Paged for ListUsers {
+    type Item = UserView;
+
+    fn cursor(&mut self) -> (&mut Option<String>, &mut Option<usize>) {
+        (&mut self.query.after, &mut self.query.limit)
+    }
+}
+
+/// A user to add.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+#[schemars(extend("required" = ["username"]))]
+pub struct UserSpec {
+    /// Name, in any spelling.
+    #[schemars(transform = schema::user_name)]
+    pub username: String,
+    /// Further names.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(transform = schema::user_names)]
+    pub aliases: Vec<String>,
+    /// Full name.
+    #[schemars(transform = schema::line)]
+    pub full_name: String,
+    /// Mail address.
+    #[schemars(transform = schema::line)]
+    pub mail: String,
+    /// Groups.
+    #[schemars(transform = schema::groups)]
+    pub groups: Vec<String>,
+    /// The language of messages and calls, by two letters; absent: as the settings say.
+    #[schemars(regex(pattern = "^([a-z]{2}|any)$"))]
+    pub language: Option<String>,
+    /// A local password, in the clear.
+    #[schemars(length(min = *PASSWORD_BYTES.start(), max = *PASSWORD_BYTES.end()))]
+    pub password: Option<String>,
+    /// A local password's argon2id hash, in place of `password`.
+    #[schemars(regex(pattern = r"^\$argon2id\$"))]
+    pub password_hash: Option<String>,
+    /// Whether the user may log in by MS-CHAPv2 with `password`. The node keeps the password's NT
+    /// hash for that.
+    pub mschap: bool,
+    /// The NT hash of the password in `password_hash`, 32 hexadecimal digits, for MS-CHAPv2 as
+    /// well.
+    #[schemars(regex(pattern = "^[0-9A-Fa-f]{32}$"))]
+    pub nt_hash: Option<String>,
+    /// Adds the user disabled.
+    pub disabled: bool,
+}
+
+/// Changes to a user. Absent fields stay as they are.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct UserEdit {
+    /// A new name.
+    #[schemars(transform = schema::user_name)]
+    pub username: Option<String>,
+    /// A new full name.
+    #[schemars(transform = schema::line)]
+    pub full_name: Option<String>,
+    /// A new mail address.
+    #[schemars(transform = schema::line)]
+    pub mail: Option<String>,
+    /// New groups.
+    #[schemars(transform = schema::groups)]
+    pub groups: Option<Vec<String>>,
+    /// The language of messages and calls, by two letters; `any` leaves it to the settings.
+    #[schemars(regex(pattern = "^([a-z]{2}|any)$"))]
+    pub language: Option<String>,
+    /// Enables or disables.
+    pub enabled: Option<bool>,
+    /// A new local password.
+    #[schemars(length(min = *PASSWORD_BYTES.start(), max = *PASSWORD_BYTES.end()))]
+    pub password: Option<String>,
+    /// Whether the user may log in by MS-CHAPv2 with the new password. Without a new password, this
+    /// can only forbid it.
+    pub mschap: Option<bool>,
+    /// How the user wants to be asked: `app`, `call`, `text` or `passcode`; `any` leaves that open.
+    #[schemars(regex(pattern = "^(app|call|text|passcode|any)$"))]
+    pub method: Option<String>,
+}
+
+impl Blank for UserEdit {
+    /// Takes away all that a user need not have. A password stays.
+    fn blank() -> Self {
+        Self {
+            full_name: Some(String::new()),
+            mail: Some(String::new()),
+            groups: Some(Vec::new()),
+            language: Some("any".to_owned()),
+            method: Some("any".to_owned()),
+            ..Self::default()
+        }
+    }
+}
+
+/// A user as shown.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct UserView {
+    /// Id.
+    pub id: String,
+    /// Canonical name.
+    pub username: String,
+    /// Further names.
+    #[serde(default)]
+    pub aliases: Vec<String>,
+    /// Full name.
+    pub full_name: String,
+    /// Mail address.
+    pub mail: String,
+    /// Groups.
+    pub groups: Vec<String>,
+    /// The language of messages and calls, if one was set.
+    pub language: Option<String>,
+    /// `enabled`, `disabled`, `blocked` or `locked`.
+    pub state: UserState,
+    /// Why, and until when, for a user who is blocked or locked.
+    pub state_detail: Option<String>,
+    /// Whether there is a local password.
+    pub has_password: bool,
+    /// Whether it works for MS-CHAPv2.
+    pub mschap: bool,
+    /// Whether there is a PIN.
+    pub has_pin: bool,
+    /// Whether the user must choose another at the next login.
+    pub pin_expired: bool,
+    /// How the user wants to be asked, if the user has chosen.
+    #[schemars(with = "Option<schema::Method>")]
+    pub method: Option<Method>,
+    /// The time at which the bypass ends.
+    pub bypass_until: Option<String>,
+    /// The reason for the bypass, and the administrator who has granted it.
+    pub bypass_detail: Option<String>,
+    /// The time at which the code of the user's invitation ends, if there is one.
+    #[serde(default)]
+    pub invited_until: Option<String>,
+    /// Wrong passwords that still count.
+    pub password_failures: u32,
+    /// Wrong passcodes that still count.
+    pub passcode_failures: u32,
+    /// When the user was added.
+    pub created: String,
+    /// The user's devices.
+    pub devices: Vec<DeviceView>,
+}
+
+state_words! {
+    /// Whether a user may log in.
+    UserState {
+        /// The user may.
+        Enabled = "enabled",
+        /// An administrator has disabled the user.
+        Disabled = "disabled",
+        /// An administrator has blocked the user, or the user has reported a fraud.
+        Blocked = "blocked",
+        /// Too many passwords or passcodes were wrong.
+        Locked = "locked",
+    }
+}
+
+/// A change of a user's further names.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct NamesEdit {
+    /// Names to add.
+    #[schemars(transform = schema::user_names)]
+    pub add: Vec<String>,
+    /// Names to take away.
+    #[schemars(transform = schema::user_names)]
+    pub remove: Vec<String>,
+}
+
+/// A selection of users.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct UserFilter {
+    /// The `next` of the page before.
+    #[schemars(transform = schema::user_name)]
+    pub after: Option<String>,
+    /// How many users at most: 1 to 1,000. Another number counts as the nearest of these.
+    pub limit: Option<usize>,
+    /// Only users with this in a name, the mail address, a telephone number or a serial number.
+    pub q: Option<String>,
+    /// Only users in this group.
+    pub group: Option<String>,
+    /// Only users of whom this is true.
+    pub status: Option<UserStatus>,
+}
+
+/// Something that is true of some users.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum UserStatus {
+    /// The user may log in.
+    Enabled,
+    /// An administrator has disabled the user.
+    Disabled,
+    /// An administrator has blocked the user, or the user has reported a fraud.
+    Blocked,
+    /// Too many passwords or passcodes were wrong.
+    Locked,
+    /// The user is blocked after reporting a fraud.
+    Fraud,
+    /// The user is not disabled, and has no method for every day.
+    Unenrolled,
+    /// The user is not disabled, and has no method for every day but texts and calls.
+    Telephone,
+    /// The user has a bypass.
+    Bypassed,
+    /// The user has the code of an invitation.
+    Invited,
+    /// The user is not disabled, and has not logged in for 30 days. Nobody is while the history is shorter.
+    Inactive,
+}
+
+impl UserStatus {
+    /// All of them.
+    pub const ALL: [Self; 10] = [
+        Self::Enabled,
+        Self::Disabled,
+        Self::Blocked,
+        Self::Locked,
+        Self::Fraud,
+        Self::Unenrolled,
+        Self::Telephone,
+        Self::Bypassed,
+        Self::Invited,
+        Self::Inactive,
+    ];
+
+    /// Its name in requests and answers.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Enabled => "enabled",
+            Self::Disabled => "disabled",
+            Self::Blocked => "blocked",
+            Self::Locked => "locked",
+            Self::Fraud => "fraud",
+            Self::Unenrolled => "unenrolled",
+            Self::Telephone => "telephone",
+            Self::Bypassed => "bypassed",
+            Self::Invited => "invited",
+            Self::Inactive => "inactive",
+        }
+    }
+}
+
+/// All that the nodes know of one person.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct PersonalData {
+    /// Names the person in requests, also when a namesake is there now.
+    pub id: String,
+    /// The user, if there still is one.
+    pub user: Option<UserView>,
+    /// Where the person is signed in.
+    pub sessions: Vec<SessionView>,
+    /// Logins, oldest first.
+    pub logins: Vec<AttemptView>,
+    /// Events that the person has confirmed or declined, oldest first.
+    pub confirmations: Vec<AttemptView>,
+    /// What was changed about the person, oldest first.
+    pub changes: Vec<AuditView>,
+    /// Former users who were called the same. Ask for each by the id.
+    pub namesakes: Vec<FormerUser>,
+}
+
+/// Somebody who was deleted.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct FormerUser {
+    /// Names the person in requests.
+    pub id: String,
+    /// The name at the end.
+    pub username: String,
+    /// When the user was deleted.
+    pub deleted: String,
+}
+
+/// What else goes with a user.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct Deletion {
+    /// Also erase the person from the records of logins and changes. This works for a user who was
+    /// deleted earlier, too.
+    pub erase: bool,
+}

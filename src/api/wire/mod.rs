@@ -1,0 +1,24 @@
+//! How requests and answers are encoded in HTTP, in both directions.
+//!
+//! A declaration names the format of its body and of its answer by the types of this module. They have
+//! no values: callers and handlers see only what is inside.
+
+mod answer;
+mod json;
+mod merge;
+mod request;
+
+use std::marker::PhantomData;
+
+pub(crate) use answer::entity_tag;
+pub use answer::{AnswerFormat, Created, Download, Items, NoContent, UnexpectedAnswer};
+pub use json::read_json;
+pub use merge::{Blank, Patch, Put, without_nulls};
+pub use request::{BodyFormat, InvalidRequest, RequestParts};
+pub(crate) use request::{RequestWriter, percent_encoded};
+
+/// A `T` in JSON, as a body or as an answer. In a body, `null` is the same as a field that is left
+/// out.
+pub struct Json<T>(PhantomData<T>);
+
+const JSON: http::HeaderValue = http::HeaderValue::from_static("application/json");

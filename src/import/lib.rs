@@ -1,0 +1,10 @@
+//! Reads the files that administrators import: tables of users and tokens, and PSKC. Also writes PSKC.
+//!
+//! The result is rows for the operations of [`watchword_api`]. This crate runs in the administrator's
+//! program, and knows nothing of a node.
+
+mod pskc;
+mod table;
+
+pub use pskc::{PskcError, PskcSecret, PskcToken, PskcWriteError, read_pskc, write_pskc};
+pub use table::{Reading, RowError, Rows, listed, read_rows, read_tokens};
