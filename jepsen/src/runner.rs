@@ -27,7 +27,7 @@ pub const PERFORM: &str = "perform";
 /// The output of the harness, in the directory of a run.
 const SAID: &str = "harness.log";
 /// Greatest time for a run besides its planned length: for setup, healing, reads and checks.
-const TIMEOUT: Duration = Duration::from_secs(600);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(1_200);
 
 /// A run to execute, with its directory.
 pub struct Job {

@@ -17,7 +17,7 @@ use rustix::process::{Pid, PidfdFlags, pidfd_open};
 const PAUSE: Duration = Duration::from_millis(20);
 const LOOK_PAUSE: Duration = Duration::from_millis(2);
 
-/// Whether `child` ends within `timeout`. The caller must reap it.
+/// Whether `child` ends within `limit`. The caller must reap it.
 ///
 /// # Errors
 /// When the kernel does not let us watch the process.
@@ -49,6 +49,31 @@ pub fn until<T, E>(timeout: Duration, mut question: impl FnMut() -> Result<T, E>
             Err(_) if begun.elapsed() < timeout => pause(PAUSE),
             answer => return answer,
         }
+    }
+}
+
+/// Like [`until`], but `timeout` begins anew whenever `progress` has grown. So this fails when
+/// progress stops, and not when it is slow.
+///
+/// # Errors
+/// The last error of `question`.
+pub fn while_progressing<T, E, P: PartialOrd>(
+    timeout: Duration,
+    mut progress: impl FnMut() -> P,
+    mut question: impl FnMut() -> Result<T, E>,
+) -> Result<T, E> {
+    let (mut reached, mut since) = (progress(), Instant::now());
+    loop {
+        let answer = question();
+        if answer.is_ok() {
+            return answer;
+        }
+        match progress() {
+            now if now > reached => (reached, since) = (now, Instant::now()),
+            _ if since.elapsed() >= timeout => return answer,
+            _ => {}
+        }
+        pause(PAUSE);
     }
 }
 
@@ -89,6 +114,19 @@ mod tests {
         drop(child.stdin.take());
         assert!(for_exit(&child, Duration::from_secs(60)).expect("watched"));
         assert!(child.wait().expect("reaped").success());
+    }
+
+    #[test]
+    fn a_wait_ends_when_progress_stops_and_not_before() {
+        for (last_step, expected) in [(3, Err(4)), (9, Ok(5))] {
+            let asked = std::cell::Cell::new(0);
+            let progress = || asked.get().min(last_step);
+            let answer = while_progressing(Duration::ZERO, progress, || {
+                asked.set(asked.get() + 1);
+                if asked.get() == 5 { Ok(5) } else { Err(asked.get()) }
+            });
+            assert_eq!(answer, expected);
+        }
     }
 
     #[test]

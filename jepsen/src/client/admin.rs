@@ -20,7 +20,7 @@ use serde_json::Value;
 use crate::history::Kind;
 use crate::wait;
 
-/// How long the harness waits for a command before the outcome is unknown.
+/// How long the harness waits for a command during faults. Then the outcome is unknown.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(8);
 
 /// Beginnings of messages that say that the node has proposed nothing.
@@ -106,12 +106,20 @@ impl Answer {
 pub struct Admin {
     program: PathBuf,
     config: PathBuf,
+    timeout: Duration,
 }
 
 impl Admin {
     /// Makes the command line of `program` for the node with the configuration file `config`.
     pub fn new(program: &Path, config: &Path) -> Self {
-        Self { program: program.to_owned(), config: config.to_owned() }
+        Self { program: program.to_owned(), config: config.to_owned(), timeout: TIMEOUT }
+    }
+
+    /// Lets each command run to its end, for the times before and after the faults. A command with
+    /// many rows takes long on a slow machine, and gives up by itself when its node stops answering.
+    #[must_use]
+    pub fn without_timeout(self) -> Self {
+        Self { timeout: crate::runner::TIMEOUT, ..self }
     }
 
     /// Runs a command.
@@ -119,7 +127,15 @@ impl Admin {
     /// # Errors
     /// When it cannot be started.
     pub fn run(&self, arguments: &[&str]) -> Result<Answer> {
-        self.run_for(arguments, "", TIMEOUT)
+        self.run_with(arguments, "")
+    }
+
+    /// Runs a command with standard input.
+    ///
+    /// # Errors
+    /// As [`Admin::run`].
+    pub fn run_with(&self, arguments: &[&str], input: &str) -> Result<Answer> {
+        self.run_for(arguments, input, self.timeout)
     }
 
     /// Runs a command with JSON output.

@@ -33,13 +33,18 @@ pub struct Digest {
 }
 
 impl Db {
-    /// Returns the digest of the node on `host`.
-    ///
-    /// # Errors
-    /// When it cannot be read, or a client still writes.
-    pub fn digest(&self, host: usize) -> Result<Digest> {
+    /// Returns the digest of each node. It reads all at once, so that an entry has little time to
+    /// come between them. A digest is an error if it cannot be read, or if its node has applied an
+    /// entry meanwhile.
+    pub fn digests(&self) -> Vec<Result<Digest>> {
+        let hosts: Vec<usize> = (0..self.size()).collect();
+        let digests = self.ask_each(&hosts, |host| self.digest(host));
+        digests.into_iter().map(|(_, digest)| digest).collect()
+    }
+
+    fn digest(&self, host: usize) -> Result<Digest> {
         let before = self.status(host)?;
-        let admin = self.admin(host)?;
+        let admin = self.admin(host)?.without_timeout();
         let mut hash = Sha1::new();
         for listing in LISTINGS {
             hash.update(admin.json(listing)?.to_string());

@@ -95,11 +95,12 @@ impl Db {
         let (first, others) = self.nodes.split_first().context("a cluster has a node")?;
         first.init()?;
         first.start(&self.lab)?;
+        let admin = first.admin().without_timeout();
         let uses = others.len().to_string();
         if !others.is_empty() {
             let ready = || metrics::ready(first.metrics()).map_err(|why| anyhow!(why));
             wait::until(FORM_TIMEOUT, ready).context("n1 is not ready")?;
-            let token = first.admin().json(&["token", "create", "--uses", &uses])?;
+            let token = admin.json(&["token", "create", "--uses", &uses])?;
             let token = text(&token, "token")?;
             for node in others {
                 node.will_join(first.peers(), token);
@@ -112,19 +113,19 @@ impl Db {
         let voters = self.nodes.len();
         wait::until(FORM_TIMEOUT, || self.has_voters(voters))
             .context("the cluster did not form")?;
-        self.add_client(first)?;
-        self.add_program(first)?;
+        self.add_client(&admin)?;
+        self.add_program(&admin)?;
         for (key, value) in SETTINGS {
-            let set = first.admin().run(&["settings", "set", key, value])?;
+            let set = admin.run(&["settings", "set", key, value])?;
             set.error().map_or(Ok(()), |error| Err(anyhow!("settings set {key}: {error}")))?;
         }
         Ok(())
     }
 
-    fn add_client(&self, node: &Node) -> Result<()> {
+    fn add_client(&self, admin: &Admin) -> Result<()> {
         let (secret, from) = (self.secret_file(), self.control().to_string());
         node::write_private(Path::new(&secret), SECRET)?;
-        let added = node.admin().run(&[
+        let added = admin.run(&[
             "client",
             "add",
             "radius",
@@ -144,11 +145,11 @@ impl Db {
     }
 
     /// Adds a program that authenticates users over the API, and keeps its key.
-    fn add_program(&self, node: &Node) -> Result<()> {
+    fn add_program(&self, admin: &Admin) -> Result<()> {
         let add = ["client", "add", "sdk", PROGRAM, "--first-factor", "none"];
-        let added = node.admin().run(&[&add[..], &["--number-matching", "yes"]].concat())?;
+        let added = admin.run(&[&add[..], &["--number-matching", "yes"]].concat())?;
         added.error().map_or(Ok(()), |error| Err(anyhow!("client add: {error}")))?;
-        let key = node.admin().run(&["key", "add", PROGRAM])?;
+        let key = admin.run(&["key", "add", PROGRAM])?;
         key.error().map_or(Ok(()), |error| Err(anyhow!("key add: {error}")))?;
         let header = format!("Authorization: Bearer {}", key.stdout.trim());
         node::write_private(&self.program_key(), &header)
@@ -222,8 +223,8 @@ impl Db {
     /// # Errors
     /// When a row is refused.
     pub fn import(&self, rows: &str) -> Result<()> {
-        let admin = self.admin(0)?;
-        let added = admin.run_for(&["user", "import", "-"], rows, FORM_TIMEOUT)?;
+        let admin = self.admin(0)?.without_timeout();
+        let added = admin.run_with(&["user", "import", "-"], rows)?;
         added.error().map_or(Ok(()), |error| Err(anyhow!("user import: {error}")))
     }
 

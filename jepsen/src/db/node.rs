@@ -180,7 +180,7 @@ impl Node {
 
     /// Makes it the first node of a new cluster.
     pub(super) fn init(&self) -> Result<()> {
-        let made = self.admin().run_for(&["init"], "", START_TIMEOUT)?;
+        let made = self.admin().without_timeout().run(&["init"])?;
         made.error().map_or(Ok(()), |error| bail!("init: {error}"))
     }
 

@@ -69,10 +69,14 @@ fn recovered(
     begun: Instant,
     timeout: Duration,
 ) -> Finding {
-    // One time limit for everything.
-    let left = || timeout.saturating_sub(begun.elapsed());
-    let right = made_right.and_then(|()| wait::until(left(), || is_right(stage)));
-    let right = right.and_then(|()| fresh_writes(name, stage, &left));
+    let right = made_right.and_then(|()| {
+        // A node that catches up makes progress. The entries that clients add from now on do not
+        // count, or a node that never gets ready would be waited for without end.
+        let newest = applied(stage.db).max();
+        let progress = || applied(stage.db).map(|index| Some(index).min(newest)).min();
+        wait::while_progressing(timeout, progress, || is_right(stage))
+    });
+    let right = right.and_then(|()| fresh_writes(name, stage));
     let seconds = begun.elapsed().as_secs_f64();
     match right {
         Ok(()) => {
@@ -87,6 +91,11 @@ fn recovered(
     }
 }
 
+/// The last entry that each node has applied; 0 for a node that does not answer.
+fn applied(db: &Db) -> impl Iterator<Item = u64> {
+    (0..db.size()).map(|host| db.applied(host).unwrap_or(0))
+}
+
 /// Checks that all nodes vote and are ready.
 fn is_right(stage: &Stage<'_>) -> Result<()> {
     let db = stage.db;
@@ -99,11 +108,11 @@ fn is_right(stage: &Stage<'_>) -> Result<()> {
 }
 
 /// Adds a user at each node.
-fn fresh_writes(name: &str, stage: &Stage<'_>, left: &dyn Fn() -> Duration) -> Result<()> {
+fn fresh_writes(name: &str, stage: &Stage<'_>) -> Result<()> {
     for host in 0..stage.db.size() {
         let node = stage.db.name(host);
         let user = format!("fresh-{}-{node}", name.replace(' ', "-"));
-        let written = stage.db.admin(host)?.run_for(&["user", "add", &user], "", left())?;
+        let written = stage.db.admin(host)?.without_timeout().run(&["user", "add", &user])?;
         if let Some(error) = written.error() {
             bail!("{node} serves no write: {error}");
         }
@@ -129,9 +138,10 @@ pub(super) fn undisturbed(db: &Db) -> Finding {
 /// When the harness fails.
 pub(super) fn compare(stage: &Stage<'_>, timeout: Duration) -> Result<Finding> {
     let mut digests: Vec<Option<Digest>> = Vec::new();
-    let equal = wait::until(timeout, || {
-        let read: Vec<Result<Digest>> =
-            (0..stage.db.size()).map(|host| stage.db.digest(host)).collect();
+    // Logins that nobody has answered still end by entries of their own.
+    let progress = || applied(stage.db).sum::<u64>();
+    let equal = wait::while_progressing(timeout, progress, || {
+        let read = stage.db.digests();
         let result = all_equal(&read);
         digests = read.into_iter().map(Result::ok).collect();
         result

@@ -160,6 +160,7 @@ impl<'a> Operator<'a> {
         arguments: &[&str],
     ) -> Result<(Event, Answer)> {
         let admin: Admin = self.stage.db.admin(host)?;
+        let admin = if self.stage.phase.is_over() { admin.without_timeout() } else { admin };
         let begun = self.client.begin(f, key, value, self.stage.db.name(host), "cli");
         Ok((begun, admin.run(arguments)?))
     }

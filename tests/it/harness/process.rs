@@ -7,7 +7,9 @@ use std::sync::{Arc, Condvar, Mutex};
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// The longest time that a test waits for anything. No test needs nearly as long.
+use rustix::process::{Pid, Signal, kill_process};
+
+/// The longest time that a test waits for one event. Long work must consist of several.
 pub(crate) const DEADLINE: Duration = Duration::from_secs(60);
 
 /// Pauses between two looks at something that sends no event. Without the pause, a test that waits takes
@@ -18,7 +20,7 @@ pub(crate) fn may_look_again(begun: Instant) -> bool {
     waited < DEADLINE
 }
 
-/// A running child. It is killed when this is dropped.
+/// A running child. When this is dropped, it is killed with all processes that it has started.
 pub(crate) struct Process {
     name: String,
     child: Child,
@@ -77,6 +79,19 @@ impl Process {
     /// Waits until `holds` is true for the lines of standard output so far.
     pub(crate) fn wait_for_lines(&self, what: &str, holds: impl Fn(&[String]) -> bool) {
         self.wait_in(&self.stdout, what, |lines| holds(lines).then_some(()));
+    }
+
+    /// Waits for the end of a process that may take long. It fails only if no line of standard
+    /// output comes for the [`DEADLINE`].
+    pub(crate) fn wait_while_it_prints(&mut self) -> ExitStatus {
+        let mut seen = 0;
+        while let Some(count) =
+            self.stdout.wait(|text| Some(text.lines.len()).filter(|count| *count > seen))
+        {
+            seen = count;
+        }
+        assert!(self.stdout.has_ended(), "{} makes no progress; it said:\n{self}", self.name);
+        self.wait()
     }
 
     fn wait_in<T>(&self, lines: &Lines, what: &str, find: impl Fn(&[String]) -> Option<T>) -> T {
@@ -150,11 +165,39 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
+        // Once the child is reaped, its id may be another process's.
+        let is_running = matches!(self.child.try_wait(), Ok(None));
+        let started = if is_running { descendants(self.child.id()) } else { Vec::new() };
         self.kill();
+        for id in started.into_iter().filter_map(|id| Pid::from_raw(id.try_into().ok()?)) {
+            // It may have ended with its parent.
+            _ = kill_process(id, Signal::KILL);
+        }
         if thread::panicking() {
             eprintln!("{} said:\n{self}", self.name);
         }
     }
+}
+
+/// The processes that `parent` has started, and theirs. A browser leaves its process group, so a
+/// signal to the group would miss it.
+fn descendants(parent: u32) -> Vec<u32> {
+    let mut parents = Vec::new();
+    for entry in std::fs::read_dir("/proc").expect("Linux").flatten() {
+        let Some(id) = entry.file_name().to_str().and_then(|id| id.parse::<u32>().ok()) else {
+            continue;
+        };
+        let status = std::fs::read_to_string(entry.path().join("status")).unwrap_or_default();
+        let parent = status.lines().find_map(|line| line.strip_prefix("PPid:\t")?.parse().ok());
+        parents.extend(parent.map(|parent: u32| (id, parent)));
+    }
+    let (mut found, mut left) = (Vec::new(), vec![parent]);
+    while let Some(next) = left.pop() {
+        let children = parents.iter().filter(|(_, parent)| *parent == next).map(|(id, _)| *id);
+        found.extend(children.clone());
+        left.extend(children);
+    }
+    found
 }
 
 impl std::fmt::Display for Process {
@@ -198,7 +241,22 @@ impl Lines {
         }
     }
 
+    fn has_ended(&self) -> bool {
+        self.read.0.lock().expect("no reader panics").ended
+    }
+
     fn text(&self) -> String {
         self.read.0.lock().expect("no reader panics").lines.join("\n")
     }
+}
+
+#[test]
+fn what_a_child_has_started_ends_with_it() {
+    let script = "setsid sh -c 'echo $$; exec sleep 1000' & wait";
+    let process = Process::spawn("a shell", Command::new("sh").args(["-c", script]));
+    process.wait_for_output("that its child runs", |line| line.parse::<u32>().ok());
+    // The stream ends when no process is left that could write to it.
+    let output = process.stdout.clone();
+    drop(process);
+    assert!(output.wait(|text| text.ended.then_some(())).is_some(), "the grandchild still runs");
 }

@@ -5,7 +5,7 @@ const http = require('http');
 const net = require('net');
 const path = require('path');
 const { forward } = require('./forward.js');
-const { until } = require('./person.js');
+const { progress, until } = require('./person.js');
 
 const SETTINGS = {
   'portal.offers': 'app, passkey, text, call, authenticator, token, codes, questions, pin, method, language, bypass',
@@ -52,6 +52,8 @@ class Company {
     company.program = program;
     company.said = '';
     company.demo = spawn(program, ['demo'], { stdio: ['ignore', 'pipe', 'inherit'] });
+    // Also if the start fails half-way.
+    process.on('exit', () => company.demo.kill('SIGINT'));
     company.demo.stdout.on('data', (part) => { company.said += part; });
     const said = async () => `the demo said ${company.said}`;
     await until(said, async () => company.said.includes('Ctrl-C stops it.'));
@@ -144,7 +146,10 @@ key_file = "https.key"
   }
 
   /** Runs a command of the program at a node. */
-  run(...words) { return execFileSync(this.program, [...words, '--config', this.config], { encoding: 'utf8' }); }
+  run(...words) {
+    progress(`run ${words.join(' ')}`);
+    return execFileSync(this.program, [...words, '--config', this.config], { encoding: 'utf8' });
+  }
 
   /** Writes a file beside those of a node, and returns its path. */
   write(name, content) {

@@ -3,7 +3,7 @@
 
 use crate::harness::{Process, in_namespaces, script, watchword};
 
-/// Makes all journeys in this browser. Each has its own deadline.
+/// Makes all journeys in this browser.
 fn go_through(browser: &str) {
     go_by("../portal/journeys.js", browser);
 }
@@ -13,14 +13,13 @@ pub(crate) fn go_by(journeys: &str, browser: &str) {
     let mut command = script(journeys);
     command.arg(watchword().get_program()).arg(browser);
     let mut process = Process::spawn(browser, &mut command);
-    let count = |line: &str| line.strip_prefix("journeys: ")?.parse::<usize>().ok();
-    for number in 1..=process.wait_for_output("how many journeys there are", count) {
-        process.wait_for_lines(&format!("that journey {number} is done"), |lines| {
-            lines.iter().filter(|line| line.starts_with("done ")).count() >= number
-        });
-    }
-    assert!(process.wait().success(), "{process}");
-    println!("{}", process.output());
+    // The script prints each step.
+    assert!(process.wait_while_it_prints().success(), "{process}");
+    let output = process.output();
+    let count = output.lines().find_map(|line| line.strip_prefix("journeys: ")?.parse().ok());
+    let done = output.lines().filter(|line| line.starts_with("done "));
+    assert_eq!(Some(done.count()), count, "{process}");
+    output.lines().filter(|line| !line.starts_with(' ')).for_each(|line| println!("{line}"));
 }
 
 /// Here each page is also checked by axe, weighed, and shown on a screen of 320 pixels.

@@ -4,11 +4,15 @@ const net = require('net');
 const path = require('path');
 const puppeteer = require('puppeteer-core');
 
-const TIMEOUT_MS = 40_000;
+/** How long one step may take. A journey has no limit: it fails when a step does. */
+const TIMEOUT_MS = 50_000;
 const PAGE_BYTES_MAX = 60_000;
 const SCHEMES = ['light', 'dark'];
 const WIDTHS = [360, 1280];
 const CHROMIUM_ARGS = [...process.getuid() ? [] : ['--no-sandbox'], '--disable-background-networking', '--disable-component-update'];
+
+/** Tells the test that the journey goes on. */
+const progress = (step) => console.log(`  ${step}`);
 
 const pause = () => new Promise((resolve) => { setTimeout(resolve, 50); });
 
@@ -56,7 +60,10 @@ class Person {
     Object.assign(this, { page, look, marionette, hasScript });
   }
 
-  open(url) { return this.page.goto(url); }
+  open(url) {
+    progress(`open ${url}`);
+    return this.page.goto(url, { timeout: TIMEOUT_MS });
+  }
 
   /** The same person in another tab. */
   async tab() {
@@ -77,6 +84,7 @@ class Person {
 
   /** The same, for so long at most. */
   sees(timeout, ...wanted) {
+    progress(`see ${wanted.join(' or ')}`);
     let before;
     return until(
       async () => `no "${wanted.join('" or "')}" at ${this.page.url()}:\n${await this.text()}`,
@@ -100,6 +108,7 @@ class Person {
 
   /** Moves to the part with this name. */
   async reach(name) {
+    progress(`reach ${name}`);
     const seen = [];
     // Firefox hears the keyboard only in the window that is in front.
     await this.page.bringToFront();
@@ -172,6 +181,7 @@ function looker(page, folder, weights) {
   const axe = fs.readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8');
   return async (name) => {
     if (weights.has(name)) return;
+    progress(`check ${name}`);
     const before = page.viewport();
     weights.set(name, await page.evaluate(weight));
     if (weights.get(name) > PAGE_BYTES_MAX) throw new Error(`"${name}" has ${weights.get(name)} bytes`);
@@ -210,6 +220,7 @@ async function start(kind, folder) {
   const isFirefox = kind === 'firefox';
   const marionette = await freePort();
   const browser = await puppeteer.launch({
+    timeout: TIMEOUT_MS,
     browser: isFirefox ? 'firefox' : 'chrome',
     executablePath: isFirefox ? '/usr/bin/firefox-esr' : '/usr/bin/chromium',
     args: isFirefox ? ['--marionette'] : CHROMIUM_ARGS,
@@ -227,6 +238,7 @@ async function start(kind, folder) {
   /** Somebody in a separate browser, without the cookies of others. */
   const person = async ({ script = true, looks = false } = {}) => {
     const page = await (await browser.createBrowserContext()).newPage();
+    page.setDefaultTimeout(TIMEOUT_MS);
     await page.setViewport({ width: 1280, height: 800 });
     if (!script) await page.setJavaScriptEnabled(false);
     page.on('pageerror', (error) => { throw new Error(`a script fails at ${page.url()}: ${error.message}`); });
@@ -235,4 +247,4 @@ async function start(kind, folder) {
   return { person, weights, close: () => browser.close() };
 }
 
-module.exports = { CHROMIUM_ARGS, start, until };
+module.exports = { CHROMIUM_ARGS, progress, start, until };
