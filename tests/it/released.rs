@@ -14,10 +14,15 @@ use watchword_base::clock;
 use watchword_radius::packet::Code;
 
 use crate::cluster::time::set_clock;
-use crate::harness::{Directory, Nas, Node, SECRET, in_namespaces, oathtool, run, watchword};
+use crate::delivery::app::address;
+use crate::harness::{
+    Certificates, Directory, Nas, Node, SECRET, in_namespaces, oathtool, run, watchword,
+};
+use crate::sdk::Program;
 
 /// The lists that a node is asked for. `holds.json` has the answers of the release, in this order.
-const LISTINGS: [&[&str]; 7] = [
+/// The first release has none for roles, administrators, keys and changes.
+const LISTINGS: [&[&str]; 11] = [
     &["user", "list"],
     &["client", "list"],
     &["directory", "list"],
@@ -25,7 +30,14 @@ const LISTINGS: [&[&str]; 7] = [
     &["settings", "show"],
     &["attempts"],
     &["user", "history"],
+    &["role", "list"],
+    &["admin", "list"],
+    &["key", "list"],
+    &["audit", "--limit", "1000"],
 ];
+/// The lists in which later entries may stand between those of a release, and the field that
+/// identifies an entry.
+const GROWING: [(&str, &str); 2] = [(".settings", "key"), ("audit --limit 1000", "number")];
 /// Values that a backup does not know, or that a restore removes so that nothing is accepted twice:
 /// see `docs/backup.md`.
 const CHANGED_BY_RESTORE: [&str; 5] =
@@ -90,7 +102,7 @@ impl Release {
         let held = self.text("holds.json");
         let held = serde_json::Deserializer::from_str(&held).into_iter::<Value>();
         let held: Vec<Value> = held.collect::<Result<_, _>>().expect("JSON");
-        assert_eq!(held.len(), LISTINGS.len(), "an answer for each listing");
+        assert!([7, LISTINGS.len()].contains(&held.len()), "an answer for each listing");
         let mut differences = Vec::new();
         for (words, held) in LISTINGS.into_iter().zip(&held) {
             let today = node.cli(&[words, &["--format", "json"]].concat()).json();
@@ -101,8 +113,8 @@ impl Release {
     }
 }
 
-/// Notes each difference by its path. There may be more fields today, and more settings, but no
-/// other differences.
+/// Notes each difference by its path. There may be more fields today, more settings and more
+/// changes, but no other differences.
 fn compare(
     path: &str,
     (held, today): (&Value, &Value),
@@ -124,17 +136,17 @@ fn compare(
             }
         }
         (Value::Array(held), Value::Array(today)) => {
+            let growing = GROWING.iter().find(|(list, _)| path.ends_with(list));
             for (place, held) in held.iter().enumerate() {
-                match held.get("key") {
-                    Some(key) => {
-                        let same = today.iter().find(|one| one.get("key") == Some(key));
-                        descend(format!("{path}[{key}]"), held, same);
+                match growing {
+                    Some((_, id)) => {
+                        let same = today.iter().find(|one| one[id] == held[id]);
+                        descend(format!("{path}[{}]", held[id]), held, same);
                     }
                     None => descend(format!("{path}[{place}]"), held, today.get(place)),
                 }
             }
-            let are_settings = today.iter().all(|one| one.get("key").is_some());
-            if today.len() > held.len() && !are_settings {
+            if today.len() > held.len() && growing.is_none() {
                 differences.push(format!("{path} has {} entries, not {}", today.len(), held.len()));
             }
         }
@@ -167,6 +179,30 @@ fn log_in_with_the_old_token(node: &Node) {
     assert_eq!(nas.login("ben", &passcode(next)), Code::AccessAccept, "{}", node.last_reason());
 }
 
+/// The program `shop` asks for a login of cleo with its key, and she approves in her app.
+fn approve_a_login_at_the_shop(
+    release: &Release,
+    node: &Node,
+    certificates: &Certificates,
+    clock: &str,
+) {
+    let shop = Program::with_key(certificates, release.text("shop.key").trim());
+    let login = json!({ "username": "cleo", "password": "correct horse" });
+    let (status, open) = shop.post(node, "/authentications", &login);
+    assert_eq!((status, &open["asks"]), (201, &json!("app")), "{open}");
+    let mut phone: Value = serde_json::from_str(&release.text("phone.json")).expect("JSON");
+    phone["authorities"] = fs::read_to_string(certificates.authority()).expect("a file").into();
+    let phone = node.directory().write_file("phone.json", &phone.to_string());
+    let mut approve = watchword();
+    approve.args(["phone", "approve", "--wait", "30s", "--server", &address(node)]);
+    approve.args(["--number", &open["number"].to_string()]).arg("--file").arg(phone);
+    approve.arg("--pin-file").arg(node.directory().write_file("cleo.pin", "2580"));
+    run(set_clock(&mut approve, clock), "").done();
+    let id = open["id"].as_str().expect("an id");
+    let (_, done) = shop.get(node, &format!("/authentications/{id}?wait=20"));
+    assert_eq!(done["status"], "accepted", "{done}");
+}
+
 // These tests run in namespaces: a node, and also `restore`, looks for other nodes at the recorded
 // addresses. No other program may use these addresses.
 
@@ -177,6 +213,7 @@ fn what_a_release_has_stored_is_there_and_stays_after_an_upgrade() {
             let clock = release.clock();
             let node = release.directory().serve_by(|command| set_clock(command, &clock));
             release.assert_held_by(&node, &[]);
+            node.cli(&["audit", "verify"]).done();
             let upgrade = node.cli(&["upgrade", "--finish", "--format", "json"]).json();
             assert_eq!(upgrade["feature_level"], upgrade["newest"]);
             release.assert_held_by(&node, &[]);
@@ -184,6 +221,7 @@ fn what_a_release_has_stored_is_there_and_stays_after_an_upgrade() {
             let (directory, _) = node.stop();
             let node = directory.serve_by(|command| set_clock(command, &clock));
             release.assert_held_by(&node, &[]);
+            node.cli(&["audit", "verify"]).done();
             log_in_with_the_old_token(&node);
         }
     });
@@ -205,6 +243,34 @@ fn what_a_release_has_backed_up_is_restored() {
             log_in_with_the_old_token(&node);
         }
     });
+}
+
+#[test]
+fn the_api_key_and_the_app_of_a_release_still_work() {
+    in_namespaces(|| {
+        let with_key = |release: &Release| release.folder.join("shop.key").exists();
+        let releases: Vec<_> = releases().into_iter().filter(with_key).collect();
+        assert!(!releases.is_empty(), "a release has a key and an app");
+        for release in releases {
+            let (clock, certificates) = (release.clock(), Certificates::new());
+            let directory = release.directory().with_https(&certificates);
+            let node = directory.serve_by(|command| set_clock(command, &clock));
+            node.cli(&["user", "bypass", "cleo", "--withdraw"]).done();
+            approve_a_login_at_the_shop(&release, &node, &certificates, &clock);
+            node.cli(&["upgrade", "--finish"]).done();
+            let (directory, _) = node.stop();
+            let node = directory.serve_by(|command| set_clock(command, &clock));
+            approve_a_login_at_the_shop(&release, &node, &certificates, &clock);
+        }
+    });
+}
+
+#[test]
+fn the_version_is_not_that_of_an_earlier_release() {
+    let today = run(watchword().arg("--version"), "").done();
+    for release in releases() {
+        assert_ne!(today, release.text("version").trim(), "raise it in Cargo.toml");
+    }
 }
 
 #[test]

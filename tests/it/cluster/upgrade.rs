@@ -1,4 +1,4 @@
-//! A cluster of the first release. Its nodes are replaced by nodes of this release, then taken back
+//! A cluster of an earlier release. Its nodes are replaced by nodes of this release, then taken back
 //! and replaced again, while users log in.
 //!
 //! This needs the program of that release: `tests/run upgrade` builds it, and names it in
@@ -26,11 +26,13 @@ const PASSCODES: u64 = 2_000;
 /// Logins between two replacements.
 const LOGINS: usize = 200;
 
-/// Makes the nodes compare their states every second.
+/// Makes the nodes compare their states every second, and take snapshots, which the other release
+/// must read.
 fn comparing(directory: Directory) -> Directory {
     let file = fs::read_to_string(directory.config()).expect("its file");
     // The last section of the file is [raft].
-    directory.write_file("watchword.toml", &format!("{file}compare_every = \"1s\"\n"));
+    let file = format!("{file}compare_every = \"1s\"\nsnapshot_after = 500\n");
+    directory.write_file("watchword.toml", &file);
     directory
 }
 
@@ -106,16 +108,56 @@ fn wait_until_equal(nodes: &[Node]) {
     }
 }
 
-/// What only the newest feature level knows: further names, roles, and requests that are made once.
-fn newest(node: &Node) -> [Outcome; 5] {
-    let request = ["--request", "0123456789abcdef0123456789abcdef"];
-    [
-        node.cli(&["user", "alias", "add", "jo", "jo.public"]),
-        node.cli(&["settings", "set", "portal.name", "Example"]),
-        node.cli(&["role", "set", "readers", "users.see"]),
-        node.cli(&["admin", "add", "jo", "--role", "helpdesk"]),
-        node.cli(&[&["user", "edit", "jo", "--mail", "jo@example.org"], &request[..]].concat()),
-    ]
+/// Changes of many kinds. Each release must record them alike, or the states differ.
+const CHANGES: &str = "
+user add NAME --group staff --mail NAME@example.org
+device add NAME totp
+device add NAME codes
+device add NAME phone --number +442079460123
+device invite NAME
+user pin NAME --generate
+user bypass NAME --reason lost
+user block NAME --reason lost
+user unblock NAME
+user disable NAME
+directory add ldap NAME --server ldaps://127.0.0.1:1 --template uid={user},dc=example
+directory remove NAME
+provider add http NAME --url http://127.0.0.1:1/send --form to={to}&text={text}
+provider remove NAME
+client edit wifi --reply Filter-Id=NAME
+token create
+";
+
+/// Changes that need feature level 2.
+const CHANGES_OF_LEVEL_2: &str = "
+user alias add jo NAME.jo
+settings set portal.name NAME
+role set NAME users.see
+admin add jo --role helpdesk
+client add sdk NAME
+user edit jo --mail NAME@example.org --request REQUEST
+";
+
+/// Runs each line of `commands`, for records whose names end with `number`.
+fn run_each(node: &Node, commands: &str, number: usize) -> Vec<Outcome> {
+    let commands = commands.replace("NAME", &format!("name{number}"));
+    let commands = commands.replace("REQUEST", &format!("{number:032}"));
+    commands.trim().lines().map(|line| node.cli(&line.split(' ').collect::<Vec<_>>())).collect()
+}
+
+/// Makes all changes that feature `level` has.
+fn change_much(node: &Node, level: u64, number: usize) {
+    run_each(node, CHANGES, number).into_iter().for_each(|outcome| drop(outcome.done()));
+    if level >= 2 {
+        let outcomes = run_each(node, CHANGES_OF_LEVEL_2, number);
+        outcomes.into_iter().for_each(|outcome| drop(outcome.done()));
+    }
+}
+
+fn feature_level(node: &Node) -> u64 {
+    let status = node.cli(&["status", "--format", "json"]).json();
+    // The first release does not show it.
+    status["feature_level"].as_u64().unwrap_or(1)
 }
 
 #[test]
@@ -129,6 +171,7 @@ fn logins_go_on_while_nodes_are_upgraded_and_taken_back() {
     let today = Path::new(WATCHWORD);
     let first = |directory: Directory| comparing(directory).with_release(&released);
     let mut nodes = Vec::from(Node::three_by(first));
+    let level = feature_level(&nodes[0]);
     nodes[0].add_client("vpn", "127.0.0.1", &["--first-factor", "none"]);
     nodes[0].add_client("wifi", "127.0.0.2", &[]);
     let rows = (0..WORKERS * USERS).map(|user| format!("user{user},{}\n", KEY.0));
@@ -150,18 +193,23 @@ fn logins_go_on_while_nodes_are_upgraded_and_taken_back() {
         for (round, program) in rounds.enumerate() {
             replace(&mut nodes, round % 3, program);
             change(&nodes, round);
+            change_much(&nodes[0], level, 2 * round);
+            change_much(&nodes[2], level, 2 * round + 1);
             wait_until_equal(&nodes);
             go_on(&logins);
             println!("node {} runs {}", round % 3 + 1, program.display());
         }
-        for outcome in newest(&nodes[0]) {
-            let said = outcome.refused();
-            assert!(said.contains("feature level 2 is not enabled"), "{said}");
+        assert_eq!(feature_level(&nodes[0]), level, "no node raises it by itself");
+        if level == 1 {
+            for outcome in run_each(&nodes[0], CHANGES_OF_LEVEL_2, 100) {
+                let said = outcome.refused();
+                assert!(said.contains("feature level 2 is not enabled"), "{said}");
+            }
+            assert_eq!(nodes[2].cli(&["audit", "--csv"]).done(), "");
         }
-        assert_eq!(nodes[2].cli(&["audit", "--csv"]).done(), "");
         let upgrade = nodes[1].cli(&["upgrade", "--finish", "--format", "json"]).json();
         assert_eq!(upgrade["feature_level"], upgrade["newest"]);
-        newest(&nodes[2]).into_iter().for_each(|outcome| drop(outcome.done()));
+        change_much(&nodes[2], feature_level(&nodes[1]), 100);
         let changes = nodes[0].cli(&["audit", "--csv"]).done();
         let actions = ["user.alias", "role.set", "admin.set", "user.edit"];
         assert!(actions.iter().all(|action| changes.contains(action)), "{changes}");
@@ -174,6 +222,7 @@ fn logins_go_on_while_nodes_are_upgraded_and_taken_back() {
     // There is one attempt for each request, on every node.
     for node in &nodes {
         node.wait_for_status("all attempts", |status| status["attempts"] == 2 * count);
+        node.cli(&["audit", "verify"]).done();
     }
     println!("{count} logins, each passcode sent to two nodes");
 }

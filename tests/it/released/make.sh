@@ -2,9 +2,9 @@
 # Makes the folder of a release: runs one node of it, fills it, and keeps what the node has stored and what it prints.
 #
 #   tests/it/released/make.sh PROGRAM FOLDER
-#   tests/it/released/make.sh target/release/watchword tests/it/released/f4e0539
+#   tests/it/released/make.sh target/release/watchword tests/it/released/COMMIT
 #
-# Builds nothing. Needs radclient and oathtool, and the ports 7400, 1812 and 1813 of 127.0.0.1.
+# Builds nothing. Needs radclient, oathtool, openssl and curl, and the ports 7400, 1812, 1813 and 8443 of 127.0.0.1.
 set -euo pipefail
 [ "$#" -eq 2 ] || { echo "usage: $0 PROGRAM FOLDER" >&2; exit 2; }
 watchword=$(realpath "$1")
@@ -44,6 +44,11 @@ accounting = ["127.0.0.1:1813"]
 [raft]
 snapshot_after = 100
 END
+# The tests bring a certificate of their own, so the file that is kept has none.
+install -m 644 -t "$folder" watchword.toml
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost -addext subjectAltName=DNS:localhost \
+  -addext basicConstraints=CA:FALSE -keyout https.key -out https.pem 2>/dev/null
+printf '%s\n' '[https]' 'listen = "127.0.0.1:8443"' 'certificate_file = "https.pem"' 'key_file = "https.key"' >>watchword.toml
 cli init >/dev/null
 "$watchword" serve --config watchword.toml 2>node.log &
 node=$!
@@ -82,14 +87,23 @@ printf '%s\n' 'first pet = Rex' 'birth place = Ulm' 'school = Oak Lane' 'street 
   cli user block ben --reason 'left the building'
   cli user unblock ben --reason 'came back'
   cli user bypass cleo --reason 'phone at home'
+  cli user alias add ann a.lee
+  cli admin add ann --role owner
+  cli admin add ben --role helpdesk --group vpn
+  cli client add sdk shop --application 'Our shop' --number-matching yes
+  cli key add shop --permission users.see --permission logins.decide >shop.key
+  code=$(cli device invite cleo --format json | sed -n 's/.*"code": "\(.*\)".*/\1/p')
+  "$watchword" phone activate "$code" --server https://localhost:8443 --ca-file https.pem --file phone.json
 } >/dev/null
+curl --silent --fail --cacert https.pem --output openapi.json https://localhost:8443/MultiFactorAuthWebServiceSdk/v1/openapi.json
 passcode=$(oathtool --hotp -b -c 0 "$key")
 log_in ben "$password,$passcode" Accept
 log_in ben "$password,$passcode" Reject
 log_in ann 'wrong horse' Reject
 
 cli backup backup --passphrase-file backup.passphrase >/dev/null
-for listing in 'user list' 'client list' 'directory list' 'provider list' 'settings show' attempts 'user history'; do
+for listing in 'user list' 'client list' 'directory list' 'provider list' 'settings show' attempts 'user history' \
+  'role list' 'admin list' 'key list' audit; do
   # shellcheck disable=SC2086 # its words
   cli $listing --format json
 done >holds.json
@@ -112,4 +126,4 @@ describe() {
 describe >cli.txt
 "$watchword" --version >version
 
-install -m 644 -t "$folder" backup backup.passphrase cli.txt data.key data.tar.gz holds.json version watchword.toml
+install -m 644 -t "$folder" backup backup.passphrase cli.txt data.key data.tar.gz holds.json openapi.json phone.json shop.key version

@@ -61,8 +61,8 @@ fn a_session_does_what_the_role_allows_and_ends_with_it() {
 }
 
 /// Commands of a release that need the host of a node: its file, its key or its data.
-const LOCAL: [&str; 8] =
-    ["check", "delivery", "init", "join", "log dump", "recover", "restore", "serve"];
+const LOCAL: [&str; 9] =
+    ["portal", "check", "delivery", "init", "join", "log dump", "recover", "restore", "serve"];
 
 /// All other commands of a release, as an owner gives them at another host. What stands behind `=>`
 /// is what the command then says, although nobody is there whom the node could ask.
@@ -87,6 +87,24 @@ user unblock new
 user bypass new --reason lost
 user history new
 user pin new --generate
+user alias add new fresh
+user alias list new
+user alias remove new fresh
+user data new
+role set readers users.see
+role list
+admin add new --role readers
+admin list
+admin remove new
+role remove readers
+client add sdk shop
+key add shop
+key list
+key remove API_KEY
+audit
+audit verify
+clock
+upgrade
 user import users.csv
 user delete new --yes
 device add jo hotp --key KEY
@@ -200,6 +218,7 @@ fn every_released_command_that_speaks_to_a_node_works_from_elsewhere() {
                     history[0]["revision"].to_string()
                 }
                 "TOKEN" => id_of(&["token", "list"]),
+                "API_KEY" => id_of(&["key", "list"]),
                 "DEVICE" => id_of(&["device", "list", "jo"]),
                 "CA" => certificates.authority(),
                 "APPLE" => path("apple.p8"),

@@ -15,7 +15,7 @@ use crate::harness::{Certificates, Node, fetch};
 const PASSWORD: &str = "correct horse";
 
 /// A program with a key.
-struct Program<'a> {
+pub(crate) struct Program<'a> {
     certificates: &'a Certificates,
     key: String,
 }
@@ -27,7 +27,11 @@ impl<'a> Program<'a> {
         node.cli(&["client", "add", "sdk", &name]).done();
         let permissions = permissions.iter().flat_map(|one| ["--permission", one]);
         let add: Vec<_> = ["key", "add", &name].into_iter().chain(permissions).collect();
-        Self { certificates, key: node.cli(&add).done() }
+        Self::with_key(certificates, &node.cli(&add).done())
+    }
+
+    pub(crate) fn with_key(certificates: &'a Certificates, key: &str) -> Self {
+        Self { certificates, key: key.to_owned() }
     }
 
     /// Sends a request. Returns the status and the body.
@@ -38,11 +42,11 @@ impl<'a> Program<'a> {
         ask(node, path, &[&fixed[..], more].concat())
     }
 
-    fn get(&self, node: &Node, path: &str) -> (u16, Value) {
+    pub(crate) fn get(&self, node: &Node, path: &str) -> (u16, Value) {
         self.ask(node, "GET", path, &[])
     }
 
-    fn post(&self, node: &Node, path: &str, body: &Value) -> (u16, Value) {
+    pub(crate) fn post(&self, node: &Node, path: &str, body: &Value) -> (u16, Value) {
         self.ask(node, "POST", path, &["--json", &body.to_string()])
     }
 }
