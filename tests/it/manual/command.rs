@@ -32,7 +32,7 @@ fn a_command_or_a_flag_that_does_not_exist_is_noticed() {
          sudo -u watchword watchword user add jo \\\n  \
          --mail jo@example.org --csv | /usr/bin/watchword usr list   # --no-such-flag\n\
          systemctl restart watchword\n\
-         cargo run --release -- user list --help\n\
+         cargo run -- user list --help\n\
          ```\n",
     );
     assert_eq!(
@@ -53,7 +53,7 @@ fn a_command_or_a_flag_that_does_not_exist_is_noticed() {
 fn unknown(page: &Page, commands: &Commands) -> Findings {
     let mut unknown = Findings::new();
     for (line, text) in page.code() {
-        let text = text.replace("cargo run --release -- ", "watchword ");
+        let text = text.replace("cargo run -- ", "watchword ");
         let words: Vec<&str> = text.split_whitespace().collect();
         for call in calls(&words) {
             unknown.extend(unknown_words(call, commands).into_iter().map(|what| (line, what)));

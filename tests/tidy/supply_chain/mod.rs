@@ -96,6 +96,18 @@ fn versions_are_exact_and_named_once() {
     }
 }
 
+/// If one crate had other features, `cargo run` and the tests would each build it, and everything
+/// above it.
+#[test]
+fn the_program_and_the_tests_share_one_build() {
+    // Macros and build scripts have copies of their own, which would hide a difference.
+    let program = built(&["--edges", "normal,no-proc-macro"]);
+    let packages = ["--workspace", "--exclude", "watchword-proto"];
+    let tests = built(&[&packages[..], &["--edges", "normal,dev,no-proc-macro"]].concat());
+    let apart: Vec<_> = program.difference(&tests).collect();
+    assert!(apart.is_empty(), "the tests have more features of {apart:?}: see Cargo.toml");
+}
+
 /// A crate against which there is an advisory, and why we live with it.
 struct Exception {
     advisory: &'static str,
