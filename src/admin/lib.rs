@@ -79,7 +79,7 @@ use watchword_core::user::name::NameError;
 use watchword_core::user::name_index::FullName;
 use watchword_core::{Applied, Command, Refusal};
 
-use watchword_auth::{HashError, Logins, Reach};
+use watchword_auth::{Backends, HashError, Logins};
 use watchword_base::random::{self, RandomError};
 use watchword_keys::certificate::ShownCertificate;
 use watchword_keys::{KeyError, Keyring};
@@ -107,7 +107,7 @@ impl Deref for Admin {
 pub struct AdminParts {
     cluster: Cluster,
     keys: Arc<Keyring>,
-    reach: Reach,
+    reach: Backends,
     logins: Logins,
     stop: CancellationToken,
     /// The certificates that the node shows, by the sections of its file that name them.
@@ -203,7 +203,7 @@ impl Admin {
     pub fn new(
         cluster: Cluster,
         keys: Arc<Keyring>,
-        reach: Reach,
+        reach: Backends,
         logins: Logins,
         stop: CancellationToken,
     ) -> Self {

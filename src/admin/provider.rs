@@ -23,7 +23,7 @@ use super::certificate::{changed_trust, parse_digests};
 use super::directory::host_and_port;
 use super::read_modify_write::guarded;
 use super::{Admin, AdminError, validation_hint};
-use watchword_auth::trial_page;
+use watchword_auth::test_call_url;
 use watchword_base::error_chain::chain;
 use watchword_delivery::{
     CallError, Called, DeliveryError, Heard, Message, SIP_PORT, Sound, Text, new_push_key,
@@ -227,7 +227,7 @@ impl Admin {
             let language = state.settings().user_language();
             let sounds = [Prompt::Greeting, Prompt::Approved];
             let sounds = sounds.map(|prompt| Sound::of(state, (language, prompt)));
-            (trial_page(state.settings()), sounds)
+            (test_call_url(state.settings()), sounds)
         });
         let deliveries = self.reach.deliveries.clone();
         // The call ends properly even if the administrator does not wait for the result.

@@ -8,14 +8,14 @@ use std::time::Duration;
 use watchword_base::compiled_here;
 use watchword_core::directory::{Directory, DirectoryKind};
 use watchword_core::id::ClientId;
-
 use watchword_directory::Relayed;
 
-use super::{Error, Logins, request_context};
+use crate::request_context::directories;
+use crate::{Error, Logins};
 
 /// What a node has done with a client's report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Accounted {
+pub enum AccountingResult {
     /// A directory has taken it.
     PassedOn,
     /// None of the client's directories takes accounting.
@@ -31,20 +31,20 @@ impl Logins {
     pub async fn account(
         &self,
         client: ClientId,
-        said: &Relayed,
+        attributes: &Relayed,
         timeout: Duration,
-    ) -> Result<Accounted, Error> {
+    ) -> Result<AccountingResult, Error> {
         let (target, cluster) = self.cluster.look(|state| {
             let sources = state.client(client).map(|client| &client.policy.first_factor);
-            let directories = sources.map(|sources| request_context::directories(state, sources));
+            let directories = sources.map(|sources| directories(state, sources));
             let mut directories = directories.into_iter().flatten();
             let target = directories.find(|(_, directory)| takes_accounting(directory));
             (target, state.nodes().cluster())
         });
-        let Some((id, directory)) = target else { return Ok(Accounted::Noted) };
-        let told = self.reach.directories.account(id, &directory, said, cluster);
-        tokio::time::timeout(timeout, told).await.map_err(|_| Error::TooLate)??;
-        Ok(Accounted::PassedOn)
+        let Some((id, directory)) = target else { return Ok(AccountingResult::Noted) };
+        let forwarding = self.backends.directories.account(id, &directory, attributes, cluster);
+        tokio::time::timeout(timeout, forwarding).await.map_err(|_| Error::Timeout)??;
+        Ok(AccountingResult::PassedOn)
     }
 }
 

@@ -1,8 +1,8 @@
-//! Logins that programs ask for over the API.
+//! Logins over the API.
 //!
-//! A program need not wait for its user. While the user is asked in an app or on the telephone, the
-//! login is in the log. So any node can tell the program what the user sees now, take an answer, and
-//! tell the result, whichever node the program has asked first.
+//! A program need not wait for its user. While the user is asked in an app or on the phone, the
+//! login is in the log. So any node can tell the program what the user sees now, take an answer,
+//! and tell the result, whichever node the program has asked first.
 //!
 //! A program can also have its user confirm an event, such as a payment. That lets nobody in. It is
 //! approved in the app only, which shows what the program says about it.
@@ -25,18 +25,17 @@ use watchword_core::user::device::Device;
 use watchword_core::{Applied, Command};
 use zeroize::Zeroizing;
 
-use super::factor::passcode::{Pending, Prompted, Sought, Token};
-use super::login_handle::{AskedBy, LoginName};
-use super::out_of_band::Told;
-use super::{
-    Credential, Error, Logins, Outcome, PasskeyAnswer, PasskeyQuestion, Request, client_of,
-    concluding,
+use crate::authenticate::conclusion_of;
+use crate::challenge::{ChallengeToken, Expected, PendingLogin, PromptKind, client_of};
+use crate::login_handle::{DirectoryPrompt, LoginHandle};
+use crate::out_of_band::PromptedLogin;
+use crate::{
+    Credential, Error, Logins, Outcome, PasskeyAnswer, PasskeyQuestion, Request, Requester,
 };
-use crate::Requester;
 
 /// A login that a program asks for, or an event.
 #[derive(Clone)]
-pub struct ProgramLogin {
+pub struct ApiLogin {
     /// The client that the program is. It says whether somebody may be let in.
     pub asker: Asker,
     /// Identifies the login. A copy of the request has the same, and is the same login.
@@ -49,7 +48,7 @@ pub struct ProgramLogin {
     pub text: SmolStr,
 }
 
-impl ProgramLogin {
+impl ApiLogin {
     /// A login that this node knows already.
     fn known(asker: Asker, id: RequestId, username: SmolStr) -> Self {
         Self { asker, id, username, remote: SmolStr::default(), text: SmolStr::default() }
@@ -58,7 +57,7 @@ impl ProgramLogin {
 
 /// What a user has typed into a program.
 #[derive(Default)]
-pub struct Typed {
+pub struct LoginInput {
     /// The password. `None`: the program has checked it, or does not need one.
     pub password: Option<Zeroizing<String>>,
     /// The passcode, or a word for how the user wants to be asked.
@@ -66,16 +65,16 @@ pub struct Typed {
 }
 
 /// What a user of an open login answers.
-pub enum Reply {
+pub enum UserAnswer {
     /// A text: the passcode, the new PIN, or a word for how the user wants to be asked.
     Typed(Zeroizing<String>),
     /// A signature of a passkey.
     Passkey(Box<PasskeyAnswer>),
 }
 
-/// How a login stands.
+/// The status of a login.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum LoginStatus {
     /// The user may enter.
     Accepted {
         /// Why.
@@ -100,7 +99,7 @@ pub struct OpenLogin {
     /// The name by which the program asks for the login again.
     pub name: String,
     /// What the user must do.
-    pub asks: Asks,
+    pub action: UserAction,
     /// The question for the user, in the user's language; empty if there is nothing to type.
     pub prompt: String,
     /// The number that the program shows, and the user repeats in the app.
@@ -115,7 +114,7 @@ pub struct OpenLogin {
 
 /// What the user of an open login must do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Asks {
+pub enum UserAction {
     /// Approve the login in an app.
     App,
     /// Approve it in a call.
@@ -132,7 +131,7 @@ pub enum Asks {
     Question,
 }
 
-impl Asks {
+impl UserAction {
     /// Whether the user types the answer into the program.
     pub fn is_typed(self) -> bool {
         !matches!(self, Self::App | Self::Call | Self::Reply)
@@ -144,91 +143,97 @@ impl Logins {
     ///
     /// # Errors
     /// When nothing could be decided. That is no refusal: the program should ask another node.
-    pub async fn begin(&self, login: &ProgramLogin, typed: Typed) -> Result<Standing, Error> {
+    pub async fn begin_api_login(
+        &self,
+        login: &ApiLogin,
+        typed: LoginInput,
+    ) -> Result<LoginStatus, Error> {
         let rate = |state: &State| {
             let client = login.asker.client()?;
             Some((client, state.client(client)?.pace.rate_per_second?))
         };
         if let Some((client, rate)) = self.cluster.look(rate) {
-            self.bounds.ask(client, rate)?;
+            self.write_limits.admit_api_login(client, rate)?;
         }
-        let Some(request) = self.of_program(login, credential(typed), None) else {
+        let Some(request) = self.api_request(login, credential(typed), None) else {
             return Err(Error::ClientChanged);
         };
         let outcome = self.authenticate(request).await;
-        self.stands(login, outcome).await
+        self.status_after(login, outcome).await
     }
 
     /// Takes what the user has typed. `login.id` identifies the answer. `None`: there is no such
     /// login.
     ///
     /// # Errors
-    /// As [`Logins::begin`].
-    pub async fn answer_program(
+    /// As [`Logins::begin_api_login`].
+    pub async fn answer_api_login(
         &self,
-        login: &ProgramLogin,
+        login: &ApiLogin,
         name: &str,
-        answer: Reply,
-    ) -> Result<Option<Standing>, Error> {
-        let is_empty = matches!(&answer, Reply::Typed(text) if text.trim().is_empty());
-        let name = match LoginName::parse(name) {
-            // The user is asked elsewhere, but types something instead. Or the way has changed.
-            Some(LoginName::Request(id)) => match self.look_for(login.asker, id).await? {
-                Some(Standing::Open(open)) if open.asks.is_typed() => LoginName::parse(&open.name),
-                standing @ Some(Standing::Open(_)) if !is_empty => {
+        answer: UserAnswer,
+    ) -> Result<Option<LoginStatus>, Error> {
+        let is_empty = matches!(&answer, UserAnswer::Typed(text) if text.trim().is_empty());
+        let name = match LoginHandle::parse(name) {
+            // The user is asked out of band, but types something instead. Or the way has changed.
+            Some(LoginHandle::Request(id)) => match self.find_login(login.asker, id).await? {
+                Some(LoginStatus::Open(open)) if open.action.is_typed() => {
+                    LoginHandle::parse(&open.name)
+                }
+                status @ Some(LoginStatus::Open(_)) if !is_empty => {
                     match self
-                        .open_of(login.asker, id)
-                        .map(|open| self.way_out(&open))
+                        .open_challenge_of(login.asker, id)
+                        .map(|open| self.typed_answer_token(&open))
                         .transpose()?
                     {
-                        Some(Some(token)) => Some(LoginName::Token { token, asked: None }),
-                        _ => return Ok(standing),
+                        Some(Some(token)) => Some(LoginHandle::Token { token, asked: None }),
+                        _ => return Ok(status),
                     }
                 }
                 other => return Ok(other),
             },
             name => name,
         };
-        let Some(LoginName::Token { token, asked }) = name else { return Ok(None) };
-        let Some(login) = self.owner_of(login, &token, asked) else { return Ok(None) };
+        let Some(LoginHandle::Token { token, asked }) = name else { return Ok(None) };
+        let Some(login) = self.login_of_token(login, &token, asked) else { return Ok(None) };
         let credential = match answer {
-            Reply::Typed(text) => Credential::Typed(Zeroizing::new(text.as_bytes().to_vec())),
-            Reply::Passkey(signature) => Credential::Passkey(signature),
+            UserAnswer::Typed(text) => Credential::Typed(Zeroizing::new(text.as_bytes().to_vec())),
+            UserAnswer::Passkey(signature) => Credential::Passkey(signature),
         };
-        let Some(request) = self.of_program(&login, credential, Some(&token)) else {
+        let Some(request) = self.api_request(&login, credential, Some(&token)) else {
             return Ok(None);
         };
         let outcome = self.authenticate(request).await;
-        self.stands(&login, outcome).await.map(Some)
+        self.status_after(&login, outcome).await.map(Some)
     }
 
-    /// How a login of this program stands. If it is open, waits for a change for at most `timeout`.
-    /// `None`: there is no such login.
+    /// The status of a login of this program. If it is open, waits for a change for at most
+    /// `timeout`. `None`: there is no such login.
     ///
     /// # Errors
     /// When no fresh state can be read.
-    pub async fn standing(
+    pub async fn login_status(
         &self,
         asker: Asker,
         name: &str,
         timeout: Duration,
-    ) -> Result<Option<Standing>, Error> {
+    ) -> Result<Option<LoginStatus>, Error> {
         let until = tokio::time::Instant::now() + timeout;
-        let id = match LoginName::parse(name) {
-            Some(LoginName::Request(id)) => id,
-            Some(LoginName::Token { token, asked }) => {
-                return self.typed_standing(asker, name, &token, asked);
+        let id = match LoginHandle::parse(name) {
+            Some(LoginHandle::Request(id)) => id,
+            Some(LoginHandle::Token { token, asked }) => {
+                return self.token_status(asker, name, &token, asked);
             }
             None => return Ok(None),
         };
         loop {
-            let standing = self.look_for(asker, id).await?;
-            let waits = matches!(&standing, Some(Standing::Open(open)) if !open.asks.is_typed());
+            let status = self.find_login(asker, id).await?;
+            let waits = matches!(&status, Some(LoginStatus::Open(open)) if !open.action.is_typed());
             if !waits {
-                return Ok(standing);
+                return Ok(status);
             }
             let ended = tokio::time::timeout_at(until, self.waiting.end(&self.cluster, id)).await;
-            let Ok(ended) = ended else { return Ok(standing) };
+            let Ok(ended) = ended else { return Ok(status) };
             // The state says how.
             let _ended = ended?;
         }
@@ -239,21 +244,21 @@ impl Logins {
     ///
     /// # Errors
     /// When it cannot be recorded.
-    pub async fn cancel(&self, asker: Asker, name: &str) -> Result<Option<Standing>, Error> {
-        let id = match LoginName::parse(name) {
-            Some(LoginName::Request(id)) => id,
-            Some(LoginName::Token { token, .. }) => {
+    pub async fn cancel(&self, asker: Asker, name: &str) -> Result<Option<LoginStatus>, Error> {
+        let id = match LoginHandle::parse(name) {
+            Some(LoginHandle::Request(id)) => id,
+            Some(LoginHandle::Token { token, .. }) => {
                 return self.cancel_typed(asker, name, &token).await;
             }
             None => return Ok(None),
         };
         self.cluster.catch_up().await?;
-        if let Some(open) = self.open_of(asker, id) {
+        if let Some(open) = self.open_challenge_of(asker, id) {
             let cancel = Command::AnswerChallenge { challenge: open.id, answer: Report::Cancelled };
             // If somebody has answered meanwhile, the answer counts.
             let _decided: Applied = self.propose(cancel).await?;
         }
-        self.look_for(asker, id).await
+        self.find_login(asker, id).await
     }
 
     /// Ends a login whose user should type something: its question takes no answer any more.
@@ -262,7 +267,7 @@ impl Logins {
         asker: Asker,
         name: &str,
         token: &[u8],
-    ) -> Result<Option<Standing>, Error> {
+    ) -> Result<Option<LoginStatus>, Error> {
         let Some(login) = self.pending(asker, token) else { return Ok(None) };
         // Whoever cancels it again, at any node, gets the same answer.
         let id = self.keys.short_digest("cancelled", &[&login.challenge.id.0]).map(RequestId);
@@ -273,74 +278,78 @@ impl Logins {
             Some(Decision::again(number, attempt))
         });
         if let Some(decision) = decided {
-            return Ok(Some(standing_of(decision)));
+            return Ok(Some(status_of(decision)));
         }
-        if self.typed_standing(asker, name, token, None)?.is_none() {
+        if self.token_status(asker, name, token, None)?.is_none() {
             return Ok(None);
         }
         let username =
             self.cluster.look(|state| state.user(login.user).map(|user| user.name.text()));
         let Some(username) = username else { return Ok(None) };
-        let program = ProgramLogin::known(asker, id, username);
-        let Some(request) = self.of_program(&program, Credential::Nothing, None) else {
+        let program = ApiLogin::known(asker, id, username);
+        let Some(request) = self.api_request(&program, Credential::Nothing, None) else {
             return Ok(None);
         };
         let (user, challenge) = (Some(login.user), Some(login.challenge));
         let finding = Finding::Failed(Reason::Cancelled);
-        let cancel = Command::Conclude(concluding(&request, user, challenge, finding, None));
+        let cancel = Command::Conclude(conclusion_of(&request, user, challenge, finding, None));
         match self.propose(cancel).await? {
-            Applied::Concluded(decision) => Ok(Some(standing_of(decision))),
+            Applied::Concluded(decision) => Ok(Some(status_of(decision))),
             // The client or the user was changed at this moment.
-            _ => Err(Error::Unsettled),
+            _ => Err(Error::StateChanging),
         }
     }
 
     /// The user whose login goes on by this name. `None`: the name does not say it.
     pub fn user_of(&self, asker: Asker, name: &str) -> Option<UserId> {
-        match LoginName::parse(name)? {
-            LoginName::Token { token, .. } => self.pending(asker, &token).map(|login| login.user),
-            LoginName::Request(_) => None,
+        match LoginHandle::parse(name)? {
+            LoginHandle::Token { token, .. } => self.pending(asker, &token).map(|login| login.user),
+            LoginHandle::Request(_) => None,
         }
     }
 
     /// The login as the state has it. Looks at a fresh state before it says that there is none.
-    async fn look_for(&self, asker: Asker, id: RequestId) -> Result<Option<Standing>, Error> {
+    async fn find_login(&self, asker: Asker, id: RequestId) -> Result<Option<LoginStatus>, Error> {
         for is_fresh in [false, true] {
             if is_fresh {
                 self.cluster.catch_up().await?;
             }
-            if let Some(decided) = self.conclusion(asker, id).await? {
+            if let Some(decided) = self.decided_status(asker, id).await? {
                 return Ok(Some(decided));
             }
-            if let Some(open) = self.open_of(asker, id) {
-                return self.of_open(&open).await.map(Some);
+            if let Some(open) = self.open_challenge_of(asker, id) {
+                return self.open_status(&open).await.map(Some);
             }
         }
         Ok(None)
     }
 
-    /// How a login stands that was decided. It goes on if only the PIN must be changed.
-    async fn conclusion(&self, asker: Asker, id: RequestId) -> Result<Option<Standing>, Error> {
+    /// The status of a decided login. It goes on if only the PIN must be changed.
+    async fn decided_status(
+        &self,
+        asker: Asker,
+        id: RequestId,
+    ) -> Result<Option<LoginStatus>, Error> {
         let known = self.cluster.look(|state| {
             let (number, attempt) = state.attempts().of_request(id)?;
             let is_its = attempt.asker == asker;
             is_its.then(|| (Decision::again(number, attempt), attempt.username.clone()))
         });
         let Some((decision, username)) = known else { return Ok(None) };
-        let login = ProgramLogin::known(asker, id, username);
+        let login = ApiLogin::known(asker, id, username);
         let nothing = Credential::Typed(Zeroizing::default());
         // Without its client, nobody needs to go on.
-        let Some(request) = self.of_program(&login, nothing, None) else { return Ok(None) };
+        let Some(request) = self.api_request(&login, nothing, None) else { return Ok(None) };
         match self.outcome(&request, decision, None).await {
             Ok(Outcome::Accept { .. } | Outcome::Reject { .. }) | Err(Error::Superseded) => {
-                Ok(Some(standing_of(decision)))
+                Ok(Some(status_of(decision)))
             }
-            Ok(asks) => self.typed(asker, &login.username, asks).map(Some),
+            Ok(challenge) => self.challenge_status(asker, &login.username, challenge).map(Some),
             Err(error) => Err(error),
         }
     }
 
-    fn open_of(&self, asker: Asker, id: RequestId) -> Option<OpenChallenge> {
+    fn open_challenge_of(&self, asker: Asker, id: RequestId) -> Option<OpenChallenge> {
         self.cluster.look(|state| {
             let open = state.open_challenges().of_request(id)?;
             (open.unanswered.asker == asker).then(|| OpenChallenge::clone(open))
@@ -348,24 +357,25 @@ impl Logins {
     }
 
     /// What the user of a login sees that is in the log.
-    async fn of_open(&self, open: &OpenChallenge) -> Result<Standing, Error> {
+    async fn open_status(&self, open: &OpenChallenge) -> Result<LoginStatus, Error> {
         let (asker, username) = (open.unanswered.asker, &open.unanswered.username);
-        let (asks, number) = match open.asked {
-            Asked::App { number } => (Asks::App, number),
-            Asked::Call { .. } => (Asks::Call, None),
-            Asked::Reply { .. } => (Asks::Reply, None),
-            Asked::Text { is_due: false, .. } => (Asks::Text, None),
+        let (action, number) = match open.asked {
+            Asked::App { number } => (UserAction::App, number),
+            Asked::Call { .. } => (UserAction::Call, None),
+            Asked::Reply { .. } => (UserAction::Reply, None),
+            Asked::Text { is_due: false, .. } => (UserAction::Text, None),
             Asked::Text { is_due: true, .. } => {
-                let login = ProgramLogin::known(asker, open.unanswered.request, username.clone());
+                let login = ApiLogin::known(asker, open.unanswered.request, username.clone());
                 let nothing = Credential::Typed(Zeroizing::default());
-                let request = self.of_program(&login, nothing, None);
+                let request = self.api_request(&login, nothing, None);
                 let (Some(request), Some(user)) = (request, open.unanswered.user) else {
                     return Err(Error::ClientChanged);
                 };
                 let (first, challenge) = (open.first, open.unanswered.challenge);
-                let told = Told { user, first, challenge, said: None };
-                let outcome = self.tell(&request, told, Opened::of(open)).await?;
-                return self.typed(asker, username, outcome);
+                let prompted_login =
+                    PromptedLogin { user, first, challenge, reply_attributes: None };
+                let outcome = self.prompt_user(&request, prompted_login, Opened::of(open)).await?;
+                return self.challenge_status(asker, username, outcome);
             }
         };
         let (expires, prompt) = (open.expires, String::new());
@@ -376,11 +386,11 @@ impl Logins {
         };
         let name = open.unanswered.request.to_string();
         let ways = user.map(|user| self.ways(asker, user)).unwrap_or_default();
-        Ok(Standing::Open(OpenLogin { name, asks, prompt, number, expires, passkeys, ways }))
+        Ok(LoginStatus::Open(OpenLogin { name, action, prompt, number, expires, passkeys, ways }))
     }
 
-    /// The ways in which `user` can answer, as far as the client takes them and a provider reaches the
-    /// user.
+    /// The ways in which `user` can answer, as far as the client takes them and a provider reaches
+    /// the user.
     fn ways(&self, asker: Asker, user: UserId) -> Vec<&'static str> {
         let way = |device: &Device| match device.factor() {
             Factor::Totp | Factor::Hotp => "passcode",
@@ -415,139 +425,150 @@ impl Logins {
         })
     }
 
-    /// A token that takes what the user types instead of answering elsewhere. Nobody answers an event so.
-    fn way_out(&self, open: &OpenChallenge) -> Result<Option<Vec<u8>>, Error> {
+    /// A token that takes what the user types instead of answering out of band. Nobody answers an
+    /// event so.
+    fn typed_answer_token(&self, open: &OpenChallenge) -> Result<Option<Vec<u8>>, Error> {
         let is_event = matches!(open.unanswered.asker, Asker::Event(_));
         let Some(user) = open.unanswered.user.filter(|_| !is_event) else { return Ok(None) };
         let cluster = self.cluster.look(|state| state.nodes().cluster());
         let challenge = ChallengeRef { id: open.id, expires: open.expires };
-        let sought = Sought::Factor { first: open.first, prompted: Prompted::Passcode };
-        let token = Token::Pending(Pending::new(cluster, user, challenge, sought));
+        let expected = Expected::Factor { first: open.first, prompted: PromptKind::Passcode };
+        let token = ChallengeToken::Pending(PendingLogin::new(cluster, user, challenge, expected));
         let token = token.seal(&self.keys, client_of(open.unanswered.asker));
         token.map(Some).map_err(Error::Challenge)
     }
 
     /// Translates the outcome of a request.
-    async fn stands(
+    async fn status_after(
         &self,
-        login: &ProgramLogin,
+        login: &ApiLogin,
         outcome: Result<Outcome, Error>,
-    ) -> Result<Standing, Error> {
+    ) -> Result<LoginStatus, Error> {
         // The program shows a number in any case. So the login goes on at once, and the approval
         // alone decides it.
         let next = || {
             let id = self.keys.short_digest("shown", &[&login.id.0]).map_err(Error::Challenge)?;
-            Ok::<_, Error>(ProgramLogin { id: RequestId(id), ..login.clone() })
+            Ok::<_, Error>(ApiLogin { id: RequestId(id), ..login.clone() })
         };
         let token = match &outcome {
             Ok(Outcome::Challenge { token, .. }) if self.is_number(login.asker, token) => token,
             // A copy of the request comes when the login has gone on.
             Err(Error::Superseded) => {
-                let standing = self.look_for(login.asker, next()?.id).await?;
-                return standing.ok_or(Error::Superseded);
+                let status = self.find_login(login.asker, next()?.id).await?;
+                return status.ok_or(Error::Superseded);
             }
-            _ => return self.translated(login, outcome).await,
+            _ => return self.status_of_outcome(login, outcome).await,
         };
         let next = next()?;
         let nothing = Credential::Typed(Zeroizing::default());
-        let Some(request) = self.of_program(&next, nothing, Some(token)) else {
+        let Some(request) = self.api_request(&next, nothing, Some(token)) else {
             return Err(Error::ClientChanged);
         };
         let outcome = self.authenticate(request).await;
-        self.translated(&next, outcome).await
+        self.status_of_outcome(&next, outcome).await
     }
 
-    async fn translated(
+    async fn status_of_outcome(
         &self,
-        login: &ProgramLogin,
+        login: &ApiLogin,
         outcome: Result<Outcome, Error>,
-    ) -> Result<Standing, Error> {
+    ) -> Result<LoginStatus, Error> {
         match outcome {
-            Ok(Outcome::Accept { by, attempt, .. }) => Ok(Standing::Accepted { by, attempt }),
+            Ok(Outcome::Accept { by, attempt, .. }) => Ok(LoginStatus::Accepted { by, attempt }),
             Ok(Outcome::Reject { reason, attempt, .. }) => {
-                Ok(Standing::Refused { reason, attempt })
+                Ok(LoginStatus::Refused { reason, attempt })
             }
-            Ok(asks) => self.typed(login.asker, &login.username, asks),
-            Err(Error::Unanswered) => match self.open_of(login.asker, login.id) {
-                Some(open) => self.of_open(&open).await,
+            Ok(challenge) => self.challenge_status(login.asker, &login.username, challenge),
+            Err(Error::Unanswered) => match self.open_challenge_of(login.asker, login.id) {
+                Some(open) => self.open_status(&open).await,
                 // The user was quick.
-                None => self.conclusion(login.asker, login.id).await?.ok_or(Error::Unsettled),
+                None => {
+                    self.decided_status(login.asker, login.id).await?.ok_or(Error::StateChanging)
+                }
             },
             Err(error) => Err(error),
         }
     }
 
-    fn pending(&self, asker: Asker, token: &[u8]) -> Option<Pending> {
-        match Token::open(&self.keys, client_of(asker), token)? {
-            Token::Pending(login) | Token::Presented { login, .. } => Some(login),
-            Token::Asked(_) => None,
+    fn pending(&self, asker: Asker, token: &[u8]) -> Option<PendingLogin> {
+        match ChallengeToken::open(&self.keys, client_of(asker), token)? {
+            ChallengeToken::Pending(login) | ChallengeToken::Alias { login, .. } => Some(login),
+            ChallengeToken::Directory(_) => None,
         }
     }
 
     fn is_number(&self, asker: Asker, token: &[u8]) -> bool {
-        let shown = |sought| matches!(sought, Sought::Factor { prompted: Prompted::Number, .. });
-        self.pending(asker, token).is_some_and(|login| shown(login.sought))
+        let shown =
+            |expected| matches!(expected, Expected::Factor { prompted: PromptKind::Number, .. });
+        self.pending(asker, token).is_some_and(|login| shown(login.expected))
     }
 
     /// A login whose user must type something. `username` is the name that the program has sent.
-    fn typed(&self, asker: Asker, username: &str, outcome: Outcome) -> Result<Standing, Error> {
+    fn challenge_status(
+        &self,
+        asker: Asker,
+        username: &str,
+        outcome: Outcome,
+    ) -> Result<LoginStatus, Error> {
         let (token, prompt, expires) = match outcome {
             Outcome::Challenge { token, prompt, seconds } => {
                 (token, prompt.trim().to_owned(), clock::now().plus_ms(seconds * 1000))
             }
-            Outcome::Asks { token, said } => {
+            Outcome::DirectoryChallenge { token, reply_attributes } => {
                 let seconds = self.cluster.look(|state| state.settings().challenge_seconds());
-                let asked = said.map(|said| said.message()).unwrap_or_default();
+                let asked = reply_attributes
+                    .map(|reply_attributes| reply_attributes.message())
+                    .unwrap_or_default();
                 (token, asked, clock::now().plus_ms(seconds * 1000))
             }
             Outcome::Accept { .. } | Outcome::Reject { .. } => return Err(Error::UnexpectedResult),
         };
-        let asks = self.asks(asker, &token);
+        let action = self.action_of(asker, &token);
         let ours = self.pending(asker, &token);
-        let asked = ours.is_none().then(|| AskedBy { username: username.into(), expires });
-        let name = LoginName::of_token(&token, asked);
+        let asked = ours.is_none().then(|| DirectoryPrompt { username: username.into(), expires });
+        let name = LoginHandle::of_token(&token, asked);
         let passkeys = self.passkeys(asker, ours.as_ref())?;
         let ways = self.ways_of(asker, ours.as_ref());
         let number = None;
-        Ok(Standing::Open(OpenLogin { name, asks, prompt, number, expires, passkeys, ways }))
+        Ok(LoginStatus::Open(OpenLogin { name, action, prompt, number, expires, passkeys, ways }))
     }
 
     /// What a page needs to ask for a passkey, if that answers the login.
     fn passkeys(
         &self,
         asker: Asker,
-        login: Option<&Pending>,
+        login: Option<&PendingLogin>,
     ) -> Result<Option<PasskeyQuestion>, Error> {
-        match login.filter(|login| matches!(login.sought, Sought::Factor { .. })) {
+        match login.filter(|login| matches!(login.expected, Expected::Factor { .. })) {
             Some(login) => self.passkey_question(asker, login.user, login.challenge.id),
             None => Ok(None),
         }
     }
 
     /// The ways in which the user of a login can answer that asks for a second factor.
-    fn ways_of(&self, asker: Asker, login: Option<&Pending>) -> Vec<&'static str> {
-        let login = login.filter(|login| matches!(login.sought, Sought::Factor { .. }));
+    fn ways_of(&self, asker: Asker, login: Option<&PendingLogin>) -> Vec<&'static str> {
+        let login = login.filter(|login| matches!(login.expected, Expected::Factor { .. }));
         login.map(|login| self.ways(asker, login.user)).unwrap_or_default()
     }
 
-    fn asks(&self, asker: Asker, token: &[u8]) -> Asks {
-        match self.pending(asker, token).map(|login| login.sought) {
-            Some(Sought::Factor { prompted: Prompted::Text, .. }) => Asks::Text,
-            Some(Sought::Factor { prompted: Prompted::Number, .. }) => Asks::App,
-            Some(Sought::Pin(_)) => Asks::NewPin,
-            Some(Sought::Answer(_)) | None => Asks::Question,
-            Some(Sought::Factor { prompted: Prompted::Passcode, .. }) => Asks::Passcode,
+    fn action_of(&self, asker: Asker, token: &[u8]) -> UserAction {
+        match self.pending(asker, token).map(|login| login.expected) {
+            Some(Expected::Factor { prompted: PromptKind::Text, .. }) => UserAction::Text,
+            Some(Expected::Factor { prompted: PromptKind::Number, .. }) => UserAction::App,
+            Some(Expected::Pin(_)) => UserAction::NewPin,
+            Some(Expected::Answer(_)) | None => UserAction::Question,
+            Some(Expected::Factor { prompted: PromptKind::Passcode, .. }) => UserAction::Passcode,
         }
     }
 
-    /// How a login stands whose user must type something. Its answer is a request of its own.
-    fn typed_standing(
+    /// The status of a login whose user must type something. Its answer is a request of its own.
+    fn token_status(
         &self,
         asker: Asker,
         name: &str,
         token: &[u8],
-        asked: Option<AskedBy>,
-    ) -> Result<Option<Standing>, Error> {
+        asked: Option<DirectoryPrompt>,
+    ) -> Result<Option<LoginStatus>, Error> {
         let ours = self.pending(asker, token);
         let expires = match (&ours, asked) {
             (Some(login), _) => {
@@ -557,7 +578,7 @@ impl Logins {
             }
             // Only the directory knows whether it has got an answer.
             (None, Some(asked)) => {
-                let token = Token::open(&self.keys, client_of(asker), token);
+                let token = ChallengeToken::open(&self.keys, client_of(asker), token);
                 token.map(|_| asked.expires)
             }
             (None, None) => None,
@@ -566,34 +587,42 @@ impl Logins {
             return Ok(None);
         };
         let passkeys = self.passkeys(asker, ours.as_ref())?;
-        let (name, asks) = (name.to_owned(), self.asks(asker, token));
+        let (name, action) = (name.to_owned(), self.action_of(asker, token));
         let (prompt, number) = (String::new(), None);
         let ways = self.ways_of(asker, ours.as_ref());
-        Ok(Some(Standing::Open(OpenLogin { name, asks, prompt, number, expires, passkeys, ways })))
+        Ok(Some(LoginStatus::Open(OpenLogin {
+            name,
+            action,
+            prompt,
+            number,
+            expires,
+            passkeys,
+            ways,
+        })))
     }
 
     /// The login that a token belongs to, under the name of its user. `None`: the token is none of
     /// this client's, or the user was deleted.
-    fn owner_of(
+    fn login_of_token(
         &self,
-        login: &ProgramLogin,
+        login: &ApiLogin,
         token: &[u8],
-        asked: Option<AskedBy>,
-    ) -> Option<ProgramLogin> {
-        let username = match Token::open(&self.keys, client_of(login.asker), token)? {
-            Token::Pending(pending) | Token::Presented { login: pending, .. } => {
+        asked: Option<DirectoryPrompt>,
+    ) -> Option<ApiLogin> {
+        let username = match ChallengeToken::open(&self.keys, client_of(login.asker), token)? {
+            ChallengeToken::Pending(pending) | ChallengeToken::Alias { login: pending, .. } => {
                 self.cluster.look(|state| state.user(pending.user).map(|user| user.name.text()))?
             }
             // It knows the user by the name with which the login began.
-            Token::Asked(_) => asked?.username,
+            ChallengeToken::Directory(_) => asked?.username,
         };
-        Some(ProgramLogin { username, ..login.clone() })
+        Some(ApiLogin { username, ..login.clone() })
     }
 
     /// The request of a program. `None`: its client was removed.
-    fn of_program(
+    fn api_request(
         &self,
-        login: &ProgramLogin,
+        login: &ApiLogin,
         credential: Credential,
         challenge: Option<&[u8]>,
     ) -> Option<Request> {
@@ -613,14 +642,14 @@ impl Logins {
         // The program has proved who it is, over TLS.
         request.is_remote_signed = true;
         request.is_signed = true;
-        request.comes_back = true;
+        request.is_polling = true;
         Some(request)
     }
 }
 
 /// Password and passcode in one text, from which both can be told without doubt. OpenVPN clients
 /// send the same.
-fn credential(typed: Typed) -> Credential {
+fn credential(typed: LoginInput) -> Credential {
     let text = match (typed.password, typed.passcode) {
         (None, None) => return Credential::Nothing,
         (None, Some(passcode)) => passcode,
@@ -634,10 +663,10 @@ fn credential(typed: Typed) -> Credential {
     Credential::Typed(Zeroizing::new(text.as_bytes().to_vec()))
 }
 
-fn standing_of(decision: Decision) -> Standing {
+fn status_of(decision: Decision) -> LoginStatus {
     let attempt = decision.attempt;
     match decision.verdict {
-        Verdict::Accepted(by) => Standing::Accepted { by, attempt },
-        Verdict::Refused(reason) => Standing::Refused { reason, attempt },
+        Verdict::Accepted(by) => LoginStatus::Accepted { by, attempt },
+        Verdict::Refused(reason) => LoginStatus::Refused { reason, attempt },
     }
 }

@@ -10,14 +10,14 @@ use watchword_keys::certificate::ShownCertificate;
 
 /// The connections of one node to directories and providers.
 #[derive(Clone)]
-pub struct Reach {
+pub struct Backends {
     /// Directories, which know passwords and people.
     pub directories: Arc<Directories>,
     /// Providers, which carry texts, calls, mail and pushes.
     pub deliveries: Arc<Deliveries>,
 }
 
-impl Reach {
+impl Backends {
     /// Makes no connection yet. The node shows `certificate` to RADIUS servers that it asks over
     /// TLS.
     pub fn new(keys: &Arc<Keyring>, certificate: Option<Arc<ShownCertificate>>) -> Self {

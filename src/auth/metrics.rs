@@ -1,9 +1,11 @@
 //! The metrics of logins.
 
-use metrics::describe_counter;
+use metrics::{Counter, counter, describe_counter};
+use watchword_core::command::Decision;
+use watchword_core::login::attempt::{Acceptance, Verdict};
 
 /// Decided attempts, by `verdict` and `reason`.
-pub(crate) const ATTEMPTS: &str = "watchword_attempts_total";
+const ATTEMPTS: &str = "watchword_attempts_total";
 /// Passwords that were compared with a hash, including the one for users without a hash.
 pub(crate) const COMPARISONS: &str = "watchword_password_comparisons_total";
 
@@ -11,4 +13,84 @@ pub(crate) const COMPARISONS: &str = "watchword_password_comparisons_total";
 pub fn describe() {
     describe_counter!(ATTEMPTS, "Decided attempts, by verdict and reason.");
     describe_counter!(COMPARISONS, "Passwords compared with a hash, also with nobody's.");
+}
+
+/// Counters of accepted logins. Counters of refused logins are looked up by the reason.
+pub(crate) struct LoginCounters {
+    by_passcode: Counter,
+    by_bypass: Counter,
+    by_unknown_user: Counter,
+    by_first_factor: Counter,
+    by_trusted_network: Counter,
+    by_remembered: Counter,
+    by_approval: Counter,
+    by_call: Counter,
+    by_text: Counter,
+    by_reply: Counter,
+    by_recovery: Counter,
+    by_answers: Counter,
+    by_exemption: Counter,
+    by_new_pin: Counter,
+    by_passkey: Counter,
+    by_invitation: Counter,
+}
+
+impl LoginCounters {
+    pub(crate) fn new() -> Self {
+        let accepted =
+            |by: &'static str| counter!(ATTEMPTS, "verdict" => "accepted", "reason" => by);
+        Self {
+            by_passcode: accepted("passcode"),
+            by_bypass: accepted("one-time bypass"),
+            by_unknown_user: accepted("unknown user"),
+            by_first_factor: accepted("first factor alone"),
+            by_trusted_network: accepted("trusted network"),
+            by_remembered: accepted("shown lately"),
+            by_approval: accepted("approved in the app"),
+            by_call: accepted("approved in a call"),
+            by_text: accepted("passcode by text"),
+            by_reply: accepted("approved by a text"),
+            by_recovery: accepted("recovery code"),
+            by_answers: accepted("answers to questions"),
+            by_exemption: accepted("exempt"),
+            by_new_pin: accepted("new PIN"),
+            by_passkey: accepted("passkey"),
+            by_invitation: accepted("code of an invitation"),
+        }
+    }
+
+    /// Counts a decision, unless it repeats an earlier one.
+    pub(crate) fn count(&self, decision: &Decision) {
+        if decision.repeated {
+            return;
+        }
+        match decision.verdict {
+            Verdict::Accepted(acceptance) => self.of(acceptance).increment(1),
+            Verdict::Refused(reason) => {
+                let reason = reason.to_string();
+                counter!(ATTEMPTS, "verdict" => "refused", "reason" => reason).increment(1);
+            }
+        }
+    }
+
+    fn of(&self, acceptance: Acceptance) -> &Counter {
+        match acceptance {
+            Acceptance::Passcode(_) => &self.by_passcode,
+            Acceptance::Bypass => &self.by_bypass,
+            Acceptance::UnknownUser => &self.by_unknown_user,
+            Acceptance::FirstFactor => &self.by_first_factor,
+            Acceptance::TrustedNetwork => &self.by_trusted_network,
+            Acceptance::Remembered => &self.by_remembered,
+            Acceptance::Approved(_) => &self.by_approval,
+            Acceptance::Called(_) => &self.by_call,
+            Acceptance::Texted(_) => &self.by_text,
+            Acceptance::Replied(_) => &self.by_reply,
+            Acceptance::Recovery(_) => &self.by_recovery,
+            Acceptance::Answered(_) => &self.by_answers,
+            Acceptance::Exempt(_) => &self.by_exemption,
+            Acceptance::NewPin => &self.by_new_pin,
+            Acceptance::Passkey(_) => &self.by_passkey,
+            Acceptance::Invited => &self.by_invitation,
+        }
+    }
 }

@@ -9,33 +9,33 @@ use watchword_core::settings::Settings;
 use watchword_core::state::State;
 use watchword_core::user::User;
 
-use super::out_of_band::application;
+use crate::out_of_band::application;
 
 /// One message of the settings, such as [`Settings::prompt_passcode`].
-pub(super) type Words = fn(&Settings, Language) -> Arc<str>;
+pub(crate) type PromptText = fn(&Settings, Language) -> Arc<str>;
 
-/// The text `words` in the language of `user`, with its placeholders filled in.
-pub(super) fn prompt(
+/// The text `template` in the language of `user`, with its placeholders filled in.
+pub(crate) fn prompt(
     state: &State,
     asker: Asker,
     user: Option<&User>,
-    words: Words,
+    template: PromptText,
     values: &[(&str, &str)],
 ) -> SmolStr {
     let settings = state.settings();
     let language = user.map_or_else(|| settings.user_language(), |user| settings.language_of(user));
-    let text = words(settings, language).replace("{application}", &application(state, asker));
+    let text = template(settings, language).replace("{application}", &application(state, asker));
     let text = values.iter().fold(text, |text, (name, value)| text.replace(name, value));
     // The user types the answer after the space.
     format_smolstr!("{} ", text.trim_end())
 }
 
 /// The question for a token's passcode.
-pub(super) fn passcode_prompt(state: &State, asker: Asker, user: Option<&User>) -> SmolStr {
+pub(crate) fn passcode_prompt(state: &State, asker: Asker, user: Option<&User>) -> SmolStr {
     let is_trial = matches!(asker, Asker::Trial(_));
-    let words = match user.is_some_and(|user| user.pin.is_some() && !is_trial) {
+    let template = match user.is_some_and(|user| user.pin.is_some() && !is_trial) {
         true => Settings::prompt_passcode_pin,
         false => Settings::prompt_passcode,
     };
-    prompt(state, asker, user, words, &[])
+    prompt(state, asker, user, template, &[])
 }

@@ -1,7 +1,8 @@
-//! What has lately kept logins from being decided at this node.
+//! Recent errors that kept this node from deciding logins.
 //!
-//! Such logins leave no record: the client gets no answer, so that it asks another node. But somebody
-//! has to find out why a user is not let in. So the node remembers each kind for some minutes.
+//! Such logins leave no record: the client gets no answer, so that it asks another node. But
+//! somebody has to find out why a user is not let in. So the node remembers each kind for some
+//! minutes.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -10,14 +11,14 @@ use std::time::Duration;
 
 use watchword_base::clock;
 
-/// How long a trouble is remembered after it was last seen.
-const LASTS: Duration = Duration::from_secs(10 * 60);
+/// How long an error is remembered after it was last seen.
+const LIFETIME: Duration = Duration::from_secs(10 * 60);
 /// Strangers can send from any address, so only so many senders are remembered.
 const SENDERS_MAX: usize = 16;
 
 /// Something that keeps logins from being decided.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Trouble {
+pub enum RecentError {
     /// None of the servers of this directory answers.
     Directory(Arc<str>),
     /// A gateway at this address uses another secret than its client has.
@@ -25,33 +26,33 @@ pub enum Trouble {
     /// A gateway at this address does not sign its requests, but must.
     Unsigned(IpAddr),
     /// A gateway at this address is no client.
-    Stranger(IpAddr),
+    UnknownClient(IpAddr),
 }
 
-/// The troubles of one node, each with the time at which it was last seen.
+/// The errors of one node, each with the time at which it was last seen.
 #[derive(Default)]
-pub struct Troubles(Mutex<BTreeMap<Trouble, Duration>>);
+pub struct RecentErrors(Mutex<BTreeMap<RecentError, Duration>>);
 
-impl Troubles {
-    /// It has just happened.
-    pub fn note(&self, trouble: Trouble) {
+impl RecentErrors {
+    /// Records an error that has just happened.
+    pub fn record(&self, error: RecentError) {
         let mut seen = self.seen();
         let is_alike =
-            |one: &&Trouble| std::mem::discriminant(*one) == std::mem::discriminant(&trouble);
-        if seen.contains_key(&trouble) || seen.keys().filter(is_alike).count() < SENDERS_MAX {
-            seen.insert(trouble, clock::monotonic());
+            |one: &&RecentError| std::mem::discriminant(*one) == std::mem::discriminant(&error);
+        if seen.contains_key(&error) || seen.keys().filter(is_alike).count() < SENDERS_MAX {
+            seen.insert(error, clock::monotonic());
         }
     }
 
-    /// Those of the last minutes.
-    pub fn lately(&self) -> Vec<Trouble> {
+    /// The errors of the last minutes.
+    pub fn list(&self) -> Vec<RecentError> {
         self.seen().keys().cloned().collect()
     }
 
-    fn seen(&self) -> MutexGuard<'_, BTreeMap<Trouble, Duration>> {
+    fn seen(&self) -> MutexGuard<'_, BTreeMap<RecentError, Duration>> {
         let mut seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let now = clock::monotonic();
-        seen.retain(|_, at| now.saturating_sub(*at) < LASTS);
+        seen.retain(|_, at| now.saturating_sub(*at) < LIFETIME);
         seen
     }
 }
@@ -62,10 +63,12 @@ mod tests {
 
     #[test]
     fn strangers_cannot_crowd_out_what_else_goes_wrong() {
-        let troubles = Troubles::default();
-        (0..=255).for_each(|last| troubles.note(Trouble::Stranger([192, 0, 2, last].into())));
-        troubles.note(Trouble::Directory("corp".into()));
-        assert_eq!(troubles.lately().len(), SENDERS_MAX + 1);
-        assert_eq!(troubles.lately()[0], Trouble::Directory("corp".into()));
+        let recent_errors = RecentErrors::default();
+        (0..=255).for_each(|last| {
+            recent_errors.record(RecentError::UnknownClient([192, 0, 2, last].into()))
+        });
+        recent_errors.record(RecentError::Directory("corp".into()));
+        assert_eq!(recent_errors.list().len(), SENDERS_MAX + 1);
+        assert_eq!(recent_errors.list()[0], RecentError::Directory("corp".into()));
     }
 }

@@ -12,11 +12,12 @@ use watchword_core::factor::TYPED_BYTES_MAX;
 use watchword_core::id::RequestId;
 use watchword_core::login::attempt::{Acceptance, Asker, Reason};
 use watchword_core::login::policy;
-use zeroize::Zeroizing;
-
-use super::{DirectoryAnswers, PasskeyAnswer};
 use watchword_directory::{DirectoryError, Relayed, RelayedReply};
 use watchword_keys::KeyError;
+use zeroize::Zeroizing;
+
+use crate::PasskeyAnswer;
+use crate::retry::directory_answers::DirectoryAnswers;
 
 /// One login, as far as a client has described it. Only [`Request::new`] makes one.
 pub struct Request {
@@ -51,13 +52,13 @@ pub struct Request {
     pub is_signed: bool,
     /// How long the client waits for the answer.
     pub timeout: Duration,
-    /// Whether the client asks for the result later, in place of waiting for a user who is asked
-    /// elsewhere.
-    pub comes_back: bool,
+    /// Whether the client polls for the result, in place of waiting for a user who is asked out of
+    /// band.
+    pub is_polling: bool,
     /// Where the steps of the examination are written down.
     pub trace: Option<Trace>,
     /// What directories have answered so far.
-    pub(crate) answers: DirectoryAnswers,
+    pub(crate) directory_answers: DirectoryAnswers,
 }
 
 /// The client that asks for a login, as the front knew it when the request came.
@@ -92,7 +93,7 @@ pub enum Credential {
     /// Something that was computed from the password. It is in [`Request::relayed`]. Some
     /// directories can check it. This node can check MS-CHAPv2, for users who are allowed to use
     /// it.
-    Sent {
+    Response {
         /// Whether the user can be asked for a passcode as the answer to it.
         takes_challenge: bool,
     },
@@ -105,10 +106,10 @@ pub enum Credential {
 
 impl Credential {
     /// The typed text; empty if the client has sent something else.
-    pub(super) fn typed(&self) -> &[u8] {
+    pub(crate) fn typed(&self) -> &[u8] {
         match self {
             Self::Typed(typed) => typed,
-            Self::Sent { .. } | Self::Passkey(_) | Self::Nothing => &[],
+            Self::Response { .. } | Self::Passkey(_) | Self::Nothing => &[],
         }
     }
 }
@@ -138,49 +139,49 @@ impl Request {
             is_remote_signed: false,
             is_signed: false,
             timeout: requester.timeout,
-            comes_back: false,
+            is_polling: false,
             trace: None,
-            answers: DirectoryAnswers::default(),
+            directory_answers: DirectoryAnswers::default(),
         }
     }
 
     /// Where the user is, if that is known.
-    pub(super) fn place(&self) -> Option<&str> {
+    pub(crate) fn place(&self) -> Option<&str> {
         // The nodes of a cluster must agree on the rule, so an empty address is left out before it.
         policy::place(&self.remote, self.is_remote_signed).filter(|place| !place.is_empty())
     }
 
     /// Whether the user can be asked for a passcode, or shown a number.
-    pub(super) fn takes_challenge(&self) -> bool {
+    pub(crate) fn takes_challenge(&self) -> bool {
         match &self.credential {
             Credential::Typed(_) | Credential::Passkey(_) => true,
-            Credential::Sent { takes_challenge } => *takes_challenge,
-            Credential::Nothing => self.comes_back,
+            Credential::Response { takes_challenge } => *takes_challenge,
+            Credential::Nothing => self.is_polling,
         }
     }
 
     /// Whether the name certainly belongs to the user who has shown the factor `first`. If the
     /// client has checked the password itself, it must have signed the name. Otherwise nothing may
     /// replace the second factor.
-    pub(super) fn names_for_certain(&self, first: FirstProof) -> bool {
+    pub(crate) fn is_name_authentic(&self, first: FirstProof) -> bool {
         !first.is_vouched() || self.is_signed || self.asker == Asker::Console
     }
 
     /// Whether the request contains something that can be checked as the first factor. A password
     /// can be too long, or it can be missing although the client has not checked it.
-    pub(super) fn can_be_checked(&self) -> bool {
+    pub(crate) fn can_be_checked(&self) -> bool {
         match &self.credential {
             Credential::Typed(typed) => typed.len() <= TYPED_BYTES_MAX,
-            Credential::Sent { .. } => true,
+            Credential::Response { .. } => true,
             Credential::Passkey(_) => self.challenge.is_some(),
             Credential::Nothing => self.policy.first_factor == FirstFactor::None,
         }
     }
 
     /// Writes a step down, if there is a trace.
-    pub(super) fn note(&self, step: fmt::Arguments<'_>) {
+    pub(crate) fn trace_step(&self, step: fmt::Arguments<'_>) {
         if let Some(trace) = &self.trace {
-            trace.note(step);
+            trace.push(step);
         }
     }
 }
@@ -213,7 +214,7 @@ impl fmt::Debug for Request {
 pub struct Trace(Arc<Mutex<Vec<String>>>);
 
 impl Trace {
-    fn note(&self, step: fmt::Arguments<'_>) {
+    fn push(&self, step: fmt::Arguments<'_>) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).push(step.to_string());
     }
 
@@ -239,11 +240,11 @@ pub enum Outcome {
         grant: Box<Grant>,
     },
     /// A directory asks the user a question of its own.
-    Asks {
+    DirectoryChallenge {
         /// A sealed token that comes back with the answer, to any node.
         token: Vec<u8>,
         /// The question, as attributes for the reply.
-        said: Option<RelayedReply>,
+        reply_attributes: Option<RelayedReply>,
     },
     /// The first factor was right; the passcode is missing.
     Challenge {
@@ -263,7 +264,7 @@ pub enum Outcome {
         /// True when this repeats an earlier decision on the same request.
         repeated: bool,
         /// Attributes that a directory adds to the reply.
-        said: Option<RelayedReply>,
+        reply_attributes: Option<RelayedReply>,
     },
 }
 
@@ -278,7 +279,7 @@ pub struct Grant {
     /// Watchword does not know.
     pub groups: Arc<[Arc<str>]>,
     /// Attributes that a directory adds to the reply.
-    pub said: Option<RelayedReply>,
+    pub reply_attributes: Option<RelayedReply>,
 }
 
 /// The login could not be decided. This is never a refusal: the client should ask another node.
@@ -297,14 +298,14 @@ pub enum Error {
     },
     /// The client does not wait any longer. The login may still be decided; a copy of the request
     /// then gets the decision.
-    #[error("it took too long")]
-    TooLate,
+    #[error("the login has timed out")]
+    Timeout,
     /// The same, because the user has not answered yet. Another request of the same login continues
     /// to wait for the answer.
     #[error("the user has not answered yet")]
     Unanswered,
     /// The login continues with another request, which gets the answer.
-    #[error("the login goes on by another request")]
+    #[error("a newer request continues this login")]
     Superseded,
     /// This node cannot get a fresh state. An old state may not show that the user is locked, or
     /// that the password was changed.
@@ -312,22 +313,22 @@ pub enum Error {
     Read(#[from] ReadError),
     /// This node's clock or state differs from that of the other nodes.
     #[error("this node must not decide: {0}")]
-    Unfit(String),
+    NodeUnfit(String),
     /// A directory has not said whether the password is right.
     #[error(transparent)]
     Directory(#[from] DirectoryError),
     /// The client asks more often than its rate allows.
     #[error("this program asks for more logins in a second than `client edit --rate` allows")]
-    Hurried,
+    RateLimited,
     /// Too many passwords wait to be compared.
     #[error("too many passwords wait to be compared")]
     Overloaded,
     /// A copy of the request was decided, but the attributes of the directory's reply are lost.
     /// They may limit what the user may do, so the node must not accept without them.
-    #[error("what is to be said along with the decision is no longer known")]
+    #[error("the reply attributes of this decision are lost")]
     ReplyLost,
     /// The attributes for the reply could not be sealed.
-    #[error("what is to be said along with the decision could not be sealed")]
+    #[error("cannot encrypt the reply attributes")]
     Reply(#[source] KeyError),
     /// An administrator has replaced the client's secret or its address. The client must send the
     /// request again with the new ones.
@@ -335,7 +336,7 @@ pub enum Error {
     ClientChanged,
     /// The state changed during every examination.
     #[error("the state changed during each of several examinations")]
-    Unsettled,
+    StateChanging,
     /// The passwords' worker pool is shut down, or one of its threads died.
     #[error("the password could not be compared")]
     Password,
@@ -343,6 +344,6 @@ pub enum Error {
     #[error("a challenge could not be made")]
     Challenge(#[source] KeyError),
     /// The entry's result has the wrong kind: an internal contradiction.
-    #[error("the log answered a decision with something else")]
+    #[error("the log has returned an unexpected result")]
     UnexpectedResult,
 }

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use watchword_auth::Word;
+use watchword_auth::AppAnswer;
 use watchword_core::client::PasscodeInput;
 use watchword_core::user::device::Contact;
 use watchword_radius::attribute::AttributeType;
@@ -31,12 +31,12 @@ fn an_approval_that_nobody_needs_any_more_lets_nobody_in() {
             app.wait_for(1).await;
             at.wait(Duration::from_secs(15)).await;
             if approves_first {
-                app.say(Word::Approve).await.done();
+                app.say(AppAnswer::Approve).await.done();
             }
             assert_eq!(vpn.ask(&from("192.0.2.7", &jo.both(counter))).await.code, Accepted);
             let next = vpn.send(&from("192.0.2.7", PASSWORD));
             app.wait_for(1).await;
-            app.say(Word::Decline).await.done();
+            app.say(AppAnswer::Decline).await.done();
             assert_eq!(vpn.receive(&next).await.code, Rejected, "that is another login");
         }
     });
@@ -52,7 +52,7 @@ fn a_late_approval_serves_the_next_login_from_the_same_address_whatever_its_port
         vpn.send(&from("192.0.2.7:1194", PASSWORD));
         app.wait_for(1).await;
         at.wait(Duration::from_secs(15)).await;
-        app.say(Word::Approve).await.done();
+        app.say(AppAnswer::Approve).await.done();
         assert_eq!(vpn.ask(&from("192.0.2.7:50123", PASSWORD)).await.code, Accepted);
     });
 }

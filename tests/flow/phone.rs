@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use watchword_auth::Word;
+use watchword_auth::AppAnswer;
 use watchword_core::user::device::Contact;
 use watchword_radius::attribute::AttributeType;
 
@@ -36,7 +36,7 @@ fn a_login_that_nobody_answers_is_refused_and_recorded() {
         assert_eq!(at.last_reason().await, "not answered in time");
         assert_eq!(at.view("jo").await.state, "enabled");
         assert_eq!(app.logins().await, []);
-        app.answer(login, Word::Approve.into()).await.refused();
+        app.answer(login, AppAnswer::Approve.into()).await.refused();
         assert_eq!(at.attempts().await.len(), 1);
     });
 }
@@ -50,7 +50,7 @@ fn a_login_that_waits_is_approved_at_the_last_moment() {
         let sent = vpn.send(&Question::login("jo", PASSWORD));
         app.wait_for(1).await;
         at.wait(Duration::from_secs(55)).await;
-        app.say(Word::Approve).await.done();
+        app.say(AppAnswer::Approve).await.done();
         assert_eq!(vpn.receive(&sent).await.code, Accepted);
     });
 }
@@ -263,7 +263,7 @@ fn whoever_shows_passcodes_in_the_app_is_still_asked_there() {
         let app = at.app("jo").await;
         app.give_key().await.done();
         let sent = vpn.send(&Question::login("jo", PASSWORD));
-        app.say(Word::Approve).await.done();
+        app.say(AppAnswer::Approve).await.done();
         assert_eq!(vpn.receive(&sent).await.code, Accepted);
     });
 }

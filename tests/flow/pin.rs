@@ -1,7 +1,7 @@
 //! PINs in addition to the second factor, and recovery codes instead of it.
 
 use watchword_admin::PinSpec;
-use watchword_auth::LoginQuestion;
+use watchword_auth::ApprovalRequest;
 use watchword_core::client::PasscodeInput;
 use watchword_core::user::device::Contact;
 
@@ -84,7 +84,7 @@ fn an_app_does_not_tell_whether_the_pin_of_somebody_who_is_locked_is_right() {
             at.set("lockout.passcode_failures", "1").await;
             at.set_pin("jo", "4711").await.done();
             let app = at.app("jo").await;
-            let mut logins: Vec<(LoginQuestion, Option<u8>)> = Vec::new();
+            let mut logins: Vec<(ApprovalRequest, Option<u8>)> = Vec::new();
             for count in 1..=3 {
                 let sent = vpn.send(&Question::login("jo", PASSWORD));
                 let number =

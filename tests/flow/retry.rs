@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use watchword_auth::Word;
+use watchword_auth::AppAnswer;
 use watchword_core::user::device::Contact;
 use watchword_radius::attribute::AttributeType;
 
@@ -116,12 +116,12 @@ fn who_approves_when_the_client_has_given_up_is_let_in_by_its_next_request_once(
         vpn.send(&login(PASSWORD, &id("5001")));
         app.wait_for(1).await;
         at.wait(Duration::from_secs(55)).await;
-        app.say(Word::Approve).await.done();
+        app.say(AppAnswer::Approve).await.done();
         assert_eq!(at.attempts().await.len(), 0, "nobody is in");
         at.wait(Duration::from_secs(20)).await;
         assert_eq!(vpn.ask(&login(PASSWORD, &id("5001"))).await.code, Accepted);
         let again = vpn.send(&login(PASSWORD, &id("5001")));
-        app.say(Word::Decline).await.done();
+        app.say(AppAnswer::Decline).await.done();
         assert_eq!(vpn.receive(&again).await.code, Rejected, "that is another login");
     });
 }
@@ -186,7 +186,7 @@ fn the_latest_request_gets_the_answer_though_the_clock_of_the_first_node_is_ahea
         at.wait(Duration::from_secs(3)).await;
         let latest = vpn.at(second.number()).send(&login(PASSWORD, &id("5001")));
         at.wait(Duration::from_secs(1)).await;
-        app.say(Word::Approve).await.done();
+        app.say(AppAnswer::Approve).await.done();
         assert_eq!(vpn.receive(&latest).await.code, Accepted, "{}", at.last_reason().await);
     });
 }
@@ -209,7 +209,7 @@ fn a_request_that_a_directory_holds_up_does_not_take_the_place_of_the_next_one()
         app.wait_for(1).await;
         at.release("corp");
         at.wait(Duration::from_secs(2)).await;
-        app.say(Word::Approve).await.done();
+        app.say(AppAnswer::Approve).await.done();
         assert_eq!(vpn.receive(&latest).await.code, Accepted, "{}", at.last_reason().await);
     });
 }

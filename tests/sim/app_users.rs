@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tokio::task::spawn_local;
 use tokio::time::sleep;
-use watchword_auth::{AppError, Word};
+use watchword_auth::{AppAnswer, AppError};
 use watchword_cluster::ProposeError;
 use watchword_core::id::ChallengeId;
 
@@ -70,16 +70,16 @@ pub(crate) async fn run(
             continue;
         }
         for question in phone.clone().ask(&host).await {
-            let words: &[Word] = match random.borrow_mut().u8(0..100) {
-                0..60 => &[Word::Approve],
-                60..75 => &[Word::Decline],
-                75..90 => &[Word::Decline, Word::Approve],
-                _ => &[Word::Approve, Word::Decline],
+            let words: &[AppAnswer] = match random.borrow_mut().u8(0..100) {
+                0..60 => &[AppAnswer::Approve],
+                60..75 => &[AppAnswer::Decline],
+                75..90 => &[AppAnswer::Decline, AppAnswer::Approve],
+                _ => &[AppAnswer::Approve, AppAnswer::Decline],
             };
             for &word in words {
                 let Some(host) = any_host() else { continue };
                 let (phone, question, history) = (phone.clone(), question.clone(), history.clone());
-                let (challenge, approves) = (question.challenge, word == Word::Approve);
+                let (challenge, approves) = (question.challenge, word == AppAnswer::Approve);
                 let wish = Wish::Answer { person, challenge, approves };
                 let number = history.borrow_mut().invoke(wish, host.number);
                 spawn_local(async move {

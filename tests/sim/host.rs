@@ -20,14 +20,14 @@ use tokio::task::spawn_local;
 use tokio_util::sync::CancellationToken;
 use turmoil::net::{TcpListener, UdpSocket};
 use watchword_admin::Admin;
-use watchword_auth::{Logins, PasswordVerifierPool, Reach};
+use watchword_auth::{Backends, Logins, PasswordVerifierPool};
 use watchword_base::clock;
 use watchword_cluster::{Cluster, Credentials, MemoryDisk, NodeId, Options, Transport, node_name};
 use watchword_core::id::ClusterId;
 use watchword_delivery::Deliveries;
 use watchword_directory::Directories;
 use watchword_front_radius::RadiusConfig;
-use watchword_front_radius::handler::{Endpoint, Exchanges, Received, Service};
+use watchword_front_radius::handler::{Disposition, Endpoint, RadiusHandler, Service};
 use watchword_keys::Keyring;
 use watchword_keys::config::KeySource;
 use watchword_keys::pki::{Authority, PrivateKey};
@@ -256,11 +256,12 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
     let keys = Arc::new(identity.keyring()?);
     // Real hashes would take more time than everything else together.
     let passwords = PasswordVerifierPool::new(&cheap_hash("nobody")?);
-    let reach = Reach {
+    let reach = Backends {
         directories: Arc::new(Directories::dialling(keys.clone(), None, dial())),
         deliveries: Arc::new(Deliveries::dialling(keys.clone(), dial())),
     };
-    let logins = Logins::comparing(cluster.clone(), keys.clone(), reach.clone(), passwords);
+    let logins =
+        Logins::with_password_pool(cluster.clone(), keys.clone(), reach.clone(), passwords);
     let stop = CancellationToken::new();
     let admin = Admin::new(cluster.clone(), keys.clone(), reach, logins.clone(), stop);
     let handles = Handles { cluster: cluster.clone(), admin, logins: logins.clone() };
@@ -274,7 +275,7 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
         }
     };
     spawn_local(serving);
-    let exchanges = Rc::new(Exchanges::new(logins, keys, &RadiusConfig::default()));
+    let exchanges = Rc::new(RadiusHandler::new(logins, keys, &RadiusConfig::default()));
     for (port, endpoint) in ENDPOINTS {
         let socket = UdpSocket::bind(("0.0.0.0", port)).await?;
         spawn_local(answer(exchanges.clone(), socket, endpoint));
@@ -298,7 +299,7 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
 
 /// Answers RADIUS.
 async fn answer(
-    exchanges: Rc<Exchanges>,
+    exchanges: Rc<RadiusHandler>,
     socket: UdpSocket,
     endpoint: Endpoint,
 ) -> std::io::Result<()> {
@@ -307,9 +308,9 @@ async fn answer(
     loop {
         let (length, source) = socket.recv_from(&mut buffer).await?;
         match exchanges.receive(&buffer[..length], source, endpoint) {
-            Received::Dropped => {}
-            Received::Answer(reply) => drop(socket.send_to(&reply, source).await),
-            Received::Checked(checked) => {
+            Disposition::Dropped => {}
+            Disposition::Answer(reply) => drop(socket.send_to(&reply, source).await),
+            Disposition::Checked(checked) => {
                 let (exchanges, socket) = (exchanges.clone(), socket.clone());
                 spawn_local(async move {
                     if let Some(reply) = exchanges.answer(checked).await {

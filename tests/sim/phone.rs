@@ -12,8 +12,8 @@ use data_encoding::{BASE64, BASE64URL_NOPAD};
 use tokio::time::timeout;
 use watchword_admin::InvitationSpec;
 use watchword_auth::{
-    AppError, EnrolledApp, LoginQuestion, ProviderNews, Subscription, SubscriptionKeys, Word,
-    answer_text, app_key_text, question_text, subscription_text,
+    AppAnswer, AppError, ApprovalRequest, EnrolledApp, ProviderCallback, Subscription,
+    SubscriptionKeys, answer_text, app_key_text, question_text, subscription_text,
 };
 use watchword_base::clock;
 use watchword_core::id::{ChallengeId, DeviceId};
@@ -37,15 +37,15 @@ pub struct Phone {
 #[derive(Clone, Debug)]
 pub struct Said {
     /// Whether the user approves.
-    pub word: Word,
+    pub word: AppAnswer,
     /// The number that the login shows, as the user has typed it.
     pub number: Option<u8>,
     /// The user's PIN.
     pub pin: Option<String>,
 }
 
-impl From<Word> for Said {
-    fn from(word: Word) -> Self {
+impl From<AppAnswer> for Said {
+    fn from(word: AppAnswer) -> Self {
         Self { word, number: None, pin: None }
     }
 }
@@ -115,11 +115,11 @@ impl Phone {
     }
 
     /// Returns the logins that wait for this phone, as `host` knows them.
-    pub async fn ask(self: Rc<Self>, host: &Host) -> Vec<LoginQuestion> {
+    pub async fn ask(self: Rc<Self>, host: &Host) -> Vec<ApprovalRequest> {
         let asked = host.run(async move |node| {
             let (device, time) = (self.app.device, clock::now());
             let signature = self.sign(&question_text(device, time));
-            let asked = node.logins.login_questions(device, time, &signature, Duration::ZERO);
+            let asked = node.logins.approval_requests(device, time, &signature, Duration::ZERO);
             asked.await
         });
         timeout(TIMEOUT, asked).await.ok().flatten().and_then(Result::ok).unwrap_or_default()
@@ -129,7 +129,7 @@ impl Phone {
     pub async fn answer(
         self: Rc<Self>,
         host: &Host,
-        question: LoginQuestion,
+        question: ApprovalRequest,
         said: Said,
     ) -> Option<Result<(), AppError>> {
         let answered = host.run(async move |node| {
@@ -160,7 +160,7 @@ pub async fn hear(
         let path = turn.map_or_else(|| page.clone(), |turn| format!("{page}/{turn}"));
         let fields = [("Digits".to_owned(), keys.to_owned())];
         let signature = signature(&path, &fields);
-        let news = ProviderNews { path: &path, fields: &fields, signature: &signature };
+        let news = ProviderCallback { path: &path, fields: &fields, signature: &signature };
         node.logins.next_voice(challenge, device, turn, &news).await
     });
     timeout(TIMEOUT, said).await.ok().flatten()?.ok()
@@ -176,7 +176,7 @@ pub async fn tell_of_call(
         let path = format!("/MultiFactorAuthMobile/v1/voice/{challenge}/{device}/end");
         let fields = [("CallStatus".to_owned(), status.to_owned())];
         let signature = signature(&path, &fields);
-        let news = ProviderNews { path: &path, fields: &fields, signature: &signature };
+        let news = ProviderCallback { path: &path, fields: &fields, signature: &signature };
         node.logins.end_call(challenge, device, &news).await
     });
     timeout(TIMEOUT, told).await.ok().flatten()
@@ -197,8 +197,8 @@ pub async fn tell_of_text(
     let told = host.run(async move |node| {
         let path = "/MultiFactorAuthMobile/v1/text";
         let signature = signature(path, &fields);
-        let news = ProviderNews { path, fields: &fields, signature: &signature };
-        node.logins.take_text(&news).await
+        let news = ProviderCallback { path, fields: &fields, signature: &signature };
+        node.logins.process_sms_callback(&news).await
     });
     timeout(TIMEOUT, told).await.ok().flatten()
 }

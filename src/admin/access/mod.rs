@@ -26,7 +26,7 @@ use super::certificate::parse_authorities;
 use super::client::find_client;
 use super::login::{timeout, view};
 use super::{Admin, AdminError, rfc3339};
-use watchword_auth::{ProgramLogin, Standing, Typed};
+use watchword_auth::{ApiLogin, LoginInput, LoginStatus};
 
 /// How the secret of a key begins, so that people and scanners recognise one that was published.
 const KEY_MARK: &str = "wwk";
@@ -175,17 +175,17 @@ impl Admin {
         let username = sign_in.username.as_str().into();
         let client = if sign_in.portal { PORTAL } else { CONSOLE };
         let (asker, remote, text) = (Asker::Client(client), from.into(), SmolStr::default());
-        let login = ProgramLogin { asker, id, username, remote, text };
+        let login = ApiLogin { asker, id, username, remote, text };
         let [password, passcode] =
             [sign_in.password, sign_in.passcode].map(|typed| typed.map(Zeroizing::new));
-        let said = (Typed { password, passcode }, sign_in.passkey);
-        let standing = self.go_on(&login, sign_in.login.as_deref(), said, timeout).await?;
+        let input = (LoginInput { password, passcode }, sign_in.passkey);
+        let standing = self.go_on(&login, sign_in.login.as_deref(), input, timeout).await?;
         let standing = standing.ok_or_else(|| AdminError::NotFound {
             what: "login",
             name: sign_in.login.unwrap_or_default(),
         })?;
         let shown = view(&standing, false);
-        let Standing::Accepted { attempt, .. } = standing else {
+        let LoginStatus::Accepted { attempt, .. } = standing else {
             return Ok(SignedIn { login: shown, secret: None, expires: None });
         };
         let state = self.state().await?;

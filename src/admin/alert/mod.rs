@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use watchword_api::{AlertKind, AlertView, StatusView};
-use watchword_auth::Trouble;
+use watchword_auth::RecentError;
 use watchword_base::{clock, compiled_here};
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::Reach;
@@ -96,14 +96,14 @@ impl Admin {
         let dropped = |from, why: &str| {
             AlertKind::Gateway.about(from, format!("Node {node} drops requests from {from}: {why}"))
         };
-        let troubles = self.logins.troubles.lately().into_iter().map(|trouble| match trouble {
-            Trouble::Directory(name) => {
+        let troubles = self.logins.recent_errors.list().into_iter().map(|trouble| match trouble {
+            RecentError::Directory(name) => {
                 let text = format!("The directory \"{name}\" has not answered node {node}, so its people could not sign in.");
                 AlertKind::Directory.about(name, text)
             }
-            Trouble::WrongSecret(from) => dropped(from, "the gateway has another shared secret, perhaps an old one."),
-            Trouble::Unsigned(from) => dropped(from, "the gateway does not send Message-Authenticator."),
-            Trouble::Stranger(from) => dropped(from, "no application has this address."),
+            RecentError::WrongSecret(from) => dropped(from, "the gateway has another shared secret, perhaps an old one."),
+            RecentError::Unsigned(from) => dropped(from, "the gateway does not send Message-Authenticator."),
+            RecentError::UnknownClient(from) => dropped(from, "no application has this address."),
         });
         let providers = state.providers().into_iter().filter_map(|provider| {
             let (name, why) =

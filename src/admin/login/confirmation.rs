@@ -15,7 +15,7 @@ use watchword_core::login::attempt::Asker;
 use crate::history::attempt::refused_event;
 use crate::login::{checked_text, timeout};
 use crate::{Admin, AdminError, rfc3339};
-use watchword_auth::{OpenLogin, ProgramLogin, Standing, Typed};
+use watchword_auth::{ApiLogin, LoginInput, LoginStatus, OpenLogin};
 
 impl Admin {
     /// Asks a user to confirm an event in the app.
@@ -30,14 +30,14 @@ impl Admin {
             let reason = "say in `text` what the user confirms".to_owned();
             return Err(AdminError::Field { name: "text", reason });
         }
-        let event = ProgramLogin {
+        let event = ApiLogin {
             asker: Asker::Event(client),
             id: RequestId(self.draw()?),
             username: spec.username.as_str().into(),
             remote: spec.remote.as_str().into(),
             text: checked_text(&spec.text)?,
         };
-        let standing = self.logins.begin(&event, Typed::default()).await?;
+        let standing = self.logins.begin_api_login(&event, LoginInput::default()).await?;
         Ok(self.shown_event(&standing))
     }
 
@@ -75,14 +75,14 @@ impl Admin {
         let state = self.state().await?;
         let (user, _) = self.find_visible(&state, Permission::HelpUsers, name)?;
         let asker: String = self.shown_as(&state).chars().take(48).collect();
-        let event = ProgramLogin {
+        let event = ApiLogin {
             asker: Asker::Event(CONSOLE),
             id: RequestId(self.draw()?),
             username: state.own_name(user).to_string().into(),
             remote: Default::default(),
             text: checked_text(&format!("Are you speaking to {asker} of the help desk?"))?,
         };
-        Ok(self.shown_event(&self.logins.begin(&event, Typed::default()).await?))
+        Ok(self.shown_event(&self.logins.begin_api_login(&event, LoginInput::default()).await?))
     }
 
     /// How that stands. Waits for the user.
@@ -119,23 +119,23 @@ impl Admin {
         asker: Asker,
         id: &str,
         timeout: Duration,
-    ) -> Result<Option<Standing>, AdminError> {
-        let standing = self.logins.standing(asker, id, timeout);
+    ) -> Result<Option<LoginStatus>, AdminError> {
+        let standing = self.logins.login_status(asker, id, timeout);
         Ok(match self.stop.run_until_cancelled(standing).await {
             Some(standing) => standing?,
-            None => self.logins.standing(asker, id, Duration::ZERO).await?,
+            None => self.logins.login_status(asker, id, Duration::ZERO).await?,
         })
     }
 
     fn known_event(
         &self,
-        standing: Option<Standing>,
+        standing: Option<LoginStatus>,
         id: &str,
     ) -> Result<ConfirmationView, AdminError> {
         Ok(self.shown_event(&self.known(standing, ("confirmation", id))?))
     }
 
-    fn shown_event(&self, standing: &Standing) -> ConfirmationView {
+    fn shown_event(&self, standing: &LoginStatus) -> ConfirmationView {
         let decided = |status, reason: Option<String>, attempt: u64| ConfirmationView {
             status,
             id: None,
@@ -148,13 +148,13 @@ impl Admin {
             attempt: Some(attempt),
         };
         match standing {
-            Standing::Accepted { attempt, .. } => {
+            LoginStatus::Accepted { attempt, .. } => {
                 decided(ConfirmationState::Confirmed, None, *attempt)
             }
-            Standing::Refused { reason, attempt } => {
+            LoginStatus::Refused { reason, attempt } => {
                 decided(ConfirmationState::Refused, Some(refused_event(*reason)), *attempt)
             }
-            Standing::Open(OpenLogin { name, expires, number, .. }) => ConfirmationView {
+            LoginStatus::Open(OpenLogin { name, expires, number, .. }) => ConfirmationView {
                 status: ConfirmationState::Open,
                 id: Some(name.clone()),
                 number: *number,

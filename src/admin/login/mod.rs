@@ -23,21 +23,22 @@ use zeroize::Zeroizing;
 
 use super::{Admin, AdminError, find_user, rfc3339};
 use watchword_auth::{
-    Asks, OpenLogin, PasskeyAnswer, PasskeyQuestion, ProgramLogin, Reply, Standing, Typed,
+    ApiLogin, LoginInput, LoginStatus, OpenLogin, PasskeyAnswer, PasskeyQuestion, UserAction,
+    UserAnswer,
 };
 
 /// What somebody answers, if it is anything.
 pub(super) fn reply(
     typed: Option<Zeroizing<String>>,
     passkey: Option<PasskeySignature>,
-) -> Option<Reply> {
+) -> Option<UserAnswer> {
     let signature = |signed: PasskeySignature| {
         let PasskeySignature { credential, client_data, authenticator_data, signature } = signed;
         PasskeyAnswer { credential, client_data, authenticator_data, signature }
     };
     match passkey {
-        Some(signed) => Some(Reply::Passkey(Box::new(signature(signed)))),
-        None => typed.map(Reply::Typed),
+        Some(signed) => Some(UserAnswer::Passkey(Box::new(signature(signed)))),
+        None => typed.map(UserAnswer::Typed),
     }
 }
 
@@ -68,18 +69,18 @@ impl Admin {
         let client = self.program()?;
         self.covers_login(&spec.username)?;
         self.check_password(client, spec.password.is_some())?;
-        let login = ProgramLogin {
+        let login = ApiLogin {
             asker: Asker::Client(client),
             id: RequestId(self.draw()?),
             username: spec.username.as_str().into(),
             remote: spec.remote.as_str().into(),
             text: checked_text(&spec.text)?,
         };
-        let typed = Typed {
+        let typed = LoginInput {
             password: spec.password.map(Zeroizing::new),
             passcode: spec.passcode.map(Zeroizing::new),
         };
-        let standing = self.logins.begin(&login, typed).await?;
+        let standing = self.logins.begin_api_login(&login, typed).await?;
         Ok(view(&standing, self.may_know()))
     }
 
@@ -113,9 +114,9 @@ impl Admin {
         }
         let request = RequestId(self.draw()?);
         let (username, remote, text) = Default::default();
-        let login = ProgramLogin { asker, id: request, username, remote, text };
-        let answer = Reply::Typed(Zeroizing::new(answer.answer));
-        self.shown(self.logins.answer_program(&login, id, answer).await?, id)
+        let login = ApiLogin { asker, id: request, username, remote, text };
+        let answer = UserAnswer::Typed(Zeroizing::new(answer.answer));
+        self.shown(self.logins.answer_api_login(&login, id, answer).await?, id)
     }
 
     /// Ends an open login.
@@ -148,14 +149,16 @@ impl Admin {
     /// Begins a login, or goes on with the one called `name`: by what its user says, or by waiting.
     pub(super) async fn go_on(
         &self,
-        login: &ProgramLogin,
+        login: &ApiLogin,
         name: Option<&str>,
-        (typed, passkey): (Typed, Option<PasskeySignature>),
+        (typed, passkey): (LoginInput, Option<PasskeySignature>),
         timeout: Duration,
-    ) -> Result<Option<Standing>, AdminError> {
-        let Some(name) = name else { return Ok(Some(self.logins.begin(login, typed).await?)) };
+    ) -> Result<Option<LoginStatus>, AdminError> {
+        let Some(name) = name else {
+            return Ok(Some(self.logins.begin_api_login(login, typed).await?));
+        };
         match reply(typed.passcode, passkey) {
-            Some(answer) => Ok(self.logins.answer_program(login, name, answer).await?),
+            Some(answer) => Ok(self.logins.answer_api_login(login, name, answer).await?),
             None => self.awaited(login.asker, name, timeout).await,
         }
     }
@@ -164,12 +167,13 @@ impl Admin {
     /// its key does not cover any more.
     pub(super) fn known(
         &self,
-        standing: Option<Standing>,
+        standing: Option<LoginStatus>,
         (what, id): (&'static str, &str),
-    ) -> Result<Standing, AdminError> {
+    ) -> Result<LoginStatus, AdminError> {
         let unknown = || AdminError::NotFound { what, name: id.to_owned() };
         let standing = standing.ok_or_else(unknown)?;
-        let (Standing::Accepted { attempt, .. } | Standing::Refused { attempt, .. }) = &standing
+        let (LoginStatus::Accepted { attempt, .. } | LoginStatus::Refused { attempt, .. }) =
+            &standing
         else {
             return Ok(standing);
         };
@@ -211,13 +215,13 @@ impl Admin {
         self.allow(Permission::SeeLogins).is_ok()
     }
 
-    fn shown(&self, standing: Option<Standing>, id: &str) -> Result<LoginView, AdminError> {
+    fn shown(&self, standing: Option<LoginStatus>, id: &str) -> Result<LoginView, AdminError> {
         Ok(view(&self.known(standing, ("login", id))?, self.may_know()))
     }
 }
 
 /// A login as programs read it.
-pub(super) fn view(standing: &Standing, may_know: bool) -> LoginView {
+pub(super) fn view(standing: &LoginStatus, may_know: bool) -> LoginView {
     let decided = |status, reason: String, attempt: u64| LoginView {
         status,
         id: None,
@@ -232,41 +236,47 @@ pub(super) fn view(standing: &Standing, may_know: bool) -> LoginView {
         attempt: Some(attempt),
     };
     match standing {
-        Standing::Accepted { by, attempt } => {
+        LoginStatus::Accepted { by, attempt } => {
             decided(LoginState::Accepted, by.to_string(), *attempt)
         }
-        Standing::Refused { reason, attempt } => {
+        LoginStatus::Refused { reason, attempt } => {
             decided(LoginState::Refused, reason.to_string(), *attempt)
         }
-        Standing::Open(OpenLogin { name, asks, prompt, number, expires, passkeys, ways }) => {
-            LoginView {
-                ways: ways.iter().map(|way| (*way).to_owned()).collect(),
-                id: Some(name.clone()),
-                asks: Some(step(*asks)),
-                typed: asks.is_typed(),
-                prompt: Some(prompt.clone()).filter(|prompt| !prompt.is_empty()),
-                number: *number,
-                expires: Some(rfc3339(*expires)),
-                passkey: passkeys.clone().map(|asked| {
-                    let PasskeyQuestion { domain, challenge, credentials } = asked;
-                    PasskeyRequest { domain, challenge, credentials }
-                }),
-                reason: None,
-                attempt: None,
-                status: LoginState::Open,
-            }
-        }
+        LoginStatus::Open(OpenLogin {
+            name,
+            action: asks,
+            prompt,
+            number,
+            expires,
+            passkeys,
+            ways,
+        }) => LoginView {
+            ways: ways.iter().map(|way| (*way).to_owned()).collect(),
+            id: Some(name.clone()),
+            asks: Some(step(*asks)),
+            typed: asks.is_typed(),
+            prompt: Some(prompt.clone()).filter(|prompt| !prompt.is_empty()),
+            number: *number,
+            expires: Some(rfc3339(*expires)),
+            passkey: passkeys.clone().map(|asked| {
+                let PasskeyQuestion { domain, challenge, credentials } = asked;
+                PasskeyRequest { domain, challenge, credentials }
+            }),
+            reason: None,
+            attempt: None,
+            status: LoginState::Open,
+        },
     }
 }
 
-fn step(asks: Asks) -> LoginStep {
+fn step(asks: UserAction) -> LoginStep {
     match asks {
-        Asks::App => LoginStep::App,
-        Asks::Call => LoginStep::Call,
-        Asks::Reply => LoginStep::Reply,
-        Asks::Text => LoginStep::Text,
-        Asks::Passcode => LoginStep::Passcode,
-        Asks::NewPin => LoginStep::Pin,
-        Asks::Question => LoginStep::Question,
+        UserAction::App => LoginStep::App,
+        UserAction::Call => LoginStep::Call,
+        UserAction::Reply => LoginStep::Reply,
+        UserAction::Text => LoginStep::Text,
+        UserAction::Passcode => LoginStep::Passcode,
+        UserAction::NewPin => LoginStep::Pin,
+        UserAction::Question => LoginStep::Question,
     }
 }

@@ -72,8 +72,8 @@ impl Admin {
             Outcome::Challenge { token, prompt, .. } => {
                 (TestOutcome::Challenge, prompt.to_string(), Some(BASE64.encode(&token)))
             }
-            Outcome::Asks { token, said } => {
-                let asked = said.map(|said| said.message()).unwrap_or_default();
+            Outcome::DirectoryChallenge { token, reply_attributes } => {
+                let asked = reply_attributes.map(|reply| reply.message()).unwrap_or_default();
                 (TestOutcome::Challenge, asked, Some(BASE64.encode(&token)))
             }
         };

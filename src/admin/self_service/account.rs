@@ -30,7 +30,7 @@ use crate::login::{timeout, view};
 use crate::user::device::parse_id;
 use crate::user::{check_method, parse_language, parse_method};
 use crate::{Admin, AdminError, rfc3339};
-use watchword_auth::{ProgramLogin, Standing, Typed};
+use watchword_auth::{ApiLogin, LoginInput, LoginStatus};
 
 /// Recovery codes on a sheet that somebody makes without saying how many.
 const CODES: usize = 10;
@@ -178,8 +178,8 @@ impl Admin {
         let username = self.cluster.look(|state| state.own_name(user));
         let (asker, id) = (Asker::Again(client), RequestId(self.draw()?));
         let (remote, text) = (self.by.from.clone(), Default::default());
-        let login = ProgramLogin { asker, id, username, remote, text };
-        let typed = Typed { password: None, passcode: shown.passcode.map(Zeroizing::new) };
+        let login = ApiLogin { asker, id, username, remote, text };
+        let typed = LoginInput { password: None, passcode: shown.passcode.map(Zeroizing::new) };
         let (name, timeout) = (shown.login.as_deref(), timeout(shown.wait_seconds));
         let standing = self.go_on(&login, name, (typed, shown.passkey), timeout).await?;
         let unknown = || AdminError::NotFound {
@@ -187,7 +187,7 @@ impl Admin {
             name: shown.login.clone().unwrap_or_default(),
         };
         let standing = standing.ok_or_else(unknown)?;
-        if let Standing::Accepted { attempt, .. } = standing {
+        if let LoginStatus::Accepted { attempt, .. } = standing {
             self.propose_alone(Command::ShowAgain { session, attempt }).await?;
         }
         Ok(view(&standing, false))
@@ -291,7 +291,7 @@ impl Admin {
             .ok_or_else(|| AdminError::NotFound { what: "login", name: number.to_string() })?;
         let reason = format!("login {number} to {} at {}", login.client, login.time).into();
         self.propose(Command::DisownLogin { user, session, reason }).await?;
-        self.logins.tell_of_fraud(&login.username, &login.application, &login.remote);
+        self.logins.mail_fraud_report(&login.username, &login.application, &login.remote);
         Ok(())
     }
 

@@ -8,7 +8,7 @@ use watchword_api::{
     Country, DeviceKind, DeviceSpec, EnrolmentAnswer, EnrolmentSpec, EnrolmentStep, EnrolmentView,
     PasskeyOptions, PhoneSpec, parse_phone,
 };
-use watchword_auth::{self as auth, ProgramLogin, Standing, Typed, new_passkey};
+use watchword_auth::{self as auth, ApiLogin, LoginInput, LoginStatus, new_passkey};
 use watchword_base::{clock, compiled_here};
 use watchword_core::command::{NewDevice, NewEnrolment, NewMethod};
 use watchword_core::id::{DeviceId, EnrolmentId, RequestId, UserId};
@@ -171,18 +171,22 @@ impl Admin {
             return Ok(seen(id, &enrolment, EnrolmentStep::Done));
         }
         let trial = self.trial(id, user, &enrolment)?;
-        let login = ProgramLogin { id: RequestId(self.draw()?), ..trial.clone() };
+        let login = ApiLogin { id: RequestId(self.draw()?), ..trial.clone() };
         let name = answer.login.clone().unwrap_or_else(|| trial.id.to_string());
-        let is_known = self.logins.standing(trial.asker, &name, timeout(0)).await?;
+        let is_known = self.logins.login_status(trial.asker, &name, timeout(0)).await?;
         let passcode = answer.answer.map(Zeroizing::new);
         let standing = match reply(passcode.clone(), answer.passkey) {
             None => return self.enrolment_of(id, 0, true).await,
             Some(answer) if is_known.is_some() => {
-                self.logins.answer_program(&login, &name, answer).await?
+                self.logins.answer_api_login(&login, &name, answer).await?
             }
-            Some(_) => Some(self.logins.begin(&login, Typed { password: None, passcode }).await?),
+            Some(_) => Some(
+                self.logins
+                    .begin_api_login(&login, LoginInput { password: None, passcode })
+                    .await?,
+            ),
         };
-        let failed = matches!(standing, Some(Standing::Refused { .. }));
+        let failed = matches!(standing, Some(LoginStatus::Refused { .. }));
         let known = self.enrolment_of(id, 0, false).await?;
         Ok(EnrolmentView { failed: failed || known.failed, ..known })
     }
@@ -218,7 +222,7 @@ impl Admin {
         id: EnrolmentId,
         user: UserId,
         enrolment: &Enrolment,
-    ) -> Result<ProgramLogin, AdminError> {
+    ) -> Result<ApiLogin, AdminError> {
         let (username, text) = self.cluster.look(|state| {
             let language = state.user(user).map(|user| state.settings().language_of(user));
             let language = language.unwrap_or_else(|| state.settings().user_language());
@@ -227,7 +231,7 @@ impl Admin {
         let number = enrolment.failures.to_be_bytes();
         let request = RequestId(self.keys.short_digest("trial", &[&id.0, &number])?);
         let (asker, remote) = (Asker::Trial(id), self.by.from.clone());
-        Ok(ProgramLogin { asker, id: request, username, remote, text: (&*text).into() })
+        Ok(ApiLogin { asker, id: request, username, remote, text: (&*text).into() })
     }
 
     /// How an enrolment stands. After a failure, the user decides whether to try again (`again`): a text
@@ -269,17 +273,17 @@ impl Admin {
                     self.count_trial(user)?;
                 }
                 self.end_trials(user, trial.asker).await?;
-                self.logins.begin(&trial, Typed::default()).await?
+                self.logins.begin_api_login(&trial, LoginInput::default()).await?
             }
             None => return self.failed(id, user, &enrolment),
         };
         match standing {
-            Standing::Open(_) => {
+            LoginStatus::Open(_) => {
                 let login = Some(view(&standing, false));
                 Ok(EnrolmentView { login, ..seen(id, &enrolment, EnrolmentStep::Try) })
             }
-            Standing::Accepted { .. } => Ok(seen(id, &enrolment, EnrolmentStep::Done)),
-            Standing::Refused { .. } => {
+            LoginStatus::Accepted { .. } => Ok(seen(id, &enrolment, EnrolmentStep::Done)),
+            LoginStatus::Refused { .. } => {
                 let (user, enrolment) = self.own_enrolment(id).await?;
                 Ok(EnrolmentView { failed: true, ..self.failed(id, user, &enrolment)? })
             }

@@ -39,7 +39,7 @@ use zeroize::Zeroizing;
 
 use super::user::name::{NewNames, first_after, new_names, shown_name};
 use super::{Admin, AdminError, rfc3339};
-use watchword_auth::{UnfitPin, check_hash, hash_password};
+use watchword_auth::{PinError, check_hash, hash_password};
 use watchword_base::clock;
 use watchword_delivery::is_mail_address;
 use watchword_keys::Owner;
@@ -263,7 +263,7 @@ impl Admin {
                 let malformed = || AdminError::Invalid("a PIN is made of digits".to_owned());
                 let pin = Zeroizing::new(digits(&typed).ok_or_else(malformed)?);
                 if let Err(unfit) = self.logins.try_pin(id, &pin).await?
-                    && !(unfit == UnfitPin::Used && self.by.is_repeated(&state))
+                    && !(unfit == PinError::Used && self.by.is_repeated(&state))
                 {
                     return Err(AdminError::Invalid(unfit.to_string()));
                 }
@@ -299,7 +299,7 @@ impl Admin {
             match self.logins.try_pin(id, &pin).await? {
                 Ok(()) => return Ok(pin),
                 // This very request has set it.
-                Err(UnfitPin::Used) if self.by.is_repeated(state) => return Ok(pin),
+                Err(PinError::Used) if self.by.is_repeated(state) => return Ok(pin),
                 Err(_) => {}
             }
         }

@@ -1,6 +1,7 @@
-//! Password and passcode in one field: the ways in which the typed text can be read.
+//! Splits one typed field into password and passcode.
 //!
-//! A reading keeps the bytes that the client has sent. [`forms`] converts them for comparison.
+//! A split keeps the bytes that the client has sent. [`password_forms`] converts them for
+//! comparison.
 
 use data_encoding::BASE64;
 use watchword_base::text::sent;
@@ -13,18 +14,18 @@ use zeroize::Zeroizing;
 
 /// Commas of all keyboards.
 const SEPARATORS: [char; 3] = [',', '،', '，'];
-/// Longest text that can be a wish. Longer text may be a password, which must not be copied.
-const WISH_BYTES_MAX: usize = 16;
+/// Longest text that can name a method. Longer text may be a password, which must not be copied.
+const CHOICE_BYTES_MAX: usize = 16;
 /// How the text of an OpenVPN client begins that asks for password and passcode in two fields.
 const STATIC_CHALLENGE: &[u8] = b"SCRV1:";
 
-/// One way of reading the typed text.
-pub(crate) struct Reading {
+/// One way to split the typed text.
+pub(crate) struct CredentialSplit {
     pub(crate) password: Zeroizing<Vec<u8>>,
     pub(crate) passcode: Option<Zeroizing<Vec<u8>>>,
 }
 
-impl Reading {
+impl CredentialSplit {
     /// A password alone.
     pub(crate) fn password(typed: &[u8]) -> Self {
         Self { password: Zeroizing::new(typed.to_vec()), passcode: None }
@@ -33,26 +34,26 @@ impl Reading {
 
 /// A passcode that may follow the password without anything between.
 #[derive(Clone, Copy)]
-pub(crate) struct Appended {
+pub(crate) struct AppendedPasscode {
     /// Where it begins.
     pub(crate) at: usize,
     /// Whether it is a passcode of one of the user's devices at this moment.
     pub(crate) is_right: bool,
 }
 
-/// The ways in which `typed` may be read, the likeliest first. No more than two, because each costs
+/// The ways to split `typed`, the likeliest first. No more than two, because each costs
 /// an argon2 comparison. Whether there are two does not depend on the user. So a refusal does not
 /// reveal that a right password was followed by a useless passcode.
-pub(crate) fn readings(
+pub(crate) fn splits(
     input: PasscodeInput,
     typed: &Zeroizing<Vec<u8>>,
-    appended: Option<Appended>,
+    appended: Option<AppendedPasscode>,
     has_pin: bool,
-) -> Vec<Reading> {
-    let whole = || Reading::password(typed);
+) -> Vec<CredentialSplit> {
+    let whole = || CredentialSplit::password(typed);
     let split = |at: usize, skip: usize| {
         let (password, passcode) = typed.split_at_checked(at)?;
-        Some(Reading {
+        Some(CredentialSplit {
             password: Zeroizing::new(password.to_vec()),
             passcode: Some(Zeroizing::new(passcode.get(skip..)?.to_vec())),
         })
@@ -92,7 +93,7 @@ pub(crate) fn readings(
 
 /// Whether `text` can be a passcode, or says how its user wants to be asked.
 fn is_second_factor(text: &str, has_pin: bool) -> bool {
-    is_code(text, has_pin) || wish(text.as_bytes()).is_some()
+    is_code(text, has_pin) || parse_choice(text.as_bytes()).is_some()
 }
 
 /// Whether `text` can be a second factor: a passcode, with the PIN after it if the user has one, or
@@ -104,25 +105,25 @@ fn is_code(text: &str, has_pin: bool) -> bool {
 
 /// How a user wants to be asked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Wish {
+pub(crate) enum MethodChoice {
     /// In this way, if that is possible.
     Method(Method),
     /// By questions that only the user can answer.
     Questions,
 }
 
-/// The wish that a user has typed in place of a passcode. Users may know some of the words from
+/// The method that a user has named in place of a passcode. Users may know some of the words from
 /// other products.
-pub(crate) fn wish(typed: &[u8]) -> Option<Wish> {
-    if typed.len() > WISH_BYTES_MAX {
+pub(crate) fn parse_choice(typed: &[u8]) -> Option<MethodChoice> {
+    if typed.len() > CHOICE_BYTES_MAX {
         return None;
     }
     let typed = plain(std::str::from_utf8(typed).ok()?);
     Some(match typed.trim().to_ascii_lowercase().as_str() {
-        "app" | "push" => Wish::Method(Method::App),
-        "call" | "phone" => Wish::Method(Method::Call),
-        "text" | "sms" => Wish::Method(Method::Text),
-        "?" | "؟" | "？" => Wish::Questions,
+        "app" | "push" => MethodChoice::Method(Method::App),
+        "call" | "phone" => MethodChoice::Method(Method::Call),
+        "text" | "sms" => MethodChoice::Method(Method::Text),
+        "?" | "؟" | "？" => MethodChoice::Questions,
         _ => return None,
     })
 }
@@ -157,11 +158,11 @@ fn separator(typed: &[u8]) -> Option<(usize, usize)> {
 
 /// Reads the text of an OpenVPN client that has asked for both: `SCRV1:PASSWORD:PASSCODE`, both in
 /// base64.
-pub(crate) fn static_challenge(typed: &[u8]) -> Option<Reading> {
+pub(crate) fn static_challenge(typed: &[u8]) -> Option<CredentialSplit> {
     let mut parts = typed.strip_prefix(STATIC_CHALLENGE)?.split(|&byte| byte == b':');
     let mut part = || BASE64.decode(parts.next()?).ok().map(Zeroizing::new);
     let (password, passcode) = (part()?, part()?);
-    parts.next().is_none().then_some(Reading { password, passcode: Some(passcode) })
+    parts.next().is_none().then_some(CredentialSplit { password, passcode: Some(passcode) })
 }
 
 /// The first of the two fields of [`static_challenge`], if its user has typed everything there.
@@ -172,7 +173,7 @@ pub(crate) fn only_field(typed: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
 
 /// Returns the forms in which a password may have been hashed. New hashes are made of the plain
 /// form. The first release has hashed the bytes as they were typed.
-pub(crate) fn forms(password: &Zeroizing<Vec<u8>>) -> Vec<Zeroizing<Vec<u8>>> {
+pub(crate) fn password_forms(password: &Zeroizing<Vec<u8>>) -> Vec<Zeroizing<Vec<u8>>> {
     let text = Zeroizing::new(sent(password).into_owned());
     let meant = Zeroizing::new(plain(&text).into_bytes());
     if meant == *password { vec![meant] } else { vec![meant, password.clone()] }
@@ -182,14 +183,14 @@ pub(crate) fn forms(password: &Zeroizing<Vec<u8>>) -> Vec<Zeroizing<Vec<u8>>> {
 mod tests {
     use super::*;
 
-    /// Each reading as `password|passcode`.
+    /// Each split as `password|passcode`.
     fn read(input: PasscodeInput, typed: &str, right: Option<bool>) -> Vec<String> {
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         let at = appended(typed.as_bytes(), 6);
-        let appended = at.zip(right).map(|(at, is_right)| Appended { at, is_right });
+        let appended = at.zip(right).map(|(at, is_right)| AppendedPasscode { at, is_right });
         let typed = Zeroizing::new(typed.as_bytes().to_vec());
-        let readings = readings(input, &typed, appended, false).into_iter();
-        let shown = readings.map(|one| match one.passcode {
+        let splits = splits(input, &typed, appended, false).into_iter();
+        let shown = splits.map(|one| match one.passcode {
             Some(passcode) => format!("{}|{}", text(&one.password), text(&passcode)),
             None => text(&one.password),
         });
@@ -200,8 +201,8 @@ mod tests {
     fn a_pin_and_a_recovery_code_stand_behind_the_comma_too() {
         let typed = |text: &str| Zeroizing::new(text.as_bytes().to_vec());
         let splits = |text: &str, has_pin| {
-            let readings = readings(PasscodeInput::Separator, &typed(text), None, has_pin);
-            readings[0].passcode.is_some()
+            let splits = splits(PasscodeInput::Separator, &typed(text), None, has_pin);
+            splits[0].passcode.is_some()
         };
         assert!(splits("pw,1234564711", true) && !splits("pw,1234564711", false));
         assert!(splits("pw,ABCD-EFGH-IJKL-2345", false));
@@ -224,7 +225,10 @@ mod tests {
             assert_eq!(appended(typed, 6), at, "{typed:?}");
         }
         assert_eq!(read(PasscodeInput::Separator, "pw،١٢٣٤٥٦", None), ["pw|١٢٣٤٥٦", "pw،١٢٣٤٥٦"]);
-        assert_eq!(wish(" Push\u{200e}".as_bytes()), Some(Wish::Method(Method::App)));
+        assert_eq!(
+            parse_choice(" Push\u{200e}".as_bytes()),
+            Some(MethodChoice::Method(Method::App))
+        );
     }
 
     #[test]
@@ -243,16 +247,16 @@ mod tests {
 
     #[test]
     fn a_password_is_compared_as_it_is_meant_and_then_as_it_was_sent() {
-        let forms = |bytes: &[u8]| {
-            let forms = forms(&Zeroizing::new(bytes.to_vec())).into_iter();
-            forms.map(|form| form.to_vec()).collect::<Vec<_>>()
+        let password_forms = |bytes: &[u8]| {
+            let password_forms = password_forms(&Zeroizing::new(bytes.to_vec())).into_iter();
+            password_forms.map(|form| form.to_vec()).collect::<Vec<_>>()
         };
         let meant = "grün".as_bytes();
-        assert_eq!(forms(meant), [meant]);
+        assert_eq!(password_forms(meant), [meant]);
         for sent in [&b"gr\xfcn"[..], "gru\u{308}n".as_bytes(), "grün\u{200e}".as_bytes()] {
-            assert_eq!(forms(sent), [meant, sent]);
+            assert_eq!(password_forms(sent), [meant, sent]);
         }
-        assert_eq!(forms(b"correct horse"), [b"correct horse"]);
+        assert_eq!(password_forms(b"correct horse"), [b"correct horse"]);
     }
 
     #[test]

@@ -11,48 +11,48 @@ use watchword_core::command::FirstProof;
 use watchword_core::login::attempt::Reason;
 use watchword_core::mutant::Mutant;
 use watchword_core::user::Password;
-
-use crate::examine::Examined;
-use crate::request_context::Subject;
-use crate::{Credential, Error, Logins, RelayedReply, Request};
 use watchword_keys::Owner;
 use watchword_radius::mschap::{Login, NtHash};
+
+use crate::examine::Examination;
+use crate::request_context::RequestContext;
+use crate::{Credential, Error, Logins, RelayedReply, Request};
 
 impl Logins {
     /// Compares the response that the user has sent. `None`: it is no MS-CHAPv2 response, or the
     /// user has no NT hash.
     pub(crate) async fn examine_response(
         &self,
-        subject: &Subject<'_>,
+        context: &RequestContext<'_>,
         password: &Password,
-    ) -> Result<Option<Examined>, Error> {
-        let Some(login) = login(subject.request) else { return Ok(None) };
+    ) -> Result<Option<Examination>, Error> {
+        let Some(login) = login(context.request) else { return Ok(None) };
         let sealed = password.nt_hash.as_ref();
-        let opened = sealed.map(|sealed| self.keys.open(Owner::UserNtHash(subject.id), sealed));
-        let opened = opened.transpose().map_err(|source| subject.key_error(source))?;
+        let opened = sealed.map(|sealed| self.keys.open(Owner::UserNtHash(context.id), sealed));
+        let opened = opened.transpose().map_err(|source| context.key_error(source))?;
         let hash = opened.and_then(|bytes| NtHash::parse(&bytes));
-        let username = name(subject.request);
-        subject.compared.fetch_add(1, Ordering::Relaxed);
+        let username = name(context.request);
+        context.compared.fetch_add(1, Ordering::Relaxed);
         // A user without a hash must take the same time.
         let answers = login.answers(username, hash.as_ref().unwrap_or(&NtHash::of("")));
         let Some(hash) = hash else { return Ok(None) };
         let right = answers || Mutant::SkipPassword.is_active();
-        subject.request.note(format_args!(
+        context.request.trace_step(format_args!(
             "first factor: the response by MS-CHAPv2 is {}",
             if right { "right" } else { "wrong" },
         ));
         if !right {
-            return self.conclude_wrong(subject, None, Reason::PasswordWrong).await.map(Some);
+            return self.conclude_wrong(context, None, Reason::PasswordWrong).await.map(Some);
         }
         let first = FirstProof::Password { revision: password.revision };
-        let said = RelayedReply::new(login.success(username, &hash.session_key()));
-        let examined = self.examine_passcode(subject, first, None, &[]).await?;
-        Ok(Some(examined.granting(Some(said))))
+        let reply_attributes = RelayedReply::new(login.success(username, &hash.session_key()));
+        let examination = self.examine_second_factor(context, first, None, &[]).await?;
+        Ok(Some(examination.with_accept_attributes(Some(reply_attributes))))
     }
 }
 
 /// Takes as much time as a wrong response of a known user.
-pub(crate) fn compare_response_with_nobody(request: &Request) {
+pub(crate) fn compare_dummy_response(request: &Request) {
     if let Some(login) = login(request) {
         std::hint::black_box(login.answers(name(request), &NtHash::of("")));
     }
@@ -66,7 +66,7 @@ fn name(request: &Request) -> &[u8] {
 /// The MS-CHAPv2 login that the request contains, if there is one.
 fn login(request: &Request) -> Option<Login> {
     match request.credential {
-        Credential::Sent { .. } => request.relayed.mschap_login(),
+        Credential::Response { .. } => request.relayed.mschap_login(),
         Credential::Typed(_) | Credential::Passkey(_) | Credential::Nothing => None,
     }
 }

@@ -1,34 +1,28 @@
-//! The second factor: which device a passcode belongs to, and the challenge that asks for one.
+//! Passcodes and recovery codes: finds the device that the typed text belongs to.
 //!
 //! The state that this reads may be old, so a match decides nothing: `apply` checks it.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
-use watchword_core::command::FirstProof;
-use watchword_core::factor::{Generator, Passcode, hotp, totp};
-use watchword_core::format::codec;
-use watchword_core::id::{ChallengeId, ClientId, ClusterId, DeviceId, RequestId, UserId};
-use watchword_core::login::challenge::ChallengeRef;
+use watchword_base::clock;
+use watchword_core::client::PasscodeInput;
+use watchword_core::command::Proof;
+use watchword_core::factor::recovery::RecoveryCode;
+use watchword_core::factor::{DIGITS_MIN, Generator, Passcode, hotp, totp};
+use watchword_core::id::DeviceId;
 use watchword_core::sealed::Sealed;
 use watchword_core::settings::Settings;
 use watchword_core::time::Timestamp;
 use watchword_core::user::device::{Device, Kind, Oath};
-use watchword_core::user::name::UserName;
+use watchword_keys::{KeyError, Keyring, Owner};
 use zeroize::Zeroizing;
 
-use watchword_base::random;
-use watchword_directory::Continuation;
-use watchword_keys::{KeyError, Keyring, Owner};
-
-/// Length of a name's digest in bytes. It can be short, because nobody gains anything from two
-/// names with the same digest.
-const NAME_DIGEST_BYTES: usize = 8;
-const TOKEN_BYTES_MAX: usize = 512;
-
-/// The digest of a name in a token.
-pub(crate) type NameDigest = [u8; NAME_DIGEST_BYTES];
+use crate::Error;
+use crate::factor::credential_split;
+use crate::factor::credential_split::AppendedPasscode;
+use crate::request_context::RequestContext;
+use crate::retry::session_retry::{repeated_code, repeated_passcode};
 
 /// The result of comparing a passcode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,9 +40,113 @@ pub(crate) enum PasscodeMatch {
     Wrong,
 }
 
+/// A PIN as it was typed.
+pub(crate) type TypedPin = Option<Zeroizing<Vec<u8>>>;
+
+impl RequestContext<'_> {
+    /// Compares the typed passcode with the user's tokens that the client allows. Also returns the
+    /// PIN that was typed after it.
+    pub(crate) fn match_passcode(
+        &self,
+        keys: &Keyring,
+        typed: &[u8],
+    ) -> Result<(PasscodeMatch, TypedPin), Error> {
+        self.match_passcode_of(&self.tokens(), keys, typed)
+    }
+
+    /// The same with `devices`.
+    pub(crate) fn match_passcode_of(
+        &self,
+        devices: &[(DeviceId, Arc<Device>)],
+        keys: &Keyring,
+        typed: &[u8],
+    ) -> Result<(PasscodeMatch, TypedPin), Error> {
+        let Ok(typed) = std::str::from_utf8(typed) else { return Ok((PasscodeMatch::Wrong, None)) };
+        let splits: Vec<_> = match &self.user.pin {
+            None => Passcode::parse(typed).map(|passcode| (passcode, None)).into_iter().collect(),
+            Some(_) => {
+                lengths(devices).into_iter().filter_map(|length| with_pin(typed, length)).collect()
+            }
+        };
+        let mut best = PasscodeMatch::Wrong;
+        for (passcode, pin) in splits {
+            let repeated = repeated_passcode(self.previous_proof, devices, keys, &passcode);
+            if let Some(found) = repeated.map_err(|source| self.key_error(source))? {
+                return Ok((found, pin));
+            }
+            let found = match_devices(&self.settings, keys, devices, &passcode, clock::now());
+            match found.map_err(|source| self.key_error(source))? {
+                PasscodeMatch::Wrong => {}
+                PasscodeMatch::Used => best = PasscodeMatch::Used,
+                fresh @ PasscodeMatch::Fresh { .. } => return Ok((fresh, pin)),
+            }
+        }
+        Ok((best, None))
+    }
+
+    /// The devices and the tokens inside apps.
+    fn tokens(&self) -> Vec<(DeviceId, Arc<Device>)> {
+        [&self.devices[..], &self.app_tokens[..]].concat()
+    }
+
+    /// Whether the user has a token that the client allows. One inside an app does not count: its
+    /// user is asked in the app, and rarely types a passcode.
+    pub(crate) fn has_token(&self) -> bool {
+        self.devices.iter().any(|(_, device)| device.oath().is_some())
+    }
+
+    /// The typed text, read as a texted passcode and the PIN after it. `None` if it is something
+    /// else.
+    pub(crate) fn texted(&self, typed: &[u8]) -> Option<(Passcode, TypedPin)> {
+        let typed = std::str::from_utf8(typed).ok()?;
+        match &self.user.pin {
+            None => Passcode::parse(typed).map(|passcode| (passcode, None)),
+            Some(_) => with_pin(typed, DIGITS_MIN),
+        }
+    }
+
+    /// The typed recovery code, if it is on one of the user's sheets.
+    pub(crate) fn recovery(&self, typed: &[u8]) -> Option<Proof> {
+        let code = RecoveryCode::parse(std::str::from_utf8(typed).ok()?)?;
+        let found = self.devices.iter().find_map(|&(device, ref sheet)| {
+            let code = code.digest(device);
+            sheet.codes()?.contains(&code).then_some(Proof::Recovery { device, code })
+        });
+        found.or_else(|| repeated_code(self.previous_proof, &code))
+    }
+
+    /// Finds the passcode at the end of the typed text. The user's passcodes may have several
+    /// lengths; a right one is preferred.
+    pub(crate) fn appended_passcode(
+        &self,
+        keys: &Keyring,
+    ) -> Result<Option<AppendedPasscode>, Error> {
+        let input = self.request.policy.passcode_input;
+        if !matches!(input, PasscodeInput::Appended | PasscodeInput::Auto) {
+            return Ok(None);
+        }
+        let typed = self.request.credential.typed();
+        let pin = self.user.pin.as_ref().map_or(0, |pin| pin.digits);
+        // A user without a token that the client allows may type a passcode all the same.
+        let shortest = credential_split::appended(typed, usize::from(DIGITS_MIN));
+        let mut candidate = None;
+        for length in lengths(&self.tokens()).into_iter().rev() {
+            let length = usize::from(length) + usize::from(pin);
+            let Some(at) = credential_split::appended(typed, length) else { continue };
+            let digits = typed.get(at..).unwrap_or_default();
+            let (found, _) = self.match_passcode(keys, digits)?;
+            if found != PasscodeMatch::Wrong {
+                return Ok(Some(AppendedPasscode { at, is_right: true }));
+            }
+            candidate = candidate.or(Some(AppendedPasscode { at, is_right: false }));
+        }
+        Ok(candidate.or(shortest.map(|at| AppendedPasscode { at, is_right: false })))
+    }
+}
+
 /// Looks for `passcode` on all of a user's `devices` at `now`. A fresh match on any device wins
 /// over a used one on another.
-pub(crate) fn match_passcode(
+fn match_devices(
     settings: &Settings,
     keys: &Keyring,
     devices: &[(DeviceId, Arc<Device>)],
@@ -113,150 +211,13 @@ pub fn generator(
     Ok(Generator::new(&key, oath.algorithm(), oath.digits()))
 }
 
-/// The content of the token that comes with a challenge. It is sealed for the client that gets it.
-/// It contains all that another node needs to continue the login, so the token itself needs no log
-/// entry.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Token {
-    /// This cluster has asked something.
-    Pending(Pending),
-    /// A directory has asked something.
-    Asked(AskedToken),
-    /// This cluster has asked a user something. The client knows this user by another name.
-    Presented {
-        /// The login.
-        login: Pending,
-        /// The digest of that name.
-        name: NameDigest,
-    },
+/// How many digits the tokens' passcodes have.
+fn lengths(devices: &[(DeviceId, Arc<Device>)]) -> BTreeSet<u8> {
+    devices.iter().filter_map(|(_, device)| Some(device.oath()?.digits())).collect()
 }
 
-/// A login that continues when its user has answered.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Pending {
-    /// The cluster that has asked. A cluster that was restored from a backup has the same data key,
-    /// but another id.
-    pub(crate) cluster: ClusterId,
-    /// Whose login it is.
-    pub(crate) user: UserId,
-    /// The challenge and its expiry.
-    pub(crate) challenge: ChallengeRef,
-    /// What was asked for.
-    pub(crate) sought: Sought,
-    /// The request for which attributes are kept until the answer; see [`watchword_core::login::held_reply`].
-    pub(crate) reply: Option<RequestId>,
-}
-
-/// What a user was asked for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Sought {
-    /// The second factor.
-    Factor {
-        /// How the first factor was shown.
-        first: FirstProof,
-        /// What the user was told to type.
-        prompted: Prompted,
-    },
-    /// A new PIN. All that the user has shown was right, but the present PIN must be changed.
-    Pin(SoughtPin),
-    /// The answer to a question.
-    Answer(SoughtAnswer),
-}
-
-/// What a user was told to type.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Prompted {
-    /// A passcode of a token.
-    Passcode,
-    /// Only Enter, after the answer in the app.
-    Number,
-    /// The passcode that was texted.
-    Text,
-}
-
-/// A question that a directory has asked. It must fit into RADIUS State together with the
-/// directory's own State, so it is short.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct AskedToken {
-    /// The revision of the directory. No other directory has the same.
-    pub(crate) directory: u64,
-    /// Whose login it is.
-    user: NameDigest,
-    /// Where the directory continues.
-    pub(crate) continuation: Continuation,
-}
-
-/// How far the user has got with a new PIN.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct SoughtPin {
-    /// Number of the attempt in which the user has shown both factors.
-    pub(crate) attempt: u64,
-    /// Revision of the PIN that the user must change.
-    pub(crate) old: u64,
-    /// The digest of the new PIN, if the user has typed it once.
-    pub(crate) typed: Option<[u8; 16]>,
-}
-
-/// How far the user has got with the questions.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct SoughtAnswer {
-    /// How the first factor was shown.
-    pub(crate) first: FirstProof,
-    /// The device that contains the questions.
-    pub(crate) device: DeviceId,
-    /// One bit for each question that was asked.
-    pub(crate) asked: u8,
-    /// The number of the question that the user must answer now.
-    pub(crate) latest: u8,
-    /// Whether an answer was wrong. The user learns this only after the last question.
-    pub(crate) is_wrong: bool,
-}
-
-/// A new challenge.
-pub(crate) fn new_challenge(expires: Timestamp) -> Result<ChallengeRef, KeyError> {
-    Ok(ChallengeRef { id: ChallengeId(random::bytes()?), expires })
-}
-
-impl Pending {
-    /// A login for which no attributes are kept yet.
-    pub(crate) fn new(
-        cluster: ClusterId,
-        user: UserId,
-        challenge: ChallengeRef,
-        sought: Sought,
-    ) -> Self {
-        Self { cluster, user, challenge, sought, reply: None }
-    }
-}
-
-impl AskedToken {
-    /// What the directory of this revision has asked `user`.
-    pub(crate) fn new(directory: u64, user: &UserName, continuation: Continuation) -> Self {
-        Self { directory, user: name_digest(user), continuation }
-    }
-
-    /// Whether the directory has asked `user`.
-    pub(crate) fn is_of(&self, user: &UserName) -> bool {
-        self.user == name_digest(user)
-    }
-}
-
-pub(crate) fn name_digest(user: &UserName) -> NameDigest {
-    let digest = Sha256::digest(user.as_str());
-    std::array::from_fn(|at| digest.get(at).copied().unwrap_or_default())
-}
-
-impl Token {
-    /// Seals the token. The result has about 110 bytes, and RADIUS State has room for 253 (RFC 2865
-    /// section 5.24).
-    pub(crate) fn seal(&self, keys: &Keyring, client: ClientId) -> Result<Vec<u8>, KeyError> {
-        let bytes = codec::encode(self).map(Zeroizing::new).map_err(|_| KeyError::Seal)?;
-        Ok(keys.seal(Owner::Challenge(client), &bytes)?.as_bytes().to_vec())
-    }
-
-    /// The token in `bytes`, if it was issued to `client` by a node of this cluster.
-    pub(crate) fn open(keys: &Keyring, client: ClientId, bytes: &[u8]) -> Option<Self> {
-        let clear = keys.open_bytes(Owner::Challenge(client), bytes).ok()?;
-        codec::decode::<_, TOKEN_BYTES_MAX>(&clear).ok()
-    }
+/// Reads a passcode of `length` digits, and the PIN after it.
+fn with_pin(typed: &str, length: u8) -> Option<(Passcode, TypedPin)> {
+    let (passcode, pin) = Passcode::parse_with_pin(typed, length)?;
+    Some((passcode, Some(Zeroizing::new(pin.into_bytes()))))
 }

@@ -1,7 +1,8 @@
 //! Passkeys and security keys: checks what browsers send (Web Authentication, level 2).
 //!
-//! The challenge that a passkey signs is made from the id of the login's question. So a signature fits
-//! one question, which the log closes with the first answer, and no node has to remember a challenge.
+//! The challenge that a passkey signs is made from the id of the login's question. So a signature
+//! fits one question, which the log closes with the first answer, and no node has to remember a
+//! challenge.
 
 use aws_lc_rs::signature::{
     ECDSA_P256_SHA256_ASN1, ED25519, RSA_PKCS1_2048_8192_SHA256, RsaPublicKeyComponents,
@@ -15,9 +16,9 @@ use watchword_core::id::{ChallengeId, DeviceId, UserId};
 use watchword_core::login::attempt::Asker;
 use watchword_core::settings::Settings;
 use watchword_core::user::device::{Device, Passkey};
+use watchword_keys::KeyError;
 
 use crate::{Error, Logins};
-use watchword_keys::KeyError;
 
 /// Octets of authenticator data before the credential: a digest, the flags and the counter.
 const HEAD_BYTES: usize = 37;
@@ -66,7 +67,7 @@ impl From<DecodeError> for PasskeyError {
 }
 
 /// What a passkey has shown.
-pub(crate) struct Shown {
+pub(crate) struct Assertion {
     pub(crate) counter: u32,
     /// Whether the device has checked who its user is.
     pub(crate) is_verified: bool,
@@ -156,7 +157,7 @@ pub fn new_passkey(
         .ok_or(PasskeyError("it holds no credential"))?;
     let length = usize::from(u16::from_be_bytes(*length));
     let (credential, key) = rest.split_at_checked(length).ok_or(PasskeyError("it is cut off"))?;
-    // Extensions may follow the key, so it is written anew.
+    // Extensions may follow the key, so it is written again.
     let mut public_key = Vec::new();
     let key = read(key).filter(|key| PublicKey::of(key).is_some());
     let key = key.ok_or(PasskeyError("its key is of an unknown kind"))?;
@@ -173,7 +174,7 @@ pub(crate) fn verify(
     passkey: &Passkey,
     answer: &PasskeyAnswer,
     (challenge, domain): (&str, &str),
-) -> Result<Shown, PasskeyError> {
+) -> Result<Assertion, PasskeyError> {
     let decoded = |text: &str| BASE64URL_NOPAD.decode(text.as_bytes());
     let client_data = decoded(&answer.client_data)?;
     check_page(&client_data, "webauthn.get", challenge, domain)?;
@@ -183,12 +184,13 @@ pub(crate) fn verify(
     let key = read(&passkey.public_key);
     let key = key.as_ref().and_then(PublicKey::of).ok_or(PasskeyError("its key is broken"))?;
     match key.has_signed(&signed, &decoded(&answer.signature)?) {
-        true => Ok(Shown { counter, is_verified: flags & VERIFIED != 0 }),
+        true => Ok(Assertion { counter, is_verified: flags & VERIFIED != 0 }),
         false => Err(PasskeyError("the signature is wrong")),
     }
 }
 
-/// Reads the first value of CBOR in `bytes`. They have at most some kilobytes, and it is not nested deep.
+/// Reads the first value of CBOR in `bytes`. They have at most some kilobytes, and it is not nested
+/// deep.
 fn read(bytes: &[u8]) -> Option<Value> {
     ciborium::de::from_reader_with_recursion_limit(bytes, 8).ok()
 }
@@ -240,8 +242,8 @@ impl Logins {
         Ok(BASE64URL_NOPAD.encode(&self.keys.digest("passkey", &[&id.0])?))
     }
 
-    /// What the nodes' own pages need to ask the user for a passkey. `None`: the user has none, or a
-    /// program asks, whose pages are on another domain.
+    /// What the nodes' own pages need to ask the user for a passkey. `None`: the user has none, or
+    /// a program asks, whose pages are on another domain.
     pub(crate) fn passkey_question(
         &self,
         asker: Asker,

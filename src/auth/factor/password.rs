@@ -1,4 +1,4 @@
-//! The first factor: local passwords.
+//! Hashes and compares local passwords.
 //!
 //! A comparison by argon2id takes 19 MiB, and a core for tens of milliseconds. So comparisons run
 //! when the processor is idle, and no more at once than there are cores. This keeps the latency of
@@ -8,15 +8,15 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
-use argon2::password_hash::{self, phc::PasswordHash};
-use argon2::{Algorithm, Argon2, Params, PasswordHasher, PasswordVerifier, Version};
+use argon2::password_hash::phc::PasswordHash;
+use argon2::{Algorithm, Argon2, Params, PasswordHasher, PasswordVerifier, Version, password_hash};
 use metrics::counter;
 use tokio::sync::Semaphore;
 use zeroize::Zeroizing;
 
 use crate::Error;
-use crate::factor::password_cache::Remembered;
-use crate::limit::idle_pool::Leisure;
+use crate::factor::password_cache::PasswordCache;
+use crate::limit::idle_pool::IdlePool;
 use crate::metrics::COMPARISONS;
 use watchword_base::clock;
 use watchword_base::random::{self, RandomError};
@@ -28,7 +28,7 @@ const PASSES_MAX: u32 = 10;
 const LANES_MAX: u32 = 8;
 
 /// How long a comparison may wait for its turn. Clients wait longer for their answers.
-const TIMEOUT: Duration = Duration::from_secs(2);
+const QUEUE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// There is no usable argon2id hash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -57,60 +57,60 @@ pub enum HashError {
 #[derive(Clone)]
 pub struct PasswordVerifierPool {
     permits: Arc<Semaphore>,
-    leisure: Leisure,
+    idle_pool: IdlePool,
     /// `None` if no random key could be drawn for it.
-    remembered: Option<Arc<Remembered>>,
+    cache: Option<Arc<PasswordCache>>,
     /// The hash to compare with if a user has none. A match does not count.
-    nobody: Arc<str>,
+    dummy_hash: Arc<str>,
 }
 
 impl Default for PasswordVerifierPool {
     fn default() -> Self {
-        Self::new(&NOBODY)
+        Self::new(&DUMMY_HASH)
     }
 }
 
 impl PasswordVerifierPool {
-    /// A pool that compares with the argon2id hash `nobody` if a user has none. That comparison
-    /// takes as long as the parameters of `nobody` say.
-    pub fn new(nobody: &str) -> Self {
+    /// A pool that compares with the argon2id hash `dummy_hash` if a user has none. That comparison
+    /// takes as long as the parameters of `dummy_hash` say.
+    pub fn new(dummy_hash: &str) -> Self {
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         Self {
             permits: Arc::new(Semaphore::new(cores)),
-            leisure: Leisure::new(cores),
-            remembered: Remembered::new().ok().map(Arc::new),
-            nobody: nobody.into(),
+            idle_pool: IdlePool::new(cores),
+            cache: PasswordCache::new().ok().map(Arc::new),
+            dummy_hash: dummy_hash.into(),
         }
     }
 
     /// Whether `password` has the argon2id hash `phc`. If a comparison has shown that less than
-    /// `remembering` ago, the answer comes at once. Otherwise the password is compared, and
+    /// `cache_lifetime` ago, the answer comes at once. Otherwise the password is compared, and
     /// `compared` goes up by one.
-    pub(crate) async fn recognise(
+    pub(crate) async fn verify_cached(
         &self,
         password: Zeroizing<Vec<u8>>,
         phc: Zeroizing<Vec<u8>>,
-        remembering: Duration,
+        cache_lifetime: Duration,
         compared: &AtomicUsize,
     ) -> Result<bool, Error> {
-        let remembered = self.remembered.as_ref().filter(|_| !remembering.is_zero());
-        let known = remembered.and_then(|one| one.knows(&password, &phc, clock::monotonic()));
+        let cache = self.cache.as_ref().filter(|_| !cache_lifetime.is_zero());
+        let known = cache.and_then(|one| one.lookup(&password, &phc, clock::monotonic()));
         if known == Some(true) {
             return Ok(true);
         }
         // A login that has compared one password must get a decision, so that a wrong one counts.
         // So its next comparison waits without a limit, unless the right password is known.
         let has_begun = compared.fetch_add(1, Ordering::Relaxed) > 0;
-        let timeout = if has_begun && known.is_none() { Duration::MAX } else { TIMEOUT };
+        let timeout = if has_begun && known.is_none() { Duration::MAX } else { QUEUE_TIMEOUT };
         let is_right = match self.verify_within(timeout, password.clone(), Some(phc.clone())).await
         {
             // The right password is known, and this is another.
             Err(_) if known == Some(false) => false,
             compared => compared?,
         };
-        if is_right && let Some(remembered) = remembered {
+        if is_right && let Some(cache) = cache {
             let now = clock::monotonic();
-            remembered.remember(&password, &phc, now, now + remembering);
+            cache.insert(&password, &phc, now, now + cache_lifetime);
         }
         Ok(is_right)
     }
@@ -124,7 +124,7 @@ impl PasswordVerifierPool {
     ) -> Result<bool, Error> {
         // A client gives up on a login that has waited longer. If the node still compared its
         // password, other logins would have to wait for that.
-        self.verify_within(TIMEOUT, password, phc).await
+        self.verify_within(QUEUE_TIMEOUT, password, phc).await
     }
 
     /// The same, if its turn comes within `timeout`.
@@ -138,12 +138,13 @@ impl PasswordVerifierPool {
         let permit = tokio::time::timeout(timeout, permit).await.map_err(|_| Error::Overloaded)?;
         let permit = permit.map_err(|_| Error::Password)?;
         counter!(COMPARISONS).increment(1);
-        let (leisure, nobody, secrets) =
-            (self.leisure.clone(), self.nobody.clone(), Arc::new((password, phc)));
+        let (idle_pool, dummy_hash, secrets) =
+            (self.idle_pool.clone(), self.dummy_hash.clone(), Arc::new((password, phc)));
         let compare = move || {
             let (password, phc) = &*secrets;
             let known = phc.as_deref().and_then(|phc| std::str::from_utf8(phc).ok());
-            let compared = Argon2::default().verify_password(password, known.unwrap_or(&nobody));
+            let compared =
+                Argon2::default().verify_password(password, known.unwrap_or(&dummy_hash));
             match compared {
                 Ok(()) => Some(known.is_some()),
                 Err(password_hash::Error::PasswordInvalid) => Some(false),
@@ -154,14 +155,14 @@ impl PasswordVerifierPool {
         // If the caller gives up, the comparison goes on, and keeps its permit until it ends.
         let compared = tokio::spawn(async move {
             let _permit = permit;
-            leisure.run(compare).await
+            idle_pool.run(compare).await
         });
         compared.await.ok().flatten().ok_or(Error::Password)
     }
 }
 
 /// A hash of the usual cost.
-static NOBODY: LazyLock<String> = LazyLock::new(|| {
+static DUMMY_HASH: LazyLock<String> = LazyLock::new(|| {
     Argon2::default()
         .hash_password_with_salt(b"nobody", b"no user, no salt")
         .map(|hash| hash.to_string())
@@ -223,17 +224,18 @@ mod tests {
         let bytes = |text: &str| Zeroizing::new(text.as_bytes().to_vec());
         let pool = PasswordVerifierPool::default();
         let hash = hash_password(b"correct horse").expect("hashes");
-        let recognise = async |password: &str, seconds| {
-            let remembering = Duration::from_secs(seconds);
-            pool.recognise(bytes(password), bytes(&hash), remembering, &AtomicUsize::new(0)).await
+        let verify_cached = async |password: &str, seconds| {
+            let cache_lifetime = Duration::from_secs(seconds);
+            pool.verify_cached(bytes(password), bytes(&hash), cache_lifetime, &AtomicUsize::new(0))
+                .await
         };
-        assert_eq!(recognise("correct horse", 60).await.ok(), Some(true));
+        assert_eq!(verify_cached("correct horse", 60).await.ok(), Some(true));
         // From here on, no password can be compared.
         pool.permits.close();
-        assert_eq!(recognise("correct horse", 60).await.ok(), Some(true), "it is remembered");
-        assert!(recognise("correct horse", 0).await.is_err(), "not where it shall not be");
-        assert_eq!(recognise("correct horsf", 60).await.ok(), Some(false), "it is another");
-        assert!(recognise("correct horsf", 0).await.is_err(), "which is not known then");
+        assert_eq!(verify_cached("correct horse", 60).await.ok(), Some(true), "it is remembered");
+        assert!(verify_cached("correct horse", 0).await.is_err(), "not where it shall not be");
+        assert_eq!(verify_cached("correct horsf", 60).await.ok(), Some(false), "it is another");
+        assert!(verify_cached("correct horsf", 0).await.is_err(), "which is not known then");
     }
 
     #[tokio::test]

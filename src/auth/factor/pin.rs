@@ -14,19 +14,21 @@ use watchword_core::limits::PIN_DIGITS;
 use watchword_core::login::attempt::Reason;
 use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::settings::Settings;
+use watchword_core::user::Pin;
 use watchword_core::{Applied, Command, Refusal};
+use watchword_keys::Owner;
 use zeroize::Zeroizing;
 
-use crate::examine::Examined;
-use crate::factor::passcode::{Pending, Sought, SoughtPin};
-use crate::prompt::{Words, prompt};
-use crate::request_context::Subject;
+use crate::challenge::{Expected, PendingLogin, PinChange};
+use crate::examine::Examination;
+use crate::factor::passcode::TypedPin;
+use crate::prompt::{PromptText, prompt};
+use crate::request_context::RequestContext;
 use crate::{Error, Logins, Outcome, Request, hash_password};
-use watchword_keys::Owner;
 
 /// Why digits cannot be a user's next PIN.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum UnfitPin {
+pub enum PinError {
     /// They are too few or too many.
     #[error("a PIN has {min} to {max} digits")]
     Length {
@@ -48,17 +50,17 @@ impl Logins {
     ///
     /// # Errors
     /// When `pin` cannot be compared with earlier PINs.
-    pub async fn try_pin(&self, user: UserId, pin: &str) -> Result<Result<(), UnfitPin>, Error> {
+    pub async fn try_pin(&self, user: UserId, pin: &str) -> Result<Result<(), PinError>, Error> {
         let state = self.cluster.state();
         let Some(record) = state.user(user) else { return Ok(Ok(())) };
         let settings = state.settings();
         let (min, max) = (settings.pin_digits_min(), *PIN_DIGITS.end());
         if !(min..=u64::from(max)).contains(&(pin.len() as u64)) {
-            return Ok(Err(UnfitPin::Length { min, max }));
+            return Ok(Err(PinError::Length { min, max }));
         }
         let phones = state.devices_of(record).filter_map(|(_, device)| device.phone());
         if settings.pin_weak() == 0 && is_weak(pin, phones.map(|phone| &*phone.number)) {
-            return Ok(Err(UnfitPin::Weak));
+            return Ok(Err(PinError::Weak));
         }
         // The present PIN is never allowed, whatever the settings say.
         let known = usize::try_from(settings.pin_history()).unwrap_or(usize::MAX).saturating_add(1);
@@ -66,7 +68,7 @@ impl Logins {
             let hash = self.keys.open(Owner::UserPin(user), hash).map_err(Error::Challenge)?;
             let typed = Zeroizing::new(pin.as_bytes().to_vec());
             if self.passwords.verify(typed, Some(hash)).await? {
-                return Ok(Err(UnfitPin::Used));
+                return Ok(Err(PinError::Used));
             }
         }
         Ok(Ok(()))
@@ -101,56 +103,57 @@ impl Logins {
             let attempt = state.attempts().get(decision.attempt)?;
             let user = attempt.user?;
             let old = state.user(user)?.pin.as_ref()?.revision;
-            let sought = Sought::Pin(SoughtPin { attempt: decision.attempt, old, typed: None });
+            let expected = Expected::Pin(PinChange { attempt: decision.attempt, old, typed: None });
             let (cluster, challenge) = (state.nodes().cluster(), ChallengeRef::of_renewal(attempt));
             let reply = decision.has_reply.then_some(request.id);
-            Some(Pending { reply, ..Pending::new(cluster, user, challenge, sought) })
+            Some(PendingLogin { reply, ..PendingLogin::new(cluster, user, challenge, expected) })
         });
         let Some(login) = found else { return Ok(None) };
-        request.note(format_args!("the PIN must be changed; a new one is asked for"));
+        request.trace_step(format_args!("the PIN must be changed; a new one is asked for"));
         let prompt = self.cluster.look(|state| {
             let user = state.user(login.user).map(Arc::as_ref);
             prompt(state, request.asker, user, Settings::prompt_pin, &[])
         });
-        self.asking(request, login, prompt).map(Some)
+        self.issue_challenge(request, login, prompt).map(Some)
     }
 
     /// Examines the text that a user has typed as a new PIN.
     pub(crate) async fn examine_new_pin(
         &self,
-        subject: &Subject<'_>,
-        login: Pending,
-        sought: SoughtPin,
-    ) -> Result<Examined, Error> {
-        let (user, challenge) = (subject.id, Some(login.challenge));
+        context: &RequestContext<'_>,
+        login: PendingLogin,
+        expected: PinChange,
+    ) -> Result<Examination, Error> {
+        let (user, challenge) = (context.id, Some(login.challenge));
         let failed = || {
             let finding = Finding::Failed(Reason::ChallengeExpired);
-            Examined::Conclude { user: Some(user), challenge, finding, said: None }
+            Examination::Conclude { user: Some(user), challenge, finding, reply_attributes: None }
         };
-        let present = subject.user.pin.as_ref().map(|pin| pin.revision);
-        if sought.typed.is_none() && present != Some(sought.old) {
+        let present = context.user.pin.as_ref().map(|pin| pin.revision);
+        if expected.typed.is_none() && present != Some(expected.old) {
             // Somebody has set another PIN since. The login must not reveal whether the typed text
             // is that PIN.
             return Ok(failed());
         }
-        let again = |typed, words: Words, values: &[(&str, &str)]| {
-            let login = Pending { sought: Sought::Pin(SoughtPin { typed, ..sought }), ..login };
-            let (asker, user) = (subject.request.asker, Some(&*subject.user));
-            let prompt = self.cluster.look(|state| prompt(state, asker, user, words, values));
-            Ok(Examined::Challenge { login, prompt, said: None })
+        let again = |typed, template: PromptText, values: &[(&str, &str)]| {
+            let login =
+                PendingLogin { expected: Expected::Pin(PinChange { typed, ..expected }), ..login };
+            let (asker, user) = (context.request.asker, Some(&*context.user));
+            let prompt = self.cluster.look(|state| prompt(state, asker, user, template, values));
+            Ok(Examination::Challenge { login, prompt, reply_attributes: None })
         };
         let refused = |unfit| match unfit {
-            UnfitPin::Length { min, max } => {
+            PinError::Length { min, max } => {
                 let bounds = [("{min}", &*min.to_string()), ("{max}", &*max.to_string())];
                 again(None, Settings::prompt_pin_length, &bounds)
             }
-            UnfitPin::Weak => again(None, Settings::prompt_pin_weak, &[]),
-            UnfitPin::Used => again(None, Settings::prompt_pin_used, &[]),
+            PinError::Weak => again(None, Settings::prompt_pin_weak, &[]),
+            PinError::Used => again(None, Settings::prompt_pin_used, &[]),
         };
-        let typed = std::str::from_utf8(subject.request.credential.typed()).ok().and_then(digits);
+        let typed = std::str::from_utf8(context.request.credential.typed()).ok().and_then(digits);
         let pin = Zeroizing::new(typed.unwrap_or_default());
         let digest = self.new_pin_digest(login.challenge.id, &pin)?;
-        match sought.typed {
+        match expected.typed {
             None => {
                 return match self.try_pin(user, &pin).await? {
                     Ok(()) => again(Some(digest), Settings::prompt_pin_again, &[]),
@@ -162,12 +165,12 @@ impl Logins {
             }
             Some(_) => {}
         }
-        let Some(pin) = self.renew_pin(user, sought, &pin).await? else {
+        let Some(pin) = self.renew_pin(user, expected, &pin).await? else {
             return Ok(failed());
         };
-        let finding = Finding::Renewed { attempt: sought.attempt, pin };
-        let said = self.promised(&login).await?;
-        Ok(Examined::Conclude { user: Some(user), challenge, finding, said })
+        let finding = Finding::Renewed { attempt: expected.attempt, pin };
+        let reply_attributes = self.attributes_of_login(&login).await?;
+        Ok(Examination::Conclude { user: Some(user), challenge, finding, reply_attributes })
     }
 
     /// The digest of a new PIN. It is kept until the user types the PIN again.
@@ -180,7 +183,7 @@ impl Logins {
     async fn renew_pin(
         &self,
         user: UserId,
-        SoughtPin { attempt, old, .. }: SoughtPin,
+        PinChange { attempt, old, .. }: PinChange,
         pin: &Zeroizing<String>,
     ) -> Result<Option<u64>, Error> {
         let new = self.hashed_pin(user, pin, false).await?;
@@ -194,5 +197,21 @@ impl Logins {
         let Some(present) = present else { return Ok(None) };
         let typed = Some(Zeroizing::new(pin.as_bytes().to_vec()));
         Ok(self.is_pin(user, &present, typed).await?.then_some(present.revision))
+    }
+
+    /// Whether `typed` is the user's PIN.
+    pub(crate) async fn is_pin(
+        &self,
+        user: UserId,
+        pin: &Pin,
+        typed: TypedPin,
+    ) -> Result<bool, Error> {
+        let Some(typed) = typed else { return Ok(false) };
+        // Other text is no PIN, but comparing it takes the same time.
+        let pin_typed = std::str::from_utf8(&typed).ok().and_then(digits);
+        let typed = pin_typed.map_or(typed, |digits| Zeroizing::new(digits.into_bytes()));
+        let hash = self.keys.open(Owner::UserPin(user), &pin.hash);
+        let hash = hash.map_err(Error::Challenge)?;
+        self.passwords.verify(typed, Some(hash)).await
     }
 }

@@ -6,105 +6,112 @@
 //! many nodes at once.
 
 use smol_str::format_smolstr;
+use watchword_base::text::sent;
 use watchword_core::command::{Finding, FirstProof, Proof};
 use watchword_core::factor::question::{first_normal, normal};
 use watchword_core::login::attempt::Reason;
 use watchword_core::login::challenge::ChallengeRef;
+use watchword_keys::Owner;
 use zeroize::Zeroizing;
 
-use crate::examine::Examined;
-use crate::factor::passcode::{PasscodeMatch, Pending, Sought, SoughtAnswer};
-use crate::request_context::Subject;
+use crate::challenge::{Expected, PendingLogin, QuestionProgress};
+use crate::examine::Examination;
+use crate::factor::passcode::PasscodeMatch;
+use crate::request_context::RequestContext;
 use crate::{Error, Logins};
-use watchword_base::text::sent;
-use watchword_keys::Owner;
 
 impl Logins {
     /// Asks the first question. `None`: the user has no questions, or the client does not allow
     /// them.
     pub(crate) fn begin_questions(
         &self,
-        subject: &Subject<'_>,
+        context: &RequestContext<'_>,
         first: FirstProof,
         challenge: ChallengeRef,
-    ) -> Result<Option<Examined>, Error> {
-        let Some((device, _)) = subject.questions() else { return Ok(None) };
-        subject.request.note(format_args!("second factor: questions are asked"));
-        let answer = SoughtAnswer { first, device, asked: 0, latest: 0, is_wrong: false };
-        let sought = Sought::Answer(answer);
-        let login = Pending::new(subject.cluster, subject.id, challenge, sought);
-        self.next_question(subject, login, answer).map(Some)
+    ) -> Result<Option<Examination>, Error> {
+        let Some((device, _)) = context.questions() else { return Ok(None) };
+        context.request.trace_step(format_args!("second factor: questions are asked"));
+        let answer = QuestionProgress { first, device, asked: 0, latest: 0, is_wrong: false };
+        let expected = Expected::Answer(answer);
+        let login = PendingLogin::new(context.cluster, context.id, challenge, expected);
+        self.next_question(context, login, answer).map(Some)
     }
 
     /// Asks the next question. The order is the same in each login. Otherwise an attacker could
     /// begin one login after the other, until one asks a question whose answer is known.
     fn next_question(
         &self,
-        subject: &Subject<'_>,
-        login: Pending,
-        answer: SoughtAnswer,
-    ) -> Result<Examined, Error> {
-        let Some((_, questions)) = subject.questions() else { return Ok(Examined::Old) };
+        context: &RequestContext<'_>,
+        login: PendingLogin,
+        answer: QuestionProgress,
+    ) -> Result<Examination, Error> {
+        let Some((_, questions)) = context.questions() else { return Ok(Examination::Stale) };
         let left = (0u8..).zip(questions).filter(|(number, _)| answer.asked & (1 << number) == 0);
         let left: Vec<_> = left.collect();
         let parts = [&answer.device.0[..], &[answer.asked]];
         let digest = self.keys.short_digest("question", &parts).map_err(Error::Challenge)?;
         let drawn = left.get(usize::from(digest[0]) % left.len().max(1));
-        let Some(&(latest, question)) = drawn else { return Ok(Examined::Old) };
+        let Some(&(latest, question)) = drawn else { return Ok(Examination::Stale) };
         let asked = answer.asked | 1 << latest;
-        let sought = Sought::Answer(SoughtAnswer { asked, latest, ..answer });
+        let expected = Expected::Answer(QuestionProgress { asked, latest, ..answer });
         let prompt = format_smolstr!("{} ", question.text);
-        Ok(Examined::Challenge { login: Pending { sought, ..login }, prompt, said: None })
+        Ok(Examination::Challenge {
+            login: PendingLogin { expected, ..login },
+            prompt,
+            reply_attributes: None,
+        })
     }
 
     /// Examines an answer.
     pub(crate) async fn examine_question(
         &self,
-        subject: &Subject<'_>,
-        login: Pending,
-        mut answer: SoughtAnswer,
-    ) -> Result<Examined, Error> {
-        let (user, challenge) = (Some(subject.id), Some(login.challenge));
-        let found = subject.questions().filter(|(device, _)| *device == answer.device);
-        let found = found.filter(|_| subject.vouches(answer.first));
+        context: &RequestContext<'_>,
+        login: PendingLogin,
+        mut answer: QuestionProgress,
+    ) -> Result<Examination, Error> {
+        let (user, challenge) = (Some(context.id), Some(login.challenge));
+        let found = context.questions().filter(|(device, _)| *device == answer.device);
+        let found = found.filter(|_| context.first_factor_holds(answer.first));
         let question = found.and_then(|(_, all)| Some((all.get(usize::from(answer.latest))?, all)));
         let Some((question, all)) = question else {
             let finding = Finding::Failed(Reason::ChallengeExpired);
-            return Ok(Examined::Conclude { user, challenge, finding, said: None });
+            return Ok(Examination::Conclude { user, challenge, finding, reply_attributes: None });
         };
         // A recovery code is taken wherever a login asks.
-        if let Some(second) = subject.recovery(subject.request.credential.typed()) {
-            subject.request.note(format_args!("second factor: a recovery code"));
-            let said = self.promised(&login).await?;
+        if let Some(second) = context.recovery(context.request.credential.typed()) {
+            context.request.trace_step(format_args!("second factor: a recovery code"));
+            let reply_attributes = self.attributes_of_login(&login).await?;
             let finding = Finding::proven(answer.first, second);
-            return Ok(Examined::Conclude { user, challenge, finding, said });
+            return Ok(Examination::Conclude { user, challenge, finding, reply_attributes });
         }
         // So is a token's passcode.
-        let typed = subject.request.credential.typed();
+        let typed = context.request.credential.typed();
         if let (PasscodeMatch::Fresh { device, moving_factor }, pin) =
-            subject.match_passcode(&self.keys, typed)?
+            context.match_passcode(&self.keys, typed)?
         {
-            subject.request.note(format_args!("second factor: the passcode is right"));
-            let (said, second) =
-                (self.promised(&login).await?, Proof::Passcode { device, moving_factor });
-            let shown = self.conclude_proven(subject, answer.first, challenge, second, pin).await?;
-            return Ok(shown.granting(said));
+            context.request.trace_step(format_args!("second factor: the passcode is right"));
+            let (reply_attributes, second) = (
+                self.attributes_of_login(&login).await?,
+                Proof::Passcode { device, moving_factor },
+            );
+            let shown = self.conclude_proven(context, answer.first, challenge, second, pin).await?;
+            return Ok(shown.with_accept_attributes(reply_attributes));
         }
         let hash = self.keys.open(Owner::DeviceKey(answer.device), &question.answer);
-        let hash = hash.map_err(|source| subject.key_error(source))?;
-        answer.is_wrong |= !self.is_answer(subject.request.credential.typed(), &hash).await?;
-        let wanted = subject.settings.questions_asked().min(all.len() as u64);
+        let hash = hash.map_err(|source| context.key_error(source))?;
+        answer.is_wrong |= !self.is_answer(context.request.credential.typed(), &hash).await?;
+        let wanted = context.settings.questions_asked().min(all.len() as u64);
         if u64::from(answer.asked.count_ones()) < wanted {
-            return self.next_question(subject, login, answer);
+            return self.next_question(context, login, answer);
         }
         if answer.is_wrong {
-            subject.request.note(format_args!("second factor: an answer is wrong"));
-            return self.conclude_wrong(subject, challenge, Reason::AnswerWrong).await;
+            context.request.trace_step(format_args!("second factor: an answer is wrong"));
+            return self.conclude_wrong(context, challenge, Reason::AnswerWrong).await;
         }
-        subject.request.note(format_args!("second factor: the answers are right"));
-        let said = self.promised(&login).await?;
+        context.request.trace_step(format_args!("second factor: the answers are right"));
+        let reply_attributes = self.attributes_of_login(&login).await?;
         let finding = Finding::proven(answer.first, Proof::Answered { device: answer.device });
-        Ok(Examined::Conclude { user, challenge, finding, said })
+        Ok(Examination::Conclude { user, challenge, finding, reply_attributes })
     }
 
     /// Whether `typed` is the answer with this `hash`.

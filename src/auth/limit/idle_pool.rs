@@ -13,32 +13,31 @@ use thread_priority::{
 };
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
+use watchword_base::error_chain::chain;
 use watchword_cluster::off_thread;
 
-use watchword_base::error_chain::chain;
-
 /// How long work may take on an idle processor only. After that, it takes time from other threads.
-const IDLENESS: Duration = Duration::from_millis(250);
+const IDLE_TIMEOUT: Duration = Duration::from_millis(250);
 /// Its nice(1) value from then on: it gets a tenth of the time that another thread gets.
 const NICENESS: i32 = 10;
 
 /// If the processor is seldom idle, two threads do the same work: one runs only when the processor
 /// is idle, the other does not wait for that. The first result counts.
 #[derive(Clone)]
-pub(crate) struct Leisure {
+pub(crate) struct IdlePool {
     /// Limits the threads that wait for an idle processor. If all of them get no time, no further
     /// ones are started.
     idle: Arc<Semaphore>,
 }
 
 #[derive(Clone, Copy, Debug)]
-enum Manner {
+enum Priority {
     /// `SCHED_IDLE` of sched(7): any other thread that wakes up goes first.
     Idle,
     Nice,
 }
 
-impl Leisure {
+impl IdlePool {
     /// At most as many threads as there are `cores` wait for an idle processor.
     pub(crate) fn new(cores: usize) -> Self {
         Self { idle: Arc::new(Semaphore::new(cores)) }
@@ -50,13 +49,13 @@ impl Leisure {
         work: impl FnOnce() -> Option<T> + Clone + Send + 'static,
     ) -> Option<T> {
         let nice = work.clone();
-        let nice = async || off_thread(|| alone(Manner::Nice, nice)).await.ok()?;
+        let nice = async || off_thread(|| on_own_thread(Priority::Nice, nice)).await.ok()?;
         let Ok(idle) = self.idle.clone().try_acquire_owned() else { return nice().await };
         let mut done = pin!(off_thread(move || {
             let _idle = idle;
-            alone(Manner::Idle, work)
+            on_own_thread(Priority::Idle, work)
         }));
-        if let Ok(done) = timeout(IDLENESS, &mut done).await {
+        if let Ok(done) = timeout(IDLE_TIMEOUT, &mut done).await {
             return done.ok()?;
         }
         tokio::select! {
@@ -68,21 +67,24 @@ impl Leisure {
 }
 
 /// Runs `work` on a thread of its own, because a thread cannot raise its priority again.
-fn alone<T: Send>(manner: Manner, work: impl FnOnce() -> Option<T> + Send) -> Option<T> {
+fn on_own_thread<T: Send>(
+    priority: Priority,
+    work: impl FnOnce() -> Option<T> + Send,
+) -> Option<T> {
     thread::scope(|scope| {
         let work = || {
-            manner.adopt();
+            priority.apply();
             work()
         };
         thread::Builder::new().spawn_scoped(scope, work).ok()?.join().ok()?
     })
 }
 
-impl Manner {
+impl Priority {
     /// Lowers the priority of the calling thread only. If the system forbids it, the work takes
     /// more time from other threads.
-    fn adopt(self) {
-        let adopted = match self {
+    fn apply(self) {
+        let applied = match self {
             Self::Idle => {
                 let idle = ThreadSchedulePolicy::Normal(NormalThreadSchedulePolicy::Idle);
                 set_thread_priority_and_policy(thread_native_id(), ThreadPriority::Min, idle)
@@ -90,8 +92,8 @@ impl Manner {
             }
             Self::Nice => setpriority_process(None, NICENESS).map_err(|error| chain(&error)),
         };
-        if let Err(error) = adopted {
-            tracing::debug!(error, manner = ?self, "a thread does not give way");
+        if let Err(error) = applied {
+            tracing::debug!(error, priority = ?self, "cannot lower the priority of a thread");
         }
     }
 }
@@ -102,11 +104,11 @@ mod tests {
 
     #[tokio::test(flavor = "multi_thread")]
     async fn work_is_done_also_when_all_who_wait_starve() {
-        let leisure = Leisure::new(1);
-        assert_eq!(leisure.run(|| Some(7)).await, Some(7));
-        assert_eq!(leisure.run(|| None::<u8>).await, None);
-        let starving = leisure.idle.clone().acquire_owned().await;
-        assert_eq!(leisure.run(|| Some(7)).await, Some(7));
+        let idle_pool = IdlePool::new(1);
+        assert_eq!(idle_pool.run(|| Some(7)).await, Some(7));
+        assert_eq!(idle_pool.run(|| None::<u8>).await, None);
+        let starving = idle_pool.idle.clone().acquire_owned().await;
+        assert_eq!(idle_pool.run(|| Some(7)).await, Some(7));
         drop(starving);
     }
 }

@@ -1,4 +1,4 @@
-//! Refusals share entries of the log.
+//! Batches refusals into shared entries of the log.
 //!
 //! An attacker who tries one password after the other must not fill the log or keep the disks busy.
 //! So a node collects refusals, and proposes them together ten times a second, in one entry or a
@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use tokio::sync::oneshot;
+use watchword_base::clock;
 use watchword_cluster::ProposeError;
 use watchword_core::command::Conclude;
 use watchword_core::mutant::Mutant;
@@ -23,7 +24,6 @@ use watchword_core::state::State;
 use watchword_core::{Applied, Command};
 
 use crate::{Logins, Request};
-use watchword_base::clock;
 
 /// Time between two proposals of refusals.
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -33,15 +33,15 @@ const ENTRY_REFUSALS_MAX: usize = 64;
 
 /// Refusals that wait for the next proposal.
 #[derive(Default)]
-pub(crate) struct Refusals(Mutex<Vec<Refusal>>);
+pub(crate) struct RefusalBatch(Mutex<Vec<QueuedRefusal>>);
 
-struct Refusal {
+struct QueuedRefusal {
     conclude: Conclude,
     applied: oneshot::Sender<Result<Applied, ProposeError>>,
 }
 
 /// Waits until the next time at which refusals are proposed.
-async fn departure() {
+async fn next_batch() {
     let since_last = clock::monotonic().as_nanos() % INTERVAL.as_nanos();
     let since_last = Duration::from_nanos(u64::try_from(since_last).unwrap_or(0));
     tokio::time::sleep(INTERVAL.saturating_sub(since_last)).await;
@@ -59,19 +59,19 @@ impl Logins {
                 || user.passcode_lockout.would_lock(elsewhere, now, settings.passcode_limits())
         };
         if self.cluster.look(may_lock) && !Mutant::OvertakeGuesses.is_active() {
-            departure().await;
+            next_batch().await;
         }
     }
 
     /// Proposes a refusal together with the others of this moment.
-    pub(crate) async fn refuse_with_others(
+    pub(crate) async fn propose_refusal(
         &self,
         conclude: Conclude,
     ) -> Result<Applied, ProposeError> {
         let (applied, answer) = oneshot::channel();
         let is_first = {
             let mut refusals = self.refusals.0.lock().unwrap_or_else(PoisonError::into_inner);
-            refusals.push(Refusal { conclude, applied });
+            refusals.push(QueuedRefusal { conclude, applied });
             refusals.len() == 1
         };
         if is_first {
@@ -81,7 +81,7 @@ impl Logins {
     }
 
     async fn conclude_refusals(self) {
-        departure().await;
+        next_batch().await;
         let mut refusals = {
             let mut refusals = self.refusals.0.lock().unwrap_or_else(PoisonError::into_inner);
             std::mem::take(&mut *refusals)
@@ -94,11 +94,11 @@ impl Logins {
         join_all(entries.into_iter().map(|entry| self.conclude_entry(entry))).await;
     }
 
-    async fn conclude_entry(&self, refusals: Vec<Refusal>) {
+    async fn conclude_entry(&self, refusals: Vec<QueuedRefusal>) {
         let all = refusals.iter().map(|refusal| refusal.conclude.clone()).collect();
         let applied = self.propose(Command::ConcludeAll(all)).await;
         for (number, refusal) in refusals.into_iter().enumerate() {
-            let its = match &applied {
+            let result = match &applied {
                 Ok(Applied::ConcludedAll(decided)) => {
                     let decision = decided.get(number).copied().flatten();
                     Ok(decision.map_or(Applied::Stale, Applied::Concluded))
@@ -106,7 +106,7 @@ impl Logins {
                 other => other.clone(),
             };
             // The request may have given up.
-            drop(refusal.applied.send(its));
+            drop(refusal.applied.send(result));
         }
     }
 }

@@ -18,26 +18,26 @@ use crate::{Credential, Request};
 const QUEUES: usize = 4_096;
 
 /// The queues for users' logins, and for answers to challenges.
-pub(crate) struct Turns {
+pub(crate) struct UserLocks {
     queues: Vec<Mutex<()>>,
     /// Its key is random, so outsiders cannot find out who shares a queue.
     hasher: RandomState,
 }
 
-impl Default for Turns {
+impl Default for UserLocks {
     fn default() -> Self {
         let queues = std::iter::repeat_with(Mutex::default).take(QUEUES).collect();
         Self { queues, hasher: RandomState::new() }
     }
 }
 
-impl Turns {
+impl UserLocks {
     /// Waits until no other login with this name is being examined. Returns at once if the user
     /// shows nothing.
     pub(crate) async fn take(&self, request: &Request) -> Option<MutexGuard<'_, ()>> {
         let shows_nothing = match &request.credential {
             Credential::Typed(typed) => typed.is_empty(),
-            Credential::Sent { .. } | Credential::Passkey(_) => false,
+            Credential::Response { .. } | Credential::Passkey(_) => false,
             Credential::Nothing => true,
         };
         if shows_nothing || Mutant::CrowdDirectory.is_active() {

@@ -7,95 +7,99 @@
 use std::time::Duration;
 
 use tokio::sync::MutexGuard;
+use watchword_base::clock;
+use watchword_base::rate_limit::Rates;
 use watchword_core::command::{Entry, Report, Unreached};
 use watchword_core::id::{ClientId, DeviceId, UserId};
 use watchword_core::login::open_challenge::OpenChallenge;
 use watchword_core::state::State;
 use watchword_core::{Applied, Command, Refusal};
 
-use crate::limit::user_lock::Turns;
+use crate::limit::user_lock::UserLocks;
 use crate::{AppError, Error, Logins};
-use watchword_base::clock;
-use watchword_base::rate_limit::Rates;
 
 /// How many first letters of a wrong activation code choose its limit.
 const PREFIX_LETTERS: usize = 4;
 
 /// How often outsiders may do something.
-pub(crate) struct Bounds {
+pub(crate) struct WriteLimits {
     /// How often an app may change its push address. Browsers do it every few weeks.
-    wakings: Rates<DeviceId>,
-    /// How often PINs are compared for one telephone or app. If the settings lock users after wrong
+    push_changes: Rates<DeviceId>,
+    /// How often PINs are compared for one phone or app. If the settings lock users after wrong
     /// PINs, that stops guesses long before this limit.
     pins: Rates<DeviceId>,
     /// How often activation codes may be wrong, by their first letters.
     codes: Rates<String>,
     /// How often programs may ask.
     programs: Rates<ClientId>,
-    /// How often people may try a new telephone or token.
+    /// How often people may try a new phone or token.
     trials: Rates<UserId>,
     /// Answers to one challenge are handled one after the other, so that each sees what the one
     /// before has changed.
-    answers: Turns,
+    answers: UserLocks,
 }
 
-impl Default for Bounds {
+impl Default for WriteLimits {
     fn default() -> Self {
         Self {
-            wakings: Rates::new(10, Duration::from_secs(60)),
+            push_changes: Rates::new(10, Duration::from_secs(60)),
             pins: Rates::new(30, Duration::from_secs(2)),
             codes: Rates::new(16, Duration::from_millis(60)),
             programs: Rates::new(1, Duration::from_secs(1)),
             trials: Rates::new(10, Duration::from_secs(3_600)),
-            answers: Turns::default(),
+            answers: UserLocks::default(),
         }
     }
 }
 
-impl Bounds {
+impl WriteLimits {
     /// Counts a change of an app's push address.
-    pub(crate) fn change_waking(&self, device: DeviceId) -> Result<(), AppError> {
-        let may = self.wakings.admits(device, clock::monotonic());
-        if may { Ok(()) } else { Err(AppError::Restless) }
+    pub(crate) fn admit_push_change(&self, device: DeviceId) -> Result<(), AppError> {
+        let may = self.push_changes.admits(device, clock::monotonic());
+        if may { Ok(()) } else { Err(AppError::RateLimited) }
     }
 
     /// Counts the comparison of a PIN that was shown on a device.
-    pub(crate) fn compare_pin(&self, device: DeviceId) -> Result<(), AppError> {
+    pub(crate) fn admit_pin_check(&self, device: DeviceId) -> Result<(), AppError> {
         let may = self.pins.admits(device, clock::monotonic());
-        if may { Ok(()) } else { Err(AppError::Restless) }
+        if may { Ok(()) } else { Err(AppError::RateLimited) }
     }
 
     /// Counts a wrong activation code. Returns whether too many similar codes were wrong, so that
     /// the app must wait. Others only learn that their code is wrong.
-    pub(crate) fn is_hurried(&self, code: &str) -> bool {
+    pub(crate) fn is_code_rate_limited(&self, code: &str) -> bool {
         let letters = code.chars().filter(char::is_ascii_alphanumeric).take(PREFIX_LETTERS);
         let prefix = letters.map(|letter| letter.to_ascii_uppercase()).collect();
         !self.codes.admits(prefix, clock::monotonic())
     }
 
     /// Counts a login of a program that may ask for `rate` of them in a second.
-    pub(crate) fn ask(&self, client: ClientId, rate: u32) -> Result<(), Error> {
+    pub(crate) fn admit_api_login(&self, client: ClientId, rate: u32) -> Result<(), Error> {
         let pace = Duration::from_secs(1) / rate.max(1);
         let may = self.programs.admits_at(client, clock::monotonic(), (rate, pace));
-        if may { Ok(()) } else { Err(Error::Hurried) }
+        if may { Ok(()) } else { Err(Error::RateLimited) }
     }
 
     /// Waits until this node handles no other answer to the challenge.
-    pub(crate) async fn answering(&self, open: &OpenChallenge) -> Option<MutexGuard<'_, ()>> {
+    pub(crate) async fn lock_challenge(&self, open: &OpenChallenge) -> Option<MutexGuard<'_, ()>> {
         self.answers.of(&open.id).await
     }
 }
 
 impl Logins {
-    /// Counts the trial of a telephone or a token whose number `user` has typed, and returns whether this
-    /// node allows it. A trial that fails locks nobody, but texts cost money and passcodes can be guessed.
+    /// Counts the trial of a phone or a token whose number `user` has typed, and returns whether
+    /// this node allows it. A trial that fails locks nobody, but texts cost money and passcodes can
+    /// be guessed.
     pub fn admits_trial(&self, user: UserId) -> bool {
-        self.bounds.trials.admits(user, clock::monotonic())
+        self.write_limits.trials.admits(user, clock::monotonic())
     }
 
     /// Proposes an outsider's command, unless `apply` would refuse it. A refused command costs no
     /// entry.
-    pub(crate) async fn propose_if_apt(&self, command: Command) -> Result<Applied, AppError> {
+    pub(crate) async fn propose_unless_refused(
+        &self,
+        command: Command,
+    ) -> Result<Applied, AppError> {
         let foreseen = |command: &Command| {
             let entry = Entry { time: clock::now(), command: command.clone() };
             Some(self.cluster.state().apply(u64::MAX, &entry))

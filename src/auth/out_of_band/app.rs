@@ -11,7 +11,9 @@ use data_encoding::BASE32_NOPAD;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 use tokio_util::sync::CancellationToken;
-use watchword_base::compiled_here;
+use watchword_base::error_chain::chain;
+use watchword_base::random::RandomError;
+use watchword_base::{clock, compiled_here};
 use watchword_cluster::{ProposeError, ReadError};
 use watchword_core::command::{ActivateApp, Decision, Report, Unreached};
 use watchword_core::factor::digits;
@@ -25,29 +27,26 @@ use watchword_core::time::Timestamp;
 use watchword_core::user::activation::CodeDigest;
 use watchword_core::user::device::{Kind, PublicKey};
 use watchword_core::{Applied, Command, Refusal};
+use watchword_delivery::{ProviderError, Subscription};
+use watchword_keys::{KeyError, Keyring};
 use zeroize::Zeroizing;
 
+use crate::factor::passcode::TypedPin;
 use crate::limit::write_rate::without_effect;
 use crate::out_of_band::application;
 use crate::out_of_band::waiting::decision;
-use crate::request_context::TypedPin;
 use crate::{Error, Logins};
-use watchword_base::clock;
-use watchword_base::error_chain::chain;
-use watchword_base::random::RandomError;
-use watchword_delivery::{ProviderError, Subscription};
-use watchword_keys::{KeyError, Keyring};
 
 /// Where nodes serve the app for phones.
 pub const APP_PAGE: &str = "/MultiFactorAuthMobile/";
 /// Pause between two looks for logins that nobody has answered in time.
-const EXPIRY_LOOK: Duration = Duration::from_secs(1);
+const EXPIRY_INTERVAL: Duration = Duration::from_secs(1);
 /// How many unanswered logins are concluded at once.
 const CONCLUDED_MAX: usize = 512;
 /// Pause between two looks for a login, while a user's app waits for one. Thousands of apps may
 /// wait while thousands of entries a second are applied. If each app looked at each entry, the cost
 /// would be the product of both.
-const QUESTIONS_LOOK: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Longest address at which an app is woken, in bytes.
 const ENDPOINT_BYTES_MAX: usize = 700;
 /// How far an app's clock may be off when it asks, in milliseconds.
@@ -69,16 +68,16 @@ pub enum AppError {
     Number,
     /// Too many activation codes like this one were wrong.
     #[error("too many codes were tried; wait a moment")]
-    Hurry,
+    TooManyCodes,
     /// The phone has done the same too often.
     #[error("this phone asks too often; wait a minute")]
-    Restless,
+    RateLimited,
     /// The PIN is wrong or missing.
     #[error("this is not your PIN")]
     Pin,
     /// The PIN cannot be compared, or the answer by text cannot be processed.
-    #[error("it cannot be compared")]
-    Unable(#[source] Box<Error>),
+    #[error("cannot check the answer")]
+    Internal(#[source] Box<Error>),
     /// The request makes no sense.
     #[error("{0}")]
     Malformed(&'static str),
@@ -86,7 +85,7 @@ pub enum AppError {
     #[error("{0}")]
     Refused(Refusal),
     /// The log does not take it.
-    #[error("it could not be committed")]
+    #[error("cannot commit the change")]
     Propose(#[from] ProposeError),
     /// No fresh state can be read.
     #[error("no fresh state can be read")]
@@ -101,7 +100,7 @@ pub enum AppError {
     #[error(transparent)]
     Random(#[from] RandomError),
     /// The log has answered with something else: an internal contradiction.
-    #[error("the log answered with something else")]
+    #[error("the log has returned an unexpected result")]
     UnexpectedResult,
 }
 
@@ -118,7 +117,7 @@ pub struct EnrolledApp {
 
 /// A login that a user may approve.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct LoginQuestion {
+pub struct ApprovalRequest {
     /// Its challenge.
     pub challenge: ChallengeId,
     /// What the user is about to log in to, or the program that wants something confirmed.
@@ -144,7 +143,7 @@ pub struct LoginQuestion {
 /// A user's answer in an app.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Word {
+pub enum AppAnswer {
     /// Let me in.
     Approve,
     /// Not now.
@@ -153,7 +152,7 @@ pub enum Word {
     Fraud,
 }
 
-impl Word {
+impl AppAnswer {
     /// The word that is signed.
     pub fn name(self) -> &'static str {
         match self {
@@ -177,12 +176,12 @@ pub fn subscription_text(device: DeviceId, time: Timestamp, subscription: &Subsc
 }
 
 /// What an app signs when its user answers. The text contains the challenge's expiry, so the answer
-/// fits no other challenge. It also contains what the program has said (`shown`), if that is anything.
-/// So nobody has shown the user another amount.
+/// fits no other challenge. It also contains what the program has said (`shown`), if that is
+/// anything. So nobody has shown the user another amount.
 pub fn answer_text(
     device: DeviceId,
     question: (ChallengeId, Timestamp),
-    word: Word,
+    word: AppAnswer,
     number: Option<u8>,
     shown: &str,
 ) -> String {
@@ -248,8 +247,8 @@ impl Logins {
             (is_enrolled || is_invited).then_some(is_enrolled)
         });
         let Some(is_enrolled) = known.await? else {
-            return Err(match self.bounds.is_hurried(code) {
-                true => AppError::Hurry,
+            return Err(match self.write_limits.is_code_rate_limited(code) {
+                true => AppError::TooManyCodes,
                 false => AppError::Refused(Refusal::ActivationUnknown),
             });
         };
@@ -257,7 +256,7 @@ impl Logins {
         let new = ActivateApp { digest, device, label, public_key };
         let applied = match is_enrolled {
             true => Applied::Done,
-            false => self.propose_if_apt(Command::ActivateApp(Box::new(new))).await?,
+            false => self.propose_unless_refused(Command::ActivateApp(Box::new(new))).await?,
         };
         match applied {
             Applied::Done => {}
@@ -301,13 +300,13 @@ impl Logins {
     /// # Errors
     /// When the app is unknown or has not signed this.
     #[compiled_here]
-    pub async fn login_questions(
+    pub async fn approval_requests(
         &self,
         device: DeviceId,
         time: Timestamp,
         signature: &[u8],
         timeout: Duration,
-    ) -> Result<Vec<LoginQuestion>, AppError> {
+    ) -> Result<Vec<ApprovalRequest>, AppError> {
         check_time(time)?;
         let user = self.signed(device, signature, &question_text(device, time)).await?;
         let found = async {
@@ -317,7 +316,7 @@ impl Logins {
                 if !questions.is_empty() {
                     return questions;
                 }
-                tokio::time::sleep(QUESTIONS_LOOK).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
         };
         Ok(tokio::time::timeout(timeout, found).await.unwrap_or_default())
@@ -366,7 +365,7 @@ impl Logins {
         &self,
         device: DeviceId,
         challenge: ChallengeId,
-        word: Word,
+        word: AppAnswer,
         number: Option<u8>,
         pin: TypedPin,
         signature: &[u8],
@@ -390,22 +389,22 @@ impl Logins {
                 return Err(AppError::Refused(Refusal::ChallengeUnknown));
             }
         };
-        if word == Word::Approve && shown.is_some() && shown != number {
+        if word == AppAnswer::Approve && shown.is_some() && shown != number {
             self.answer_challenge(&open, Report::WrongNumber(device)).await?;
             return Err(AppError::Number);
         }
         let answer = match word {
-            Word::Approve => {
+            AppAnswer::Approve => {
                 let pin = self.approval_pin(user, device, &open, pin).await?;
                 Report::Approved(Approval { device, pin })
             }
-            Word::Decline => Report::Declined(device),
-            Word::Fraud => Report::Fraud(device),
+            AppAnswer::Decline => Report::Declined(device),
+            AppAnswer::Fraud => Report::Fraud(device),
         };
         match self.answer_challenge(&open, answer).await? {
             // The user may be locked, or the password may have changed.
             Applied::Concluded(Decision { verdict: Verdict::Refused(reason), .. })
-                if word == Word::Approve && reason != Reason::PinExpired =>
+                if word == AppAnswer::Approve && reason != Reason::PinExpired =>
             {
                 Err(AppError::Refused(Refusal::ChallengeUnknown))
             }
@@ -415,7 +414,7 @@ impl Logins {
         }
     }
 
-    /// Proposes an answer to a challenge, from an app or a telephone.
+    /// Proposes an answer to a challenge, from an app or a phone.
     pub(crate) async fn answer_challenge(
         &self,
         open: &OpenChallenge,
@@ -432,7 +431,7 @@ impl Logins {
         command: Command,
     ) -> Result<Applied, ProposeError> {
         let applied = {
-            let _turn = self.bounds.answering(open).await;
+            let _turn = self.write_limits.lock_challenge(open).await;
             match self.cluster.look(|state| without_effect(state, open, answer)) {
                 Some(applied) => applied,
                 // Each entry counts one wrong PIN, so it is never proposed twice.
@@ -443,7 +442,7 @@ impl Logins {
             }
         };
         if let Applied::Concluded(decision) = &applied {
-            self.meters.count(decision);
+            self.counters.count(decision);
         }
         // The entry may have been proposed twice, because the fate of the first proposal was
         // unknown.
@@ -487,12 +486,12 @@ impl Logins {
     ) -> Result<Option<u64>, AppError> {
         let pin = self.cluster.look(|state| state.user(user)?.pin.as_deref().cloned());
         let Some(pin) = pin.filter(|_| needs_pin(open)) else { return Ok(None) };
-        self.bounds.compare_pin(device)?;
+        self.write_limits.admit_pin_check(device)?;
         // Keyboards of phones may write other digits than ASCII.
         let typed = typed.and_then(|typed| digits(std::str::from_utf8(&typed).ok()?));
         let typed = typed.map(|typed| Zeroizing::new(typed.into_bytes()));
         let is_right = self.is_pin(user, &pin, typed).await;
-        if is_right.map_err(|error| AppError::Unable(Box::new(error)))? {
+        if is_right.map_err(|error| AppError::Internal(Box::new(error)))? {
             return Ok(Some(pin.revision));
         }
         // Once the login is over, a wrong PIN is answered like the right one.
@@ -525,7 +524,7 @@ impl Logins {
     /// node has ended. Only the leader does this.
     #[compiled_here]
     pub async fn conclude_unanswered(self, stop: CancellationToken) {
-        let mut look = tokio::time::interval(EXPIRY_LOOK);
+        let mut look = tokio::time::interval(EXPIRY_INTERVAL);
         loop {
             tokio::select! {
                 () = stop.cancelled() => return,
@@ -558,14 +557,14 @@ impl Logins {
             Ok(applied) => {
                 for applied in &applied {
                     if let Applied::Concluded(decision) = applied {
-                        self.meters.count(decision);
+                        self.counters.count(decision);
                     }
                 }
                 is_full && applied.iter().any(|one| matches!(one, Applied::Concluded(_)))
             }
             Err(error) => {
                 let error = chain(&error);
-                tracing::debug!(error, "unanswered logins are not concluded yet");
+                tracing::debug!(error, "cannot conclude unanswered logins yet");
                 false
             }
         }
@@ -582,7 +581,7 @@ pub(crate) fn check_time(time: Timestamp) -> Result<(), AppError> {
 }
 
 /// The logins that `user` may answer in the app `device`.
-fn questions(state: &State, user: UserId, device: DeviceId) -> Vec<LoginQuestion> {
+fn questions(state: &State, user: UserId, device: DeviceId) -> Vec<ApprovalRequest> {
     let now = clock::now();
     let waiting = state.open_challenges().asking(user);
     let waiting = waiting.filter(|open| open.expires > now && is_for(state, open, device));
@@ -600,9 +599,9 @@ fn needs_pin(open: &OpenChallenge) -> bool {
     !matches!(open.unanswered.asker, Asker::Trial(_))
 }
 
-fn question(state: &State, open: &OpenChallenge, needs_pin: bool) -> Option<LoginQuestion> {
+fn question(state: &State, open: &OpenChallenge, needs_pin: bool) -> Option<ApprovalRequest> {
     let Asked::App { number } = open.asked else { return None };
-    Some(LoginQuestion {
+    Some(ApprovalRequest {
         challenge: open.id,
         application: application(state, open.unanswered.asker),
         text: state.open_challenges().explanation(open.id).cloned().unwrap_or_default(),

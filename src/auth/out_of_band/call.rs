@@ -10,40 +10,38 @@ use std::time::Duration;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
-use watchword_base::compiled_here;
+use watchword_base::error_chain::chain;
+use watchword_base::{clock, compiled_here, log_throttle, random};
 use watchword_cluster::ProposeError;
 use watchword_core::Applied;
 use watchword_core::command::{Report, Unreached};
 use watchword_core::id::{ChallengeId, DeviceId, UserId};
 use watchword_core::language::Language;
 use watchword_core::login::attempt::Asker;
-use watchword_core::login::open_challenge::{self, OpenChallenge};
+use watchword_core::login::open_challenge;
+use watchword_core::login::open_challenge::OpenChallenge;
 use watchword_core::provider::{Gateway, Medium, ProviderEntry};
 use watchword_core::recording::Prompt;
 use watchword_core::state::State;
 use watchword_core::user::Pin;
 use watchword_core::user::device::{Contact, Device, Phone};
-
-use crate::Logins;
-use crate::out_of_band::call_dialogue::{Asked, Next, Talk, Turn};
-use crate::out_of_band::voice_webhook::page;
-use crate::out_of_band::waiting::wait_for;
-use watchword_base::clock;
-use watchword_base::error_chain::chain;
-use watchword_base::log_throttle;
-use watchword_base::random;
 use watchword_delivery::{Call, CallError, Called, Heard, Sound};
 
+use crate::Logins;
+use crate::out_of_band::call_dialogue::{Dialogue, DialogueState, DialogueStep, NextPrompt};
+use crate::out_of_band::voice_webhook::voice_url;
+use crate::out_of_band::waiting::wait_for;
+
 /// How long a user may take to press a key after the message.
-pub(crate) const TIMEOUT: Duration = Duration::from_secs(6);
+pub(crate) const KEY_TIMEOUT: Duration = Duration::from_secs(6);
 /// How old a login must be before the leader checks whether the calling node still runs, in
 /// milliseconds.
-const HEARD_OF_MS: u64 = 10_000;
+const ABANDONED_AFTER_MS: u64 = 10_000;
 /// How long a call waits for an earlier one to the same user. Most calls are shorter. There is a
 /// limit because a provider may never report the end of a call.
 const LINE_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long calls may take to end when the node ends them.
-const PARTING: Duration = Duration::from_secs(1);
+const HANG_UP_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The calls that this node makes.
 #[derive(Default)]
@@ -61,13 +59,13 @@ impl Calls {
 }
 
 /// The result of calling a user.
-pub(crate) enum Calling {
+pub(crate) enum CallResult {
     /// The login is over, or another node continues it.
     Over,
     /// A provider makes the call itself, and reports the result to the nodes.
     Placed,
     /// Nobody has answered any phone, for this reason. The challenge is still open.
-    InVain(Unreached),
+    Unanswered(Unreached),
 }
 
 /// Whom to call, and what to ask for.
@@ -84,17 +82,17 @@ pub(crate) struct Callee {
 }
 
 impl Logins {
-    /// Calls the user's telephones one after the other until somebody answers, and proposes the
-    /// answer to the challenge. Telephones that rang in vain are left out. `why` says why the
+    /// Calls the user's phones one after the other until somebody answers, and proposes the
+    /// answer to the challenge. Phones that rang in vain are left out. `why` says why the
     /// attempts before have failed.
-    pub(crate) async fn call_user(&self, challenge: ChallengeId, why: Unreached) -> Calling {
+    pub(crate) async fn call_user(&self, challenge: ChallengeId, why: Unreached) -> CallResult {
         let calling = async {
             let calling = self.call_phones(challenge, why);
             if let Some(calling) = self.calls.end.run_until_cancelled(calling).await {
                 return calling;
             }
             self.unreached(challenge, Unreached::Abandoned).await;
-            Calling::Over
+            CallResult::Over
         };
         self.calls.under_way.track_future(calling).await
     }
@@ -106,15 +104,15 @@ impl Logins {
         under_way.close();
         if timeout(limit, under_way.wait()).await.is_err() {
             end.cancel();
-            drop(timeout(PARTING, under_way.wait()).await);
+            drop(timeout(HANG_UP_TIMEOUT, under_way.wait()).await);
         }
     }
 
-    async fn call_phones(&self, challenge: ChallengeId, mut why: Unreached) -> Calling {
+    async fn call_phones(&self, challenge: ChallengeId, mut why: Unreached) -> CallResult {
         self.wait_for_line(challenge).await;
-        let Some(callee) = self.callee(challenge).await else { return Calling::Over };
+        let Some(callee) = self.callee(challenge).await else { return CallResult::Over };
         let (carriers, settings) = self.cluster.look(|state| {
-            self.reach.deliveries.forget_all_but(state);
+            self.backends.deliveries.forget_all_but(state);
             (state.carriers(Medium::Call), state.settings().clone())
         });
         if callee.phones.is_empty() && why == Unreached::Undelivered {
@@ -124,24 +122,25 @@ impl Logins {
         }
         let mut phones = callee.phones.iter().peekable();
         while let Some((device, phone)) = phones.next() {
-            let page = page(&settings, (challenge, *device));
+            let url = voice_url(&settings, (challenge, *device));
             let left = Duration::from_millis(callee.open.expires.ms_since(clock::now()));
-            let called = self.reach.deliveries.call(&carriers, phone, &page, left).await;
+            let called = self.backends.deliveries.call(&carriers, phone, &url, left).await;
             why = match called {
-                Ok(Called::Answered(call)) => match self.talk(call, &callee, *device).await {
+                Ok(Called::Answered(call)) => match self.run_dialogue(call, &callee, *device).await
+                {
                     Some(why) => why,
-                    None => return Calling::Over,
+                    None => return CallResult::Over,
                 },
-                Ok(Called::Placed) => return Calling::Placed,
+                Ok(Called::Placed) => return CallResult::Placed,
                 Err(error) => unanswered(&error, why),
             };
             // The login may be over, or another node has got the same report from a provider and
             // makes the next call.
             if phones.peek().is_some() && !self.may_call_next(&callee, *device).await {
-                return Calling::Over;
+                return CallResult::Over;
             }
         }
-        Calling::InVain(why)
+        CallResult::Unanswered(why)
     }
 
     /// Waits until no earlier call to the same user is under way. Otherwise the phone would be
@@ -162,7 +161,7 @@ impl Logins {
     }
 
     /// Reports that `device` was called in vain. Returns whether this node calls the next
-    /// telephone.
+    /// phone.
     pub(crate) async fn may_call_next(&self, callee: &Callee, device: DeviceId) -> bool {
         let Ok(by) = random::bytes().map(u64::from_be_bytes) else { return false };
         let in_vain = Report::RangInVain { phone: device, by };
@@ -199,12 +198,12 @@ impl Logins {
     /// The logins whose calling node has ended. If a provider makes calls itself, this returns
     /// none: the state does not say which calls those are, and they go on without the node.
     pub(crate) fn abandoned_calls(&self, state: &State) -> impl Iterator<Item = ChallengeId> {
-        let goes_on =
+        let continues =
             |(_, one): &ProviderEntry| matches!(one.fields.gateway, Gateway::Voice { .. });
-        let ends = !state.carriers(Medium::Call).iter().any(goes_on);
+        let ends = !state.carriers(Medium::Call).iter().any(continues);
         let now = clock::now();
         // Within this time, the members hear of a new process.
-        let is_old = move |open: &OpenChallenge| now.ms_since(open.opened) >= HEARD_OF_MS;
+        let is_old = move |open: &OpenChallenge| now.ms_since(open.opened) >= ABANDONED_AFTER_MS;
         let is_abandoned = move |open: &&OpenChallenge| match open.asked {
             // After the user's approval, the end of the node changes nothing.
             open_challenge::Asked::Call { by } => {
@@ -222,14 +221,19 @@ impl Logins {
     }
 
     /// Speaks with the person who has answered. `Some`: probably nobody was there, for this reason.
-    async fn talk(&self, mut call: Call, callee: &Callee, phone: DeviceId) -> Option<Unreached> {
+    async fn run_dialogue(
+        &self,
+        mut call: Call,
+        callee: &Callee,
+        phone: DeviceId,
+    ) -> Option<Unreached> {
         let sound = |prompt| self.cluster.look(|state| Sound::of(state, (callee.language, prompt)));
-        let (mut prompt, mut turn) = (callee.prompt(Asked::Login), Turn::FIRST);
+        let (mut prompt, mut progress) = (callee.prompt(DialogueStep::Login), DialogueState::FIRST);
         // The reason if the call ends now. Answering machines hang up, too.
         let mut ended_by = Unreached::HungUp;
         loop {
             let heard = tokio::select! {
-                heard = call.ask(sound(prompt), TIMEOUT) => heard,
+                heard = call.ask(sound(prompt), KEY_TIMEOUT) => heard,
                 // The login is over, probably because its time is up.
                 () = self.decided(callee.open.id) => {
                     call.finish(sound(Prompt::Refused)).await;
@@ -252,13 +256,13 @@ impl Logins {
                     Ok(keys)
                 }
             };
-            match self.hear(Talk { callee, phone, turn }, keys).await {
-                Next::Ask(next, then) => (prompt, turn) = (next, then),
-                Next::End(last) => {
+            match self.process_keys(Dialogue { callee, phone, progress }, keys).await {
+                NextPrompt::Ask(next, then) => (prompt, progress) = (next, then),
+                NextPrompt::End(last) => {
                     call.finish(sound(last)).await;
                     return None;
                 }
-                Next::Leave(why) => {
+                NextPrompt::Leave(why) => {
                     call.finish(sound(Prompt::Refused)).await;
                     return Some(why);
                 }
@@ -273,20 +277,20 @@ impl Logins {
         let failed = |error: &ProposeError| {
             log_throttle::once_a_second("answer", |suppressed| {
                 let error = chain(error);
-                tracing::warn!(error, suppressed, "what became of a question was not committed");
+                tracing::warn!(error, suppressed, "cannot commit the answer to a challenge");
             });
         };
         answered.inspect_err(failed).ok()
     }
 }
 
-/// Whether a telephone was called in vain.
+/// Whether a phone was called in vain.
 pub(crate) fn missed(open: &OpenChallenge, phone: DeviceId) -> bool {
     open.missed.iter().any(|(missed, _)| *missed == phone)
 }
 
-/// Whether all telephones of the challenge's user were called in vain.
-pub(crate) fn was_called_in_vain(state: &State, open: &OpenChallenge) -> bool {
+/// Whether all phones of the challenge's user were called in vain.
+pub(crate) fn all_calls_unanswered(state: &State, open: &OpenChallenge) -> bool {
     let user = open.unanswered.user.and_then(|user| state.user(user));
     user.is_none_or(|user| {
         let devices = state.devices_for(open.unanswered.asker, user);
@@ -295,7 +299,7 @@ pub(crate) fn was_called_in_vain(state: &State, open: &OpenChallenge) -> bool {
     })
 }
 
-/// The device's telephone, if the user wants calls there.
+/// The device's phone, if the user wants calls there.
 fn called_at(device: &Device) -> Option<&Phone> {
     device.phone().filter(|phone| phone.contact == Contact::Call)
 }
@@ -310,7 +314,7 @@ fn unanswered(error: &CallError, before: Unreached) -> Unreached {
         // call.
         CallError::Declined => Unreached::HungUp,
         CallError::Mute => {
-            tracing::warn!("a call was answered in which no keys can be heard");
+            tracing::warn!("a call was answered, but carries no DTMF");
             Unreached::Silent
         }
         CallError::Delivery(_) | CallError::Provider(_) => {

@@ -6,22 +6,22 @@
 
 use data_encoding::BASE64URL_NOPAD;
 use serde::{Deserialize, Serialize};
+use watchword_base::clock;
+use watchword_base::error_chain::chain;
 use watchword_core::command::{Report, ShownBy, Unreached};
 use watchword_core::factor::digits;
 use watchword_core::format::codec;
 use watchword_core::id::{ChallengeId, DeviceId};
-use watchword_core::login::attempt::Reason;
+use watchword_core::login::attempt::{Reason, Verdict};
 use watchword_core::login::open_challenge::Approval;
 use watchword_core::login::policy;
 use watchword_core::recording::Prompt;
 use watchword_core::{Applied, Command};
+use watchword_keys::{KeyError, Keyring, Owner};
 use zeroize::Zeroizing;
 
 use crate::out_of_band::call::Callee;
-use crate::{Error, Logins, Verdict};
-use watchword_base::clock;
-use watchword_base::error_chain::chain;
-use watchword_keys::{KeyError, Keyring, Owner};
+use crate::{Error, Logins};
 
 /// How often a user may press something wrong, or nothing, in one call.
 const TRIES: u8 = 3;
@@ -31,19 +31,19 @@ pub(crate) const FRAUD: &str = "0";
 const REALLY: &str = "1";
 /// The key after a PIN that the user wants to change.
 const CHANGE: char = '*';
-/// How many bytes a [`Turn`] may take when it is decoded.
+/// How many bytes a [`DialogueState`] may take when it is decoded.
 const TURN_BYTES_MAX: usize = 256;
 
 /// The state of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Turn {
-    pub(crate) asked: Asked,
+pub(crate) struct DialogueState {
+    pub(crate) step: DialogueStep,
     tries_left: u8,
 }
 
 /// What the user was asked for last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Asked {
+pub(crate) enum DialogueStep {
     /// Whether it is the user who is logging in.
     Login,
     /// Whether it is really somebody else.
@@ -55,9 +55,9 @@ pub(crate) enum Asked {
 }
 
 /// How a call goes on.
-pub(crate) enum Next {
+pub(crate) enum NextPrompt {
     /// The user hears this, and can answer.
-    Ask(Prompt, Turn),
+    Ask(Prompt, DialogueState),
     /// The user hears this, and the call ends.
     End(Prompt),
     /// The call ends, because probably nobody was there, for this reason. The user is asked in
@@ -65,9 +65,9 @@ pub(crate) enum Next {
     Leave(Unreached),
 }
 
-impl Turn {
+impl DialogueState {
     /// The call has just begun.
-    pub(crate) const FIRST: Self = Self { asked: Asked::Login, tries_left: TRIES };
+    pub(crate) const FIRST: Self = Self { step: DialogueStep::Login, tries_left: TRIES };
 
     /// Seals the state for a provider, which must send it back. The provider cannot forge one. This
     /// matters because a state may prove that the user has shown the PIN.
@@ -85,92 +85,98 @@ impl Turn {
     }
 
     /// The same, but this is the last try.
-    pub(crate) fn for_the_last_time(self) -> Self {
+    pub(crate) fn with_one_try(self) -> Self {
         Self { tries_left: 1, ..self }
     }
 }
 
 /// A call in which the user was asked for something.
 #[derive(Clone, Copy)]
-pub(crate) struct Talk<'a> {
+pub(crate) struct Dialogue<'a> {
     pub(crate) callee: &'a Callee,
     pub(crate) phone: DeviceId,
-    pub(crate) turn: Turn,
+    pub(crate) progress: DialogueState,
 }
 
-impl Talk<'_> {
+impl Dialogue<'_> {
     /// Whether `#` alone is an answer.
     pub(crate) fn takes_hash_alone(self) -> bool {
-        self.turn.asked == Asked::Login && self.callee.pin.is_none()
+        self.progress.step == DialogueStep::Login && self.callee.pin.is_none()
     }
 
     /// Asks for something else.
-    fn ask(self, asked: Asked) -> Next {
-        Next::Ask(self.callee.prompt(asked), Turn { asked, ..self.turn })
+    fn ask(self, step: DialogueStep) -> NextPrompt {
+        NextPrompt::Ask(self.callee.prompt(step), DialogueState { step, ..self.progress })
     }
 }
 
 impl Callee {
     /// The message that asks the user for this.
-    pub(crate) fn prompt(&self, asked: Asked) -> Prompt {
-        match asked {
-            Asked::Login if self.pin.is_some() => Prompt::GreetingPin,
-            Asked::Login => Prompt::Greeting,
-            Asked::Fraud => Prompt::ConfirmFraud,
-            Asked::NewPin { .. } => Prompt::NewPin,
-            Asked::PinAgain { .. } => Prompt::NewPinAgain,
+    pub(crate) fn prompt(&self, step: DialogueStep) -> Prompt {
+        match step {
+            DialogueStep::Login if self.pin.is_some() => Prompt::GreetingPin,
+            DialogueStep::Login => Prompt::Greeting,
+            DialogueStep::Fraud => Prompt::ConfirmFraud,
+            DialogueStep::NewPin { .. } => Prompt::NewPin,
+            DialogueStep::PinAgain { .. } => Prompt::NewPinAgain,
         }
     }
 }
 
 impl Logins {
     /// Processes the keys that the user has pressed before `#`, or the reason why there are none.
-    pub(crate) async fn hear(
+    pub(crate) async fn process_keys(
         &self,
-        talk: Talk<'_>,
+        dialogue: Dialogue<'_>,
         keys: Result<Zeroizing<String>, Unreached>,
-    ) -> Next {
-        let asked = talk.turn.asked;
+    ) -> NextPrompt {
+        let step = dialogue.progress.step;
         let keys = match keys {
-            Ok(keys) if keys.is_empty() && !talk.takes_hash_alone() => Err(Unreached::Silent),
+            Ok(keys) if keys.is_empty() && !dialogue.takes_hash_alone() => Err(Unreached::Silent),
             keys => keys,
         };
         let keys = match keys {
             Ok(keys) => keys,
-            Err(why) => return self.again(talk, talk.callee.prompt(asked), asked, why).await,
+            Err(why) => return self.again(dialogue, dialogue.callee.prompt(step), step, why).await,
         };
-        let heard = match asked {
-            Asked::Login => self.hear_login(talk, &keys).await,
-            Asked::Fraud if *keys == REALLY => {
-                Ok(self.settle(talk.callee, Report::Fraud(talk.phone)).await)
+        let heard = match step {
+            DialogueStep::Login => self.process_login_keys(dialogue, &keys).await,
+            DialogueStep::Fraud if *keys == REALLY => {
+                Ok(self.settle(dialogue.callee, Report::Fraud(dialogue.phone)).await)
             }
-            Asked::Fraud => {
+            DialogueStep::Fraud => {
                 let why = Unreached::WrongKeys;
-                Ok(self.again(talk, Prompt::ConfirmFraud, asked, why).await)
+                Ok(self.again(dialogue, Prompt::ConfirmFraud, step, why).await)
             }
-            Asked::NewPin { old } => self.hear_new_pin(talk, old, None, keys).await,
-            Asked::PinAgain { old, typed } => self.hear_new_pin(talk, old, Some(typed), keys).await,
+            DialogueStep::NewPin { old } => self.process_new_pin(dialogue, old, None, keys).await,
+            DialogueStep::PinAgain { old, typed } => {
+                self.process_new_pin(dialogue, old, Some(typed), keys).await
+            }
         };
         match heard {
             Ok(next) => next,
             Err(error) => {
                 let error = chain(&error);
-                tracing::warn!(error, "what was pressed in a call could not be judged");
+                tracing::warn!(error, "cannot check the keys that were pressed in a call");
                 // That is not the user's fault, and costs no try.
-                Next::Ask(Prompt::Again, talk.turn)
+                NextPrompt::Ask(Prompt::Again, dialogue.progress)
             }
         }
     }
 
-    async fn hear_login(&self, talk: Talk<'_>, keys: &str) -> Result<Next, Error> {
-        let Talk { callee, phone, turn } = talk;
+    async fn process_login_keys(
+        &self,
+        dialogue: Dialogue<'_>,
+        keys: &str,
+    ) -> Result<NextPrompt, Error> {
+        let Dialogue { callee, phone, progress } = dialogue;
         let approved = |pin| Report::Approved(Approval { device: phone, pin });
         let Some(pin) = callee.pin.as_ref().filter(|_| keys != FRAUD) else {
             return Ok(match keys {
-                FRAUD if callee.fraud_blocks => talk.ask(Asked::Fraud),
+                FRAUD if callee.fraud_blocks => dialogue.ask(DialogueStep::Fraud),
                 FRAUD => self.settle(callee, Report::Fraud(phone)).await,
                 "" => self.settle(callee, approved(None)).await,
-                _ => self.wrong(talk).await,
+                _ => self.wrong(dialogue).await,
             });
         };
         let (typed, changes) = match keys.strip_suffix(CHANGE) {
@@ -178,45 +184,55 @@ impl Logins {
             None => (keys, callee.pin_has_expired),
         };
         // A provider may send the same keys again and again.
-        if self.bounds.compare_pin(phone).is_err() {
-            return Ok(self.give_up(talk, Unreached::WrongKeys).await);
+        if self.write_limits.admit_pin_check(phone).is_err() {
+            return Ok(self.give_up(dialogue, Unreached::WrongKeys).await);
         }
         let typed = Zeroizing::new(typed.as_bytes().to_vec());
         if self.is_pin(callee.user, pin, Some(typed)).await? {
             let old = pin.revision;
             return Ok(match changes {
-                true if self.may_renew(callee, old).await? => talk.ask(Asked::NewPin { old }),
-                true => self.give_up(talk, Unreached::WrongKeys).await,
+                true if self.may_renew(callee, old).await? => {
+                    dialogue.ask(DialogueStep::NewPin { old })
+                }
+                true => self.give_up(dialogue, Unreached::WrongKeys).await,
                 false => self.settle(callee, approved(Some(old))).await,
             });
         }
-        let answer =
-            if turn.tries_left > 1 { Report::WrongPin(phone) } else { Report::LastWrongPin(phone) };
+        let answer = if progress.tries_left > 1 {
+            Report::WrongPin(phone)
+        } else {
+            Report::LastWrongPin(phone)
+        };
         Ok(match self.answer(&callee.open, answer).await {
-            Some(Applied::Done) => self.wrong(talk).await,
-            _ => Next::End(Prompt::Refused),
+            Some(Applied::Done) => self.wrong(dialogue).await,
+            _ => NextPrompt::End(Prompt::Refused),
         })
     }
 
     /// Processes a new PIN, which replaces the one with revision `old`. `first` is its digest, if
     /// the user has typed it before.
-    async fn hear_new_pin(
+    async fn process_new_pin(
         &self,
-        talk: Talk<'_>,
+        dialogue: Dialogue<'_>,
         old: u64,
         first: Option<[u8; 16]>,
         keys: Zeroizing<String>,
-    ) -> Result<Next, Error> {
-        let Talk { callee, phone, .. } = talk;
-        let unfit = self.again(talk, Prompt::UnfitPin, Asked::NewPin { old }, Unreached::WrongKeys);
+    ) -> Result<NextPrompt, Error> {
+        let Dialogue { callee, phone, .. } = dialogue;
+        let unfit = self.again(
+            dialogue,
+            Prompt::UnfitPin,
+            DialogueStep::NewPin { old },
+            Unreached::WrongKeys,
+        );
         let Some(pin) = digits(&keys).map(Zeroizing::new) else { return Ok(unfit.await) };
         let typed = self.new_pin_digest(callee.open.id, &pin)?;
         let Some(first) = first else {
             if !self.may_renew(callee, old).await? {
-                return Ok(self.give_up(talk, Unreached::WrongKeys).await);
+                return Ok(self.give_up(dialogue, Unreached::WrongKeys).await);
             }
             return Ok(match self.try_pin(callee.user, &pin).await? {
-                Ok(()) => talk.ask(Asked::PinAgain { old, typed }),
+                Ok(()) => dialogue.ask(DialogueStep::PinAgain { old, typed }),
                 Err(_) => unfit.await,
             });
         };
@@ -229,7 +245,7 @@ impl Logins {
         let approves = Report::Approved(Approval { device: phone, pin: None });
         let renew = Command::RenewPin { user, old, shown_by, pin };
         let renewed = self.answer_by(&callee.open, approves, renew).await?;
-        Ok(Next::End(last_word(approves, Some(renewed))))
+        Ok(NextPrompt::End(final_prompt(approves, Some(renewed))))
     }
 
     /// Whether the user may still replace the PIN with revision `old`. If the PIN was changed or
@@ -246,37 +262,43 @@ impl Logins {
         }))
     }
 
-    async fn wrong(&self, talk: Talk<'_>) -> Next {
-        self.again(talk, Prompt::Again, talk.turn.asked, Unreached::WrongKeys).await
+    async fn wrong(&self, dialogue: Dialogue<'_>) -> NextPrompt {
+        self.again(dialogue, Prompt::Again, dialogue.progress.step, Unreached::WrongKeys).await
     }
 
     /// Lets the user try again, unless this was the last try.
-    async fn again(&self, talk: Talk<'_>, prompt: Prompt, asked: Asked, why: Unreached) -> Next {
-        match talk.turn.tries_left.saturating_sub(1) {
-            0 => self.give_up(talk, why).await,
-            tries_left => Next::Ask(prompt, Turn { asked, tries_left }),
+    async fn again(
+        &self,
+        dialogue: Dialogue<'_>,
+        prompt: Prompt,
+        step: DialogueStep,
+        why: Unreached,
+    ) -> NextPrompt {
+        match dialogue.progress.tries_left.saturating_sub(1) {
+            0 => self.give_up(dialogue, why).await,
+            tries_left => NextPrompt::Ask(prompt, DialogueState { step, tries_left }),
         }
     }
 
-    async fn give_up(&self, talk: Talk<'_>, why: Unreached) -> Next {
-        let answer = match (talk.turn.asked, why) {
+    async fn give_up(&self, dialogue: Dialogue<'_>, why: Unreached) -> NextPrompt {
+        let answer = match (dialogue.progress.step, why) {
             // The user has reported a fraud, and has not confirmed it.
-            (Asked::Fraud, _) => Report::Declined(talk.phone),
-            (_, Unreached::Silent | Unreached::Machine) => return Next::Leave(why),
+            (DialogueStep::Fraud, _) => Report::Declined(dialogue.phone),
+            (_, Unreached::Silent | Unreached::Machine) => return NextPrompt::Leave(why),
             _ => Report::Unreached(why),
         };
-        self.answer(&talk.callee.open, answer).await;
-        Next::End(Prompt::Refused)
+        self.answer(&dialogue.callee.open, answer).await;
+        NextPrompt::End(Prompt::Refused)
     }
 
     /// Proposes the answer, and ends the call with the decision.
-    async fn settle(&self, callee: &Callee, answer: Report) -> Next {
-        Next::End(last_word(answer, self.answer(&callee.open, answer).await))
+    async fn settle(&self, callee: &Callee, answer: Report) -> NextPrompt {
+        NextPrompt::End(final_prompt(answer, self.answer(&callee.open, answer).await))
     }
 }
 
 /// The last message of a call. `applied` is the result of `answer`, if it is known.
-fn last_word(answer: Report, applied: Option<Applied>) -> Prompt {
+fn final_prompt(answer: Report, applied: Option<Applied>) -> Prompt {
     let decision = match (answer, applied) {
         (_, Some(Applied::Concluded(decision))) => decision,
         // The client has given up on the request, and its next one is accepted.
@@ -303,10 +325,13 @@ mod tests {
         let keys = Keyring::create(dir.path(), &KeySource::File(dir.path().join("key")));
         let keys = keys.expect("creates");
         let [here, there] = [ChallengeId([1; 16]), ChallengeId([2; 16])];
-        let turn = Turn { asked: Asked::PinAgain { old: 7, typed: [9; 16] }, tries_left: 2 };
-        let sealed = turn.seal(&keys, here).expect("seals");
-        assert_eq!(Turn::open(&keys, here, &sealed), Some(turn));
-        assert_eq!(Turn::open(&keys, there, &sealed), None);
-        assert_eq!(Turn::open(&keys, here, "0"), None);
+        let progress = DialogueState {
+            step: DialogueStep::PinAgain { old: 7, typed: [9; 16] },
+            tries_left: 2,
+        };
+        let sealed = progress.seal(&keys, here).expect("seals");
+        assert_eq!(DialogueState::open(&keys, here, &sealed), Some(progress));
+        assert_eq!(DialogueState::open(&keys, there, &sealed), None);
+        assert_eq!(DialogueState::open(&keys, here, "0"), None);
     }
 }

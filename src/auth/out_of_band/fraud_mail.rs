@@ -4,18 +4,18 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use watchword_base::error_chain::chain;
 use watchword_core::login::attempt::{Reason, Verdict};
 use watchword_core::login::open_challenge::OpenChallenge;
 use watchword_core::provider::Medium;
+use watchword_delivery::Message;
 
 use crate::Logins;
 use crate::out_of_band::application;
-use watchword_base::error_chain::chain;
-use watchword_delivery::Message;
 
 /// How long the node tries to send the mail. Some servers accept the first mail from an unknown
 /// sender only after minutes.
-const OF_USE: Duration = Duration::from_secs(3_600);
+const MAIL_TIMEOUT: Duration = Duration::from_secs(3_600);
 
 impl Logins {
     /// Sends the mail if `verdict` says that the user has reported a fraud.
@@ -23,12 +23,12 @@ impl Logins {
         if verdict == Verdict::Refused(Reason::FraudReported) {
             let asking = &open.unanswered;
             let application = self.cluster.look(|state| application(state, asking.asker));
-            self.tell_of_fraud(&asking.username, &application, &asking.remote);
+            self.mail_fraud_report(&asking.username, &application, &asking.remote);
         }
     }
 
     /// Sends the mail about a login of `user` to `application`, from the address `remote`.
-    pub fn tell_of_fraud(&self, user: &str, application: &str, remote: &str) {
+    pub fn mail_fraud_report(&self, user: &str, application: &str, remote: &str) {
         let (carriers, mails) = self.cluster.look(|state| {
             let settings = state.settings();
             let text = settings.notify_fraud_message(settings.user_language());
@@ -45,11 +45,14 @@ impl Logins {
             });
             (state.carriers(Medium::Mail), mails.collect::<Vec<_>>())
         });
-        let deliveries = self.reach.deliveries.clone();
+        let deliveries = self.backends.deliveries.clone();
         tokio::spawn(async move {
             for mail in &mails {
-                if let Err(error) = deliveries.send(&carriers, mail, OF_USE).await {
-                    tracing::error!(error = chain(&error), "nobody was told of a fraud");
+                if let Err(error) = deliveries.send(&carriers, mail, MAIL_TIMEOUT).await {
+                    tracing::error!(
+                        error = chain(&error),
+                        "cannot send the mail about a fraud report"
+                    );
                 }
             }
         });

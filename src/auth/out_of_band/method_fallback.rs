@@ -1,4 +1,4 @@
-//! Reaches the user of a login that waits: it tries one way after the other.
+//! Contacts the user of a waiting login, and falls back to the next channel if one fails.
 //!
 //! Only the node that opened the challenge does this. The log says which way is in use before the
 //! user can answer, so a login waits for one answer at a time.
@@ -8,6 +8,8 @@ use std::time::Duration;
 use std::vec;
 
 use futures::future::BoxFuture;
+use watchword_base::error_chain::chain;
+use watchword_base::{clock, random};
 use watchword_core::Applied;
 use watchword_core::command::{Report, Unreached};
 use watchword_core::factor::DIGITS_MIN;
@@ -18,24 +20,21 @@ use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::device::{Contact, Phone};
+use watchword_delivery::{Message, Text};
 use zeroize::Zeroizing;
 
+use crate::factor::method_order::Channel;
 use crate::out_of_band::application;
-use crate::out_of_band::call::{Calling, was_called_in_vain};
-use crate::out_of_band::sms_reply::reports_page;
+use crate::out_of_band::call::{CallResult, all_calls_unanswered};
+use crate::out_of_band::sms_reply::report_url;
 use crate::out_of_band::waiting::wait_for;
-use crate::request_context::Way;
 use crate::{Error, Logins};
-use watchword_base::clock;
-use watchword_base::error_chain::chain;
-use watchword_base::random;
-use watchword_delivery::{Message, Text};
 
 /// Pause before the node proposes the result of a login again.
-const AGAIN_PAUSE: Duration = Duration::from_secs(1);
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// One way in which a user is asked, with details that only the node that reaches the user knows.
-pub(crate) struct Plan {
+pub(crate) struct ContactPlan {
     pub(crate) asked: Asked,
     /// The passcode for the text.
     passcode: Zeroizing<String>,
@@ -45,7 +44,7 @@ pub(crate) struct Plan {
 }
 
 /// A login whose user this node must reach.
-pub(crate) struct Reaching {
+pub(crate) struct MethodFallback {
     pub(crate) id: ChallengeId,
     pub(crate) asker: Asker,
     /// When the client gives up.
@@ -53,7 +52,7 @@ pub(crate) struct Reaching {
     /// Whether the app asks for a number, which the login can show.
     pub(crate) shows_number: bool,
     /// The ways that are left.
-    pub(crate) ways: vec::IntoIter<Way>,
+    pub(crate) channels: vec::IntoIter<Channel>,
     /// Why the earlier ways failed. A refusal, or a phone that rang, counts for more than a
     /// provider that cannot be reached.
     pub(crate) why: Unreached,
@@ -61,19 +60,22 @@ pub(crate) struct Reaching {
     pub(crate) lost: Vec<DeviceId>,
 }
 
-impl Reaching {
+impl MethodFallback {
     /// The next way in which the node must reach the user. For a token's passcode it need not.
-    fn next_way(&mut self) -> Option<Way> {
-        self.ways.next().filter(|way| !matches!(way, Way::Passcode))
+    fn next_channel(&mut self) -> Option<Channel> {
+        self.channels.next().filter(|channel| !matches!(channel, Channel::Passcode))
     }
 
     /// Whether there is such a way.
-    pub(crate) fn has_way(&self) -> bool {
-        self.ways.as_slice().first().is_some_and(|way| !matches!(way, Way::Passcode))
+    pub(crate) fn has_channel(&self) -> bool {
+        self.channels
+            .as_slice()
+            .first()
+            .is_some_and(|channel| !matches!(channel, Channel::Passcode))
     }
 }
 
-impl Plan {
+impl ContactPlan {
     /// What the log contains until a provider has taken the text.
     pub(crate) fn asked_first(&self) -> Asked {
         match self.asked {
@@ -85,15 +87,19 @@ impl Plan {
 
 impl Logins {
     /// Plans how to ask the user in this way.
-    pub(crate) fn plan(&self, reaching: &Reaching, way: Way) -> Result<Plan, Error> {
-        let &Reaching { id, shows_number, .. } = reaching;
+    pub(crate) fn plan(
+        &self,
+        fallback: &MethodFallback,
+        channel: Channel,
+    ) -> Result<ContactPlan, Error> {
+        let &MethodFallback { id, shows_number, .. } = fallback;
         let passcode = random_passcode()?;
         let digest = || self.text_digest(id, &passcode);
-        let asked = match way {
-            Way::Call => Asked::Call { by: self.cluster.instance() },
-            Way::Text(phone) => Asked::Text { phone, passcode: digest()?, is_due: true },
-            Way::Reply(phone) => Asked::Reply { phone, passcode: digest()? },
-            Way::App | Way::Passcode => {
+        let asked = match channel {
+            Channel::Call => Asked::Call { by: self.cluster.instance() },
+            Channel::Text(phone) => Asked::Text { phone, passcode: digest()?, is_due: true },
+            Channel::Reply(phone) => Asked::Reply { phone, passcode: digest()? },
+            Channel::App | Channel::Passcode => {
                 Asked::App { number: if shows_number { Some(random_number()?) } else { None } }
             }
         };
@@ -105,19 +111,19 @@ impl Logins {
                 Asked::App { .. } | Asked::Reply { .. } => settings.app_seconds(),
             }
         });
-        Ok(Plan { asked, passcode, lost: self.loss_page(id)?, for_ms: seconds * 1000 })
+        Ok(ContactPlan { asked, passcode, lost: self.loss_report_url(id)?, for_ms: seconds * 1000 })
     }
 
     /// Asks the user by `plan`. If that fails, tries the next way. Meanwhile the log says that the
     /// user is asked by `from`.
-    pub(crate) fn reach(
+    pub(crate) fn contact_user(
         self,
-        mut reaching: Reaching,
-        mut plan: Plan,
+        mut fallback: MethodFallback,
+        mut plan: ContactPlan,
         mut from: Asked,
     ) -> BoxFuture<'static, ()> {
         Box::pin(async move {
-            let id = reaching.id;
+            let id = fallback.id;
             loop {
                 match plan.asked {
                     Asked::Text { phone, .. } | Asked::Reply { phone, .. } => {
@@ -125,31 +131,32 @@ impl Logins {
                         // refuse the login.
                         if matches!(from, Asked::Call { .. }) {
                             let waiting = plan.asked_first();
-                            if !self.turn(id, from, waiting, plan.for_ms).await {
+                            if !self.switch_channel(id, from, waiting, plan.for_ms).await {
                                 return;
                             }
                             from = waiting;
                         }
-                        match self.text_user(&reaching, phone, &plan).await {
-                            Err(why) if reaching.why == Unreached::Undelivered => {
-                                reaching.why = why;
+                        match self.text_user(&fallback, phone, &plan).await {
+                            Err(why) if fallback.why == Unreached::Undelivered => {
+                                fallback.why = why;
                             }
                             Err(_) => {}
                             Ok(()) => {
-                                let turned = self.turn(id, from, plan.asked, plan.for_ms).await;
-                                let is_last = reaching.ways.as_slice().is_empty();
-                                if turned && !plan.asked.tells() && !is_last {
-                                    drop(tokio::spawn(self.after_loss(reaching, plan.asked)));
+                                let switched =
+                                    self.switch_channel(id, from, plan.asked, plan.for_ms).await;
+                                let is_last = fallback.channels.as_slice().is_empty();
+                                if switched && !plan.asked.tells() && !is_last {
+                                    drop(tokio::spawn(self.after_loss(fallback, plan.asked)));
                                 }
                                 return;
                             }
                         }
                     }
                     asked @ (Asked::App { .. } | Asked::Call { .. }) => {
-                        if self.turn(id, from, asked, plan.for_ms).await {
+                        if self.switch_channel(id, from, asked, plan.for_ms).await {
                             drop(match asked {
                                 Asked::Call { .. } => {
-                                    tokio::spawn(self.call_first(reaching, asked))
+                                    tokio::spawn(self.call_first(fallback, asked))
                                 }
                                 _ => tokio::spawn(self.wake_apps(id)),
                             });
@@ -157,78 +164,78 @@ impl Logins {
                         return;
                     }
                 }
-                match self.next_plan(&mut reaching) {
+                match self.next_plan(&mut fallback) {
                     Some(next) => plan = next,
-                    None => return self.unreached(id, reaching.why).await,
+                    None => return self.unreached(id, fallback.why).await,
                 }
             }
         })
     }
 
     /// How the user is asked next, if there is another way.
-    fn next_plan(&self, reaching: &mut Reaching) -> Option<Plan> {
-        let way = reaching.next_way()?;
-        self.plan(reaching, way).ok()
+    fn next_plan(&self, fallback: &mut MethodFallback) -> Option<ContactPlan> {
+        let channel = fallback.next_channel()?;
+        self.plan(fallback, channel).ok()
     }
 
     /// Changes the way of the challenge `id` in the log, for `for_ms`. Returns whether the log now
     /// has the way `to`.
-    async fn turn(&self, id: ChallengeId, from: Asked, to: Asked, for_ms: u64) -> bool {
+    async fn switch_channel(&self, id: ChallengeId, from: Asked, to: Asked, for_ms: u64) -> bool {
         if from == to {
             return true;
         }
-        let turned = Report::Turned { from, to, for_ms };
-        matches!(self.settle_at_last(id, turned).await, Some(Applied::Opened(_)))
+        let switched = Report::Turned { from, to, for_ms };
+        matches!(self.report_with_retry(id, switched).await, Some(Applied::Opened(_)))
     }
 
     /// Reports that nobody could reach the user, or that the user has not answered.
     pub(crate) async fn unreached(&self, id: ChallengeId, why: Unreached) {
-        self.settle_at_last(id, Report::Unreached(why)).await;
+        self.report_with_retry(id, Report::Unreached(why)).await;
     }
 
     /// Like [`Logins::answer`], but tries again until it succeeds or the challenge is over. No
     /// other node knows the result. Without it, the log would say that the user has not answered,
     /// although nobody has asked.
-    async fn settle_at_last(&self, id: ChallengeId, answer: Report) -> Option<Applied> {
+    async fn report_with_retry(&self, id: ChallengeId, answer: Report) -> Option<Applied> {
         loop {
             let open = self.open_challenge(id).filter(|open| open.expires > clock::now())?;
             match self.answer(&open, answer).await {
-                None => tokio::time::sleep(AGAIN_PAUSE).await,
+                None => tokio::time::sleep(RETRY_PAUSE).await,
                 applied => return applied,
             }
         }
     }
 
     /// Calls the user, and tries the next way if nobody is there.
-    async fn call_first(self, mut reaching: Reaching, from: Asked) {
-        let id = reaching.id;
-        match self.call_user(id, reaching.why).await {
-            Calling::Over => return,
-            Calling::InVain(why) => reaching.why = why,
+    async fn call_first(self, mut fallback: MethodFallback, from: Asked) {
+        let id = fallback.id;
+        match self.call_user(id, fallback.why).await {
+            CallResult::Over => return,
+            CallResult::Unanswered(why) => fallback.why = why,
             // The provider reports to any node how the call ends. That node refuses the login if no
             // other way is tried.
-            Calling::Placed => {
-                if !reaching.has_way() || !self.fails(id, from).await {
+            CallResult::Placed => {
+                if !fallback.has_channel() || !self.fails(id, from).await {
                     return;
                 }
-                reaching.why = Unreached::Unanswered;
+                fallback.why = Unreached::Unanswered;
             }
         }
-        self.reach_next(reaching, from).await;
+        self.contact_next(fallback, from).await;
     }
 
     /// Tries the next way if the text does not arrive that the user should answer.
-    async fn after_loss(self, mut reaching: Reaching, from: Asked) {
-        if self.fails(reaching.id, from).await {
-            reaching.why = Unreached::Refused;
-            self.reach_next(reaching, from).await;
+    async fn after_loss(self, mut fallback: MethodFallback, from: Asked) {
+        if self.fails(fallback.id, from).await {
+            fallback.why = Unreached::Refused;
+            self.contact_next(fallback, from).await;
         }
     }
 
-    async fn reach_next(self, mut reaching: Reaching, from: Asked) {
-        match self.next_plan(&mut reaching) {
-            Some(plan) => self.reach(reaching, plan, from).await,
-            None => self.unreached(reaching.id, reaching.why).await,
+    async fn contact_next(self, mut fallback: MethodFallback, from: Asked) {
+        match self.next_plan(&mut fallback) {
+            Some(plan) => self.contact_user(fallback, plan, from).await,
+            None => self.unreached(fallback.id, fallback.why).await,
         }
     }
 
@@ -248,13 +255,13 @@ impl Logins {
     /// The reason why no provider has taken the text.
     async fn text_user(
         &self,
-        reaching: &Reaching,
+        fallback: &MethodFallback,
         phone: DeviceId,
-        plan: &Plan,
+        plan: &ContactPlan,
     ) -> Result<(), Unreached> {
-        let &Reaching { id, asker, until, .. } = reaching;
+        let &MethodFallback { id, asker, until, .. } = fallback;
         let found = self.cluster.look(|state| {
-            self.reach.deliveries.forget_all_but(state);
+            self.backends.deliveries.forget_all_but(state);
             state.open_challenges().get(id)?;
             let device = state.device_for(asker, phone)?;
             let Phone { number, contact, .. } = device.phone()?;
@@ -268,17 +275,17 @@ impl Logins {
             let text = message.replace("{passcode}", &plan.passcode);
             let text = text.replace("{application}", &application(state, asker));
             let (number, text) = (number.clone(), Zeroizing::new(text));
-            let (lost, reports) = (plan.lost.clone(), reports_page(settings));
+            let (lost, reports) = (plan.lost.clone(), report_url(settings));
             Some((state.carriers(Medium::Text), Text { number, text, lost, reports }))
         });
         let Some((carriers, text)) = found else { return Ok(()) };
-        if reaching.lost.contains(&phone) {
-            self.reach.deliveries.lose_text(&text.number);
+        if fallback.lost.contains(&phone) {
+            self.backends.deliveries.lose_text(&text.number);
         }
         let timeout = Duration::from_millis(until.ms_since(clock::now()));
-        let sent = self.reach.deliveries.send(&carriers, &Message::Text(text), timeout).await;
+        let sent = self.backends.deliveries.send(&carriers, &Message::Text(text), timeout).await;
         sent.map(drop).map_err(|error| {
-            tracing::warn!(error = chain(&error), "a passcode could not be texted");
+            tracing::warn!(error = chain(&error), "cannot send a passcode by SMS");
             if error.is_unreachable() { Unreached::Undelivered } else { Unreached::Refused }
         })
     }
@@ -287,7 +294,7 @@ impl Logins {
 /// Whether nobody answered the calls, or the text did not arrive.
 fn has_failed(state: &State, open: &Arc<OpenChallenge>) -> bool {
     match open.asked {
-        Asked::Call { .. } => was_called_in_vain(state, open),
+        Asked::Call { .. } => all_calls_unanswered(state, open),
         Asked::Text { .. } | Asked::Reply { .. } => open.lost_text().is_some(),
         Asked::App { .. } => false,
     }

@@ -1,4 +1,4 @@
-//! Logins whose users are not asked in the login itself, but in an app, by text or in a call.
+//! Out-of-band logins: the user answers in an app, by SMS or in a call.
 //!
 //! First, an entry of the log opens the challenge. The node whose entry has opened it asks the
 //! user. Other requests of the login, such as a copy at another node, wait for the same answer.
@@ -6,6 +6,7 @@
 pub(crate) mod app;
 pub(crate) mod call;
 pub(crate) mod call_dialogue;
+mod delivery_host;
 pub(crate) mod fraud_mail;
 pub(crate) mod method_fallback;
 pub(crate) mod provider_callback;
@@ -19,12 +20,13 @@ use std::time::Duration;
 use std::vec;
 
 use smol_str::SmolStr;
+use watchword_base::{clock, random};
 use watchword_cluster::ProposeError;
 use watchword_core::client::PORTAL;
 use watchword_core::command::{Decision, Finding, FirstProof, Open, Opened, Unreached};
 use watchword_core::history::event::BY_TEST;
 use watchword_core::id::{ChallengeId, UserId};
-use watchword_core::login::attempt::{Asker, Reason};
+use watchword_core::login::attempt::{Asker, Reason, Verdict};
 use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::login::open_challenge::{Asked, LoginMark, OpenChallenge, TextDigest};
 use watchword_core::mutant::Mutant;
@@ -33,89 +35,99 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command};
 
-use crate::factor::credential_split::Wish;
-use crate::factor::passcode::{Pending, Prompted, Sought};
+use crate::authenticate::conclusion_of;
+use crate::challenge::{Expected, PendingLogin, PromptKind};
+use crate::factor::credential_split::MethodChoice;
+use crate::factor::method_order::Channel;
+use crate::out_of_band::method_fallback::{ContactPlan, MethodFallback};
+use crate::out_of_band::sms_reply::lost_texts;
+use crate::out_of_band::waiting::{WaitEnd, wait_for};
 use crate::prompt::{passcode_prompt, prompt};
-use crate::request_context::Way;
 use crate::retry::pending_login;
-use crate::{Error, Logins, Outcome, RelayedReply, Request, Verdict, concluding};
-use method_fallback::{Plan, Reaching};
-use sms_reply::lost_texts;
-use waiting::{Awaited, wait_for};
-use watchword_base::clock;
-use watchword_base::random;
+use crate::{Error, Logins, Outcome, RelayedReply, Request};
 
 /// How long the node waits for an entry whose fate is unknown.
 const OPENED_LATE: Duration = Duration::from_secs(30);
 
 /// A login that may have to show its user something.
-pub(super) struct Told {
-    pub(super) user: UserId,
-    pub(super) first: FirstProof,
+pub(crate) struct PromptedLogin {
+    pub(crate) user: UserId,
+    pub(crate) first: FirstProof,
     /// The challenge that the request answers.
-    pub(super) challenge: Option<ChallengeRef>,
+    pub(crate) challenge: Option<ChallengeRef>,
     /// The attributes for the reply to an accepted user.
-    pub(super) said: Option<RelayedReply>,
+    pub(crate) reply_attributes: Option<RelayedReply>,
 }
 
-/// A login whose user is asked elsewhere.
-pub(super) struct AskedElsewhere {
-    pub(super) user: UserId,
-    pub(super) first: FirstProof,
+/// A login whose user is asked out of band.
+pub(crate) struct OutOfBandLogin {
+    pub(crate) user: UserId,
+    pub(crate) first: FirstProof,
     /// The ways to ask the user. The node tries the next one if it cannot reach the user in the
     /// first.
-    pub(super) ways: vec::IntoIter<Way>,
+    pub(crate) channels: vec::IntoIter<Channel>,
     /// How the user wants to be asked, if the user has typed that.
-    pub(super) wish: Option<Wish>,
+    pub(crate) choice: Option<MethodChoice>,
     /// The challenge that the request answers.
-    pub(super) challenge: Option<ChallengeRef>,
+    pub(crate) challenge: Option<ChallengeRef>,
     /// Whether the login continues with that challenge, which has shown a number. If not, the user
-    /// is asked anew.
-    pub(super) goes_on: bool,
+    /// is asked again.
+    pub(crate) continues: bool,
     /// The attributes for the reply when the user approves.
-    pub(super) said: Option<RelayedReply>,
+    pub(crate) reply_attributes: Option<RelayedReply>,
 }
 
 impl Logins {
     /// Asks the user, or continues to wait for the answer. `None`: the request must be examined
-    /// anew.
-    pub(super) async fn ask_elsewhere(
+    /// again.
+    pub(crate) async fn ask_out_of_band(
         &self,
         request: &Request,
         received: Timestamp,
-        login: AskedElsewhere,
+        login: OutOfBandLogin,
     ) -> Result<Option<Outcome>, Error> {
-        let AskedElsewhere { user, first, mut ways, wish, challenge, goes_on, said } = login;
-        let Some(way) = ways.next() else { return Err(Error::UnexpectedResult) };
-        let has_token = ways.as_slice().iter().any(|way| matches!(way, Way::Passcode));
-        let continued = challenge.filter(|_| goes_on);
+        let OutOfBandLogin {
+            user,
+            first,
+            mut channels,
+            choice,
+            challenge,
+            continues,
+            reply_attributes,
+        } = login;
+        let Some(channel) = channels.next() else { return Err(Error::UnexpectedResult) };
+        let has_token =
+            channels.as_slice().iter().any(|channel| matches!(channel, Channel::Passcode));
+        let continued = challenge.filter(|_| continues);
         let id = continued.map_or_else(random_id, |challenge| Ok(challenge.id))?;
-        let shows_number = request.policy.number_matching && !goes_on && request.takes_challenge();
-        let reaching = Reaching {
+        let shows_number =
+            request.policy.number_matching && !continues && request.takes_challenge();
+        let fallback = MethodFallback {
             id,
             asker: request.asker,
             until: received.plus_ms(clock::in_ms(request.timeout)),
             shows_number,
-            ways,
+            channels,
             why: Unreached::Undelivered,
             lost: self.cluster.look(|state| lost_texts(state, user)),
         };
-        let plan = self.plan(&reaching, way)?;
-        let asked = if reaching.has_way() { plan.asked_first() } else { plan.asked };
-        // The entry holds the attributes `said` only if it can lead to an accept. If the login
-        // shows the user something first, the attributes are kept for the request that continues
-        // it.
+        let plan = self.plan(&fallback, channel)?;
+        let asked = if fallback.has_channel() { plan.asked_first() } else { plan.asked };
+        // The entry holds the attributes `reply_attributes` only if it can lead to an accept. If
+        // the login shows the user something first, the attributes are kept for the request that
+        // continues it.
         let exempts_undelivered =
-            request.policy.exemptions.undelivered && request.names_for_certain(first);
+            request.policy.exemptions.undelivered && request.is_name_authentic(first);
         let is_answered = !asked.tells() || exempts_undelivered;
-        let reply = self.sealed_reply(request, said.as_ref().filter(|_| is_answered))?;
+        let reply =
+            self.seal_reply_attributes(request, reply_attributes.as_ref().filter(|_| is_answered))?;
         let finding = Finding::Failed(Reason::Unanswered);
         let open = Open {
             id,
-            unanswered: concluding(request, Some(user), challenge, finding, reply),
+            unanswered: conclusion_of(request, Some(user), challenge, finding, reply),
             first,
             asked,
-            mark: self.login_mark(request, user, Some((asked, wish)), challenge)?,
+            mark: self.login_mark(request, user, Some((asked, choice)), challenge)?,
             received,
             for_ms: plan.for_ms,
             exempts_undelivered,
@@ -124,13 +136,16 @@ impl Logins {
         // or makes the call. Otherwise a copy of the request would wait for an answer that never
         // comes.
         let text = request.text.clone();
-        let opening = tokio::spawn(self.clone().open(Box::new(open), text, plan, reaching));
-        let told = Told { user, first, challenge, said };
+        let opening = tokio::spawn(self.clone().open(Box::new(open), text, plan, fallback));
+        let prompted_login = PromptedLogin { user, first, challenge, reply_attributes };
         let opened = match opening.await.map_err(|_| Error::UnexpectedResult)?? {
             Applied::Opened(opened) => opened,
             Applied::Concluded(decision) => {
-                self.meters.count(&decision);
-                return self.answered(request, told, has_token, decision).await.map(Some);
+                self.counters.count(&decision);
+                return self
+                    .outcome_or_fallback(request, prompted_login, has_token, decision)
+                    .await
+                    .map(Some);
             }
             Applied::Stale => {
                 self.cluster.catch_up().await?;
@@ -138,27 +153,29 @@ impl Logins {
             }
             _ => return Err(Error::UnexpectedResult),
         };
-        if opened.asked.tells() && !goes_on {
-            return self.tell(request, told, opened).await.map(Some);
+        if opened.asked.tells() && !continues {
+            return self.prompt_user(request, prompted_login, opened).await.map(Some);
         }
-        request.note(format_args!("second factor: waiting for the user's answer"));
-        if request.comes_back {
+        request.trace_step(format_args!("second factor: waiting for the user's answer"));
+        if request.is_polling {
             return Err(Error::Unanswered);
         }
         match self.waiting.end(&self.cluster, request.id).await? {
-            Awaited::Decided(decision) => self.answered(request, told, has_token, decision).await,
-            Awaited::Turned(opened) => self.tell(request, told, opened).await,
-            Awaited::Approved => return Ok(None),
+            WaitEnd::Decided(decision) => {
+                self.outcome_or_fallback(request, prompted_login, has_token, decision).await
+            }
+            WaitEnd::Turned(opened) => self.prompt_user(request, prompted_login, opened).await,
+            WaitEnd::Approved => return Ok(None),
         }
         .map(Some)
     }
 
     /// The outcome of a login that was decided while its request waited. A user who could not be
     /// reached is asked for a token's passcode, if there is a token.
-    async fn answered(
+    async fn outcome_or_fallback(
         &self,
         request: &Request,
-        told: Told,
+        prompted_login: PromptedLogin,
         has_token: bool,
         decision: Decision,
     ) -> Result<Outcome, Error> {
@@ -168,11 +185,11 @@ impl Logins {
             Verdict::Refused(reason)
                 if has_token
                     && reason.is_unreached()
-                    && self.may_be_asked(request, Some(told.user)) =>
+                    && self.may_be_challenged(request, Some(prompted_login.user)) =>
             {
-                self.ask_for_token(request, told).await
+                self.ask_for_token(request, prompted_login).await
             }
-            _ => self.outcome(request, decision, told.said).await,
+            _ => self.outcome(request, decision, prompted_login.reply_attributes).await,
         }
     }
 
@@ -182,11 +199,11 @@ impl Logins {
         self,
         open: Box<Open>,
         text: SmolStr,
-        plan: Plan,
-        mut reaching: Reaching,
+        plan: ContactPlan,
+        mut fallback: MethodFallback,
     ) -> Result<Applied, ProposeError> {
         let (id, request, asked) = (open.id, open.unanswered.request, open.asked);
-        let goes_on = open.unanswered.challenge.is_some_and(|challenge| challenge.id == id);
+        let continues = open.unanswered.challenge.is_some_and(|challenge| challenge.id == id);
         let command = match text.as_str() {
             "" => Command::OpenChallenge(open),
             text => Command::OpenExplained { open, text: text.into() },
@@ -198,22 +215,22 @@ impl Logins {
         if let Applied::Opened(opened) = &applied
             && Mutant::AskAgain.is_active()
         {
-            reaching.id = opened.id;
+            fallback.id = opened.id;
         }
         // The state says whether this entry has opened the challenge. The result does not: it may
         // belong to a second proposal, if the fate of the first was unknown, and the login may have
         // continued with another request since.
-        let id = reaching.id;
-        if goes_on || self.open_challenge(id).is_none() {
+        let id = fallback.id;
+        if continues || self.open_challenge(id).is_none() {
             return Ok(applied);
         }
-        self.clone().reach(reaching, plan, asked).await;
+        self.clone().contact_user(fallback, plan, asked).await;
         // The login may have continued with another request since. Then this request is decided.
         let decided = waiting::decision(&self.cluster, request).map(Applied::Concluded);
         Ok(decided.or_else(|| self.opened(id)).unwrap_or(applied))
     }
 
-    pub(super) fn open_challenge(&self, id: ChallengeId) -> Option<Arc<OpenChallenge>> {
+    pub(crate) fn open_challenge(&self, id: ChallengeId) -> Option<Arc<OpenChallenge>> {
         self.cluster.look(|state| state.open_challenges().get(id).cloned())
     }
 
@@ -232,8 +249,12 @@ impl Logins {
     }
 
     /// Asks the user for a token's passcode, because nobody can reach the user.
-    async fn ask_for_token(&self, request: &Request, told: Told) -> Result<Outcome, Error> {
-        let Told { user, first, challenge, said } = told;
+    async fn ask_for_token(
+        &self,
+        request: &Request,
+        prompted_login: PromptedLogin,
+    ) -> Result<Outcome, Error> {
+        let PromptedLogin { user, first, challenge, reply_attributes } = prompted_login;
         let (cluster, seconds, prompt) = self.cluster.look(|state| {
             let prompt = passcode_prompt(state, request.asker, state.user(user).map(Arc::as_ref));
             (state.nodes().cluster(), state.settings().challenge_seconds(), prompt)
@@ -242,63 +263,66 @@ impl Logins {
         let until = challenge.map(|before| before.expires);
         let expires = until.unwrap_or_else(|| clock::now().plus_ms(seconds * 1000));
         let challenge = ChallengeRef { id: ChallengeRef::going_on_from(request.id), expires };
-        let sought = Sought::Factor { first, prompted: Prompted::Passcode };
-        let login = Pending::new(cluster, user, challenge, sought);
-        let login = self.holding(request, login, said).await?;
-        request.note(format_args!(
+        let expected = Expected::Factor { first, prompted: PromptKind::Passcode };
+        let login = PendingLogin::new(cluster, user, challenge, expected);
+        let login = self.hold_reply_attributes(request, login, reply_attributes).await?;
+        request.trace_step(format_args!(
             "second factor: nobody can reach the user; a token's passcode is asked for"
         ));
-        let asks = self.asking(request, login, prompt)?;
-        self.holding_question(request, asks).await
+        let outcome = self.issue_challenge(request, login, prompt)?;
+        self.store_challenge(request, outcome).await
     }
 
     /// Answers with a challenge that tells the user what to do. The login continues when the user
     /// has typed a passcode, or only pressed Enter.
-    pub(super) async fn tell(
+    pub(crate) async fn prompt_user(
         &self,
         request: &Request,
-        told: Told,
+        prompted_login: PromptedLogin,
         opened: Opened,
     ) -> Result<Outcome, Error> {
-        let Told { user, first, said, .. } = told;
+        let PromptedLogin { user, first, reply_attributes, .. } = prompted_login;
         let (prompted, prompt) = match opened.asked {
             Asked::Text { phone, .. } => {
-                request.note(format_args!("second factor: a passcode is texted"));
+                request.trace_step(format_args!("second factor: a passcode is texted"));
                 let prompt = self.cluster.look(|state| {
                     let user = state.user(user).map(Arc::as_ref);
                     let is_trial = matches!(request.asker, Asker::Trial(_));
-                    let words = match user.is_some_and(|user| user.pin.is_some() && !is_trial) {
+                    let template = match user.is_some_and(|user| user.pin.is_some() && !is_trial) {
                         true => Settings::prompt_text_pin,
                         false => Settings::prompt_text,
                     };
                     let phone = state.device_for(request.asker, phone);
                     let hint = phone.and_then(|phone| Some(phone.phone()?.hint()));
                     let to = [("{to}", &*hint.unwrap_or_default())];
-                    prompt(state, request.asker, user, words, &to)
+                    prompt(state, request.asker, user, template, &to)
                 });
-                (Prompted::Text, prompt)
+                (PromptKind::Text, prompt)
             }
             Asked::App { number } => {
                 let number = number.unwrap_or_default();
-                request.note(format_args!("second factor: the app asks for the number {number}"));
+                request.trace_step(format_args!(
+                    "second factor: the app asks for the number {number}"
+                ));
                 let prompt = self.cluster.look(|state| {
                     let user = state.user(user).map(Arc::as_ref);
                     let number = [("{number}", &*number.to_string())];
                     prompt(state, request.asker, user, Settings::prompt_app, &number)
                 });
-                (Prompted::Number, prompt)
+                (PromptKind::Number, prompt)
             }
             Asked::Call { .. } | Asked::Reply { .. } => return Err(Error::UnexpectedResult),
         };
         let cluster = self.cluster.look(|state| state.nodes().cluster());
         let challenge = ChallengeRef { id: opened.id, expires: opened.expires };
-        let login = Pending::new(cluster, user, challenge, Sought::Factor { first, prompted });
-        let login = self.holding(request, login, said).await?;
-        self.asking(request, login, prompt)
+        let login =
+            PendingLogin::new(cluster, user, challenge, Expected::Factor { first, prompted });
+        let login = self.hold_reply_attributes(request, login, reply_attributes).await?;
+        self.issue_challenge(request, login, prompt)
     }
 
     /// The digest of a passcode that was texted for the challenge `id`.
-    pub(super) fn text_digest(&self, id: ChallengeId, passcode: &str) -> Result<TextDigest, Error> {
+    pub(crate) fn text_digest(&self, id: ChallengeId, passcode: &str) -> Result<TextDigest, Error> {
         self.keys.short_digest("text", &[&id.0, passcode.as_bytes()]).map_err(Error::Challenge)
     }
 
@@ -307,31 +331,31 @@ impl Logins {
     /// mark of its own: an attacker who begins another login must not see the number that this user
     /// approves. If the request answers a question, or contains something in place of a password,
     /// the mark depends on that instead.
-    pub(super) fn login_mark(
+    pub(crate) fn login_mark(
         &self,
         request: &Request,
         user: UserId,
-        asked: Option<(Asked, Option<Wish>)>,
+        asked: Option<(Asked, Option<MethodChoice>)>,
         answered: Option<ChallengeRef>,
     ) -> Result<LoginMark, Error> {
         let client = request.asker.client().map_or(request.id.0, |client| client.0);
         let shows_number = matches!(asked, Some((Asked::App { number: Some(_) }, _)));
         let session = request.session.as_ref().filter(|_| !shows_number);
         let session = session.map_or(&request.id.0[..], |session| &session.place);
-        let sent = pending_login::sent(request);
+        let sent = pending_login::response_bytes(request);
         let session = sent.as_deref().unwrap_or(session);
         let session = answered.as_ref().map_or(session, |question| &question.id.0);
-        let wish = match asked {
-            Some((_, Some(Wish::Method(method)))) => method.name(),
-            Some((_, Some(Wish::Questions) | None)) | None => "",
+        let choice = match asked {
+            Some((_, Some(MethodChoice::Method(method)))) => method.name(),
+            Some((_, Some(MethodChoice::Questions) | None)) | None => "",
         };
-        let parts = [&client[..], &user.0, session, wish.as_bytes()];
+        let parts = [&client[..], &user.0, session, choice.as_bytes()];
         self.keys.short_digest("login", &parts).map_err(Error::Challenge)
     }
 }
 
 /// The name of what a user logs in to, as the user knows it.
-pub(super) fn application(state: &State, asker: Asker) -> SmolStr {
+pub(crate) fn application(state: &State, asker: Asker) -> SmolStr {
     let Some(id) = asker.client() else { return BY_TEST.into() };
     state.client(id).map_or_else(SmolStr::default, |client| {
         let application: &Arc<str> = &client.policy.application;

@@ -1,4 +1,4 @@
-//! Reports that providers send by HTTP: how a call goes, or what a user has texted. Providers sign
+//! Callbacks of providers over HTTP: the progress of a call, or an SMS from a user. Providers sign
 //! them.
 
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use watchword_core::provider::Medium;
 use crate::{AppError, Logins};
 
 /// A report of a provider.
-pub struct ProviderNews<'a> {
+pub struct ProviderCallback<'a> {
     /// The path of the address to which it was sent.
     pub path: &'a str,
     /// Its fields.
@@ -17,7 +17,7 @@ pub struct ProviderNews<'a> {
     pub signature: &'a str,
 }
 
-impl ProviderNews<'_> {
+impl ProviderCallback<'_> {
     /// The value of a field.
     pub(crate) fn field(&self, name: &str) -> Option<&str> {
         self.fields.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
@@ -25,12 +25,12 @@ impl ProviderNews<'_> {
 }
 
 impl Logins {
-    /// Checks that a provider for `medium` has signed `news`. Returns the address at which phones
-    /// and providers reach the nodes.
+    /// Checks that a provider for `medium` has signed `callback`. Returns the address at which
+    /// phones and providers reach the nodes.
     pub(crate) fn verified(
         &self,
         medium: Medium,
-        news: &ProviderNews<'_>,
+        callback: &ProviderCallback<'_>,
     ) -> Result<Arc<str>, AppError> {
         let (carriers, url) =
             self.cluster.look(|state| (state.carriers(medium), state.settings().app_url()));
@@ -41,8 +41,13 @@ impl Logins {
             _ => server,
         };
         let is_signed = [server, without_port].into_iter().any(|server| {
-            let sent_to = format!("{server}{}", news.path);
-            self.reach.deliveries.is_signed(&carriers, &sent_to, news.fields, news.signature)
+            let sent_to = format!("{server}{}", callback.path);
+            self.backends.deliveries.is_signed(
+                &carriers,
+                &sent_to,
+                callback.fields,
+                callback.signature,
+            )
         });
         if is_signed { Ok(url) } else { Err(AppError::Unknown) }
     }

@@ -7,19 +7,19 @@
 use std::time::Duration;
 
 use futures::future::join_all;
+use watchword_base::clock;
+use watchword_base::error_chain::chain;
 use watchword_core::format::codec;
 use watchword_core::id::{ChallengeId, DeviceId};
 use watchword_core::provider::{Medium, ProviderEntry};
 use watchword_core::sealed::Sealed;
 use watchword_core::user::device::Kind;
 use watchword_core::{Applied, Command};
+use watchword_delivery::{Message, ProviderError, Subscription};
+use watchword_keys::{KeyError, Owner};
 use zeroize::Zeroizing;
 
 use crate::{AppError, Logins};
-use watchword_base::clock;
-use watchword_base::error_chain::chain;
-use watchword_delivery::{Message, ProviderError, Subscription};
-use watchword_keys::{KeyError, Owner};
 
 /// How many bytes a subscription may take when it is decoded.
 const SUBSCRIPTION_BYTES_MAX: usize = 4_096;
@@ -32,7 +32,7 @@ impl Logins {
     /// When the key cannot be used.
     pub fn push_key(&self) -> Result<Option<String>, ProviderError> {
         let carriers = self.cluster.look(|state| state.carriers(Medium::Push));
-        self.reach.deliveries.push_key(&carriers)
+        self.backends.deliveries.push_key(&carriers)
     }
 
     /// Records how `device` is woken from now on.
@@ -51,7 +51,7 @@ impl Logins {
         }) {
             return Ok(());
         }
-        self.bounds.change_waking(device)?;
+        self.write_limits.admit_push_change(device)?;
         let text = codec::encode(subscription).map(Zeroizing::new).map_err(|_| KeyError::Seal)?;
         let push = self.keys.seal(Owner::DeviceKey(device), &text)?;
         match self.propose(Command::SubscribeApp { device, push }).await? {
@@ -64,22 +64,22 @@ impl Logins {
     /// Wakes the apps of the user whom `challenge` asks.
     pub(crate) async fn wake_apps(self, challenge: ChallengeId) {
         let found = self.cluster.look(|state| {
-            self.reach.deliveries.forget_all_but(state);
+            self.backends.deliveries.forget_all_but(state);
             let open = state.open_challenges().get(challenge)?;
-            let of_use = Duration::from_millis(open.expires.ms_since(clock::now()));
+            let timeout = Duration::from_millis(open.expires.ms_since(clock::now()));
             let user = state.user(open.unanswered.user?)?;
             let devices = state.devices_for(open.unanswered.asker, user);
             let apps = devices.filter_map(|(id, device)| match &device.kind {
                 Kind::App { push, .. } => Some((id, push.clone()?)),
                 _ => None,
             });
-            Some((state.carriers(Medium::Push), of_use, apps.collect::<Vec<_>>()))
+            Some((state.carriers(Medium::Push), timeout, apps.collect::<Vec<_>>()))
         });
-        let Some((carriers, of_use, apps)) = found else { return };
+        let Some((carriers, timeout, apps)) = found else { return };
         let text = serde_json::json!({ "login": challenge.to_string() }).to_string();
         let waking = apps
             .into_iter()
-            .map(|(device, push)| self.wake(&carriers, device, push, &text, of_use));
+            .map(|(device, push)| self.wake(&carriers, device, push, &text, timeout));
         join_all(waking).await;
     }
 
@@ -89,19 +89,19 @@ impl Logins {
         device: DeviceId,
         push: Sealed,
         text: &str,
-        of_use: Duration,
+        timeout: Duration,
     ) {
         let pushed = match self.subscription(device, &push) {
             Ok(to) => {
                 let mut carriers = carriers.to_vec();
                 carriers.retain(|(_, provider)| to.is_reached_by(&provider.fields.gateway));
-                let (text, seconds) = (text.to_owned(), of_use.as_secs());
+                let (text, seconds) = (text.to_owned(), timeout.as_secs());
                 let message = Message::Push { to, text, seconds };
-                let sending = self.reach.deliveries.send(&carriers, &message, of_use);
-                tokio::time::timeout(of_use, sending).await
+                let sending = self.backends.deliveries.send(&carriers, &message, timeout);
+                tokio::time::timeout(timeout, sending).await
             }
             Err(error) => {
-                return tracing::error!(%device, error = chain(&error), "an app was not woken");
+                return tracing::error!(%device, error = chain(&error), "cannot send a push to an app");
             }
         };
         match pushed {
@@ -109,17 +109,17 @@ impl Logins {
             Ok(Ok(_)) | Err(_) => {}
             Ok(Err(error)) if error.is_gone() => {
                 match self.propose(Command::UnsubscribeApp { device, push }).await {
-                    Ok(_) => tracing::info!(%device, "an app does not want to be woken any more"),
+                    Ok(_) => tracing::info!(%device, "the push subscription of an app has ended"),
                     Err(error) => {
                         tracing::debug!(
                             error = chain(&error),
-                            "an app is gone, which is not recorded yet"
+                            "cannot record that a push subscription has ended"
                         );
                     }
                 }
             }
             Ok(Err(error)) => {
-                tracing::warn!(%device, error = chain(&error), "an app was not woken");
+                tracing::warn!(%device, error = chain(&error), "cannot send a push to an app");
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Reports of providers about texts: a user has answered a text, or a text did not arrive.
+//! Reports of SMS providers: a user has replied, or an SMS did not arrive.
 //!
 //! To approve a login, the user sends back the passcode from the text, with the PIN after it if the
 //! user has one. The sender of an answer can be forged, but only a person who has got the text
@@ -12,6 +12,7 @@ use aws_lc_rs::constant_time::verify_slices_are_equal;
 use data_encoding::HEXLOWER;
 use tokio_util::sync::CancellationToken;
 use watchword_base::compiled_here;
+use watchword_base::error_chain::chain;
 use watchword_cluster::ProposeError;
 use watchword_core::Command;
 use watchword_core::command::{Report, Unreached};
@@ -21,31 +22,30 @@ use watchword_core::login::open_challenge::{Approval, Asked, OpenChallenge, Text
 use watchword_core::provider::Medium;
 use watchword_core::settings::Settings;
 use watchword_core::state::State;
-
-use crate::{APP_PAGE, AppError, Error, Logins, ProviderNews};
-use watchword_base::error_chain::chain;
 use watchword_delivery::{TextEvent, TextNews};
 use watchword_keys::KeyError;
 
+use crate::{APP_PAGE, AppError, Error, Logins, ProviderCallback};
+
 /// Pause between two looks for logins that wait for a text.
-const LISTENING_LOOK: Duration = Duration::from_secs(2);
+const LISTEN_INTERVAL: Duration = Duration::from_secs(2);
 
 /// How many answers are remembered.
-const CONSIDERED_MAX: usize = 1_024;
+const SEEN_REPLIES_MAX: usize = 1_024;
 
 /// The latest answers that were processed, as keyed digests. Providers deliver some answers twice.
 /// The second one must not count as a wrong answer to another login.
 #[derive(Default)]
-pub(crate) struct Considered(Mutex<VecDeque<[u8; 16]>>);
+pub(crate) struct SeenReplies(Mutex<VecDeque<[u8; 16]>>);
 
-impl Considered {
+impl SeenReplies {
     /// Remembers an answer. Returns whether it is new.
     fn remember(&self, answer: [u8; 16]) -> bool {
         let mut latest = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let is_new = !latest.contains(&answer);
         if is_new {
             latest.push_back(answer);
-            if latest.len() > CONSIDERED_MAX {
+            if latest.len() > SEEN_REPLIES_MAX {
                 latest.pop_front();
             }
         }
@@ -58,7 +58,7 @@ impl Considered {
 }
 
 /// A login whose user was texted.
-struct Texted {
+struct SmsLogin {
     open: Arc<OpenChallenge>,
     user: UserId,
     phone: DeviceId,
@@ -67,9 +67,9 @@ struct Texted {
 impl Logins {
     /// Processes providers' reports about texts, until `stop`.
     #[compiled_here]
-    pub async fn take_text_news(self, stop: CancellationToken) {
-        let Some(mut news) = self.reach.deliveries.text_news() else { return };
-        let mut look = tokio::time::interval(LISTENING_LOOK);
+    pub async fn process_sms_reports(self, stop: CancellationToken) {
+        let Some(mut news) = self.backends.deliveries.text_news() else { return };
+        let mut look = tokio::time::interval(LISTEN_INTERVAL);
         loop {
             let one = self.clone();
             let next = tokio::select! {
@@ -82,8 +82,8 @@ impl Logins {
             };
             let Some(next) = next else { return };
             tokio::spawn(async move {
-                if let Err(error) = one.consider(&next).await {
-                    tracing::warn!(error = chain(&error), "news of a text were not considered");
+                if let Err(error) = one.process_report(&next).await {
+                    tracing::warn!(error = chain(&error), "cannot process an SMS report");
                 }
             });
         }
@@ -100,7 +100,7 @@ impl Logins {
             let is_texted = |open: &OpenChallenge| matches!(open.asked, Asked::Reply { .. });
             state.open_challenges().iter().any(is_texted).then(|| state.carriers(Medium::Text))
         });
-        self.reach.deliveries.listen(&carriers.unwrap_or_default()).await;
+        self.backends.deliveries.listen(&carriers.unwrap_or_default()).await;
     }
 
     /// Processes a report about a text that a provider sends by HTTP, as Twilio does.
@@ -108,22 +108,25 @@ impl Logins {
     /// # Errors
     /// When no provider has signed the report, or it cannot be processed.
     #[compiled_here]
-    pub async fn take_text(&self, news: &ProviderNews<'_>) -> Result<(), AppError> {
-        self.verified(Medium::Text, news)?;
-        let field = |name| news.field(name).unwrap_or_default();
-        let said = match news.field("MessageStatus") {
+    pub async fn process_sms_callback(
+        &self,
+        callback: &ProviderCallback<'_>,
+    ) -> Result<(), AppError> {
+        self.verified(Medium::Text, callback)?;
+        let field = |name| callback.field(name).unwrap_or_default();
+        let report = match callback.field("MessageStatus") {
             None => TextNews::answered(field("From"), field("Body")),
             Some("failed" | "undelivered") => Some(TextNews::lost(field("To"))),
             Some(_) => None,
         };
-        let Some(said) = said else { return Ok(()) };
-        let considered = self.consider(&said).await;
-        considered.map_err(|error| AppError::Unable(Box::new(error)))
+        let Some(report) = report else { return Ok(()) };
+        let considered = self.process_report(&report).await;
+        considered.map_err(|error| AppError::Internal(Box::new(error)))
     }
 
     /// The address at which a provider can report that the text of `login` did not arrive. Only the
     /// provider of that text gets it. Empty if the settings contain no address of the nodes.
-    pub(crate) fn loss_page(&self, login: ChallengeId) -> Result<String, Error> {
+    pub(crate) fn loss_report_url(&self, login: ChallengeId) -> Result<String, Error> {
         let url = self.cluster.look(|state| state.settings().app_url());
         if url.is_empty() {
             return Ok(String::new());
@@ -148,19 +151,19 @@ impl Logins {
         let open = self.find(|state| state.open_challenges().get(login).cloned()).await?;
         // A provider may send the report again and again.
         if let Some(open) = open.filter(|open| open.missed.is_empty()) {
-            self.lose(&open).await?;
+            self.report_lost(&open).await?;
         }
         Ok(())
     }
 
     /// Notes that the text of a login did not arrive.
-    async fn lose(&self, open: &OpenChallenge) -> Result<(), ProposeError> {
+    async fn report_lost(&self, open: &OpenChallenge) -> Result<(), ProposeError> {
         let number = self.cluster.look(|state| {
             let phone = state.device_for(open.unanswered.asker, open.asked.texted()?)?;
             Some(phone.phone()?.number.clone())
         });
         if let Some(number) = number {
-            self.reach.deliveries.lose_text(&number);
+            self.backends.deliveries.lose_text(&number);
         }
         self.answer_challenge(open, Report::Unreached(Unreached::TextLost)).await.map(drop)
     }
@@ -192,30 +195,30 @@ impl Logins {
         Ok((digest, texted.is_some()))
     }
 
-    async fn consider(&self, news: &TextNews) -> Result<(), Error> {
+    async fn process_report(&self, news: &TextNews) -> Result<(), Error> {
         // A report comes only once, and perhaps to a node that does not know the login yet.
         self.cluster.catch_up().await?;
         let texted = self.cluster.look(|state| texted(state, news));
         let digits = match &news.event {
             TextEvent::Answered(digits) => digits,
-            TextEvent::Lost => return self.miss(&texted).await,
+            TextEvent::Lost => return self.report_oldest_lost(&texted).await,
         };
         let parts = [news.number.as_bytes(), digits.as_bytes()];
         let answer = self.keys.short_digest("answer", &parts).map_err(Error::Challenge)?;
-        if !self.considered.remember(answer) {
+        if !self.seen_replies.remember(answer) {
             return Ok(());
         }
         // If the answer could not be checked, it may come again.
         self.take_answer(texted, digits, answer)
             .await
-            .inspect_err(|_| self.considered.forget(answer))
+            .inspect_err(|_| self.seen_replies.forget(answer))
     }
 
     /// Processes the report that a text to this number did not arrive. It is for the login that has
     /// waited longest and has no such report yet.
-    async fn miss(&self, texted: &[Texted]) -> Result<(), Error> {
+    async fn report_oldest_lost(&self, texted: &[SmsLogin]) -> Result<(), Error> {
         if let Some(one) = texted.iter().find(|one| one.open.missed.is_empty()) {
-            self.lose(&one.open).await?;
+            self.report_lost(&one.open).await?;
         }
         Ok(())
     }
@@ -239,18 +242,18 @@ impl Logins {
 
     async fn take_answer(
         &self,
-        texted: Vec<Texted>,
+        texted: Vec<SmsLogin>,
         digits: &str,
         text: TextDigest,
     ) -> Result<(), Error> {
         let (passcode, pin) =
             digits.split_at_checked(usize::from(DIGITS_MIN)).unwrap_or((digits, ""));
         // A user who has got the text does not need so many answers.
-        if texted.first().is_some_and(|one| self.bounds.compare_pin(one.phone).is_err()) {
+        if texted.first().is_some_and(|one| self.write_limits.admit_pin_check(one.phone).is_err()) {
             return Ok(());
         }
         let mut latest = None;
-        let is_awaited = |one: &Texted| matches!(one.open.asked, Asked::Reply { .. });
+        let is_awaited = |one: &SmsLogin| matches!(one.open.asked, Asked::Reply { .. });
         for one in texted.into_iter().filter(is_awaited) {
             if self.compare_text(one.open.id, passcode)?.1 {
                 latest = Some(one);
@@ -280,9 +283,9 @@ impl Logins {
     }
 }
 
-/// The address to which providers that sign their reports send them; see [`Logins::take_text`].
-/// Empty if the settings contain no address of the nodes.
-pub(crate) fn reports_page(settings: &Settings) -> String {
+/// The address to which providers that sign their reports send them; see
+/// [`Logins::process_sms_callback`]. Empty if the settings contain no address of the nodes.
+pub(crate) fn report_url(settings: &Settings) -> String {
     let url = settings.app_url();
     match url.is_empty() {
         true => String::new(),
@@ -296,13 +299,13 @@ pub(crate) fn lost_texts(state: &State, user: UserId) -> Vec<DeviceId> {
 }
 
 /// The waiting logins whose users got a text at the number in `news`, the oldest first.
-fn texted(state: &State, news: &TextNews) -> Vec<Texted> {
+fn texted(state: &State, news: &TextNews) -> Vec<SmsLogin> {
     let waiting = state.open_challenges().iter().filter_map(|open| {
         let phone = open.asked.texted()?;
         let device = state.device_for(open.unanswered.asker, phone)?;
         let is_its = news.is_about(&device.phone()?.number);
         let (user, open) = (open.unanswered.user?, state.open_challenges().get(open.id)?.clone());
-        is_its.then_some(Texted { open, user, phone })
+        is_its.then_some(SmsLogin { open, user, phone })
     });
     let mut waiting: Vec<_> = waiting.collect();
     waiting.sort_by_key(|one| one.open.opened);

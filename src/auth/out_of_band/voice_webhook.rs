@@ -11,34 +11,34 @@ use watchword_core::login::open_challenge;
 use watchword_core::provider::Medium;
 use watchword_core::recording::Prompt;
 use watchword_core::settings::Settings;
+use watchword_delivery::twiml;
 use zeroize::Zeroizing;
 
-use crate::out_of_band::call::{Callee, Calling, TIMEOUT, missed};
-use crate::out_of_band::call_dialogue::{Asked, FRAUD, Next, Talk, Turn};
-use crate::{APP_PAGE, AppError, Logins, ProviderNews};
-use watchword_delivery::twiml;
+use crate::out_of_band::call::{CallResult, Callee, KEY_TIMEOUT, missed};
+use crate::out_of_band::call_dialogue::{Dialogue, DialogueState, DialogueStep, FRAUD, NextPrompt};
+use crate::{APP_PAGE, AppError, Logins, ProviderCallback};
 
 /// How long a login stays open after its last call. The last keys may still be checked, and the
 /// node that began the login may try another way.
-const LAST_WORD: Duration = Duration::from_secs(2);
+const HANG_UP_GRACE: Duration = Duration::from_secs(2);
 
 impl Logins {
     /// Tells a provider that makes the call itself what to say next, in TwiML. The provider sends
-    /// back the `turn` that it got last.
+    /// back the `progress` that it got last.
     ///
     /// # Errors
-    /// When the provider has not signed the request, or `turn` was not sealed for this call.
+    /// When the provider has not signed the request, or `progress` was not sealed for this call.
     #[compiled_here]
     pub async fn next_voice(
         &self,
         challenge: ChallengeId,
         phone: DeviceId,
-        turn: Option<&str>,
-        news: &ProviderNews<'_>,
+        progress: Option<&str>,
+        callback: &ProviderCallback<'_>,
     ) -> Result<String, AppError> {
-        let url = self.verified(Medium::Call, news)?;
+        let url = self.verified(Medium::Call, callback)?;
         let callee = self.callee(challenge).await;
-        let said = |prompt| {
+        let speech = |prompt| {
             self.cluster.look(|state| {
                 let default = || state.settings().user_language();
                 let language = callee.as_ref().map_or_else(default, |callee| callee.language);
@@ -46,56 +46,58 @@ impl Logins {
                 twiml(state, (language, prompt), &recordings)
             })
         };
-        let end = |prompt| format!("<Response>{}<Hangup/></Response>", said(prompt));
+        let end = |prompt| format!("<Response>{}<Hangup/></Response>", speech(prompt));
         let Some(callee) = &callee else { return Ok(end(Prompt::Refused)) };
         let unknown = AppError::Malformed("there is no such call");
-        let turn = turn.map(|turn| Turn::open(&self.keys, challenge, turn).ok_or(unknown));
-        let next = match turn.transpose()? {
-            None => Next::Ask(callee.prompt(Asked::Login), Turn::FIRST),
-            Some(turn) => {
-                self.take_digits(Talk { callee, phone, turn }, news.field("Digits")).await
+        let progress = progress
+            .map(|progress| DialogueState::open(&self.keys, challenge, progress).ok_or(unknown));
+        let next = match progress.transpose()? {
+            None => NextPrompt::Ask(callee.prompt(DialogueStep::Login), DialogueState::FIRST),
+            Some(progress) => {
+                self.take_digits(Dialogue { callee, phone, progress }, callback.field("Digits"))
+                    .await
             }
         };
-        let (prompt, turn) = match next {
-            Next::Ask(prompt, turn) => (prompt, turn),
-            Next::End(prompt) => return Ok(end(prompt)),
-            Next::Leave(why) => {
+        let (prompt, progress) = match next {
+            NextPrompt::Ask(prompt, progress) => (prompt, progress),
+            NextPrompt::End(prompt) => return Ok(end(prompt)),
+            NextPrompt::Leave(why) => {
                 self.call_next(callee, phone, why).await;
                 return Ok(end(Prompt::Refused));
             }
         };
-        let until = match turn.asked {
+        let until = match progress.step {
             // Here `#` alone is an answer. It counts as a key, so that the provider reports it.
             // Otherwise it would look as if the user had pressed nothing.
-            _ if (Talk { callee, phone, turn }).takes_hash_alone() => {
+            _ if (Dialogue { callee, phone, progress }).takes_hash_alone() => {
                 "finishOnKey=\"\" numDigits=\"1\""
             }
             // The `#` of the earlier `0#` may come only now, before the next key.
-            Asked::Fraud => "finishOnKey=\"\" numDigits=\"2\"",
+            DialogueStep::Fraud => "finishOnKey=\"\" numDigits=\"2\"",
             _ => "finishOnKey=\"#\"",
         };
-        let sealed = turn.seal(&self.keys, challenge).map_err(AppError::from)?;
-        let next = format!("{}/{sealed}", page_at(&url, (challenge, phone)));
-        let (next, said, seconds) = (escape(&next), said(prompt), TIMEOUT.as_secs());
+        let sealed = progress.seal(&self.keys, challenge).map_err(AppError::from)?;
+        let next = format!("{}/{sealed}", voice_url_at(&url, (challenge, phone)));
+        let (next, speech, seconds) = (escape(&next), speech(prompt), KEY_TIMEOUT.as_secs());
         Ok(format!(
-            "<Response><Gather input=\"dtmf\" {until} timeout=\"{seconds}\" action=\"{next}\">{said}</Gather>\
+            "<Response><Gather input=\"dtmf\" {until} timeout=\"{seconds}\" action=\"{next}\">{speech}</Gather>\
              <Redirect>{next}</Redirect></Response>"
         ))
     }
 
     /// Processes the keys that a provider reports, with or without the `#`.
-    async fn take_digits(&self, talk: Talk<'_>, digits: Option<&str>) -> Next {
+    async fn take_digits(&self, dialogue: Dialogue<'_>, digits: Option<&str>) -> NextPrompt {
         let digits = digits.filter(|digits| !digits.is_empty());
         let keys = digits.map(|digits| Zeroizing::new(digits.trim_matches('#').to_owned()));
         let keys = keys.ok_or(Unreached::Silent);
         let is_wrong = keys.as_ref().is_ok_and(|keys| !["", FRAUD].contains(&&***keys));
-        let turn = match talk.takes_hash_alone() && is_wrong {
+        let progress = match dialogue.takes_hash_alone() && is_wrong {
             // The `#` after the wrong key has yet to come. With another try, it would approve the
             // login.
-            true => talk.turn.for_the_last_time(),
-            false => talk.turn,
+            true => dialogue.progress.with_one_try(),
+            false => dialogue.progress,
         };
-        self.hear(Talk { turn, ..talk }, keys).await
+        self.process_keys(Dialogue { progress, ..dialogue }, keys).await
     }
 
     /// Processes the report how a call has ended that a provider has made itself.
@@ -107,14 +109,14 @@ impl Logins {
         &self,
         challenge: ChallengeId,
         device: DeviceId,
-        news: &ProviderNews<'_>,
+        callback: &ProviderCallback<'_>,
     ) -> Result<(), AppError> {
-        self.verified(Medium::Call, news)?;
+        self.verified(Medium::Call, callback)?;
         let Some(callee) = self.callee(challenge).await else { return Ok(()) };
         if missed(&callee.open, device) {
             return Ok(());
         }
-        let why = match news.field("CallStatus") {
+        let why = match callback.field("CallStatus") {
             Some("busy") => Unreached::Busy,
             Some("no-answer") => Unreached::Unanswered,
             Some("failed") => Unreached::Refused,
@@ -137,7 +139,7 @@ impl Logins {
         }
         let (logins, challenge) = (self.clone(), callee.open.id);
         tokio::spawn(async move {
-            if let Calling::InVain(why) = logins.call_user(challenge, why).await {
+            if let CallResult::Unanswered(why) = logins.call_user(challenge, why).await {
                 logins.refuse_later(challenge, why).await;
             }
         });
@@ -145,7 +147,7 @@ impl Logins {
 
     /// Waits a moment, and refuses the login if it still waits for a call.
     async fn refuse_later(self, challenge: ChallengeId, why: Unreached) {
-        tokio::time::sleep(LAST_WORD).await;
+        tokio::time::sleep(HANG_UP_GRACE).await;
         let open = self.open_challenge(challenge);
         if open.is_some_and(|open| matches!(open.asked, open_challenge::Asked::Call { .. })) {
             self.unreached(challenge, why).await;
@@ -155,15 +157,15 @@ impl Logins {
 
 /// The address for a trial call by a provider that makes calls itself. It names no login, so the
 /// provider says only that the login is refused.
-pub fn trial_page(settings: &Settings) -> String {
-    page(settings, (ChallengeId([0; 16]), DeviceId([0; 16])))
+pub fn test_call_url(settings: &Settings) -> String {
+    voice_url(settings, (ChallengeId([0; 16]), DeviceId([0; 16])))
 }
 
 /// The address at which a provider that makes calls itself asks what to say.
-pub(crate) fn page(settings: &Settings, about: (ChallengeId, DeviceId)) -> String {
-    page_at(&settings.app_url(), about)
+pub(crate) fn voice_url(settings: &Settings, about: (ChallengeId, DeviceId)) -> String {
+    voice_url_at(&settings.app_url(), about)
 }
 
-fn page_at(url: &str, (challenge, phone): (ChallengeId, DeviceId)) -> String {
+fn voice_url_at(url: &str, (challenge, phone): (ChallengeId, DeviceId)) -> String {
     format!("{}{APP_PAGE}v1/voice/{challenge}/{phone}", url.trim_end_matches('/'))
 }

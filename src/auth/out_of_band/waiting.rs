@@ -16,10 +16,10 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
 use crate::Error;
-use crate::request_context::decided_lately;
+use crate::request_context::recent_decision;
 
 /// The end of the wait.
-pub(crate) enum Awaited {
+pub(crate) enum WaitEnd {
     /// The decision.
     Decided(Decision),
     /// A node has reached the user in another way, and now the login must ask for something.
@@ -31,7 +31,7 @@ pub(crate) enum Awaited {
 
 /// The requests that wait.
 #[derive(Default)]
-pub(crate) struct Waiting {
+pub(crate) struct WaitingRequests {
     waiters: Mutex<Waiters>,
     /// How many requests wait. It can be read without the lock.
     count: AtomicUsize,
@@ -46,12 +46,12 @@ struct Waiters {
 
 /// How far the task has looked at the state.
 #[derive(Clone, Copy)]
-struct Seen {
+struct WatchPosition {
     attempts: u64,
     time: Timestamp,
 }
 
-impl Seen {
+impl WatchPosition {
     fn of(state: &State) -> Self {
         Self { attempts: state.attempts().next(), time: state.time() }
     }
@@ -59,7 +59,7 @@ impl Seen {
 
 /// The place of a waiting request. When it is dropped, the request is forgotten.
 struct Waiter<'a> {
-    waiting: &'a Waiting,
+    waiting: &'a WaitingRequests,
     request: RequestId,
 }
 
@@ -75,7 +75,7 @@ impl Drop for Waiter<'_> {
     }
 }
 
-impl Waiting {
+impl WaitingRequests {
     /// Waits until this node has applied an entry that ends the wait of `request`.
     ///
     /// # Errors
@@ -84,10 +84,10 @@ impl Waiting {
         self: &Arc<Self>,
         cluster: &Cluster,
         request: RequestId,
-    ) -> Result<Awaited, Error> {
+    ) -> Result<WaitEnd, Error> {
         // The task sees what is decided from here on. The look below sees what was decided before.
         let changes = cluster.changes();
-        let seen = cluster.look(Seen::of);
+        let seen = cluster.look(WatchPosition::of);
         // Dropped after the receiver, which is closed by then.
         let _place = Waiter { waiting: self, request };
         self.count.fetch_add(1, Ordering::Relaxed);
@@ -102,8 +102,8 @@ impl Waiting {
         if let Some(end) = end(cluster, request) {
             return Ok(end);
         }
-        woken.await.map_err(|_| Error::Unsettled)?;
-        end(cluster, request).ok_or(Error::Unsettled)
+        woken.await.map_err(|_| Error::StateChanging)?;
+        end(cluster, request).ok_or(Error::StateChanging)
     }
 
     /// How many requests wait.
@@ -117,14 +117,14 @@ impl Waiting {
         self: Arc<Self>,
         cluster: Cluster,
         mut changes: watch::Receiver<u64>,
-        mut seen: Seen,
+        mut seen: WatchPosition,
     ) {
         while changes.changed().await.is_ok() {
             let (ended, next) = cluster.look(|state| {
                 let decided = state.attempts().iter_from(seen.attempts);
                 let decided = decided.map(|(_, attempt)| attempt.request);
                 let ended = decided.chain(state.open_challenges().turned(seen.time));
-                (ended.collect::<Vec<_>>(), Seen::of(state))
+                (ended.collect::<Vec<_>>(), WatchPosition::of(state))
             });
             seen = next;
             let mut waiters = self.waiters();
@@ -148,13 +148,13 @@ impl Waiting {
     }
 }
 
-fn end(cluster: &Cluster, request: RequestId) -> Option<Awaited> {
-    decision(cluster, request).map(Awaited::Decided).or_else(|| {
+fn end(cluster: &Cluster, request: RequestId) -> Option<WaitEnd> {
+    decision(cluster, request).map(WaitEnd::Decided).or_else(|| {
         cluster.look(|state| {
             let open = state.open_challenges().of_request(request)?;
             let is_approved = open.approved.is_some() && open.is_waited_for();
-            let turned = || open.has_turned().then(|| Awaited::Turned(Opened::of(open)));
-            if is_approved { Some(Awaited::Approved) } else { turned() }
+            let turned = || open.has_turned().then(|| WaitEnd::Turned(Opened::of(open)));
+            if is_approved { Some(WaitEnd::Approved) } else { turned() }
         })
     })
 }
@@ -175,5 +175,5 @@ pub(crate) async fn wait_for<T>(
 
 /// The decision on `request`, if this node has applied it.
 pub(crate) fn decision(cluster: &Cluster, request: RequestId) -> Option<Decision> {
-    cluster.look(|state| decided_lately(state, request, state.time()))
+    cluster.look(|state| recent_decision(state, request, state.time()))
 }

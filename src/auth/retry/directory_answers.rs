@@ -10,21 +10,21 @@ use smol_str::SmolStr;
 use watchword_core::directory::Directory;
 use watchword_core::id::DirectoryId;
 use watchword_core::user::name::UserName;
+use watchword_directory::{Answer, Question, Reply};
 use zeroize::Zeroizing;
 
 use crate::{Error, Logins, Request};
-use watchword_directory::{Answer, Question, Reply};
 
 /// The answers to one request so far, and the name that the client has sent.
 #[derive(Default)]
 pub(crate) struct DirectoryAnswers {
-    all: Mutex<Vec<Answered>>,
+    all: Mutex<Vec<CachedAnswer>>,
     /// The name that the client has sent, if the user's name here is another. First in canonical
     /// form, then as it was typed.
-    presented: OnceLock<(UserName, SmolStr)>,
+    alias: OnceLock<(UserName, SmolStr)>,
 }
 
-struct Answered {
+struct CachedAnswer {
     directory: DirectoryId,
     /// Its revision. A changed directory has another, and must be asked again.
     revision: u64,
@@ -36,7 +36,7 @@ struct Answered {
 impl DirectoryAnswers {
     fn find(&self, id: DirectoryId, revision: u64, password: Option<&[u8]>) -> Option<Reply> {
         let answers = self.all.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_it = |one: &&Answered| {
+        let is_it = |one: &&CachedAnswer| {
             let known = one.password.as_ref().map(|password| password.as_slice());
             (one.directory, one.revision, known) == (id, revision, password)
         };
@@ -44,18 +44,18 @@ impl DirectoryAnswers {
     }
 
     /// Remembers the name that the client has sent, if the user's name here is another.
-    pub(crate) fn note_presented(&self, name: UserName, typed: SmolStr) {
-        self.presented.get_or_init(|| (name, typed));
+    pub(crate) fn set_alias(&self, name: UserName, typed: SmolStr) {
+        self.alias.get_or_init(|| (name, typed));
     }
 
     /// That name, if there is one.
-    pub(crate) fn presented(&self) -> Option<&UserName> {
-        self.presented.get().map(|(name, _)| name)
+    pub(crate) fn alias(&self) -> Option<&UserName> {
+        self.alias.get().map(|(name, _)| name)
     }
 
     /// The same name, as it was typed.
     pub(crate) fn typed(&self) -> Option<&str> {
-        self.presented.get().map(|(_, typed)| typed.as_str())
+        self.alias.get().map(|(_, typed)| typed.as_str())
     }
 
     /// Whether any directory has answered.
@@ -69,8 +69,8 @@ impl DirectoryAnswers {
         answers.iter().any(|one| one.reply.answer == Answer::Unanswered)
     }
 
-    fn keep(&self, answered: Answered) {
-        self.all.lock().unwrap_or_else(PoisonError::into_inner).push(answered);
+    fn keep(&self, cached: CachedAnswer) {
+        self.all.lock().unwrap_or_else(PoisonError::into_inner).push(cached);
     }
 }
 
@@ -84,18 +84,18 @@ impl Logins {
         question: &Question<'_>,
     ) -> Result<Reply, Error> {
         let (revision, password) = (directory.revision, question.password);
-        if let Some(reply) = request.answers.find(id, revision, password) {
+        if let Some(reply) = request.directory_answers.find(id, revision, password) {
             return Ok(reply);
         }
-        let directories = &self.reach.directories;
+        let directories = &self.backends.directories;
         if !self.cluster.look(|state| directories.follows(state)) {
             directories.follow(&self.cluster.state());
         }
         let reply = directories.check(id, directory, question).await?;
         self.learn_server(id, revision, reply.signs);
         let password = password.map(|password| Zeroizing::new(password.to_vec()));
-        let answered = Answered { directory: id, revision, password, reply: reply.clone() };
-        request.answers.keep(answered);
+        let cached = CachedAnswer { directory: id, revision, password, reply: reply.clone() };
+        request.directory_answers.keep(cached);
         Ok(reply)
     }
 }

@@ -10,33 +10,34 @@ use std::hash::{BuildHasher, RandomState};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use watchword_base::clock;
 use watchword_core::command::Decision;
 use watchword_core::id::UserId;
 use watchword_core::login::attempt::{Reason, Verdict};
 use watchword_core::user::name::UserName;
 
-use crate::{Credential, Request, challenged_client};
-use watchword_base::clock;
+use crate::challenge::challenged_client;
+use crate::{Credential, Request};
 
 /// After this time, the client may have given up on the answer.
 pub(crate) const SLOW: Duration = Duration::from_secs(1);
 /// How long the client may send the same password again.
-const LASTS: Duration = Duration::from_secs(30);
+const LIFETIME: Duration = Duration::from_secs(30);
 /// How many refusals are remembered at most.
 const REFUSALS_MAX: usize = 65_536;
 
 /// Passwords that a directory has refused slowly.
 #[derive(Default)]
-pub(crate) struct Repeats {
+pub(crate) struct FailureCache {
     /// Its key never leaves this process, so nobody can find a password by its hash.
     hasher: RandomState,
     refused: Mutex<HashMap<u64, (Decision, Duration)>>,
 }
 
-impl Repeats {
+impl FailureCache {
     /// Remembers the decision on `request`, for which a directory was asked, if it was a wrong
     /// password and the decision `took` long.
-    pub(crate) fn note(
+    pub(crate) fn record(
         &self,
         request: &Request,
         user: Option<UserId>,
@@ -48,7 +49,8 @@ impl Repeats {
             return;
         };
         // Perhaps the directory was only slow. Then the next login must ask it again.
-        let lasts = if request.answers.is_unanswered() { request.timeout } else { LASTS };
+        let lasts =
+            if request.directory_answers.is_unanswered() { request.timeout } else { LIFETIME };
         let now = clock::monotonic();
         let mut refused = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
         refused.retain(|_, (_, until)| now < *until);
@@ -116,18 +118,18 @@ mod tests {
 
     #[test]
     fn what_was_refused_late_is_refused_again_without_the_directory() {
-        let (repeats, first) = (Repeats::default(), request("jo", "a guess"));
-        repeats.note(&first, None, SLOW / 2, decision(Reason::PasswordWrong));
-        assert_eq!(repeats.find(&first, || None), None, "the client has heard that");
-        repeats.note(&first, None, SLOW, decision(Reason::DirectoryLocked));
-        assert_eq!(repeats.find(&first, || None), None, "no guess is counted by that");
-        repeats.note(&first, None, SLOW, decision(Reason::PasswordWrong));
+        let (failure_cache, first) = (FailureCache::default(), request("jo", "a guess"));
+        failure_cache.record(&first, None, SLOW / 2, decision(Reason::PasswordWrong));
+        assert_eq!(failure_cache.find(&first, || None), None, "the client has heard that");
+        failure_cache.record(&first, None, SLOW, decision(Reason::DirectoryLocked));
+        assert_eq!(failure_cache.find(&first, || None), None, "no guess is counted by that");
+        failure_cache.record(&first, None, SLOW, decision(Reason::PasswordWrong));
         let again =
             Decision { repeated: true, has_reply: false, ..decision(Reason::PasswordWrong) };
-        assert_eq!(repeats.find(&request("CORP\\Jo", "a guess"), || None), Some(again));
-        assert_eq!(repeats.find(&request("jo", "another"), || None), None);
-        assert_eq!(repeats.find(&request("mo", "a guess"), || None), None);
+        assert_eq!(failure_cache.find(&request("CORP\\Jo", "a guess"), || None), Some(again));
+        assert_eq!(failure_cache.find(&request("jo", "another"), || None), None);
+        assert_eq!(failure_cache.find(&request("mo", "a guess"), || None), None);
         let answer = Request { challenge: Some([1].into()), ..request("jo", "a guess") };
-        assert_eq!(repeats.find(&answer, || None), None, "it answers a question");
+        assert_eq!(failure_cache.find(&answer, || None), None, "it answers a question");
     }
 }

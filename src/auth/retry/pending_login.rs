@@ -1,4 +1,4 @@
-//! Requests of a login whose user is being asked already.
+//! Joins a request to a login that waits for its user already.
 //!
 //! A NAS that gets no reply sends its request to the next node, or sends a new one. But what the
 //! user has shown may work only once: an answer to a directory's question, a password that the
@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
+use watchword_base::clock;
 use watchword_core::client::Source;
 use watchword_core::command::Command;
 use watchword_core::directory::DirectoryKind;
@@ -21,15 +22,15 @@ use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::name::UserName;
+use watchword_keys::Owner;
 use zeroize::Zeroizing;
 
-use crate::examine::Examined;
-use crate::out_of_band::AskedElsewhere;
-use crate::request_context::{Subject, Way, decided_lately};
+use crate::examine::Examination;
+use crate::factor::method_order::Channel;
+use crate::out_of_band::OutOfBandLogin;
+use crate::request_context::{RequestContext, recent_decision};
 use crate::retry::failure_cache::SLOW;
 use crate::{Credential, Error, Logins, Outcome, RelayedReply, Request};
-use watchword_base::clock;
-use watchword_keys::Owner;
 
 /// How long a node usually takes to record the answer of a directory.
 const COPY_TIMEOUT: Duration = Duration::from_millis(300);
@@ -38,25 +39,25 @@ const QUESTION_BYTES_MAX: usize = 8_192;
 
 /// A question with which a request was answered. Copies of the request get the same question.
 #[derive(Serialize, Deserialize)]
-struct Question {
+struct StoredChallenge {
     token: Vec<u8>,
-    asks: Asks,
+    text: ChallengeText,
 }
 
 #[derive(Serialize, Deserialize)]
-enum Asks {
+enum ChallengeText {
     /// This cluster asks.
-    Here { prompt: SmolStr, expires: Timestamp },
+    Local { prompt: SmolStr, expires: Timestamp },
     /// A directory asks, in its own way.
     Directory(Option<Vec<u8>>),
 }
 
 /// Whether a directory must check something that may work only once.
-pub(crate) fn works_once(state: &State, request: &Request) -> bool {
+pub(crate) fn is_single_use(state: &State, request: &Request) -> bool {
     if Mutant::ShowAgain.is_active() {
         return false;
     }
-    let is_sent = matches!(request.credential, Credential::Sent { .. });
+    let is_sent = matches!(request.credential, Credential::Response { .. });
     request.policy.first_factor.sources().iter().any(|source| match source {
         Source::Local => false,
         Source::Directory(id) => {
@@ -68,8 +69,8 @@ pub(crate) fn works_once(state: &State, request: &Request) -> bool {
 
 /// What the client has sent in place of a password. It depends on a random challenge, so it is
 /// equal in two requests only if they belong to one login. `None`: the user has typed a password.
-pub(crate) fn sent(request: &Request) -> Option<Vec<u8>> {
-    if !matches!(request.credential, Credential::Sent { .. }) {
+pub(crate) fn response_bytes(request: &Request) -> Option<Vec<u8>> {
+    if !matches!(request.credential, Credential::Response { .. }) {
         return None;
     }
     let token = request.challenge.iter().flat_map(|token| token.iter().copied());
@@ -78,24 +79,25 @@ pub(crate) fn sent(request: &Request) -> Option<Vec<u8>> {
 
 impl Logins {
     /// The question with which a copy of `request` was answered, if it was kept.
-    pub(crate) fn asked_before(&self, request: &Request) -> Result<Option<Outcome>, Error> {
-        let id = self.question_id(request)?;
+    pub(crate) fn stored_challenge(&self, request: &Request) -> Result<Option<Outcome>, Error> {
+        let id = self.stored_challenge_id(request)?;
         // An expired question is asked again, too: the user's answer is then refused as too late.
         // The directory must not be asked, because it would refuse what it has accepted before.
         let held = self.cluster.look(|state| Some(state.held_replies().get(id)?.sealed.clone()));
         let Some(sealed) = held else { return Ok(None) };
         let Ok(bytes) = self.keys.open_bytes(Owner::Reply(id), &sealed) else { return Ok(None) };
-        let question = codec::decode::<Question, QUESTION_BYTES_MAX>(&bytes);
-        let Question { token, asks } = question.map_err(|_| Error::ReplyLost)?;
-        request.note(format_args!("a copy of the request was answered by a question"));
-        Ok(Some(match asks {
-            Asks::Here { prompt, expires } => {
+        let question = codec::decode::<StoredChallenge, QUESTION_BYTES_MAX>(&bytes);
+        let StoredChallenge { token, text } = question.map_err(|_| Error::ReplyLost)?;
+        request.trace_step(format_args!("a copy of the request was answered by a question"));
+        Ok(Some(match text {
+            ChallengeText::Local { prompt, expires } => {
                 let seconds = expires.ms_since(clock::now()).div_ceil(1000);
                 Outcome::Challenge { token, prompt, seconds }
             }
-            Asks::Directory(said) => Outcome::Asks {
+            ChallengeText::Directory(reply_attributes) => Outcome::DirectoryChallenge {
                 token,
-                said: said.map(|said| RelayedReply::new(Zeroizing::new(said))),
+                reply_attributes: reply_attributes
+                    .map(|reply_attributes| RelayedReply::new(Zeroizing::new(reply_attributes))),
             },
         }))
     }
@@ -103,15 +105,15 @@ impl Logins {
     /// Whether a directory may have refused only because another node has shown it the same for a
     /// copy of `request`. This waits a moment for that node's record. If there is one, this node
     /// examines the request again.
-    pub(crate) async fn was_shown(&self, request: &Request) -> Result<bool, Error> {
-        if !self.cluster.look(|state| works_once(state, request)) {
+    pub(crate) async fn copy_was_checked(&self, request: &Request) -> Result<bool, Error> {
+        if !self.cluster.look(|state| is_single_use(state, request)) {
             return Ok(false);
         }
-        let question = self.question_id(request)?;
+        let question = self.stored_challenge_id(request)?;
         let is_known = |state: &State| {
             state.held_replies().get(question).is_some()
                 || state.open_challenges().of_request(request.id).is_some()
-                || decided_lately(state, request.id, clock::now()).is_some()
+                || recent_decision(state, request.id, clock::now()).is_some()
         };
         let mut changes = self.cluster.changes();
         let waits = async {
@@ -127,33 +129,39 @@ impl Logins {
 
     /// Returns `outcome`. If it is a question, and the user has shown something that may work only
     /// once, the question is also kept for copies of `request`. The many questions of EAP are not
-    /// kept: a NAS that changes to another node during EAP begins anew.
-    pub(crate) async fn holding_question(
+    /// kept: a NAS that changes to another node during EAP begins again.
+    pub(crate) async fn store_challenge(
         &self,
         request: &Request,
         outcome: Outcome,
     ) -> Result<Outcome, Error> {
         let is_console = matches!(request.asker, Asker::Console);
-        if is_console || !self.cluster.look(|state| works_once(state, request)) {
+        if is_console || !self.cluster.look(|state| is_single_use(state, request)) {
             return Ok(outcome);
         }
         let in_seconds = |seconds: u64| clock::now().plus_ms(seconds * 1000);
-        let (token, asks, expires) = match &outcome {
+        let (token, text, expires) = match &outcome {
             Outcome::Challenge { token, prompt, seconds } => {
                 let expires = in_seconds(*seconds);
-                (token.clone(), Asks::Here { prompt: prompt.clone(), expires }, expires)
+                (token.clone(), ChallengeText::Local { prompt: prompt.clone(), expires }, expires)
             }
-            Outcome::Asks { token, said } if matches!(request.credential, Credential::Typed(_)) => {
-                let said = said.as_ref().map(|said| said.as_bytes().to_vec());
+            Outcome::DirectoryChallenge { token, reply_attributes }
+                if matches!(request.credential, Credential::Typed(_)) =>
+            {
+                let reply_attributes = reply_attributes
+                    .as_ref()
+                    .map(|reply_attributes| reply_attributes.as_bytes().to_vec());
                 let seconds = self.cluster.look(|state| state.settings().challenge_seconds());
-                (token.clone(), Asks::Directory(said), in_seconds(seconds))
+                (token.clone(), ChallengeText::Directory(reply_attributes), in_seconds(seconds))
             }
-            Outcome::Asks { .. } | Outcome::Accept { .. } | Outcome::Reject { .. } => {
+            Outcome::DirectoryChallenge { .. }
+            | Outcome::Accept { .. }
+            | Outcome::Reject { .. } => {
                 return Ok(outcome);
             }
         };
-        let id = self.question_id(request)?;
-        let bytes = codec::encode(&Question { token, asks }).map(Zeroizing::new);
+        let id = self.stored_challenge_id(request)?;
+        let bytes = codec::encode(&StoredChallenge { token, text }).map(Zeroizing::new);
         let sealed = self.keys.seal(Owner::Reply(id), &bytes.map_err(|_| Error::ReplyLost)?);
         let sealed = sealed.map_err(Error::Reply)?.as_bytes().into();
         self.propose(Command::HoldReply(HeldReply { request: id, expires, sealed })).await?;
@@ -162,18 +170,18 @@ impl Logins {
 
     /// The id under which a question is kept. The request's own id is for the attributes of the
     /// final reply.
-    fn question_id(&self, request: &Request) -> Result<RequestId, Error> {
+    fn stored_challenge_id(&self, request: &Request) -> Result<RequestId, Error> {
         let id = self.keys.short_digest("question", &[&request.id.0]);
         id.map(RequestId).map_err(Error::Challenge)
     }
 
     /// The user whose login waits already, if `request` belongs to it and has a name that only a
     /// directory knows.
-    pub(crate) fn waits_as(&self, request: &Request) -> Result<Option<UserName>, Error> {
+    pub(crate) fn pending_user(&self, request: &Request) -> Result<Option<UserName>, Error> {
         let state = self.cluster.state();
         let all = state.open_challenges();
         let mut open = all.of_request(request.id).map(AsRef::as_ref);
-        if open.is_none() && sent(request).is_some() {
+        if open.is_none() && response_bytes(request).is_some() {
             for one in all.iter().filter(|one| one.unanswered.asker == request.asker) {
                 let Some(user) = one.unanswered.user else { continue };
                 if self.login_mark(request, user, None, None)? == one.mark {
@@ -187,32 +195,45 @@ impl Logins {
     }
 
     /// Continues a login that waits for its user already, if the request belongs to it.
-    pub(crate) async fn rejoin(&self, subject: &Subject<'_>) -> Result<Option<Examined>, Error> {
-        let request = subject.request;
-        let mark = match sent(request) {
-            Some(_) => Some(self.login_mark(request, subject.id, None, None)?),
+    pub(crate) async fn join_pending_login(
+        &self,
+        context: &RequestContext<'_>,
+    ) -> Result<Option<Examination>, Error> {
+        let request = context.request;
+        let mark = match response_bytes(request) {
+            Some(_) => Some(self.login_mark(request, context.id, None, None)?),
             None => None,
         };
         let open = self.cluster.look(|state| {
             let all = state.open_challenges();
             let open = all.of_request(request.id).or_else(|| all.of_login(mark.as_ref()?));
-            open.filter(|open| open.unanswered.user == Some(subject.id)).cloned()
+            open.filter(|open| open.unanswered.user == Some(context.id)).cloned()
         });
         let Some(open) = open else { return Ok(None) };
         // The user has read the number and pressed Enter: this request waits, and must not show the
         // number again.
         let challenge = open.unanswered.challenge.filter(|challenge| challenge.id == open.id);
-        let goes_on = challenge.is_some();
+        let continues = challenge.is_some();
         // The login may be using another of these ways by now. That does not matter: it continues
         // with that way.
-        let ways = if goes_on { vec![Way::App].into_iter() } else { subject.ways(None) };
-        if ways.as_slice().is_empty() {
+        let channels =
+            if continues { vec![Channel::App].into_iter() } else { context.channels(None) };
+        if channels.as_slice().is_empty() {
             return Ok(None);
         }
-        request.note(format_args!("the user is being asked already"));
-        let (user, first, said) = (subject.id, open.first, self.said_of(&open).await?);
-        let waiting = AskedElsewhere { user, first, ways, wish: None, challenge, goes_on, said };
-        Ok(Some(Examined::AskElsewhere(waiting)))
+        request.trace_step(format_args!("the user is being asked already"));
+        let (user, first, reply_attributes) =
+            (context.id, open.first, self.attributes_of_open(&open).await?);
+        let waiting = OutOfBandLogin {
+            user,
+            first,
+            channels,
+            choice: None,
+            challenge,
+            continues,
+            reply_attributes,
+        };
+        Ok(Some(Examination::OutOfBand(waiting)))
     }
 
     /// Whether the client has given up on `request` during the examination, and has sent another
@@ -222,7 +243,7 @@ impl Logins {
     pub(crate) fn is_overtaken(
         &self,
         request: &Request,
-        login: &AskedElsewhere,
+        login: &OutOfBandLogin,
         (took, log_time): (Duration, Timestamp),
     ) -> Result<bool, Error> {
         if took < SLOW || !self.cluster.look(State::is_exact) {
@@ -230,7 +251,7 @@ impl Logins {
         }
         // The mark of a login that shows no number. If logins show numbers, no request replaces
         // another.
-        let asked = (Asked::App { number: None }, login.wish);
+        let asked = (Asked::App { number: None }, login.choice);
         let mark = self.login_mark(request, login.user, Some(asked), login.challenge)?;
         Ok(self.cluster.look(|state| {
             let open = state.open_challenges().of_login(&mark);
@@ -241,10 +262,13 @@ impl Logins {
     }
 
     /// The attributes for the reply when the user has approved a login that waits.
-    async fn said_of(&self, open: &OpenChallenge) -> Result<Option<RelayedReply>, Error> {
+    async fn attributes_of_open(
+        &self,
+        open: &OpenChallenge,
+    ) -> Result<Option<RelayedReply>, Error> {
         let request = open.unanswered.request;
         match &open.unanswered.reply {
-            None => self.held(request).await,
+            None => self.held_attributes(request).await,
             Some(sealed) => {
                 let opened = self.keys.open_bytes(Owner::Reply(request), sealed);
                 Ok(Some(RelayedReply::new(opened.map_err(|_| Error::ReplyLost)?)))

@@ -17,10 +17,10 @@ use watchword_core::login::open_challenge::LoginMark;
 use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_core::user::device::Device;
-
-use crate::factor::passcode::{PasscodeMatch, generator};
-use crate::{Error, Logins, Request};
 use watchword_keys::{KeyError, Keyring};
+
+use crate::factor::passcode::PasscodeMatch;
+use crate::{Error, Logins, Request, generator};
 
 impl Logins {
     /// The mark of the login that an attempt belongs to, if the client may send that login again.
@@ -35,7 +35,7 @@ impl Logins {
 
     /// The second factor that was typed for the login of `request`, if that login was accepted a
     /// moment ago.
-    pub(crate) fn typed_before(
+    pub(crate) fn previous_proof(
         &self,
         request: &Request,
         user: UserId,
@@ -57,8 +57,8 @@ impl Logins {
         if !self.cluster.look(State::is_exact) {
             return Ok(None);
         }
-        let said: &[u8] = if Mutant::RepeatForOthers.is_active() { &[] } else { &session.digest };
-        let mark = self.keys.short_digest("session", &[&client.0, &user.0, said]);
+        let digest: &[u8] = if Mutant::RepeatForOthers.is_active() { &[] } else { &session.digest };
+        let mark = self.keys.short_digest("session", &[&client.0, &user.0, digest]);
         mark.map(Some).map_err(Error::Challenge)
     }
 }

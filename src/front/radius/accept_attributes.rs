@@ -8,14 +8,17 @@ use zeroize::Zeroizing;
 
 /// The attributes that tell a client what the user gets; see [`watchword_radius::relay`].
 pub(super) fn attributes(grant: &Grant) -> Zeroizing<Vec<u8>> {
-    let Grant { policy, groups, said } = grant;
-    let said = said.as_ref().map(|said| said.as_bytes()).unwrap_or_default();
+    let Grant { policy, groups, reply_attributes } = grant;
+    let reply_attributes = reply_attributes
+        .as_ref()
+        .map(|reply_attributes| reply_attributes.as_bytes())
+        .unwrap_or_default();
     let rules = policy.reply_rules.iter().filter(|rule| rule.is_for(groups));
     let some;
     let passed = match &policy.reply_filter {
-        ReplyFilter::All => said,
+        ReplyFilter::All => reply_attributes,
         filter => {
-            some = filtered(said, filter);
+            some = filtered(reply_attributes, filter);
             some.as_slice()
         }
     };
@@ -42,22 +45,23 @@ mod tests {
             group: group.map(Into::into),
             attributes: [11, 3, value].into(),
         };
-        let told = |policy: &ClientPolicy, groups: &[&str], said: &[u8]| {
+        let sent = |policy: &ClientPolicy, groups: &[&str], reply_attributes: &[u8]| {
             let groups = groups.iter().map(|&group| group.into()).collect();
-            let said = (!said.is_empty()).then(|| RelayedReply::new(Zeroizing::new(said.to_vec())));
-            attributes(&Grant { policy: policy.clone(), groups, said }).to_vec()
+            let reply_attributes = (!reply_attributes.is_empty())
+                .then(|| RelayedReply::new(Zeroizing::new(reply_attributes.to_vec())));
+            attributes(&Grant { policy: policy.clone(), groups, reply_attributes }).to_vec()
         };
         let mut policy = ClientPolicy::new(FirstFactor::local());
         let target = [11, 3, b't', 25, 3, b't'];
-        assert!(told(&policy, &[], &[]).is_empty());
-        assert_eq!(told(&policy, &[], &target), target);
+        assert!(sent(&policy, &[], &[]).is_empty());
+        assert_eq!(sent(&policy, &[], &target), target);
         policy.reply_filter = ReplyFilter::AllBut([AttributeId::Standard(11)].into());
-        assert_eq!(told(&policy, &[], &target), target[3..]);
-        assert!(told(&policy, &[], &target[..3]).is_empty());
+        assert_eq!(sent(&policy, &[], &target), target[3..]);
+        assert!(sent(&policy, &[], &target[..3]).is_empty());
         policy.reply_rules =
             [rule(Some("staff"), b's'), rule(None, b'e'), rule(Some("vpn"), b'v')].into();
         let expected = [25, 3, b't', 11, 3, b's', 11, 3, b'e'];
-        assert_eq!(told(&policy, &["staff", "other"], &target), expected);
-        assert_eq!(told(&policy, &[], &[]), expected[6..]);
+        assert_eq!(sent(&policy, &["staff", "other"], &target), expected);
+        assert_eq!(sent(&policy, &[], &[]), expected[6..]);
     }
 }

@@ -30,7 +30,7 @@ pub(super) struct SenderProof {
     pub(super) is_protected: bool,
     /// The mark of the connection in RADIUS/1.1, where two requests may be equal byte by byte.
     /// Zero for all other packets.
-    pub(super) connection: ConnectionMark,
+    pub(super) connection: ConnectionId,
 }
 
 impl SenderProof {
@@ -41,24 +41,24 @@ impl SenderProof {
 
 /// A random number for each connection. In RADIUS/1.1, packets of two connections may be equal
 /// byte by byte, but they are still two requests (RFC 9765 section 4.2.2).
-pub type ConnectionMark = [u8; 16];
+pub type ConnectionId = [u8; 16];
 
 /// A TLS connection whose client is known.
-pub struct Session {
+pub struct RadsecSession {
     /// The client at the other end.
     pub client: Arc<KnownClient>,
     /// The secret of all RADIUS over TLS, or the mark that RADIUS/1.1 has no secret.
     pub secret: Arc<Secret>,
     /// The mark that distinguishes this connection from others.
-    pub mark: ConnectionMark,
+    pub mark: ConnectionId,
 }
 
-impl Session {
+impl RadsecSession {
     /// Checks a packet of this connection. Historic RADIUS is signed as it is without TLS (RFC 6614
     /// section 2.3).
     pub(super) fn check(&self, packet: &Packet<'_>) -> Result<SenderProof, DropCause> {
         if !self.secret.is_of_version_1_1() {
-            // TLS protects the packet. So the client's habits do not matter.
+            // TLS protects the packet. So the client's capabilities do not matter.
             let proof = check_authentic(packet, &self.client, RadiusHabits::default)?;
             return Ok(SenderProof { is_protected: true, ..proof });
         }
@@ -73,7 +73,7 @@ impl Session {
 /// request, this shows that the client does not know the secret. It must not count as a failure of
 /// the user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Likelihood {
+enum Plausibility {
     /// These are random bytes.
     Random,
     /// This looks typed. So does one of a thousand random passwords.
@@ -82,7 +82,7 @@ enum Likelihood {
     Unicode,
 }
 
-impl Likelihood {
+impl Plausibility {
     /// Judges the password `clear`, which was revealed from `hidden`.
     fn of(clear: &[u8], hidden: &[u8]) -> Self {
         // Zeros fill up the last block. They come out only under the right secret.
@@ -99,12 +99,12 @@ impl Likelihood {
     }
 }
 
-/// Checks that the packet comes from `client`. `habits` says what earlier logins have shown about
-/// the requests from the same address.
+/// Checks that the packet comes from `client`. `capabilities` says what earlier logins have shown
+/// about the requests from the same address.
 pub(super) fn check_authentic(
     packet: &Packet<'_>,
     client: &KnownClient,
-    habits: impl FnOnce() -> RadiusHabits,
+    capabilities: impl FnOnce() -> RadiusHabits,
 ) -> Result<SenderProof, DropCause> {
     let now = clock::now();
     if packet.code == Code::AccountingRequest {
@@ -116,7 +116,9 @@ pub(super) fn check_authentic(
                 return Ok(SenderProof::of_datagram(secret, true));
             }
             MessageAuthenticator::Invalid => {}
-            MessageAuthenticator::Absent => return check_unsigned(packet, client, habits(), now),
+            MessageAuthenticator::Absent => {
+                return check_unsigned(packet, client, capabilities(), now);
+            }
         }
     }
     Err(DropCause::BadMessageAuthenticator)
@@ -126,14 +128,16 @@ pub(super) fn check_authentic(
 fn check_unsigned(
     packet: &Packet<'_>,
     client: &KnownClient,
-    habits: RadiusHabits,
+    capabilities: RadiusHabits,
     now: Timestamp,
 ) -> Result<SenderProof, DropCause> {
-    let demands = client.demands.as_ref();
-    let by_client =
-        demands.is_some_and(|demands| demands.message_authenticator.in_force(habits.signs));
-    let limits_proxy_state =
-        demands.is_some_and(|demands| demands.limit_proxy_state.in_force(habits.is_no_proxy));
+    let requirements = client.requirements.as_ref();
+    let by_client = requirements.is_some_and(|requirements| {
+        requirements.message_authenticator.in_force(capabilities.signs)
+    });
+    let limits_proxy_state = requirements.is_some_and(|requirements| {
+        requirements.limit_proxy_state.in_force(capabilities.is_no_proxy)
+    });
     // RFC 5997 section 3 and RFC 3579 section 3.2 demand it, whatever the client is allowed.
     let by_rfc =
         packet.code == Code::StatusServer || packet.first(AttributeType::EAP_MESSAGE).is_some();
@@ -147,17 +151,17 @@ fn check_unsigned(
     if hidden.is_empty() {
         return Ok(SenderProof::of_datagram(&client.secret, false));
     }
-    let likelihood = |secret: &Secret| {
+    let plausibility = |secret: &Secret| {
         let clear = password::reveal(hidden, secret, &packet.authenticator);
-        clear.map_or(Likelihood::Random, |clear| Likelihood::of(clear.as_bytes(), hidden))
+        clear.map_or(Plausibility::Random, |clear| Plausibility::of(clear.as_bytes(), hidden))
     };
-    let secrets = client.secrets(now).map(|secret| (likelihood(secret), secret));
+    let secrets = client.secrets(now).map(|secret| (plausibility(secret), secret));
     // Among equals, the newest secret wins.
-    match secrets.min_by_key(|(likelihood, _)| Reverse(*likelihood)) {
-        Some((Likelihood::Typed | Likelihood::Unicode, secret)) => {
+    match secrets.min_by_key(|(plausibility, _)| Reverse(*plausibility)) {
+        Some((Plausibility::Typed | Plausibility::Unicode, secret)) => {
             Ok(SenderProof::of_datagram(secret, false))
         }
-        Some((Likelihood::Random, _)) | None => Err(DropCause::SecretMismatch),
+        Some((Plausibility::Random, _)) | None => Err(DropCause::SecretMismatch),
     }
 }
 
@@ -186,15 +190,15 @@ mod tests {
     #[test]
     fn a_password_is_told_from_random_bytes_however_it_is_written() {
         let of =
-            |text: &[u8]| Likelihood::of(text, &vec![0; text.len().next_multiple_of(16).max(16)]);
+            |text: &[u8]| Plausibility::of(text, &vec![0; text.len().next_multiple_of(16).max(16)]);
         for text in ["", "correct horse", "gr\u{fc}nes haus, 123", "sixteen letters.", "пароль"]
         {
-            assert_eq!(of(text.as_bytes()), Likelihood::Unicode, "{text}");
+            assert_eq!(of(text.as_bytes()), Plausibility::Unicode, "{text}");
         }
         for text in
             [&b"gr\xfcn"[..], b"gr\xfcnes haus 1234", b"\xef\xe0\xf0\xee\xeb\xfc", b"pasted\t"]
         {
-            assert_eq!(of(text), Likelihood::Typed, "{text:?}");
+            assert_eq!(of(text), Plausibility::Typed, "{text:?}");
         }
         let secret = |text: &[u8]| Secret::new(text).expect("not empty");
         let mistaken = (0..=255_u8).filter(|&salt| {
@@ -203,7 +207,7 @@ mod tests {
                 .expect("fits");
             let clear =
                 password::reveal(&hidden, &secret(b"other"), &authenticator).expect("whole");
-            Likelihood::of(clear.as_bytes(), &hidden) != Likelihood::Random
+            Plausibility::of(clear.as_bytes(), &hidden) != Plausibility::Random
         });
         assert!(mistaken.count() <= 2, "another secret shows nearly always");
     }

@@ -61,7 +61,7 @@ fn mac(text: &str) -> Option<String> {
     let (written, rest) = text.split_at_checked(end)?;
     let mut groups = written.split(separators).map(str::len);
     let is_grouped = groups.next().is_some_and(|first| groups.all(|group| group == first));
-    // Twelve decimal digits in another form are a telephone number.
+    // Twelve decimal digits in another form are a phone number.
     let has_pairs = written.len() == MAC_DIGITS + 5;
     let is_mac = is_grouped && (has_pairs || digits.bytes().any(|digit| !digit.is_ascii_digit()));
     if digits.len() < MAC_DIGITS || !is_mac || !(rest.is_empty() || rest.starts_with(separators)) {

@@ -18,7 +18,7 @@ use watchword_core::id::ClientId;
 use watchword_core::sealed::Sealed;
 use watchword_core::time::Timestamp;
 
-use super::rate_limit::Rate;
+use super::rate_limit::ClientRate;
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_keys::certificate::{KnownCertificate, fingerprint};
@@ -42,14 +42,14 @@ pub struct KnownClient {
     /// How long it waits for an answer.
     pub timeout: Duration,
     /// Limits how many requests it may send.
-    pub rate: Option<Arc<Rate>>,
+    pub rate: Option<Arc<ClientRate>>,
     /// What its requests must show; `None` where TLS protects them.
-    pub demands: Option<Demands>,
+    pub requirements: Option<SignatureRequirements>,
 }
 
 /// What requests must show if an attacker on the path could change them (CVE-2024-3596).
 #[derive(Clone, Copy, Debug)]
-pub struct Demands {
+pub struct SignatureRequirements {
     /// Whether they must have a Message-Authenticator.
     pub message_authenticator: Requirement,
     /// Whether requests with Proxy-State must have one.
@@ -58,7 +58,12 @@ pub struct Demands {
 
 impl KnownClient {
     /// A client whose connection TLS protects.
-    fn new(id: ClientId, client: &Client, secret: Arc<Secret>, rate: Option<Arc<Rate>>) -> Self {
+    fn new(
+        id: ClientId,
+        client: &Client,
+        secret: Arc<Secret>,
+        rate: Option<Arc<ClientRate>>,
+    ) -> Self {
         Self {
             id,
             name: client.name.clone(),
@@ -68,7 +73,7 @@ impl KnownClient {
             previous_secret: None,
             timeout: Duration::from_millis(client.pace.patience_ms),
             rate,
-            demands: None,
+            requirements: None,
         }
     }
 
@@ -77,11 +82,11 @@ impl KnownClient {
         client: &Client,
         radius: &RadiusClient,
         secrets: Secrets,
-        rate: Option<Arc<Rate>>,
+        rate: Option<Arc<ClientRate>>,
     ) -> Self {
         Self {
             previous_secret: secrets.previous,
-            demands: Some(Demands {
+            requirements: Some(SignatureRequirements {
                 message_authenticator: radius.require_message_authenticator,
                 limit_proxy_state: radius.limit_proxy_state,
             }),
@@ -119,12 +124,12 @@ impl Secrets {
 
 /// Why a certificate does not say which client has shown it.
 #[derive(Debug, thiserror::Error)]
-pub enum StrangerError {
+pub enum UnknownClientError {
     /// No client has it.
     #[error(
         "no client has the certificate with SHA-256 digest {0}, or one of its subject alternative names"
     )]
-    Nobody(String),
+    NoMatch(String),
     /// It contains a client's name. But the client's authority has not issued it, it has expired,
     /// or it is not for clients.
     #[error("the certificate with SHA-256 digest {0} is for a client's name, but not valid")]
@@ -137,12 +142,12 @@ pub enum StrangerError {
 /// All clients, by address and by certificate, as of the state from which the table was last made.
 pub struct ClientTable {
     keys: Arc<Keyring>,
-    current: ArcSwap<Snapshot>,
+    current: ArcSwap<ClientIndex>,
     rebuilding: Mutex<()>,
 }
 
 #[derive(Default)]
-struct Snapshot {
+struct ClientIndex {
     /// `None` before the first build, because zero is a real revision.
     revision: Option<u64>,
     /// The revision of the data keys, if a secret could not be opened. The state of a new node may
@@ -175,7 +180,7 @@ impl ClientTable {
     pub fn find_by_certificate(
         &self,
         shown: &[CertificateDer<'_>],
-    ) -> Result<Arc<KnownClient>, StrangerError> {
+    ) -> Result<Arc<KnownClient>, UnknownClientError> {
         let (current, now) = (self.current.load(), clock::now());
         let mut found: Option<&(KnownCertificate, Arc<KnownClient>)> = None;
         let mut refused = None;
@@ -186,7 +191,10 @@ impl ClientTable {
                 (Ok(true), _) if candidate.0.is_exact() => return Ok(candidate.1.clone()),
                 (Ok(true), None) => found = Some(candidate),
                 (Ok(true), Some((_, one))) => {
-                    return Err(StrangerError::Several(one.name.clone(), candidate.1.name.clone()));
+                    return Err(UnknownClientError::Several(
+                        one.name.clone(),
+                        candidate.1.name.clone(),
+                    ));
                 }
             }
         }
@@ -194,8 +202,8 @@ impl ClientTable {
             || shown.first().map_or_else(String::new, |own| HEXLOWER.encode(&fingerprint(own)));
         match (found, refused) {
             (Some((_, client)), _) => Ok(client.clone()),
-            (None, Some(error)) => Err(StrangerError::Refused(digest(), error)),
-            (None, None) => Err(StrangerError::Nobody(digest())),
+            (None, Some(error)) => Err(UnknownClientError::Refused(digest(), error)),
+            (None, None) => Err(UnknownClientError::NoMatch(digest())),
         }
     }
 
@@ -216,12 +224,12 @@ impl ClientTable {
         // Another thread may have done it, perhaps from a newer state.
         let current = self.current.load();
         if !current.is_of(state) && current.revision <= Some(state.clients_revision()) {
-            self.current.store(Arc::new(Snapshot::new(state, &self.keys, &current)));
+            self.current.store(Arc::new(ClientIndex::new(state, &self.keys, &current)));
         }
     }
 }
 
-impl Snapshot {
+impl ClientIndex {
     /// Makes the table from `state`. The clients keep their rates from `before`, with the requests
     /// counted so far.
     fn new(state: &State, keys: &Keyring, before: &Self) -> Self {
@@ -236,7 +244,7 @@ impl Snapshot {
         for (id, client) in state.clients() {
             let rate = client.pace.rate_per_second.map(|per_second| match rates.get(&id) {
                 Some(rate) if rate.per_second() == per_second => rate.clone(),
-                _ => Arc::new(Rate::new(per_second)),
+                _ => Arc::new(ClientRate::new(per_second)),
             });
             match &client.kind {
                 ClientKind::Radius(radius) => match Secrets::open(keys, id, radius) {
@@ -249,7 +257,7 @@ impl Snapshot {
                             .for_each(|range| table.insert(*range, known.clone()));
                     }
                     None => {
-                        tracing::error!(client = %client.name, "its shared secret does not open");
+                        tracing::error!(client = %client.name, "cannot decrypt the client's shared secret");
                         table.retry_from = Some(state.data_keys().revision);
                     }
                 },
@@ -260,7 +268,7 @@ impl Snapshot {
                     }
                     Err(error) => {
                         let error = chain(&error);
-                        tracing::error!(client = %client.name, error, "its certificate is of no use");
+                        tracing::error!(client = %client.name, error, "cannot use the client's certificate");
                     }
                 },
                 ClientKind::Sdk => {}
@@ -320,7 +328,7 @@ mod tests {
             previous_secret: None,
             rate: None,
             timeout: Duration::from_secs(1),
-            demands: None,
+            requirements: None,
         };
         (addresses, Arc::new(known))
     }
@@ -364,7 +372,7 @@ mod tests {
 
     #[test]
     fn the_most_specific_range_wins() {
-        let mut table = Snapshot::default();
+        let mut table = ClientIndex::default();
         for (name, ranges) in [
             ("all", &["0.0.0.0/0"][..]),
             ("ten", &["10.0.0.0/8", "2001:db8::/32"]),

@@ -2,11 +2,11 @@
 //!
 //! A client takes a silent node for dead. So a node is silent only if a packet cannot be trusted,
 //! or if the node itself cannot decide. It answers whatever people type. See also
-//! `refusal`.
+//! `reject_cause`.
 
 use std::net::IpAddr;
 
-use watchword_auth::Trouble;
+use watchword_auth::RecentError;
 use watchword_radius::packet::PacketError;
 
 /// Why a packet gets no reply.
@@ -26,11 +26,11 @@ pub enum DropCause {
     ProxyStateUnsigned,
     /// It has been here before: this cluster has passed it to a RADIUS server, which has sent it
     /// back.
-    GoesRound,
+    ProxyLoop,
     /// This port does not serve packets with its code.
     UnsupportedCode,
     /// The client sends more than it may.
-    TooFast,
+    RateLimited,
     /// Too many requests are under way, or the duplicate cache is full.
     Overload,
     /// The client asks whether this node can commit, and it cannot.
@@ -40,7 +40,7 @@ pub enum DropCause {
     /// The login could not be decided.
     Undecided,
     /// The node could not pass on its report about a session.
-    NotPassedOn,
+    NotForwarded,
     /// The reply would not fit into a packet.
     ReplyTooLong,
 }
@@ -55,14 +55,14 @@ impl DropCause {
             Self::BadMessageAuthenticator => "bad_message_authenticator",
             Self::NoMessageAuthenticator => "no_message_authenticator",
             Self::ProxyStateUnsigned => "proxy_state_unsigned",
-            Self::GoesRound => "goes_round",
+            Self::ProxyLoop => "goes_round",
             Self::UnsupportedCode => "unsupported_code",
-            Self::TooFast => "too_fast",
+            Self::RateLimited => "too_fast",
             Self::Overload => "overload",
             Self::NotReady => "not_ready",
             Self::SecretMismatch => "secret_mismatch",
             Self::Undecided => "undecided",
-            Self::NotPassedOn => "not_passed_on",
+            Self::NotForwarded => "not_passed_on",
             Self::ReplyTooLong => "reply_too_long",
         }
     }
@@ -70,24 +70,24 @@ impl DropCause {
 
 impl DropCause {
     /// What is wrong with the gateway at this address, if an administrator can put it right.
-    pub(crate) fn trouble(self, from: IpAddr) -> Option<Trouble> {
+    pub(crate) fn recent_error(self, from: IpAddr) -> Option<RecentError> {
         let from = from.to_canonical();
         match self {
-            Self::UnknownClient => Some(Trouble::Stranger(from)),
+            Self::UnknownClient => Some(RecentError::UnknownClient(from)),
             Self::BadRequestAuthenticator
             | Self::BadMessageAuthenticator
-            | Self::SecretMismatch => Some(Trouble::WrongSecret(from)),
+            | Self::SecretMismatch => Some(RecentError::WrongSecret(from)),
             Self::NoMessageAuthenticator | Self::ProxyStateUnsigned => {
-                Some(Trouble::Unsigned(from))
+                Some(RecentError::Unsigned(from))
             }
             Self::Malformed(_)
-            | Self::GoesRound
+            | Self::ProxyLoop
             | Self::UnsupportedCode
-            | Self::TooFast
+            | Self::RateLimited
             | Self::Overload
             | Self::NotReady
             | Self::Undecided
-            | Self::NotPassedOn
+            | Self::NotForwarded
             | Self::ReplyTooLong => None,
         }
     }

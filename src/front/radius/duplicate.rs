@@ -40,7 +40,7 @@ const OUTDATED_MAX: usize = 64;
 
 /// How much the cache may hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Limits {
+pub struct CacheLimits {
     /// Requests in flight and answers kept, together.
     pub entries_max: usize,
     /// Octets of all answers kept.
@@ -49,7 +49,7 @@ pub struct Limits {
     pub keep_ms: u64,
 }
 
-impl Default for Limits {
+impl Default for CacheLimits {
     fn default() -> Self {
         Self { entries_max: 262_144, bytes_max: 64 * 1024 * 1024, keep_ms: 30_000 }
     }
@@ -82,7 +82,7 @@ struct Slot {
 
 /// What the caller must do with a request.
 #[derive(Debug)]
-pub enum Lookup {
+pub enum CacheLookup {
     /// It is new: process it, then call [`InFlight::answer`].
     New(InFlight),
     /// Its first copy is being processed: drop this one.
@@ -103,9 +103,9 @@ pub struct DuplicateCache {
 impl DuplicateCache {
     /// An empty cache. A large cache is divided into shards, and each shard gets its part of the
     /// limits. So one shard can be full before the whole cache is.
-    pub fn new(limits: Limits) -> Self {
+    pub fn new(limits: CacheLimits) -> Self {
         let count = (limits.entries_max / SHARD_ENTRIES_MIN).clamp(1, SHARDS_MAX);
-        let limits = Limits {
+        let limits = CacheLimits {
             entries_max: limits.entries_max / count,
             bytes_max: limits.bytes_max / count,
             keep_ms: limits.keep_ms,
@@ -116,37 +116,40 @@ impl DuplicateCache {
 
     /// Looks a request up. If it is new, the cache records that it is in flight. `now_ms` is any
     /// clock that does not run backwards.
-    pub fn begin(&self, key: &RequestKey, now_ms: u64) -> Lookup {
+    pub fn begin(&self, key: &RequestKey, now_ms: u64) -> CacheLookup {
         let index = self.hasher.hash_one(key.slot) % self.shards.len() as u64;
         let Some(shard) = self.shards.get(index as usize) else {
             // Not reached: there is at least one shard, and the index is below their number.
-            return Lookup::Full;
+            return CacheLookup::Full;
         };
         match lock(shard).begin(key, now_ms) {
-            Begun::New(generation) => {
-                Lookup::New(InFlight { shard: Some(Arc::clone(shard)), slot: key.slot, generation })
-            }
-            Begun::Join => Lookup::Join,
-            Begun::Answered(reply) => Lookup::Answered(reply),
-            Begun::Full => Lookup::Full,
+            ShardLookup::New(generation) => CacheLookup::New(InFlight {
+                shard: Some(Arc::clone(shard)),
+                slot: key.slot,
+                generation,
+            }),
+            ShardLookup::Join => CacheLookup::Join,
+            ShardLookup::Answered(reply) => CacheLookup::Answered(reply),
+            ShardLookup::Full => CacheLookup::Full,
         }
     }
 
     /// What the cache holds, for metrics.
-    pub fn usage(&self) -> Usage {
-        self.shards.iter().map(|shard| lock(shard).usage).fold(Usage::default(), |sum, part| {
-            Usage {
+    pub fn usage(&self) -> CacheUsage {
+        self.shards.iter().map(|shard| lock(shard).usage).fold(
+            CacheUsage::default(),
+            |sum, part| CacheUsage {
                 in_flight: sum.in_flight + part.in_flight,
                 answers: sum.answers + part.answers,
                 bytes: sum.bytes + part.bytes,
-            }
-        })
+            },
+        )
     }
 }
 
 /// What a cache holds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Usage {
+pub struct CacheUsage {
     /// Requests that are being processed.
     pub in_flight: usize,
     /// Answers kept, including a few that have expired but were not looked at since.
@@ -190,7 +193,7 @@ fn lock(shard: &Mutex<Shard>) -> MutexGuard<'_, Shard> {
     shard.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-enum Begun {
+enum ShardLookup {
     New(u64),
     Join,
     Answered(Arc<[u8]>),
@@ -199,13 +202,13 @@ enum Begun {
 
 #[derive(Debug)]
 struct Shard {
-    limits: Limits,
+    limits: CacheLimits,
     entries: HashMap<Slot, Entry>,
     /// One place for each answer, the oldest first. When an entry is removed, its place stays, and
     /// its generation shows that it is outdated. Such places are skipped, and removed when they
     /// outnumber the others.
     queue: VecDeque<Expiry>,
-    usage: Usage,
+    usage: CacheUsage,
     generation: u64,
     now_ms: u64,
 }
@@ -229,25 +232,25 @@ struct Expiry {
 }
 
 impl Shard {
-    fn new(limits: Limits) -> Self {
+    fn new(limits: CacheLimits) -> Self {
         Self {
             limits,
             entries: HashMap::new(),
             queue: VecDeque::new(),
-            usage: Usage::default(),
+            usage: CacheUsage::default(),
             generation: 0,
             now_ms: 0,
         }
     }
 
-    fn begin(&mut self, key: &RequestKey, now_ms: u64) -> Begun {
+    fn begin(&mut self, key: &RequestKey, now_ms: u64) -> ShardLookup {
         self.sweep(now_ms);
         if let Some(entry) = self.entries.get(&key.slot) {
             let is_copy = entry.authenticator == key.authenticator;
             match &entry.reply {
-                None if is_copy => return Begun::Join,
+                None if is_copy => return ShardLookup::Join,
                 Some(reply) if is_copy && entry.expires_ms > self.now_ms => {
-                    return Begun::Answered(Arc::clone(reply));
+                    return ShardLookup::Answered(Arc::clone(reply));
                 }
                 _ => self.remove(&key.slot),
             }
@@ -256,7 +259,7 @@ impl Shard {
         // client could start any number of requests by changing the authenticator.
         while self.usage.in_flight + self.usage.answers >= self.limits.entries_max {
             if !self.evict_oldest() {
-                return Begun::Full;
+                return ShardLookup::Full;
             }
         }
         self.generation += 1;
@@ -265,7 +268,7 @@ impl Shard {
         let entry = Entry { authenticator, generation, reply: None, expires_ms: 0 };
         self.entries.insert(key.slot, entry);
         self.usage.in_flight += 1;
-        Begun::New(generation)
+        ShardLookup::New(generation)
     }
 
     fn answer(&mut self, slot: Slot, generation: u64, reply: Arc<[u8]>, now_ms: u64) -> bool {

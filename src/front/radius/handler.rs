@@ -22,15 +22,15 @@ use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
 use watchword_core::client::RadiusHabits;
 use watchword_core::login::attempt::Acceptance;
 
-use super::authenticity::{SenderProof, Session, check_authentic};
+use super::authenticity::{RadsecSession, SenderProof, check_authentic};
 use super::client::{ClientTable, KnownClient};
 use super::drop_cause::DropCause;
-use super::duplicate::{DuplicateCache, InFlight, Limits, Lookup, RequestKey};
-use super::refusal::Refusal;
+use super::duplicate::{CacheLimits, CacheLookup, DuplicateCache, InFlight, RequestKey};
+use super::reject_cause::RejectCause;
 use super::translate::{BuildReplyError, build_reply, read_request, refuse};
 use crate::RadiusConfig;
 use crate::metrics as names;
-use watchword_auth::{Accounted, Logins, Outcome, Relayed};
+use watchword_auth::{AccountingResult, Logins, Outcome, Relayed};
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_base::log_throttle;
@@ -48,18 +48,18 @@ const CONNECTIONS: u16 = u16::MAX;
 const WAITING_MAX: usize = 32_768;
 
 /// The RADIUS front's shared parts.
-pub struct Exchanges {
+pub struct RadiusHandler {
     logins: Logins,
     clients: ClientTable,
     duplicates: DuplicateCache,
     /// Each request under way holds a copy of this, so its count is the number of requests.
     in_flight: Arc<()>,
     in_flight_max: AtomicUsize,
-    meters: Meters,
+    counters: PacketCounters,
 }
 
 /// A request that has passed all checks before the authentication.
-pub struct Checked {
+pub struct CheckedRequest {
     client: Arc<KnownClient>,
     datagram: Box<[u8]>,
     source: SocketAddr,
@@ -92,7 +92,7 @@ pub enum Service {
 
 impl Service {
     /// What a request with `code` asks.
-    fn asked_by(code: Code) -> Option<Self> {
+    fn of_code(code: Code) -> Option<Self> {
         match code {
             Code::AccessRequest => Some(Self::Authentication),
             Code::AccountingRequest => Some(Self::Accounting),
@@ -102,16 +102,16 @@ impl Service {
 }
 
 /// What to do with a packet.
-pub enum Received {
+pub enum Disposition {
     /// Nothing.
     Dropped,
     /// Send these bytes back.
     Answer(Arc<[u8]>),
-    /// Call [`Exchanges::answer`].
-    Checked(Checked),
+    /// Call [`RadiusHandler::answer`].
+    Checked(CheckedRequest),
 }
 
-struct Meters {
+struct PacketCounters {
     requests: Counter,
     resent: Counter,
     joined: Counter,
@@ -122,17 +122,17 @@ struct Meters {
     seconds: Histogram,
 }
 
-impl Exchanges {
+impl RadiusHandler {
     /// The front of one node.
     pub fn new(logins: Logins, keys: Arc<Keyring>, config: &RadiusConfig) -> Self {
         let keep_ms = u64::try_from(config.duplicate_window.as_millis()).unwrap_or(u64::MAX);
         Self {
             logins,
             clients: ClientTable::new(keys),
-            duplicates: DuplicateCache::new(Limits { keep_ms, ..Limits::default() }),
+            duplicates: DuplicateCache::new(CacheLimits { keep_ms, ..CacheLimits::default() }),
             in_flight: Arc::default(),
             in_flight_max: AtomicUsize::new(config.in_flight_max),
-            meters: Meters {
+            counters: PacketCounters {
                 requests: counter!(names::RADIUS_REQUESTS),
                 resent: counter!(names::RADIUS_DUPLICATES, "handled" => "resent"),
                 joined: counter!(names::RADIUS_DUPLICATES, "handled" => "joined"),
@@ -151,13 +151,13 @@ impl Exchanges {
     }
 
     /// Takes in one datagram that arrived from `source` at `endpoint`.
-    pub fn receive(&self, datagram: &[u8], source: SocketAddr, endpoint: Endpoint) -> Received {
-        self.meters.requests.increment(1);
+    pub fn receive(&self, datagram: &[u8], source: SocketAddr, endpoint: Endpoint) -> Disposition {
+        self.counters.requests.increment(1);
         match self.try_receive(datagram, source, endpoint) {
             Ok(received) => received,
             Err(cause) => {
                 self.report_drop(cause, source);
-                Received::Dropped
+                Disposition::Dropped
             }
         }
     }
@@ -167,21 +167,21 @@ impl Exchanges {
         datagram: &[u8],
         source: SocketAddr,
         endpoint: Endpoint,
-    ) -> Result<Received, DropCause> {
+    ) -> Result<Disposition, DropCause> {
         let packet = Packet::parse(datagram)?;
         let client = self.clients().find(source.ip()).ok_or(DropCause::UnknownClient)?;
-        let habits = || self.habits(&client, source);
-        let proof = check_authentic(&packet, &client, habits)?;
+        let capabilities = || self.capabilities(&client, source);
+        let proof = check_authentic(&packet, &client, capabilities)?;
         if packet.code == Code::StatusServer {
             return self.answer_status(&packet, &proof.secret, endpoint.service);
         }
-        if Service::asked_by(packet.code) != Some(endpoint.service) {
+        if Service::of_code(packet.code) != Some(endpoint.service) {
             return Err(DropCause::UnsupportedCode);
         }
-        if self.goes_round(&packet) {
-            return Err(DropCause::GoesRound);
+        if self.is_proxy_loop(&packet) {
+            return Err(DropCause::ProxyLoop);
         }
-        self.take_up(packet, client, source, proof, Some(endpoint.number))
+        self.admit(packet, client, source, proof, Some(endpoint.number))
     }
 
     /// Takes in one packet that arrived from `source` by a connection.
@@ -189,25 +189,25 @@ impl Exchanges {
     /// # Errors
     /// When the connection must end, because the sender does not speak RADIUS or does not know the
     /// secret (RFC 6613 section 2.6.4).
-    pub fn receive_by(
+    pub fn receive_tls(
         &self,
-        session: &Session,
+        session: &RadsecSession,
         bytes: &[u8],
         source: SocketAddr,
-    ) -> Result<Received, DropCause> {
-        self.meters.requests.increment(1);
-        self.try_receive_by(session, bytes, source).or_else(|cause| {
+    ) -> Result<Disposition, DropCause> {
+        self.counters.requests.increment(1);
+        self.try_receive_tls(session, bytes, source).or_else(|cause| {
             self.report_drop(cause, source);
-            if cause.ends_connection() { Err(cause) } else { Ok(Received::Dropped) }
+            if cause.ends_connection() { Err(cause) } else { Ok(Disposition::Dropped) }
         })
     }
 
-    fn try_receive_by(
+    fn try_receive_tls(
         &self,
-        session: &Session,
+        session: &RadsecSession,
         bytes: &[u8],
         source: SocketAddr,
-    ) -> Result<Received, DropCause> {
+    ) -> Result<Disposition, DropCause> {
         let packet = Packet::parse(bytes)?;
         let proof = session.check(&packet)?;
         if packet.code == Code::StatusServer {
@@ -215,44 +215,44 @@ impl Exchanges {
             // must not answer.
             return self.answer_status(&packet, &proof.secret, Service::Authentication);
         }
-        if self.goes_round(&packet) {
-            return Err(DropCause::GoesRound);
+        if self.is_proxy_loop(&packet) {
+            return Err(DropCause::ProxyLoop);
         }
         let listener = (!session.secret.is_of_version_1_1()).then_some(CONNECTIONS);
-        self.take_up(packet, session.client.clone(), source, proof, listener)
+        self.admit(packet, session.client.clone(), source, proof, listener)
     }
 
     /// Accepts an authentic request for processing, if it is no copy of one that came to the same
     /// `listener`, the client's rate allows it, and there is room.
-    fn take_up(
+    fn admit(
         &self,
         packet: Packet<'_>,
         client: Arc<KnownClient>,
         source: SocketAddr,
         proof: SenderProof,
         listener: Option<u16>,
-    ) -> Result<Received, DropCause> {
-        let service = Service::asked_by(packet.code).ok_or(DropCause::UnsupportedCode)?;
+    ) -> Result<Disposition, DropCause> {
+        let service = Service::of_code(packet.code).ok_or(DropCause::UnsupportedCode)?;
         let received = clock::monotonic();
         let key = listener.map(|listener| RequestKey::new(listener, source, &packet));
         let token = match key.map(|key| self.duplicates.begin(&key, clock::in_ms(received))) {
             None => None,
-            Some(Lookup::New(token)) => Some(token),
-            Some(Lookup::Join) => {
-                self.meters.joined.increment(1);
-                return Ok(Received::Dropped);
+            Some(CacheLookup::New(token)) => Some(token),
+            Some(CacheLookup::Join) => {
+                self.counters.joined.increment(1);
+                return Ok(Disposition::Dropped);
             }
-            Some(Lookup::Answered(reply)) => {
-                self.meters.resent.increment(1);
-                return Ok(Received::Answer(reply));
+            Some(CacheLookup::Answered(reply)) => {
+                self.counters.resent.increment(1);
+                return Ok(Disposition::Answer(reply));
             }
-            Some(Lookup::Full) => return Err(DropCause::Overload),
+            Some(CacheLookup::Full) => return Err(DropCause::Overload),
         };
         // Copies do not count for the rate. Otherwise a client that repeats its requests because it
         // gets no reply would never get one.
         let now = u64::try_from(received.as_micros()).unwrap_or(u64::MAX);
         if client.rate.as_ref().is_some_and(|rate| !rate.admits(now)) {
-            return Err(DropCause::TooFast);
+            return Err(DropCause::RateLimited);
         }
         let in_flight = Arc::strong_count(&self.in_flight) - 1;
         // Requests that wait for their users' answers cost only memory.
@@ -261,9 +261,9 @@ impl Exchanges {
         if working >= most || in_flight >= most + WAITING_MAX {
             return Err(DropCause::Overload);
         }
-        self.meters.in_flight.increment(1);
+        self.counters.in_flight.increment(1);
         let datagram = packet.bytes().into();
-        Ok(Received::Checked(Checked {
+        Ok(Disposition::Checked(CheckedRequest {
             client,
             datagram,
             source,
@@ -283,9 +283,9 @@ impl Exchanges {
         &self.clients
     }
 
-    /// Whether the request has gone round in a circle: a node of this cluster has passed it to a
+    /// Whether the request is in a proxy loop: a node of this cluster has passed it to a
     /// RADIUS server, and that server or another has sent it back.
-    fn goes_round(&self, packet: &Packet<'_>) -> bool {
+    fn is_proxy_loop(&self, packet: &Packet<'_>) -> bool {
         let mut states = packet.all(AttributeType::PROXY_STATE).peekable();
         if states.peek().is_none() {
             return false;
@@ -303,7 +303,7 @@ impl Exchanges {
         packet: &Packet<'_>,
         secret: &Secret,
         service: Service,
-    ) -> Result<Received, DropCause> {
+    ) -> Result<Disposition, DropCause> {
         let code = match service {
             Service::Authentication if !self.logins.is_ready() => {
                 return Err(DropCause::NotReady);
@@ -314,30 +314,30 @@ impl Exchanges {
         let mut buffer = Vec::new();
         let reply = Reply::start(&mut buffer, code, packet);
         let bytes = reply.sign(secret).map_err(|_| DropCause::ReplyTooLong)?;
-        Ok(Received::Answer(bytes.into()))
+        Ok(Disposition::Answer(bytes.into()))
     }
 
     /// Processes a request and builds the reply. `None`: the client gets no reply.
-    pub async fn answer(&self, checked: Checked) -> Option<Arc<[u8]>> {
+    pub async fn answer(&self, checked: CheckedRequest) -> Option<Arc<[u8]>> {
         let (source, received) = (checked.source, checked.received);
         let reply = match checked.service {
             Service::Authentication => self.try_answer(checked).await,
             Service::Accounting => self.try_account(checked).await,
         };
-        self.meters.in_flight.decrement(1);
-        self.meters.seconds.record(clock::monotonic().saturating_sub(received));
+        self.counters.in_flight.decrement(1);
+        self.counters.seconds.record(clock::monotonic().saturating_sub(received));
         reply.map_err(|cause| self.report_drop(cause, source)).ok()
     }
 
-    async fn try_answer(&self, checked: Checked) -> Result<Arc<[u8]>, DropCause> {
-        let Checked { client, datagram, source, proof, token, .. } = checked;
+    async fn try_answer(&self, checked: CheckedRequest) -> Result<Arc<[u8]>, DropCause> {
+        let CheckedRequest { client, datagram, source, proof, token, .. } = checked;
         let packet = Packet::parse(&datagram)?;
         let decided = match read_request(&packet, &client, &proof, source) {
             Some(request) => self.decide(request, &client).await?,
-            None => Err(Refusal::NoUserPassword),
+            None => Err(RejectCause::NoUserPassword),
         };
         let mut buffer = Vec::new();
-        let said = match decided {
+        let built = match decided {
             Ok(outcome) => match build_reply(&mut buffer, &outcome, &packet, &proof.secret) {
                 Ok(()) => Ok(outcome),
                 Err(error) => {
@@ -348,12 +348,12 @@ impl Exchanges {
                     if matches!(error, BuildReplyError::Random(_)) {
                         return Err(DropCause::Undecided);
                     }
-                    Err(Refusal::ReplyTooLong)
+                    Err(RejectCause::ReplyTooLong)
                 }
             },
             Err(refusal) => Err(refusal),
         };
-        match said {
+        match built {
             Ok(outcome) => {
                 self.count(&outcome);
                 self.learn(&outcome, &packet, (&client, source), proof.is_signed);
@@ -361,19 +361,20 @@ impl Exchanges {
             Err(cause) => {
                 refuse(&mut buffer, &[], &packet, &proof.secret)
                     .map_err(|_| DropCause::ReplyTooLong)?;
-                self.meters.rejects.increment(1);
+                self.counters.rejects.increment(1);
                 cause.report(source);
             }
         }
         let reply: Arc<[u8]> = buffer.into();
-        keep_for_copies(token, &reply);
+        cache_reply(token, &reply);
         Ok(reply)
     }
 
-    /// Counts a packet without a reply under its cause, and logs at most one a second for each cause.
+    /// Counts a packet without a reply under its cause, and logs at most one a second for each
+    /// cause.
     fn report_drop(&self, cause: DropCause, source: SocketAddr) {
-        if let Some(trouble) = cause.trouble(source.ip()) {
-            self.logins.troubles.note(trouble);
+        if let Some(error) = cause.recent_error(source.ip()) {
+            self.logins.recent_errors.record(error);
         }
         let cause = cause.name();
         counter!(names::RADIUS_DROPPED, "cause" => cause).increment(1);
@@ -387,7 +388,7 @@ impl Exchanges {
         &self,
         request: watchword_auth::Request,
         client: &KnownClient,
-    ) -> Result<Result<Outcome, Refusal>, DropCause> {
+    ) -> Result<Result<Outcome, RejectCause>, DropCause> {
         let error = match self.logins.authenticate(request).await {
             Ok(outcome) => return Ok(Ok(outcome)),
             Err(error) => error,
@@ -399,7 +400,7 @@ impl Exchanges {
             });
         }
         if error.is_of_request() {
-            Ok(Err(Refusal::Undecidable))
+            Ok(Err(RejectCause::Undecidable))
         } else {
             Err(DropCause::Undecided)
         }
@@ -407,27 +408,27 @@ impl Exchanges {
 
     /// Passes on a client's report about a session. The client gets a reply only when that has
     /// succeeded (RFC 2866 section 2.2).
-    async fn try_account(&self, checked: Checked) -> Result<Arc<[u8]>, DropCause> {
-        let Checked { client, datagram, proof, token, .. } = checked;
+    async fn try_account(&self, checked: CheckedRequest) -> Result<Arc<[u8]>, DropCause> {
+        let CheckedRequest { client, datagram, proof, token, .. } = checked;
         let packet = Packet::parse(&datagram)?;
-        let said = Relayed::of_radius(relay::take_request(&packet));
-        let passed = self.logins.account(client.id, &said, client.timeout).await;
+        let attributes = Relayed::of_radius(relay::take_request(&packet));
+        let passed = self.logins.account(client.id, &attributes, client.timeout).await;
         let handled = match passed {
-            Ok(Accounted::PassedOn) => "passed_on",
-            Ok(Accounted::Noted) => "noted",
+            Ok(AccountingResult::PassedOn) => "passed_on",
+            Ok(AccountingResult::Noted) => "noted",
             Err(error) => {
                 log_throttle::once_a_second("accounting", |suppressed| {
                     let (client, error) = (&client.name, chain(&error));
-                    tracing::error!(%client, error, suppressed, "accounting not passed on");
+                    tracing::error!(%client, error, suppressed, "cannot forward accounting");
                 });
-                return Err(DropCause::NotPassedOn);
+                return Err(DropCause::NotForwarded);
             }
         };
         let mut buffer = Vec::new();
         let reply = Reply::start(&mut buffer, Code::AccountingResponse, &packet);
         let reply = reply.sign(&proof.secret).map_err(|_| DropCause::ReplyTooLong)?;
         let reply: Arc<[u8]> = Arc::from(reply);
-        keep_for_copies(token, &reply);
+        cache_reply(token, &reply);
         let status = packet.first_u32(AttributeType::ACCT_STATUS_TYPE).map_or("none", status_name);
         counter!(names::RADIUS_ACCOUNTING, "status" => status, "handled" => handled).increment(1);
         tracing::debug!(client = %client.name, status, handled, "accounting");
@@ -436,15 +437,17 @@ impl Exchanges {
 
     fn count(&self, outcome: &Outcome) {
         let replies = match outcome {
-            Outcome::Accept { .. } => &self.meters.accepts,
-            Outcome::Challenge { .. } | Outcome::Asks { .. } => &self.meters.challenges,
-            Outcome::Reject { .. } => &self.meters.rejects,
+            Outcome::Accept { .. } => &self.counters.accepts,
+            Outcome::Challenge { .. } | Outcome::DirectoryChallenge { .. } => {
+                &self.counters.challenges
+            }
+            Outcome::Reject { .. } => &self.counters.rejects,
         };
         replies.increment(1);
     }
 
     /// What accepted logins have shown about the requests that `client` sends from `source`.
-    fn habits(&self, client: &KnownClient, source: SocketAddr) -> RadiusHabits {
+    fn capabilities(&self, client: &KnownClient, source: SocketAddr) -> RadiusHabits {
         self.logins.look(|state| state.habits(client.id, source.ip().to_canonical()))
     }
 
@@ -464,12 +467,12 @@ impl Exchanges {
             None => is_signed || matches!(by, Acceptance::Passcode(_)),
             Some(_) => false,
         };
-        if !is_proven || client.demands.is_none() {
+        if !is_proven || client.requirements.is_none() {
             return;
         }
         let is_no_proxy = packet.first(AttributeType::PROXY_STATE).is_none();
         let shown = RadiusHabits { signs: is_signed, is_no_proxy };
-        let known = self.habits(client, source);
+        let known = self.capabilities(client, source);
         if known.or(shown) == known {
             return;
         }
@@ -479,13 +482,13 @@ impl Exchanges {
             let learnt = logins.learn_client((client.id, client.revision), address, shown).await;
             if let Err(error) = learnt {
                 let client = &client.name;
-                tracing::warn!(%client, %address, %error, "its habits were not recorded");
+                tracing::warn!(%client, %address, %error, "cannot record the client's capabilities");
             }
         });
     }
 }
 
-fn keep_for_copies(token: Option<InFlight>, reply: &Arc<[u8]>) {
+fn cache_reply(token: Option<InFlight>, reply: &Arc<[u8]>) {
     if let Some(token) = token {
         token.answer(reply.clone(), clock::in_ms(clock::monotonic()));
     }

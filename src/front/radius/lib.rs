@@ -1,12 +1,12 @@
 //! The RADIUS front.
 //!
-//! A packet's way: [`listener`] receives it as a datagram, from a `socket` that says which address
-//! the client has asked. [`radsec`] receives it over TLS. [`client`] finds the client that has sent
-//! it, and [`proof`] checks whether the packet is authentic. [`exchange`] does the rest. It looks
-//! the packet up in the [`duplicate`] cache, checks the client's [`rate`], translates the request
-//! for [`watchword_auth`], and replies. If there is no reply, it counts a [`drop_cause`]. This
-//! front only translates, with the codec in [`watchword_radius`]. It decides no login, but it
-//! refuses (`refusal`) a request that no node could decide.
+//! [`udp`] receives a packet as a datagram, and [`radsec`] over TLS. [`handler`] does the rest. It
+//! finds the [`client`] that has sent the packet, checks its [`authenticity`], looks it up in the
+//! [`duplicate`] cache, applies the client's [`rate_limit`], translates it for [`watchword_auth`],
+//! and replies. If there is no reply, it counts a [`drop_cause`].
+//!
+//! This front only translates, with the codec in [`watchword_radius`]. It decides no login, but it
+//! rejects a request that no node could decide (`reject_cause`).
 
 mod accept_attributes;
 pub mod authenticity;
@@ -16,12 +16,11 @@ mod config;
 pub mod drop_cause;
 pub mod duplicate;
 pub mod handler;
-pub mod listener;
 pub mod metrics;
 pub mod radsec;
 pub mod rate_limit;
-mod refusal;
-mod socket;
+mod reject_cause;
 mod translate;
+pub mod udp;
 
 pub use config::{RadiusConfig, RadsecConfig};

@@ -33,9 +33,9 @@ use watchword_keys::certificate::{ShownCertificate, proofs_of_possession, provid
 use watchword_radius::secret::Secret;
 use watchword_radius::stream::{PROTOCOLS, StreamError, VERSION_1_1, read_packet, write_packets};
 
-use super::authenticity::{ConnectionMark, Session};
-use super::client::{ClientTable, StrangerError};
-use super::handler::{Exchanges, Received};
+use super::authenticity::{ConnectionId, RadsecSession};
+use super::client::{ClientTable, UnknownClientError};
+use super::handler::{Disposition, RadiusHandler};
 use crate::metrics as names;
 
 /// How many connections clients may have at once. Each client needs one, and a proxy a few.
@@ -45,7 +45,7 @@ const HANDSHAKES_MAX: usize = 64;
 /// How long a handshake, or the sending of a reply, may take.
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// How often a certificate is checked again, because it may have expired.
-const CERTIFICATE_LOOK: Duration = Duration::from_secs(600);
+const CERTIFICATE_RECHECK: Duration = Duration::from_secs(600);
 /// Connections that wait in the kernel.
 const BACKLOG: i32 = 1_024;
 /// Replies that wait to be sent. A client that lets more pile up does not read them.
@@ -55,10 +55,10 @@ const REPLIES_MAX: usize = 4_096;
 #[derive(Debug, thiserror::Error)]
 enum ConnectionError {
     /// The TLS handshake has failed, or the certificate belongs to no client.
-    #[error("no TLS")]
+    #[error("the TLS handshake has failed")]
     Handshake(#[source] io::Error),
     /// The handshake, or the sending of a reply, took too long.
-    #[error("it takes too long")]
+    #[error("the connection has timed out")]
     TooSlow,
     /// RFC 9765 section 3.4.
     #[error("RADIUS/1.1 needs TLS 1.3")]
@@ -68,13 +68,13 @@ enum ConnectionError {
     TooMany,
     /// The client was removed, or its certificate has expired.
     #[error(transparent)]
-    Stranger(#[from] StrangerError),
+    Stranger(#[from] UnknownClientError),
     /// The client does not send RADIUS.
     #[error(transparent)]
     Stream(#[from] StreamError),
     /// A packet is malformed, or its sender does not know the secret, which is `radsec` for all
     /// clients.
-    #[error("a packet is not believed: {0}")]
+    #[error("invalid packet: {0}")]
     Packet(&'static str),
     /// No random numbers can be drawn.
     #[error(transparent)]
@@ -117,17 +117,17 @@ impl RadsecListener {
     #[compiled_here]
     pub async fn serve(
         self,
-        exchanges: Arc<Exchanges>,
+        handler: Arc<RadiusHandler>,
         stop: CancellationToken,
         tasks: TaskTracker,
     ) {
-        let acceptor = match server(exchanges.clone(), self.certificate) {
+        let acceptor = match server(handler.clone(), self.certificate) {
             Ok(config) => TlsAcceptor::from(Arc::new(config)),
             Err(error) => return tracing::error!(%error, "RADIUS over TLS is not served"),
         };
         let server = Arc::new(RadsecServer {
             acceptor,
-            exchanges,
+            handler,
             room: Semaphore::new(CONNECTIONS_MAX),
             stop: stop.clone(),
             tasks: tasks.clone(),
@@ -149,7 +149,7 @@ impl RadsecListener {
 /// What all connections share.
 struct RadsecServer {
     acceptor: TlsAcceptor,
-    exchanges: Arc<Exchanges>,
+    handler: Arc<RadiusHandler>,
     room: Semaphore,
     stop: CancellationToken,
     tasks: TaskTracker,
@@ -181,7 +181,7 @@ impl RadsecServer {
         let tls = tls.map_err(|_| ConnectionError::TooSlow)?.map_err(ConnectionError::Handshake)?;
         drop(slot);
         let _room = self.room.try_acquire().map_err(|_| ConnectionError::TooMany)?;
-        let caller = Gateway::new(&tls, source)?;
+        let caller = RadsecPeer::new(&tls, source)?;
         let (reader, writer) = tokio::io::split(tls);
         let (replies, queue) = mpsc::channel(REPLIES_MAX);
         let gone = CancellationToken::new();
@@ -206,7 +206,7 @@ impl RadsecServer {
     /// Answers packets until the client sends no more.
     async fn answer(
         &self,
-        mut caller: Gateway,
+        mut caller: RadsecPeer,
         mut reader: BufReader<ReadHalf<TlsStream<TcpStream>>>,
         replies: mpsc::Sender<Arc<[u8]>>,
     ) -> Result<(), ConnectionError> {
@@ -214,15 +214,15 @@ impl RadsecServer {
         let send = |replies: &mpsc::Sender<_>, reply| drop(replies.try_send(reply));
         let (mut packet, source) = (Vec::new(), caller.source);
         while read_packet(&mut reader, &mut packet).await? {
-            let session = caller.session(self.exchanges.clients())?;
-            let received = self.exchanges.receive_by(session, &packet, source);
+            let session = caller.session(self.handler.clients())?;
+            let received = self.handler.receive_tls(session, &packet, source);
             match received.map_err(|cause| ConnectionError::Packet(cause.name()))? {
-                Received::Dropped => {}
-                Received::Answer(reply) => send(&replies, reply),
-                Received::Checked(checked) => {
-                    let (exchanges, replies) = (self.exchanges.clone(), replies.clone());
+                Disposition::Dropped => {}
+                Disposition::Answer(reply) => send(&replies, reply),
+                Disposition::Checked(checked) => {
+                    let (handler, replies) = (self.handler.clone(), replies.clone());
                     self.tasks.spawn(async move {
-                        if let Some(reply) = exchanges.answer(checked).await {
+                        if let Some(reply) = handler.answer(checked).await {
                             send(&replies, reply);
                         }
                     });
@@ -234,16 +234,16 @@ impl RadsecServer {
 }
 
 /// The other end of a connection.
-struct Gateway {
+struct RadsecPeer {
     shown: Vec<CertificateDer<'static>>,
     secret: Arc<Secret>,
-    mark: ConnectionMark,
+    mark: ConnectionId,
     source: SocketAddr,
     /// The result of the latest check: the revision of the clients, the time, and the session.
-    known: Option<(Option<u64>, Duration, Session)>,
+    known: Option<(Option<u64>, Duration, RadsecSession)>,
 }
 
-impl Gateway {
+impl RadsecPeer {
     fn new(tls: &TlsStream<TcpStream>, source: SocketAddr) -> Result<Self, ConnectionError> {
         let (_, connection) = tls.get_ref();
         let secret = match connection.alpn_protocol() {
@@ -264,19 +264,19 @@ impl Gateway {
     ///
     /// # Errors
     /// When it belongs to no client any more.
-    fn session(&mut self, clients: &ClientTable) -> Result<&Session, StrangerError> {
+    fn session(&mut self, clients: &ClientTable) -> Result<&RadsecSession, UnknownClientError> {
         let (revision, now) = (clients.revision(), clock::monotonic());
         let is_fresh = |(as_of, looked, _): &(_, Duration, _)| {
-            *as_of == revision && now.saturating_sub(*looked) < CERTIFICATE_LOOK
+            *as_of == revision && now.saturating_sub(*looked) < CERTIFICATE_RECHECK
         };
         let known = match self.known.take().filter(is_fresh) {
             Some(known) => known,
             None => {
                 let client = clients.find_by_certificate(&self.shown)?;
                 let version = if self.secret.is_of_version_1_1() { "1.1" } else { "1.0" };
-                tracing::debug!(client = %client.name, source = %self.source, version, "known by TLS");
+                tracing::debug!(client = %client.name, source = %self.source, version, "client identified by its certificate");
                 let (secret, mark) = (self.secret.clone(), self.mark);
-                (revision, now, Session { client, secret, mark })
+                (revision, now, RadsecSession { client, secret, mark })
             }
         };
         Ok(&self.known.insert(known).2)
@@ -285,13 +285,13 @@ impl Gateway {
 
 /// The TLS configuration of the port.
 fn server(
-    exchanges: Arc<Exchanges>,
+    handler: Arc<RadiusHandler>,
     certificate: Arc<ShownCertificate>,
 ) -> Result<ServerConfig, rustls::Error> {
     let provider = provider();
     let mut config = ServerConfig::builder_with_provider(provider.clone())
         .with_safe_default_protocol_versions()?
-        .with_client_cert_verifier(Arc::new(Clients { exchanges, provider }))
+        .with_client_cert_verifier(Arc::new(CertificateVerifier { handler, provider }))
         .with_cert_resolver(certificate);
     config.alpn_protocols = PROTOCOLS.map(<[u8]>::to_vec).into();
     // No session can be resumed: the client would show no certificate, and could go back to an
@@ -302,18 +302,18 @@ fn server(
 }
 
 /// Accepts only certificates of clients.
-struct Clients {
-    exchanges: Arc<Exchanges>,
+struct CertificateVerifier {
+    handler: Arc<RadiusHandler>,
     provider: Arc<CryptoProvider>,
 }
 
-impl std::fmt::Debug for Clients {
+impl std::fmt::Debug for CertificateVerifier {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("Clients(..)")
     }
 }
 
-impl ClientCertVerifier for Clients {
+impl ClientCertVerifier for CertificateVerifier {
     fn root_hint_subjects(&self) -> &[DistinguishedName] {
         &[]
     }
@@ -325,7 +325,7 @@ impl ClientCertVerifier for Clients {
         _: UnixTime,
     ) -> Result<ClientCertVerified, rustls::Error> {
         let shown: Vec<_> = std::iter::once(own).chain(between).cloned().collect();
-        match self.exchanges.clients().find_by_certificate(&shown) {
+        match self.handler.clients().find_by_certificate(&shown) {
             Ok(_) => Ok(ClientCertVerified::assertion()),
             Err(error) => Err(CertificateError::Other(OtherError(Arc::new(error))).into()),
         }

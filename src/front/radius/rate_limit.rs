@@ -8,14 +8,14 @@ use std::sync::atomic::{AtomicU64, Ordering};
 const MICROSECONDS: u64 = 1_000_000;
 
 /// Admits a number of requests per second. All of them may come at once.
-pub struct Rate {
+pub struct ClientRate {
     per_second: u32,
     /// The time at which all admitted requests would be done if they came at an even rate, in
     /// microseconds.
     due: AtomicU64,
 }
 
-impl Rate {
+impl ClientRate {
     /// A limit that has admitted nothing yet.
     pub fn new(per_second: u32) -> Self {
         Self { per_second: per_second.max(1), due: AtomicU64::new(0) }
@@ -43,7 +43,7 @@ mod tests {
 
     #[test]
     fn as_many_pass_at_once_as_in_a_second_and_then_at_the_even_rate() {
-        let rate = Rate::new(10);
+        let rate = ClientRate::new(10);
         let passing = |now: u64, tries: usize| (0..tries).filter(|_| rate.admits(now)).count();
         assert_eq!(passing(5 * MICROSECONDS, 100), 10);
         assert_eq!(passing(5 * MICROSECONDS + 99_999, 100), 0);

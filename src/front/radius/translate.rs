@@ -38,7 +38,7 @@ pub(super) enum BuildReplyError {
     #[error("the reply is too long")]
     Build(#[from] BuildError),
     /// The attributes from a directory cannot be written into the reply.
-    #[error("what the directory wants said cannot be said")]
+    #[error("cannot encode the directory's reply attributes")]
     Relay(#[from] RelayError),
     /// No salt can be drawn.
     #[error(transparent)]
@@ -57,12 +57,12 @@ pub(super) fn read_request(
     let username = text::sent(packet.first(AttributeType::USER_NAME).unwrap_or_default());
     let asks_directory = |source: &Source| matches!(source, Source::Directory(_));
     let credential = read_credential(packet, proof)?;
-    let is_relayed = matches!(credential, Credential::Sent { .. })
+    let is_relayed = matches!(credential, Credential::Response { .. })
         || client.policy.first_factor.sources().iter().any(asks_directory);
     let station = packet.first(AttributeType::CALLING_STATION_ID).and_then(calling_station::read);
     let mut policy = client.policy.clone();
     if !proof.is_protected {
-        distrust(&mut policy);
+        restrict_for_unsigned(&mut policy);
     }
     let (asker, revision) = (Asker::Client(client.id), client.revision);
     let requester = Requester { asker, revision, policy, timeout: client.timeout };
@@ -85,7 +85,7 @@ pub(super) fn read_request(
 /// unsigned.
 fn read_credential(packet: &Packet<'_>, proof: &SenderProof) -> Option<Credential> {
     if packet.first(AttributeType::EAP_MESSAGE).is_some() {
-        return Some(Credential::Sent { takes_challenge: false });
+        return Some(Credential::Response { takes_challenge: false });
     }
     let hidden = packet.first(AttributeType::USER_PASSWORD);
     let clear = hidden.map(|hidden| password::reveal(hidden, &proof.secret, &packet.authenticator));
@@ -95,7 +95,7 @@ fn read_credential(packet: &Packet<'_>, proof: &SenderProof) -> Option<Credentia
     let has_response = packet.first(AttributeType::CHAP_PASSWORD).is_some()
         || vendor::microsoft(packet).any(|sub| MS_CHAP_RESPONSES.contains(&sub.kind));
     match has_response {
-        true => Some(Credential::Sent { takes_challenge: true }),
+        true => Some(Credential::Response { takes_challenge: true }),
         // Some clients leave out an empty password. Others, such as an RD Gateway, leave out a
         // password that they have checked. The request must be signed, so that nobody else can send
         // one in the client's name.
@@ -149,7 +149,7 @@ fn request_id(packet: &Packet<'_>, client: &KnownClient, proof: &SenderProof) ->
 /// written the description.
 fn session(packet: &Packet<'_>, proof: &SenderProof) -> Option<Session> {
     /// Attributes that are new in each request.
-    const FLEETING: [AttributeType; 4] = [
+    const PER_REQUEST: [AttributeType; 4] = [
         AttributeType::USER_PASSWORD,
         AttributeType::MESSAGE_AUTHENTICATOR,
         AttributeType::PROXY_STATE,
@@ -168,7 +168,7 @@ fn session(packet: &Packet<'_>, proof: &SenderProof) -> Option<Session> {
         return None;
     }
     let (mut whole, mut place) = (Sha256::new(), Sha256::new());
-    for attribute in packet.attributes().filter(|one| !FLEETING.contains(&one.kind)) {
+    for attribute in packet.attributes().filter(|one| !PER_REQUEST.contains(&one.kind)) {
         let head = [attribute.kind.0, attribute.value.len() as u8];
         whole.update(head);
         whole.update(attribute.value);
@@ -187,7 +187,7 @@ fn session(packet: &Packet<'_>, proof: &SenderProof) -> Option<Session> {
 
 /// Makes the policy stricter, for a request that is not protected. An attacker who can change the
 /// packet on the path must not avoid the passcode with a name that no user has.
-fn distrust(policy: &mut ClientPolicy) {
+fn restrict_for_unsigned(policy: &mut ClientPolicy) {
     policy.require_user_match = true;
     if policy.first_factor == FirstFactor::None {
         policy.exemptions = Exemptions::default();
@@ -202,47 +202,49 @@ pub(super) fn build_reply(
     secret: &Secret,
 ) -> Result<(), BuildReplyError> {
     let granted;
-    let (code, said) = match outcome {
+    let (code, reply_attributes) = match outcome {
         Outcome::Accept { grant, .. } => {
             granted = accept_attributes::attributes(grant);
             (Code::AccessAccept, granted.as_slice())
         }
         Outcome::Challenge { .. } => (Code::AccessChallenge, &[][..]),
-        Outcome::Asks { said, .. } => {
-            (Code::AccessChallenge, said.as_ref().map(RelayedReply::as_bytes).unwrap_or_default())
-        }
-        Outcome::Reject { said, .. } => {
-            let said = said.as_ref().map(RelayedReply::as_bytes).unwrap_or_default();
-            return refuse(buffer, said, packet, secret);
+        Outcome::DirectoryChallenge { reply_attributes, .. } => (
+            Code::AccessChallenge,
+            reply_attributes.as_ref().map(RelayedReply::as_bytes).unwrap_or_default(),
+        ),
+        Outcome::Reject { reply_attributes, .. } => {
+            let reply_attributes =
+                reply_attributes.as_ref().map(RelayedReply::as_bytes).unwrap_or_default();
+            return refuse(buffer, reply_attributes, packet, secret);
         }
     };
     let mut reply = Reply::start(buffer, code, packet);
-    put_said(&mut reply, said, packet, secret)?;
+    put_attributes(&mut reply, reply_attributes, packet, secret)?;
     if let Outcome::Challenge { token, prompt, seconds } = outcome {
         let seconds = u32::try_from(*seconds).unwrap_or(u32::MAX);
         reply.attributes.push_text(AttributeType::REPLY_MESSAGE, prompt)?;
         reply.attributes.push(AttributeType::STATE, token)?;
         reply.attributes.push_u32(AttributeType::SESSION_TIMEOUT, seconds)?;
     }
-    if let Outcome::Asks { token, .. } = outcome {
+    if let Outcome::DirectoryChallenge { token, .. } = outcome {
         reply.attributes.push(AttributeType::STATE, token)?;
     }
     reply.sign(secret)?;
     Ok(())
 }
 
-/// Builds an Access-Reject with the attributes `said`, which come from a directory.
+/// Builds an Access-Reject with the attributes `reply_attributes`, which come from a directory.
 pub(super) fn refuse(
     buffer: &mut Vec<u8>,
-    said: &[u8],
+    reply_attributes: &[u8],
     packet: &Packet<'_>,
     secret: &Secret,
 ) -> Result<(), BuildReplyError> {
     let mut reply = Reply::start(buffer, Code::AccessReject, packet);
-    put_said(&mut reply, said, packet, secret)?;
+    put_attributes(&mut reply, reply_attributes, packet, secret)?;
     // A client that speaks EAP needs an answer in EAP (RFC 3579 section 2.6.5).
     if let Some(eap) = packet.first(AttributeType::EAP_MESSAGE)
-        && relay::first(said, AttributeType::EAP_MESSAGE).is_none()
+        && relay::first(reply_attributes, AttributeType::EAP_MESSAGE).is_none()
     {
         let identifier = eap.get(1).copied().unwrap_or_default();
         reply.attributes.push(AttributeType::EAP_MESSAGE, &[EAP_FAILURE, identifier, 0, 4])?;
@@ -250,24 +252,30 @@ pub(super) fn refuse(
     // A client that speaks MS-CHAPv2 needs an error in MS-CHAPv2 (RFC 2548 section 2.1.5). It is
     // the same for all reasons, so that an attacker cannot learn from it which users may log in.
     if let Some(sent) = Sent::read(vendor::microsoft(packet))
-        && !mschap::has_error(said)
+        && !mschap::has_error(reply_attributes)
     {
         let error = sent.login().error(ErrorCode::AuthenticationFailure, random::bytes()?);
-        put_said(&mut reply, &error, packet, secret)?;
+        put_attributes(&mut reply, &error, packet, secret)?;
     }
     reply.sign(secret)?;
     Ok(())
 }
 
-fn put_said(
+fn put_attributes(
     reply: &mut Reply<'_, '_>,
-    said: &[u8],
+    reply_attributes: &[u8],
     packet: &Packet<'_>,
     secret: &Secret,
 ) -> Result<(), BuildReplyError> {
-    if !said.is_empty() {
+    if !reply_attributes.is_empty() {
         let salt = random::bytes()?;
-        relay::put_reply(said, &mut reply.attributes, secret, &packet.authenticator, salt)?;
+        relay::put_reply(
+            reply_attributes,
+            &mut reply.attributes,
+            secret,
+            &packet.authenticator,
+            salt,
+        )?;
     }
     Ok(())
 }

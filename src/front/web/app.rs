@@ -28,7 +28,7 @@ use super::route::{Bodies, Origins, Routes, get, post};
 use super::sdk::{self, SDK_PATH};
 use super::server::Source;
 use watchword_admin::{Admin, rfc3339};
-use watchword_auth::{AppError, EnrolledApp, Logins, ProviderNews, Subscription, Word};
+use watchword_auth::{AppAnswer, AppError, EnrolledApp, Logins, ProviderCallback, Subscription};
 use watchword_base::log_throttle;
 use watchword_keys::certificate::ShownCertificate;
 
@@ -119,7 +119,7 @@ pub struct Answering {
     /// Id of the login's challenge.
     pub login: String,
     /// `approve`, `decline` or `fraud`.
-    pub answer: Word,
+    pub answer: AppAnswer,
     /// The number that the login shows.
     #[serde(default)]
     pub number: Option<u8>,
@@ -175,7 +175,7 @@ pub fn router(logins: Logins, certificate: Arc<ShownCertificate>) -> Router {
         .route("/answer", post(answer))
         .route("/push", get(push_key).post(wake))
         .route("/passcodes", post(take_key))
-        .route("/text", post(take_text))
+        .route("/text", post(process_sms_callback))
         .route("/text/{login}/{proof}", get(lose_text).post(lose_text))
         .route("/voice/{login}/{device}/end", post(end_call))
         .route("/voice/{login}/{device}", post(begin_voice))
@@ -222,7 +222,7 @@ async fn activate(
 ) -> Result<Json<Activated>, ApiError> {
     let key = bytes(&new.public_key)?;
     let app = logins.activate_app(&new.code, &key, &new.label).await;
-    if matches!(app, Err(AppError::Hurry | AppError::Refused(Refusal::ActivationUnknown))) {
+    if matches!(app, Err(AppError::TooManyCodes | AppError::Refused(Refusal::ActivationUnknown))) {
         log_throttle::once_a_second("activation", |suppressed| {
             tracing::warn!(%address, suppressed, "an activation code was wrong");
         });
@@ -254,7 +254,7 @@ async fn waiting_logins(
     let device = asking.device.parse().map_err(|_| AppError::Unknown)?;
     let (time, signature) = (Timestamp(asking.time), bytes(&asking.signature)?);
     let timeout = Duration::from_secs(asking.wait_seconds.min(WAIT_SECONDS_MAX));
-    let questions = logins.login_questions(device, time, &signature, timeout).await?;
+    let questions = logins.approval_requests(device, time, &signature, timeout).await?;
     let waiting = questions.into_iter().map(|question| WaitingLogin {
         login: question.challenge.to_string(),
         application: question.application.to_string(),
@@ -311,8 +311,11 @@ async fn take_key(
 
 /// Processes a provider's report about a text. The empty `Response` says that the provider must not
 /// answer the user.
-async fn take_text(State(logins): State<Logins>, news: Form) -> Result<Response, ApiError> {
-    logins.take_text(&said_by(&news)).await?;
+async fn process_sms_callback(
+    State(logins): State<Logins>,
+    news: Form,
+) -> Result<Response, ApiError> {
+    logins.process_sms_callback(&said_by(&news)).await?;
     Ok(([(CONTENT_TYPE, "text/xml")], "<Response/>").into_response())
 }
 
@@ -390,10 +393,10 @@ fn ids(login: &str, device: &str) -> Result<(ChallengeId, DeviceId), AppError> {
 }
 
 /// A signed form.
-fn said_by(form: &Form) -> ProviderNews<'_> {
+fn said_by(form: &Form) -> ProviderCallback<'_> {
     let signature = form.headers.get("x-twilio-signature");
     let signature = signature.and_then(|value| value.to_str().ok()).unwrap_or_default();
-    ProviderNews { path: &form.path, fields: &form.fields, signature }
+    ProviderCallback { path: &form.path, fields: &form.fields, signature }
 }
 
 fn bytes(text: &str) -> Result<Vec<u8>, AppError> {

@@ -138,12 +138,14 @@ fn classify_app(error: &AppError) -> (StatusCode, &'static str) {
     match error {
         AppError::Unknown => (StatusCode::FORBIDDEN, "unknown_app"),
         AppError::Clock => (StatusCode::BAD_REQUEST, "clock"),
-        AppError::Hurry | AppError::Restless => (StatusCode::TOO_MANY_REQUESTS, "too_many"),
+        AppError::TooManyCodes | AppError::RateLimited => {
+            (StatusCode::TOO_MANY_REQUESTS, "too_many")
+        }
         AppError::Number => (StatusCode::BAD_REQUEST, "wrong_number"),
         AppError::Pin => (StatusCode::BAD_REQUEST, "wrong_pin"),
         AppError::Malformed(_) => (StatusCode::BAD_REQUEST, "invalid"),
         AppError::Refused(refusal) => classify_refusal(refusal),
-        AppError::Propose(_) | AppError::Read(_) | AppError::Unable(_) => {
+        AppError::Propose(_) | AppError::Read(_) | AppError::Internal(_) => {
             (StatusCode::SERVICE_UNAVAILABLE, "unavailable")
         }
         AppError::Digest(_)
@@ -258,7 +260,7 @@ fn classify(error: &AdminError) -> (StatusCode, &'static str) {
         | AdminError::Field { .. }
         | AdminError::Name(_)
         | AdminError::Hash(_) => (StatusCode::BAD_REQUEST, "invalid"),
-        AdminError::Authenticate(watchword_auth::Error::Hurried) => {
+        AdminError::Authenticate(watchword_auth::Error::RateLimited) => {
             (StatusCode::TOO_MANY_REQUESTS, "too_many")
         }
         AdminError::Conflict(_) | AdminError::Removed => (StatusCode::CONFLICT, "conflict"),

@@ -129,8 +129,8 @@ mod tests {
         for error in [
             AppError::Unknown,
             AppError::Clock,
-            AppError::Hurry,
-            AppError::Restless,
+            AppError::TooManyCodes,
+            AppError::RateLimited,
             AppError::Number,
             AppError::Pin,
             AppError::Refused(Refusal::ActivationUnknown),

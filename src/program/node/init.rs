@@ -19,7 +19,7 @@ use crate::config::Config;
 use crate::node::setup_stage::{Maker, Stage, StageError};
 use watchword_admin::backup_file::Backup;
 use watchword_admin::{Admin, NewToken, TokenSpec};
-use watchword_auth::{Logins, Reach};
+use watchword_auth::{Backends, Logins};
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_base::random;
@@ -67,7 +67,7 @@ async fn first_token(
     cluster: &Cluster,
     keys: Arc<Keyring>,
 ) -> Result<NewToken, NodeError> {
-    let reach = Reach::new(&keys, None);
+    let reach = Backends::new(&keys, None);
     let logins = Logins::new(cluster.clone(), keys.clone(), reach.clone());
     let admin = Admin::new(cluster.clone(), keys, reach, logins, CancellationToken::new());
     found(config, identity, &admin).await?;

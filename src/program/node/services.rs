@@ -23,13 +23,13 @@ use super::NodeError;
 use crate::config::Config;
 use crate::node::{admission, remote_management};
 use watchword_admin::Admin;
-use watchword_auth::{Logins, Reach};
+use watchword_auth::{Backends, Logins};
 use watchword_base::error_chain::chain;
 use watchword_delivery::RELAY_PROTOCOL;
 use watchword_front_pages as pages;
-use watchword_front_radius::handler::{Endpoint, Exchanges, Service};
-use watchword_front_radius::listener::Listener;
+use watchword_front_radius::handler::{Endpoint, RadiusHandler, Service};
 use watchword_front_radius::radsec::RadsecListener;
+use watchword_front_radius::udp::UdpListener;
 use watchword_front_radius::{RadiusConfig, RadsecConfig};
 use watchword_front_web as web;
 use watchword_front_web::HttpsConfig;
@@ -58,8 +58,8 @@ const UPKEEP: Duration = Duration::from_secs(5);
 
 /// Everything that the node listens on, bound and not served yet.
 pub(super) struct Sockets {
-    radius: Vec<Listener>,
-    accounting: Vec<Listener>,
+    radius: Vec<UdpListener>,
+    accounting: Vec<UdpListener>,
     radsec: Vec<RadsecListener>,
     certificate: Option<Arc<ShownCertificate>>,
     https: Option<HttpsSocket>,
@@ -98,7 +98,7 @@ pub struct RadiusAddresses {
 /// The services that run besides the replica.
 pub(super) struct Services {
     logins: Logins,
-    exchanges: Arc<Exchanges>,
+    exchanges: Arc<RadiusHandler>,
     /// The certificates for RADIUS peers and for apps.
     radsec: Option<Arc<ShownCertificate>>,
     https: Option<Arc<ShownCertificate>>,
@@ -128,7 +128,7 @@ impl Sockets {
         let mut numbers = 0u16..;
         let mut listeners = |addresses: &[SocketAddr], service| {
             let listener = |(&address, number)| {
-                let listener = Listener::bind(address, Endpoint { number, service });
+                let listener = UdpListener::bind(address, Endpoint { number, service });
                 listener.map_err(bind("RADIUS", address.to_string()))
             };
             addresses.iter().zip(&mut numbers).map(listener).collect::<Result<Vec<_>, _>>()
@@ -161,8 +161,8 @@ impl Sockets {
         let listed =
             |addresses: io::Result<Vec<_>>| addresses.map_err(bind("RADIUS", String::new()));
         let addresses = RadiusAddresses {
-            logins: listed(radius.iter().map(Listener::local_address).collect())?,
-            accounting: listed(accounting.iter().map(Listener::local_address).collect())?,
+            logins: listed(radius.iter().map(UdpListener::local_address).collect())?,
+            accounting: listed(accounting.iter().map(UdpListener::local_address).collect())?,
             radsec: listed(radsec.iter().map(RadsecListener::local_address).collect())?,
         };
         Ok(Self {
@@ -188,7 +188,7 @@ impl Sockets {
         recorder: PrometheusHandle,
     ) -> (Admin, Services) {
         let (stop, tasks) = (CancellationToken::new(), TaskTracker::new());
-        let reach = Reach::new(keys, self.certificate.clone());
+        let reach = Backends::new(keys, self.certificate.clone());
         let logins = Logins::new(cluster.clone(), keys.clone(), reach.clone());
         let (listener, halt) = (logins.clone(), stop.clone());
         let https_address = self.https.as_ref().map(|https| https.address);
@@ -232,7 +232,7 @@ impl Sockets {
                 web::with_pages(router, pages::PORTAL_PATH, portal, pages::PORTAL_FORM_BYTES_MAX);
             let (taken, hosts) = mpsc::channel(RELAYS_MAX);
             let beside = Beside { protocol: RELAY_PROTOCOL, tls: relays, taken };
-            tasks.spawn(logins.clone().take_hosts(hosts, stop.clone()));
+            tasks.spawn(logins.clone().accept_delivery_hosts(hosts, stop.clone()));
             if let Some(listener) = local {
                 tasks.spawn(
                     limited(router.clone()).serve(HttpListener::Tcp(listener), stop.clone()),
@@ -243,11 +243,11 @@ impl Sockets {
             tasks.spawn(certificate.follow(stop.clone()));
         }
         tasks.spawn(logins.clone().conclude_unanswered(stop.clone()));
-        tasks.spawn(logins.clone().take_text_news(stop.clone()));
+        tasks.spawn(logins.clone().process_sms_reports(stop.clone()));
         tasks.spawn(admin.clone().tell_people(stop.clone()));
         tasks.spawn(admin.clone().send_alerts());
         tasks.spawn(admin.clone().send_to_syslog());
-        let exchanges = Arc::new(Exchanges::new(logins.clone(), keys.clone(), &config.radius));
+        let exchanges = Arc::new(RadiusHandler::new(logins.clone(), keys.clone(), &config.radius));
         for listener in self.radius.into_iter().chain(self.accounting) {
             tasks.spawn(listener.serve(exchanges.clone(), stop.clone(), tasks.clone()));
         }

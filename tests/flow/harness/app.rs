@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use tokio::time::sleep;
-use watchword_auth::{AppError, LoginQuestion, Subscription, Word};
+use watchword_auth::{AppAnswer, AppError, ApprovalRequest, Subscription};
 use watchword_base::clock;
 use watchword_core::factor::{Algorithm, DIGITS_MIN, Generator, totp};
 use watchword_sim::phone::{Phone, Said};
@@ -34,12 +34,12 @@ impl Scene {
 
 impl App {
     /// Returns the logins that wait for an answer of its user.
-    pub(crate) async fn logins(&self) -> Vec<LoginQuestion> {
+    pub(crate) async fn logins(&self) -> Vec<ApprovalRequest> {
         self.phone.clone().ask(self.scene.host()).await
     }
 
     /// Waits until `count` logins wait for an answer, and returns them.
-    pub(crate) async fn wait_for(&self, count: usize) -> Vec<LoginQuestion> {
+    pub(crate) async fn wait_for(&self, count: usize) -> Vec<ApprovalRequest> {
         for _ in 0..LOOKS_MAX {
             let logins = self.logins().await;
             if logins.len() == count {
@@ -51,7 +51,7 @@ impl App {
     }
 
     /// Answers a login.
-    pub(crate) async fn answer(&self, login: LoginQuestion, said: Said) -> Result<(), AppError> {
+    pub(crate) async fn answer(&self, login: ApprovalRequest, said: Said) -> Result<(), AppError> {
         let answered = self.phone.clone().answer(self.scene.host(), login, said).await;
         answered.expect("the node answers")
     }
@@ -93,5 +93,5 @@ impl App {
 /// An approval with this number, if the login shows one, and with this PIN, unless it is empty.
 pub(crate) fn approval(number: Option<u8>, pin: &str) -> Said {
     let pin = Some(pin.to_owned()).filter(|pin| !pin.is_empty());
-    Said { word: Word::Approve, number, pin }
+    Said { word: AppAnswer::Approve, number, pin }
 }

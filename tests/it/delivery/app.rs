@@ -9,7 +9,7 @@ use aws_lc_rs::rand::SystemRandom;
 use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair};
 use data_encoding::{BASE64, HEXLOWER};
 use serde_json::{Value, json};
-use watchword_auth::{Word, answer_text};
+use watchword_auth::{AppAnswer, answer_text};
 use watchword_core::id::DeviceId;
 use watchword_core::time::Timestamp;
 use watchword_radius::attribute::AttributeType;
@@ -408,7 +408,7 @@ fn nobody_answers_for_another_user_or_with_a_key_that_was_revoked() {
     let pkcs8 = BASE64.decode(own["key"].as_str().expect("a key").as_bytes()).expect("base64");
     let key = EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, &pkcs8).expect("a key");
     let device: DeviceId = serde_json::from_value(own["device"].clone()).expect("an id");
-    for word in [Word::Approve, Word::Decline, Word::Fraud] {
+    for word in [AppAnswer::Approve, AppAnswer::Decline, AppAnswer::Fraud] {
         let text = answer_text(device, question, word, None, "");
         let signature = key.sign(&SystemRandom::new(), text.as_bytes()).expect("a signature");
         let (device, signature) = (device.to_string(), BASE64.encode(signature.as_ref()));

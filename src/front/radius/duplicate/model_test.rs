@@ -7,7 +7,7 @@ use proptest::prelude::*;
 
 use super::*;
 
-const LIMITS: Limits = Limits { entries_max: 6, bytes_max: 40, keep_ms: 30 };
+const LIMITS: CacheLimits = CacheLimits { entries_max: 6, bytes_max: 40, keep_ms: 30 };
 
 fn key(port: u16, identifier: u8, authenticator: u8) -> RequestKey {
     let source = SocketAddr::from(([127, 0, 0, 1], port));
@@ -23,27 +23,27 @@ fn reply(byte: u8, length: usize) -> Arc<[u8]> {
 
 fn begin_new(cache: &DuplicateCache, key: &RequestKey, now_ms: u64) -> InFlight {
     match cache.begin(key, now_ms) {
-        Lookup::New(in_flight) => in_flight,
+        CacheLookup::New(in_flight) => in_flight,
         other => panic!("not new: {other:?}"),
     }
 }
 
 fn answered(cache: &DuplicateCache, key: &RequestKey, now_ms: u64) -> Option<Arc<[u8]>> {
     match cache.begin(key, now_ms) {
-        Lookup::Answered(reply) => Some(reply),
+        CacheLookup::Answered(reply) => Some(reply),
         _ => None,
     }
 }
 
 fn is_new(cache: &DuplicateCache, key: &RequestKey, now_ms: u64) -> bool {
-    matches!(cache.begin(key, now_ms), Lookup::New(_))
+    matches!(cache.begin(key, now_ms), CacheLookup::New(_))
 }
 
 #[test]
 fn a_copy_waits_and_then_gets_the_same_bytes_until_they_expire() {
     let cache = DuplicateCache::new(LIMITS);
     let first = begin_new(&cache, &key(1, 1, 1), 0);
-    assert!(matches!(cache.begin(&key(1, 1, 1), 5), Lookup::Join));
+    assert!(matches!(cache.begin(&key(1, 1, 1), 5), CacheLookup::Join));
     let bytes = reply(7, 20);
     assert!(first.answer(Arc::clone(&bytes), 10));
     assert_eq!(answered(&cache, &key(1, 1, 1), 10), Some(Arc::clone(&bytes)));
@@ -69,9 +69,9 @@ fn requests_that_differ_in_anything_are_different() {
     variants[3].slot.listener = 1;
     variants[4].slot.code = Code::AccountingRequest;
     let tokens: Vec<_> = variants.iter().map(|key| begin_new(&cache, key, 0)).collect();
-    assert!(variants.iter().all(|key| matches!(cache.begin(key, 0), Lookup::Join)));
+    assert!(variants.iter().all(|key| matches!(cache.begin(key, 0), CacheLookup::Join)));
     drop(tokens);
-    assert_eq!(cache.usage(), Usage::default());
+    assert_eq!(cache.usage(), CacheUsage::default());
 }
 
 #[test]
@@ -79,11 +79,11 @@ fn a_new_authenticator_is_a_new_request_and_ends_the_old_one() {
     let cache = DuplicateCache::new(LIMITS);
     assert!(begin_new(&cache, &key(1, 1, 1), 0).answer(reply(1, 20), 0));
     let old = begin_new(&cache, &key(1, 1, 2), 0);
-    assert_eq!(cache.usage(), Usage { in_flight: 1, answers: 0, bytes: 0 });
+    assert_eq!(cache.usage(), CacheUsage { in_flight: 1, answers: 0, bytes: 0 });
     let new = begin_new(&cache, &key(1, 1, 3), 0);
     assert!(!old.answer(reply(2, 20), 0), "the late answer is not kept");
     assert!(
-        matches!(cache.begin(&key(1, 1, 3), 0), Lookup::Join),
+        matches!(cache.begin(&key(1, 1, 3), 0), CacheLookup::Join),
         "and does not touch the new one"
     );
     assert!(new.answer(reply(3, 20), 0));
@@ -97,19 +97,22 @@ fn a_request_dropped_without_an_answer_gets_another_try() {
     let old = begin_new(&cache, &key(1, 1, 1), 0);
     let new = begin_new(&cache, &key(1, 1, 2), 0);
     drop(old);
-    assert!(matches!(cache.begin(&key(1, 1, 2), 0), Lookup::Join), "only its own entry is dropped");
+    assert!(
+        matches!(cache.begin(&key(1, 1, 2), 0), CacheLookup::Join),
+        "only its own entry is dropped"
+    );
     drop(new);
-    assert_eq!(cache.usage(), Usage::default());
+    assert_eq!(cache.usage(), CacheUsage::default());
 }
 
 #[test]
 fn full_of_requests_in_flight_refuses_the_newest() {
     let cache = DuplicateCache::new(LIMITS);
     let mut tokens: Vec<_> = (0..6).map(|port| begin_new(&cache, &key(port, 1, 1), 0)).collect();
-    assert!(matches!(cache.begin(&key(9, 1, 1), 0), Lookup::Full));
-    assert!(matches!(cache.begin(&key(3, 1, 1), 0), Lookup::Join), "the others go on");
+    assert!(matches!(cache.begin(&key(9, 1, 1), 0), CacheLookup::Full));
+    assert!(matches!(cache.begin(&key(3, 1, 1), 0), CacheLookup::Join), "the others go on");
     assert!(
-        matches!(cache.begin(&key(3, 1, 2), 0), Lookup::Full),
+        matches!(cache.begin(&key(3, 1, 2), 0), CacheLookup::Full),
         "changing the authenticator too"
     );
     tokens.pop();
@@ -133,10 +136,10 @@ fn answers_are_bounded_in_bytes() {
     for port in 0..3 {
         assert!(begin_new(&cache, &key(port, 1, 1), 0).answer(reply(1, 20), 0));
     }
-    assert_eq!(cache.usage(), Usage { in_flight: 0, answers: 2, bytes: 40 });
+    assert_eq!(cache.usage(), CacheUsage { in_flight: 0, answers: 2, bytes: 40 });
     assert!(is_new(&cache, &key(0, 1, 1), 0));
     assert!(begin_new(&cache, &key(4, 1, 1), 0).answer(reply(1, 41), 0));
-    assert_eq!(cache.usage(), Usage::default(), "larger than the cache: not kept");
+    assert_eq!(cache.usage(), CacheUsage::default(), "larger than the cache: not kept");
 }
 
 #[test]
@@ -150,12 +153,12 @@ fn reused_identifiers_leave_nothing_behind() {
         let queued = lock(&cache.shards[0]).queue.len();
         assert!(queued <= 2 * 2 + OUTDATED_MAX, "{queued} places for two answers");
     }
-    assert_eq!(cache.usage(), Usage { in_flight: 0, answers: 2, bytes: 40 });
+    assert_eq!(cache.usage(), CacheUsage { in_flight: 0, answers: 2, bytes: 40 });
 }
 
 #[test]
 fn expired_answers_are_removed_as_others_come() {
-    let limits = Limits { entries_max: 100_000, bytes_max: 1 << 30, keep_ms: 30 };
+    let limits = CacheLimits { entries_max: 100_000, bytes_max: 1 << 30, keep_ms: 30 };
     let cache = DuplicateCache::new(limits);
     let fill = |ports: std::ops::Range<u16>, now_ms| {
         for port in ports {
@@ -170,31 +173,31 @@ fn expired_answers_are_removed_as_others_come() {
 
 #[test]
 fn one_of_many_threads_gets_the_request() {
-    let cache = DuplicateCache::new(Limits::default());
+    let cache = DuplicateCache::new(CacheLimits::default());
     let new = AtomicUsize::new(0);
     std::thread::scope(|scope| {
         for _ in 0..4 {
             scope.spawn(|| {
                 for port in 0..500 {
                     match cache.begin(&key(port, 1, 1), 0) {
-                        Lookup::New(token) => {
+                        CacheLookup::New(token) => {
                             new.fetch_add(1, Ordering::Relaxed);
                             assert!(token.answer(reply(1, 20), 0));
                         }
-                        Lookup::Join | Lookup::Answered(_) => {}
-                        Lookup::Full => panic!("there is room"),
+                        CacheLookup::Join | CacheLookup::Answered(_) => {}
+                        CacheLookup::Full => panic!("there is room"),
                     }
                 }
             });
         }
     });
     assert_eq!(new.into_inner(), 500);
-    assert_eq!(cache.usage(), Usage { in_flight: 0, answers: 500, bytes: 10_000 });
+    assert_eq!(cache.usage(), CacheUsage { in_flight: 0, answers: 500, bytes: 10_000 });
 }
 
 /// A list of everything, searched from end to end.
 struct Model {
-    limits: Limits,
+    limits: CacheLimits,
     /// Oldest answer first; those in flight anywhere.
     entries: Vec<Listed>,
     in_flight: Vec<u64>,
@@ -310,13 +313,13 @@ fn first_difference(steps: &[Step], ignores_authenticator: bool) -> Option<usize
                 let key = key(port, identifier, authenticator);
                 let expected = model.begin(key, id, now_ms);
                 let seen = match cache.begin(&key, now_ms) {
-                    Lookup::New(token) => {
+                    CacheLookup::New(token) => {
                         tokens.push((id, token));
                         Seen::New
                     }
-                    Lookup::Join => Seen::Join,
-                    Lookup::Answered(reply) => Seen::Answered(reply),
-                    Lookup::Full => Seen::Full,
+                    CacheLookup::Join => Seen::Join,
+                    CacheLookup::Answered(reply) => Seen::Answered(reply),
+                    CacheLookup::Full => Seen::Full,
                 };
                 (seen, expected)
             }

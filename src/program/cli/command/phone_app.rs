@@ -21,7 +21,9 @@ use crate::cli::terminal::input::{ask, read_text};
 use crate::cli::terminal::output::{FormatArgs, Listing, print_line, table};
 use crate::cli::{Done, Failure};
 use watchword_admin::parse_authorities;
-use watchword_auth::{APP_PAGE, Subscription, Word, answer_text, question_text, subscription_text};
+use watchword_auth::{
+    APP_PAGE, AppAnswer, Subscription, answer_text, question_text, subscription_text,
+};
 use watchword_base::clock;
 use watchword_base::random;
 use watchword_front_web::{
@@ -163,11 +165,14 @@ pub(crate) fn run(command: PhoneCommand) -> Done {
         }
         PhoneCommand::Approve(args) => {
             let pin = args.pin_file.as_deref().map(read_secret).transpose()?;
-            answer(args.which, Word::Approve, args.number, pin)
+            answer(args.which, AppAnswer::Approve, args.number, pin)
         }
-        PhoneCommand::Decline(args) => {
-            answer(args.which, if args.fraud { Word::Fraud } else { Word::Decline }, None, None)
-        }
+        PhoneCommand::Decline(args) => answer(
+            args.which,
+            if args.fraud { AppAnswer::Fraud } else { AppAnswer::Decline },
+            None,
+            None,
+        ),
         PhoneCommand::Wake(args) => {
             let subscription = match serde_json::from_str(&args.subscription) {
                 Ok(subscription) => subscription,
@@ -227,7 +232,7 @@ pub(crate) fn trust(authorities: Option<&str>) -> Result<Trust, Failure> {
     Ok(Trust::Authorities(parse_authorities(&[authorities.to_owned()])?))
 }
 
-fn answer(args: WhichArgs, word: Word, number: Option<u8>, pin: Option<String>) -> Done {
+fn answer(args: WhichArgs, word: AppAnswer, number: Option<u8>, pin: Option<String>) -> Done {
     let mut phone = Phone::open(args.phone)?;
     let logins = phone.logins(args.wait)?;
     let login = match (&args.login, logins.as_slice()) {
@@ -240,7 +245,7 @@ fn answer(args: WhichArgs, word: Word, number: Option<u8>, pin: Option<String>) 
         (None, _) => return Err(Failure::new("several logins wait; name one (phone logins)")),
     };
     let number = match number {
-        None if word == Word::Approve && login.needs_number => {
+        None if word == AppAnswer::Approve && login.needs_number => {
             let typed = ask("The number that the login shows: ")?.unwrap_or_default();
             let number = typed.trim().parse();
             Some(
@@ -251,14 +256,14 @@ fn answer(args: WhichArgs, word: Word, number: Option<u8>, pin: Option<String>) 
         number => number,
     };
     let pin = match pin {
-        None if word == Word::Approve && login.needs_pin => ask("Your PIN: ")?,
+        None if word == AppAnswer::Approve && login.needs_pin => ask("Your PIN: ")?,
         pin => pin,
     };
     phone.answer(login, word, number, pin)?;
     let said = match word {
-        Word::Approve => "approved",
-        Word::Decline => "declined",
-        Word::Fraud => "reported as fraud",
+        AppAnswer::Approve => "approved",
+        AppAnswer::Decline => "declined",
+        AppAnswer::Fraud => "reported as fraud",
     };
     print_line(&format!("{said}: {} from {}", login.application, origin(login)))
 }
@@ -285,7 +290,7 @@ impl Phone {
     fn answer(
         &mut self,
         login: &WaitingLogin,
-        word: Word,
+        word: AppAnswer,
         number: Option<u8>,
         pin: Option<String>,
     ) -> Done {

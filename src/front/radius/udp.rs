@@ -1,4 +1,4 @@
-//! A UDP socket that answers from the address that was asked.
+//! RADIUS over UDP: receives datagrams, and sends each reply from the address that was asked.
 //!
 //! A node may listen on all addresses of its host. By default, the system chooses the source
 //! address of each answer. But a client accepts an answer only from the address that it has asked
@@ -7,9 +7,11 @@
 //! of RFC 3542 section 6.
 
 use std::cell::RefCell;
-use std::io::{self, IoSlice, IoSliceMut};
+use std::io;
+use std::io::{IoSlice, IoSliceMut};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::os::fd::AsRawFd;
+use std::sync::Arc;
 
 use nix::cmsg_space;
 use nix::libc::{in_addr, in_pktinfo, in6_addr, in6_pktinfo};
@@ -20,8 +22,123 @@ use nix::sys::socket::{
 use socket2::{Domain, Protocol, Type};
 use tokio::io::Interest;
 use tokio::net::UdpSocket;
-
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+use watchword_base::{compiled_here, log_throttle};
 use watchword_radius::packet::PACKET_BYTES_MAX;
+
+use super::handler::{Disposition, Endpoint, RadiusHandler};
+
+/// Datagrams taken in a row before other tasks get a turn.
+const BURST: usize = 64;
+
+/// A bound socket that is not yet served.
+pub struct UdpListener {
+    socket: Arc<ReplySocket>,
+    endpoint: Endpoint,
+}
+
+impl UdpListener {
+    /// Binds `address`. `endpoint` says what clients ask there.
+    ///
+    /// # Errors
+    /// When the address cannot be bound.
+    pub fn bind(address: SocketAddr, endpoint: Endpoint) -> io::Result<Self> {
+        Ok(Self { socket: Arc::new(ReplySocket::bind(address)?), endpoint })
+    }
+
+    /// The address, with the port that the system chose if none was asked for.
+    ///
+    /// # Errors
+    /// When the system does not say.
+    pub fn local_address(&self) -> io::Result<SocketAddr> {
+        self.socket.local_address()
+    }
+
+    /// Receives until `stop`; requests under way are tracked by `tasks`.
+    #[compiled_here]
+    pub async fn serve(
+        self,
+        handler: Arc<RadiusHandler>,
+        stop: CancellationToken,
+        tasks: TaskTracker,
+    ) {
+        let mut buffer = ReceiveBuffer::default();
+        loop {
+            tokio::select! {
+                () = stop.cancelled() => return,
+                ready = self.socket.readable() => {
+                    if let Err(error) = ready {
+                        tracing::error!(%error, "the RADIUS socket failed");
+                        return;
+                    }
+                }
+            }
+            for _ in 0..BURST {
+                match self.socket.try_receive(&mut buffer) {
+                    Ok((datagram, path)) => self.handle(&handler, &tasks, datagram, path),
+                    Err(error) if error.kind() == io::ErrorKind::WouldBlock => break,
+                    // An earlier reply went to a closed port. Only its client is affected.
+                    Err(error) if error.kind() == io::ErrorKind::ConnectionRefused => {}
+                    Err(error) => {
+                        log_throttle::once_a_second("radius_receive", |suppressed| {
+                            tracing::error!(%error, suppressed, "cannot receive RADIUS");
+                        });
+                        break;
+                    }
+                }
+            }
+            tokio::task::yield_now().await;
+        }
+    }
+
+    fn handle(
+        &self,
+        handler: &Arc<RadiusHandler>,
+        tasks: &TaskTracker,
+        datagram: &[u8],
+        path: DatagramPath,
+    ) {
+        match handler.receive(datagram, path.client, self.endpoint) {
+            Disposition::Dropped => {}
+            Disposition::Answer(reply) => {
+                // If the socket's buffer is full, this reply is lost. The client asks again.
+                send_now(&self.socket, &reply, path);
+            }
+            Disposition::Checked(checked) => {
+                let (handler, socket) = (handler.clone(), self.socket.clone());
+                tasks.spawn(async move {
+                    if let Some(reply) = handler.answer(checked).await
+                        && !send_now(&socket, &reply, path)
+                    {
+                        report(socket.answer(&reply, path).await, path);
+                    }
+                });
+            }
+        }
+    }
+}
+
+/// Sends without waiting; false when the socket's buffer is full.
+fn send_now(socket: &ReplySocket, reply: &[u8], path: DatagramPath) -> bool {
+    match socket.try_answer(reply, path) {
+        Err(error) if error.kind() == io::ErrorKind::WouldBlock => false,
+        sent => {
+            report(sent, path);
+            true
+        }
+    }
+}
+
+/// Logs a reply that could not be sent. RADIUS allows for lost replies: the client asks again.
+fn report(sent: io::Result<()>, path: DatagramPath) {
+    if let Err(error) = sent {
+        log_throttle::once_a_second("radius_send", |suppressed| {
+            let DatagramPath { client: to, asked: from } = path;
+            tracing::warn!(%error, %to, %from, suppressed, "cannot send a RADIUS reply");
+        });
+    }
+}
 
 /// Octets that the kernel may buffer for this socket. A burst must not be lost while a core is
 /// busy.
@@ -35,32 +152,32 @@ thread_local! {
 }
 
 /// A bound socket.
-pub(super) struct Socket(UdpSocket);
+struct ReplySocket(UdpSocket);
 
 /// The two ends of a datagram and of its answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Path {
+struct DatagramPath {
     /// The client's address.
-    pub(super) client: SocketAddr,
+    client: SocketAddr,
     /// The address of this host that the client has asked.
-    pub(super) asked: IpAddr,
+    asked: IpAddr,
 }
 
 /// The memory into which a datagram is received.
-pub(super) struct Buffer {
+struct ReceiveBuffer {
     datagram: [u8; PACKET_BYTES_MAX],
     control: Vec<u8>,
 }
 
-impl Default for Buffer {
+impl Default for ReceiveBuffer {
     fn default() -> Self {
         Self { datagram: [0; PACKET_BYTES_MAX], control: cmsg_space!(in6_pktinfo) }
     }
 }
 
-impl Socket {
+impl ReplySocket {
     /// Binds `address`.
-    pub(super) fn bind(address: SocketAddr) -> io::Result<Self> {
+    fn bind(address: SocketAddr) -> io::Result<Self> {
         let domain = Domain::for_address(address);
         let socket = socket2::Socket::new(domain, Type::DGRAM, Some(Protocol::UDP))?;
         // This comes before the bind. Otherwise the first datagrams would not say which address was
@@ -82,25 +199,28 @@ impl Socket {
     }
 
     /// The address that it is bound to, with the port that the system chose if none was asked for.
-    pub(super) fn local_address(&self) -> io::Result<SocketAddr> {
+    fn local_address(&self) -> io::Result<SocketAddr> {
         self.0.local_addr()
     }
 
     /// Waits until there may be something to receive.
-    pub(super) async fn readable(&self) -> io::Result<()> {
+    async fn readable(&self) -> io::Result<()> {
         self.0.readable().await
     }
 
     /// Receives a datagram if one is there.
-    pub(super) fn try_receive<'a>(&self, buffer: &'a mut Buffer) -> io::Result<(&'a [u8], Path)> {
-        let Buffer { datagram, control } = buffer;
+    fn try_receive<'a>(
+        &self,
+        buffer: &'a mut ReceiveBuffer,
+    ) -> io::Result<(&'a [u8], DatagramPath)> {
+        let ReceiveBuffer { datagram, control } = buffer;
         let (length, path) = self.0.try_io(Interest::READABLE, || {
             let mut parts = [IoSliceMut::new(datagram)];
             let (socket, control) = (self.0.as_raw_fd(), Some(control.as_mut_slice()));
             let received =
                 recvmsg::<SockaddrStorage>(socket, &mut parts, control, MsgFlags::empty())?;
             let client = received.address.as_ref().and_then(address_of);
-            let asked = received.cmsgs()?.find_map(|said| match said {
+            let asked = received.cmsgs()?.find_map(|message| match message {
                 ControlMessageOwned::Ipv4PacketInfo(info) => {
                     Some(Ipv4Addr::from(info.ipi_spec_dst.s_addr.to_ne_bytes()).into())
                 }
@@ -110,8 +230,8 @@ impl Socket {
                 _ => None,
             });
             match (client, asked) {
-                (Some(client), Some(asked)) => Ok((received.bytes, Path { client, asked })),
-                _ => Err(io::Error::other("the system does not say between whom a datagram came")),
+                (Some(client), Some(asked)) => Ok((received.bytes, DatagramPath { client, asked })),
+                _ => Err(io::Error::other("a datagram has no source or destination address")),
             }
         })?;
         Ok((datagram.get(..length).unwrap_or_default(), path))
@@ -119,16 +239,16 @@ impl Socket {
 
     /// Answers without waiting; fails as [`io::ErrorKind::WouldBlock`] when the socket's buffer is
     /// full.
-    pub(super) fn try_answer(&self, bytes: &[u8], path: Path) -> io::Result<()> {
+    fn try_answer(&self, bytes: &[u8], path: DatagramPath) -> io::Result<()> {
         self.0.try_io(Interest::WRITABLE, || self.send(bytes, path))
     }
 
     /// Answers when there is room.
-    pub(super) async fn answer(&self, bytes: &[u8], path: Path) -> io::Result<()> {
+    async fn answer(&self, bytes: &[u8], path: DatagramPath) -> io::Result<()> {
         self.0.async_io(Interest::WRITABLE, || self.send(bytes, path)).await
     }
 
-    fn send(&self, bytes: &[u8], path: Path) -> io::Result<()> {
+    fn send(&self, bytes: &[u8], path: DatagramPath) -> io::Result<()> {
         let (parts, to) = ([[IoSlice::new(bytes)]], [Some(SockaddrStorage::from(path.client))]);
         let send = |from: ControlMessage<'_>| {
             HEADERS.with_borrow_mut(|headers| {
@@ -173,9 +293,9 @@ mod tests {
 
     /// Sends a question to the address `asked` of a socket that listens at `listen`. Returns the
     /// socket and the question's path.
-    async fn ask(listen: &str, asked: &str) -> (Socket, Path) {
+    async fn ask(listen: &str, asked: &str) -> (ReplySocket, DatagramPath) {
         let address = |text: &str| text.parse::<IpAddr>().expect("an address");
-        let socket = Socket::bind((address(listen), 0).into()).expect("it is bound");
+        let socket = ReplySocket::bind((address(listen), 0).into()).expect("it is bound");
         let asked = (address(asked), socket.local_address().expect("an address").port());
         let here = if asked.0.is_ipv4() { "127.0.0.1" } else { "::1" };
         let client = UdpSocket::bind((here, 0)).await.expect("a port");
@@ -183,10 +303,13 @@ mod tests {
         client.connect(asked).await.expect("it is connected");
         client.send(b"question").await.expect("it is sent");
         socket.readable().await.expect("it is open");
-        let mut buffer = Buffer::default();
+        let mut buffer = ReceiveBuffer::default();
         let (question, path) = socket.try_receive(&mut buffer).expect("there is a question");
         assert_eq!(question, b"question");
-        assert_eq!(path, Path { client: client.local_addr().expect("bound"), asked: asked.0 });
+        assert_eq!(
+            path,
+            DatagramPath { client: client.local_addr().expect("bound"), asked: asked.0 }
+        );
         for answer in [&b"one"[..], b"another"] {
             socket.try_answer(answer, path).expect("it is sent");
             let mut bytes = [0; 16];
@@ -215,7 +338,7 @@ mod tests {
             [("0.0.0.0", "127.0.0.1", "192.0.2.99"), ("::", "::1", "2001:db8::99")]
         {
             let (socket, path) = ask(listen, asked).await;
-            let path = Path { asked: gone.parse().expect("an address"), ..path };
+            let path = DatagramPath { asked: gone.parse().expect("an address"), ..path };
             let refused = socket.answer(b"answer", path).await.expect_err("it is another host's");
             assert_ne!(refused.kind(), io::ErrorKind::WouldBlock);
         }

@@ -11,7 +11,7 @@ use crate::metrics::RADIUS_REFUSED;
 
 /// Why no node could decide a request, or send the decision.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Refusal {
+pub(super) enum RejectCause {
     /// The request is unsigned, and has neither a password nor anything in its place.
     NoUserPassword,
     /// A directory cannot be asked about this login, or its answer cannot be read.
@@ -20,7 +20,7 @@ pub(super) enum Refusal {
     ReplyTooLong,
 }
 
-impl Refusal {
+impl RejectCause {
     /// A stable name for metrics and logs; never changed once released.
     const fn name(self) -> &'static str {
         match self {

@@ -1,0 +1,45 @@
+//! Records what logins show about RADIUS peers: which clients and servers sign their packets.
+
+use std::net::IpAddr;
+
+use watchword_cluster::ProposeError;
+use watchword_core::Command;
+use watchword_core::client::RadiusHabits;
+use watchword_core::id::{ClientId, DirectoryId};
+use watchword_core::state::State;
+
+use crate::Logins;
+
+impl Logins {
+    /// Records how a client sends requests from one of its addresses, as an accepted login has
+    /// shown. `revision` is the client's revision at that login. Before feature level 2, the record
+    /// is about the whole client.
+    ///
+    /// # Errors
+    /// When the log does not take the record. Nothing depends on it: the next login shows the same.
+    pub async fn learn_client(
+        &self,
+        (client, revision): (ClientId, u64),
+        address: IpAddr,
+        habits: RadiusHabits,
+    ) -> Result<(), ProposeError> {
+        let learn = match self.cluster.look(State::is_exact) {
+            true => Command::LearnAddress { client, revision, address, habits },
+            false => Command::LearnClient { client, habits },
+        };
+        self.cluster.propose(learn).await.map(drop)
+    }
+
+    /// Records that a directory's server signs its replies, so that all nodes demand signatures. No
+    /// login waits for this.
+    pub(crate) fn learn_server(&self, directory: DirectoryId, revision: u64, server: Option<u8>) {
+        let Some(server) = server else { return };
+        let cluster = self.cluster.clone();
+        tokio::spawn(async move {
+            let learn = Command::LearnServer { directory, revision, server };
+            if let Err(error) = cluster.propose(learn).await {
+                tracing::warn!(%directory, %error, "cannot record that a server of the directory signs its replies");
+            }
+        });
+    }
+}

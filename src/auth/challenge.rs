@@ -1,0 +1,248 @@
+//! Challenges: the questions that a login asks through its client, and the sealed token with which
+//! any node continues the login.
+
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use smol_str::SmolStr;
+use watchword_base::{clock, random};
+use watchword_core::command::FirstProof;
+use watchword_core::format::codec;
+use watchword_core::id::{ChallengeId, ClientId, ClusterId, DeviceId, RequestId, UserId};
+use watchword_core::login::attempt::Asker;
+use watchword_core::login::challenge::ChallengeRef;
+use watchword_core::login::policy;
+use watchword_core::state::State;
+use watchword_core::time::Timestamp;
+use watchword_core::user::User;
+use watchword_core::user::name::UserName;
+use watchword_directory::Continuation;
+use watchword_keys::{KeyError, Keyring, Owner};
+use zeroize::Zeroizing;
+
+use crate::factor::method_order::Channel;
+use crate::request_context::UserLookup;
+use crate::{Error, Logins, Outcome, Request};
+
+/// Length of a name's digest in bytes. It can be short, because nobody gains anything from two
+/// names with the same digest.
+const NAME_DIGEST_BYTES: usize = 8;
+const TOKEN_BYTES_MAX: usize = 512;
+
+/// The digest of a name in a token.
+pub(crate) type NameDigest = [u8; NAME_DIGEST_BYTES];
+
+/// The content of the token that comes with a challenge. It is sealed for the client that gets it.
+/// It contains all that another node needs to continue the login, so the token itself needs no log
+/// entry.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum ChallengeToken {
+    /// This cluster has asked something.
+    Pending(PendingLogin),
+    /// A directory has asked something.
+    Directory(DirectoryToken),
+    /// This cluster has asked a user whom the client knows by an alias.
+    Alias {
+        /// The login.
+        login: PendingLogin,
+        /// The digest of that name.
+        name: NameDigest,
+    },
+}
+
+/// A login that continues when its user has answered.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct PendingLogin {
+    /// The cluster that has asked. A cluster that was restored from a backup has the same data key,
+    /// but another id.
+    pub(crate) cluster: ClusterId,
+    /// Whose login it is.
+    pub(crate) user: UserId,
+    /// The challenge and its expiry.
+    pub(crate) challenge: ChallengeRef,
+    /// What was asked for.
+    pub(crate) expected: Expected,
+    /// The request for which attributes are kept until the answer; see
+    /// [`watchword_core::login::held_reply`].
+    pub(crate) reply: Option<RequestId>,
+}
+
+/// What a user was asked for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Expected {
+    /// The second factor.
+    Factor {
+        /// How the first factor was shown.
+        first: FirstProof,
+        /// What the user was told to type.
+        prompted: PromptKind,
+    },
+    /// A new PIN. All that the user has shown was right, but the present PIN must be changed.
+    Pin(PinChange),
+    /// The answer to a question.
+    Answer(QuestionProgress),
+}
+
+/// What a user was told to type.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum PromptKind {
+    /// A passcode of a token.
+    Passcode,
+    /// Only Enter, after the answer in the app.
+    Number,
+    /// The passcode that was texted.
+    Text,
+}
+
+/// A question that a directory has asked. It must fit into RADIUS State together with the
+/// directory's own State, so it is short.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct DirectoryToken {
+    /// The revision of the directory. No other directory has the same.
+    pub(crate) directory: u64,
+    /// Whose login it is.
+    user: NameDigest,
+    /// Where the directory continues.
+    pub(crate) continuation: Continuation,
+}
+
+/// How far the user has got with a new PIN.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct PinChange {
+    /// Number of the attempt in which the user has shown both factors.
+    pub(crate) attempt: u64,
+    /// Revision of the PIN that the user must change.
+    pub(crate) old: u64,
+    /// The digest of the new PIN, if the user has typed it once.
+    pub(crate) typed: Option<[u8; 16]>,
+}
+
+/// How far the user has got with the questions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct QuestionProgress {
+    /// How the first factor was shown.
+    pub(crate) first: FirstProof,
+    /// The device that contains the questions.
+    pub(crate) device: DeviceId,
+    /// One bit for each question that was asked.
+    pub(crate) asked: u8,
+    /// The number of the question that the user must answer now.
+    pub(crate) latest: u8,
+    /// Whether an answer was wrong. The user learns this only after the last question.
+    pub(crate) is_wrong: bool,
+}
+
+impl Logins {
+    /// The challenge that asks the user with the text `prompt`.
+    pub(crate) fn issue_challenge(
+        &self,
+        request: &Request,
+        login: PendingLogin,
+        prompt: SmolStr,
+    ) -> Result<Outcome, Error> {
+        request.trace_step(format_args!("the user is asked by a challenge"));
+        let seconds = login.challenge.expires.ms_since(clock::now()).div_ceil(1000);
+        let token = match request.directory_answers.alias() {
+            Some(name) => ChallengeToken::Alias { login, name: name_digest(name) },
+            None => ChallengeToken::Pending(login),
+        };
+        let token = self.seal_token(request, &token)?;
+        Ok(Outcome::Challenge { token, prompt, seconds })
+    }
+
+    /// Whether the user may be asked anything. A name that is unknown here (`None`) always may.
+    pub(crate) fn may_be_challenged(&self, request: &Request, user: Option<UserId>) -> bool {
+        let (now, exempts_disabled) = (clock::now(), request.policy.exemptions.disabled);
+        let admits = |state: &State, user: &User| {
+            policy::admit_for(request.asker, user, now.max(state.time()), exempts_disabled).is_ok()
+        };
+        self.cluster.look(|state| {
+            user.is_none_or(|id| state.user(id).is_some_and(|user| admits(state, user)))
+        })
+    }
+
+    /// Whether the login still needs what it is about to ask for. The user may no longer need a
+    /// token's passcode. Or the user is asked in another way by now: a copy of the request may have
+    /// reached a node that knows a new phone already, and that node has sent a text.
+    pub(crate) fn still_needs(&self, request: &Request, login: &PendingLogin) -> bool {
+        if !matches!(login.expected, Expected::Factor { .. }) {
+            return true;
+        }
+        let now = clock::now();
+        self.cluster.look(|state| match UserLookup::in_state(state, request, now) {
+            UserLookup::User(context) => {
+                let has_bypass = context.user.bypass_at(context.now).is_some();
+                context.id == login.user
+                    && !has_bypass
+                    && matches!(context.channels(None).next(), Some(Channel::Passcode))
+            }
+            UserLookup::Decided(_) | UserLookup::Unknown => false,
+        })
+    }
+
+    /// The token as the client of `request` gets it.
+    pub(crate) fn seal_token(
+        &self,
+        request: &Request,
+        token: &ChallengeToken,
+    ) -> Result<Vec<u8>, Error> {
+        token.seal(&self.keys, challenged_client(request)).map_err(Error::Challenge)
+    }
+}
+
+impl ChallengeToken {
+    /// Seals the token. The result has about 110 bytes, and RADIUS State has room for 253 (RFC 2865
+    /// section 5.24).
+    pub(crate) fn seal(&self, keys: &Keyring, client: ClientId) -> Result<Vec<u8>, KeyError> {
+        let bytes = codec::encode(self).map(Zeroizing::new).map_err(|_| KeyError::Seal)?;
+        Ok(keys.seal(Owner::Challenge(client), &bytes)?.as_bytes().to_vec())
+    }
+
+    /// The token in `bytes`, if it was issued to `client` by a node of this cluster.
+    pub(crate) fn open(keys: &Keyring, client: ClientId, bytes: &[u8]) -> Option<Self> {
+        let clear = keys.open_bytes(Owner::Challenge(client), bytes).ok()?;
+        codec::decode::<_, TOKEN_BYTES_MAX>(&clear).ok()
+    }
+}
+
+impl PendingLogin {
+    /// A login for which no attributes are kept yet.
+    pub(crate) fn new(
+        cluster: ClusterId,
+        user: UserId,
+        challenge: ChallengeRef,
+        expected: Expected,
+    ) -> Self {
+        Self { cluster, user, challenge, expected, reply: None }
+    }
+}
+
+impl DirectoryToken {
+    /// What the directory of this revision has asked `user`.
+    pub(crate) fn new(directory: u64, user: &UserName, continuation: Continuation) -> Self {
+        Self { directory, user: name_digest(user), continuation }
+    }
+
+    /// Whether the directory has asked `user`.
+    pub(crate) fn is_of(&self, user: &UserName) -> bool {
+        self.user == name_digest(user)
+    }
+}
+
+/// A new challenge.
+pub(crate) fn new_challenge(expires: Timestamp) -> Result<ChallengeRef, KeyError> {
+    Ok(ChallengeRef { id: ChallengeId(random::bytes()?), expires })
+}
+
+pub(crate) fn name_digest(user: &UserName) -> NameDigest {
+    let digest = Sha256::digest(user.as_str());
+    std::array::from_fn(|at| digest.get(at).copied().unwrap_or_default())
+}
+
+/// The client that a challenge is bound to; the console counts as one.
+pub(crate) fn challenged_client(request: &Request) -> ClientId {
+    client_of(request.asker)
+}
+
+pub(crate) fn client_of(asker: Asker) -> ClientId {
+    asker.client().unwrap_or(ClientId([0; 16]))
+}

@@ -1,0 +1,149 @@
+//! A request that answers a challenge. Its token says how far the login has got.
+
+use watchword_core::command::{Finding, FirstProof, Proof};
+use watchword_core::login::attempt::Reason;
+use watchword_core::login::challenge::ChallengeRef;
+use watchword_core::mutant::Mutant;
+use watchword_core::state::State;
+
+use crate::challenge::{ChallengeToken, Expected, PendingLogin, challenged_client};
+use crate::examine::Examination;
+use crate::examine::refusal::failed;
+use crate::factor::{credential_split, passkey};
+use crate::request_context::RequestContext;
+use crate::{Credential, Error, Logins, PasskeyAnswer};
+
+impl Logins {
+    /// Examines the answer to a challenge. The token says how the first factor was shown.
+    pub(super) async fn examine_answer(
+        &self,
+        context: &RequestContext<'_>,
+        token: &[u8],
+    ) -> Result<Examination, Error> {
+        let unknown = || Ok(failed(Some(context.id), Reason::ChallengeUnknown));
+        let client = challenged_client(context.request);
+        let login = match ChallengeToken::open(&self.keys, client, token) {
+            Some(ChallengeToken::Pending(login) | ChallengeToken::Alias { login, .. })
+                if login.user == context.id && login.cluster == context.cluster =>
+            {
+                login
+            }
+            // The token may contain the name that the client has sent, instead of the user's name
+            // here.
+            Some(ChallengeToken::Directory(asked))
+                if asked.is_of(&context.user.name)
+                    || context
+                        .request
+                        .directory_answers
+                        .alias()
+                        .is_some_and(|name| asked.is_of(name)) =>
+            {
+                let Some(id) = context.directory_at(asked.directory) else { return unknown() };
+                let examination =
+                    self.examine_directory(context, id, Some(&asked.continuation)).await?;
+                return Ok(examination.unwrap_or(Examination::Stale));
+            }
+            _ => return unknown(),
+        };
+        let PendingLogin { challenge, expected, reply, .. } = login;
+        let typed = context.request.credential.typed();
+        // An answered challenge takes no further guess: the time of the comparison would reveal
+        // whether it is right. Empty text, or a word that says how to ask the user, may be
+        // repeated.
+        let signature = match &context.request.credential {
+            Credential::Passkey(signature) => Some(signature),
+            _ => None,
+        };
+        let guesses = signature.is_some()
+            || !typed.is_empty() && credential_split::parse_choice(typed).is_none();
+        let is_answered = |state: &State| state.answered_challenges().contains(challenge);
+        // This same login may have answered the challenge: it was accepted, but its client has not
+        // got the reply.
+        let is_again = context.previous_proof.is_some();
+        if guesses
+            && !is_again
+            && self.cluster.look(is_answered)
+            && !Mutant::AcceptAnsweredChallenge.is_active()
+        {
+            return Ok(failed(Some(context.id), Reason::ChallengeAnswered));
+        }
+        let (first, prompted) = match expected {
+            Expected::Factor { first, prompted } => (first, prompted),
+            Expected::Pin(_) | Expected::Answer(_) if challenge.expires <= context.now => {
+                return unknown();
+            }
+            Expected::Pin(pin) => return self.examine_new_pin(context, login, pin).await,
+            Expected::Answer(answer) => return self.examine_question(context, login, answer).await,
+        };
+        context.request.trace_step(format_args!("the request answers a challenge"));
+        let has_expired = challenge.expires <= context.now
+            && !is_again
+            && !Mutant::AcceptExpiredChallenge.is_active();
+        let reply_attributes = match reply {
+            Some(request) if !has_expired => self.held_attributes(request).await?,
+            _ => None,
+        };
+        let is_lost = reply.is_some() && reply_attributes.is_none();
+        if has_expired || is_lost || !context.first_factor_holds(first) {
+            let user = Some(context.id);
+            let finding = Finding::Failed(Reason::ChallengeExpired);
+            return Ok(Examination::Conclude {
+                user,
+                challenge: Some(challenge),
+                finding,
+                reply_attributes: None,
+            });
+        }
+        let answered = Some((challenge, prompted));
+        let examination = match signature {
+            Some(signature) => self.examine_passkey(context, first, challenge, signature).await?,
+            None => self.examine_second_factor(context, first, answered, typed).await?,
+        };
+        Ok(examination.with_accept_attributes(reply_attributes))
+    }
+
+    /// Examines a signature of a passkey, which answers `challenge`.
+    async fn examine_passkey(
+        &self,
+        context: &RequestContext<'_>,
+        first: FirstProof,
+        challenge: ChallengeRef,
+        signature: &PasskeyAnswer,
+    ) -> Result<Examination, Error> {
+        let request = context.request;
+        let asked = self.passkey_challenge(challenge.id).map_err(Error::Challenge)?;
+        let domain = passkey::domain(&context.settings).unwrap_or_default();
+        let held = context.passkey(&signature.credential);
+        let shown =
+            held.map(|(id, held)| (id, passkey::verify(held, signature, (&asked, &domain))));
+        let challenge = Some(challenge);
+        match shown {
+            // Somebody who has found the device could use it.
+            Some((_, Ok(shown))) if context.user.pin.is_some() && !shown.is_verified => {
+                request.trace_step(format_args!(
+                    "second factor: the passkey has not checked its user"
+                ));
+                self.conclude_wrong(context, challenge, Reason::PinWrong).await
+            }
+            Some((device, Ok(shown))) => {
+                request.trace_step(format_args!("second factor: the passkey has signed"));
+                let second = Proof::Passkey { device, counter: shown.counter };
+                let finding = Finding::proven(first, second);
+                Ok(Examination::Conclude {
+                    user: Some(context.id),
+                    challenge,
+                    finding,
+                    reply_attributes: None,
+                })
+            }
+            Some((_, Err(error))) => {
+                request.trace_step(format_args!("second factor: a passkey, but {error}"));
+                self.conclude_wrong(context, challenge, Reason::PasscodeWrong).await
+            }
+            None => {
+                request.trace_step(format_args!("second factor: the passkey is not the user's"));
+                self.conclude_wrong(context, challenge, Reason::PasscodeWrong).await
+            }
+        }
+    }
+}

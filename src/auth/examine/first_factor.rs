@@ -1,0 +1,255 @@
+//! The first factor: a local password, or one that a directory checks.
+//!
+//! If it is right, the examination goes on with the second factor.
+
+use std::time::Duration;
+
+use watchword_core::client::{SecondFactor, Source};
+use watchword_core::command::FirstProof;
+use watchword_core::directory::Directory;
+use watchword_core::factor::recovery::RecoveryCode;
+use watchword_core::id::{DirectoryId, UserId};
+use watchword_core::login::attempt::Reason;
+use watchword_core::mutant::Mutant;
+use watchword_core::state::State;
+use watchword_core::user::name::UserName;
+use watchword_directory::{Answer, Continuation, Question, RelayedReply, Reply};
+use watchword_keys::Owner;
+use zeroize::Zeroizing;
+
+use crate::challenge::DirectoryToken;
+use crate::examine::Examination;
+use crate::examine::refusal::failed;
+use crate::factor::credential_split;
+use crate::factor::credential_split::{CredentialSplit, password_forms, splits};
+use crate::factor::passcode::PasscodeMatch;
+use crate::request_context::RequestContext;
+use crate::{Credential, Error, Logins};
+
+impl Logins {
+    /// Checks the first factor. The first source that knows the user decides.
+    pub(super) async fn examine_first_factor(
+        &self,
+        context: &RequestContext<'_>,
+        sources: &[Source],
+    ) -> Result<Examination, Error> {
+        for source in sources {
+            let examination = match source {
+                Source::Local => self.examine_password(context).await?,
+                Source::Directory(id) => self.examine_directory(context, *id, None).await?,
+            };
+            if let Some(examination) = examination {
+                return Ok(examination);
+            }
+        }
+        match context.request.credential {
+            Credential::Typed(_) | Credential::Passkey(_) | Credential::Nothing => {
+                self.delay_refusal(context.request).await?;
+                Ok(failed(Some(context.id), Reason::PasswordMissing))
+            }
+            // This node may be behind: the user may have been allowed MS-CHAPv2 a moment ago.
+            Credential::Response { .. } => {
+                self.conclude_wrong(context, None, Reason::PasswordUncheckable).await
+            }
+        }
+    }
+
+    /// Checks the local password, and finds out whether a passcode follows it in the same field.
+    /// `None`: the user has no local password, or the client has sent something that cannot be
+    /// compared with it.
+    async fn examine_password(
+        &self,
+        context: &RequestContext<'_>,
+    ) -> Result<Option<Examination>, Error> {
+        let Some(password) = &context.user.password else { return Ok(None) };
+        let Credential::Typed(typed) = &context.request.credential else {
+            return self.examine_response(context, password).await;
+        };
+        let first = FirstProof::Password { revision: password.revision };
+        let hash = self
+            .keys
+            .open(Owner::UserPassword(context.id), &password.hash)
+            .map_err(|source| context.key_error(source))?;
+        // Also for a user with a bypass, who needs no passcode but may type one.
+        let appended = context.appended_passcode(&self.keys)?;
+        let cache_lifetime = Duration::from_secs(context.settings.password_remembered_seconds());
+        let input = context.request.policy.passcode_input;
+        for split in splits(input, typed, appended, context.user.pin.is_some()) {
+            let mut is_match = false;
+            for password in password_forms(&split.password) {
+                let (hash, compared) = (hash.clone(), &context.compared);
+                let verifying =
+                    self.passwords.verify_cached(password, hash, cache_lifetime, compared);
+                is_match = verifying.await?;
+                if is_match {
+                    break;
+                }
+            }
+            let right = is_match || Mutant::SkipPassword.is_active();
+            context.request.trace_step(format_args!(
+                "first factor: the password, read {}, is {}",
+                if split.passcode.is_some() { "with a passcode behind it" } else { "alone" },
+                if right { "right" } else { "wrong" },
+            ));
+            if right {
+                let passcode = split.passcode.unwrap_or_default();
+                return self.examine_second_factor(context, first, None, &passcode).await.map(Some);
+            }
+        }
+        self.conclude_wrong(context, None, Reason::PasswordWrong).await.map(Some)
+    }
+
+    /// Has a directory check the password, or sends it the answer to its question at
+    /// `continuation`. `None`: the directory does not know the user, or cannot check what the
+    /// client has sent. The directory checks only one split of the typed text: a second one would
+    /// count there as a second wrong password.
+    pub(super) async fn examine_directory(
+        &self,
+        context: &RequestContext<'_>,
+        id: DirectoryId,
+        continuation: Option<&Continuation>,
+    ) -> Result<Option<Examination>, Error> {
+        let RequestContext { request, user, .. } = context;
+        let Some(directory) = context.directory(id) else { return Ok(Some(Examination::Stale)) };
+        // Directories are asked without the domain, so this one may mean somebody else.
+        if continuation.is_none()
+            && self.cluster.look(|state| state.shares_name(context.id))
+            && !self.directory_means_user(context, id, directory).await?
+        {
+            request.trace_step(format_args!("directory {} knows somebody else", directory.name));
+            return Ok(None);
+        }
+        let split = match (&request.credential, continuation) {
+            (Credential::Response { .. } | Credential::Passkey(_) | Credential::Nothing, _) => None,
+            // The answer to the directory's own question contains nothing for this node.
+            (Credential::Typed(typed), Some(_)) => Some(CredentialSplit::password(typed)),
+            (Credential::Typed(typed), None) => Some(self.split_for_directory(context, typed)?),
+        };
+        let question = Question {
+            // The directory certainly knows the name that the client has sent.
+            name: request.directory_answers.typed().unwrap_or(&request.username),
+            password: split.as_ref().map(|split| split.password.as_slice()),
+            relayed: &request.relayed,
+            continuation,
+            is_stranger: false,
+            cluster: context.cluster,
+        };
+        let reply = self.ask_directory(request, id, directory, &question).await?;
+        let Reply { answer, identity, said: reply_attributes, continuation, .. } = reply;
+        request.trace_step(format_args!(
+            "first factor: directory {} says: {}",
+            directory.name, answer
+        ));
+        Ok(match answer {
+            Answer::Unknown | Answer::Uncheckable => None,
+            Answer::Right if identity.is_some_and(|one| !names_match(&user.name, &one)) => {
+                Some(failed(Some(context.id), Reason::IdentityDiffers))
+            }
+            Answer::Right => {
+                let first = FirstProof::Directory { directory: id, revision: directory.revision };
+                let passcode = split.and_then(|split| split.passcode).unwrap_or_default();
+                let examination =
+                    self.examine_second_factor(context, first, None, &passcode).await?;
+                Some(examination.with_accept_attributes(reply_attributes))
+            }
+            Answer::Wrong | Answer::Refused(_) if self.copy_was_checked(request).await? => {
+                Some(Examination::Stale)
+            }
+            Answer::Wrong | Answer::Unanswered => {
+                let wrong = self.conclude_wrong(context, None, Reason::PasswordWrong).await?;
+                Some(wrong.with_reject_attributes(reply_attributes))
+            }
+            Answer::Refused(reason) => {
+                Some(failed(Some(context.id), reason).with_reject_attributes(reply_attributes))
+            }
+            Answer::Asks => Some(directory_challenge(
+                Some(context.id),
+                directory,
+                &user.name,
+                continuation,
+                reply_attributes,
+            )),
+        })
+    }
+
+    /// Whether the directory finds this very user, by a name that nobody else has.
+    async fn directory_means_user(
+        &self,
+        context: &RequestContext<'_>,
+        id: DirectoryId,
+        directory: &Directory,
+    ) -> Result<bool, Error> {
+        let typed = &context.request.username;
+        let names = self.backends.directories.names(id, directory, typed).await?;
+        let means =
+            |state: &State| names.iter().any(|name| state.find_user(name) == Ok(Some(context.id)));
+        Ok(self.cluster.look(means))
+    }
+
+    /// The likeliest split of the typed text. If the client demands only the password, the end of
+    /// the text is a passcode only if it matches one of the user's devices or looks like a recovery
+    /// code. Otherwise `summer,202612` would be read as a password and a passcode.
+    fn split_for_directory(
+        &self,
+        context: &RequestContext<'_>,
+        typed: &Zeroizing<Vec<u8>>,
+    ) -> Result<CredentialSplit, Error> {
+        let RequestContext { request, user, .. } = context;
+        if let Some(both) = credential_split::static_challenge(typed) {
+            return Ok(both);
+        }
+        // Without a token, the digits at the end can only belong to the password.
+        let appended = context.appended_passcode(&self.keys)?;
+        let appended = appended.filter(|one| one.is_right || context.has_token());
+        let (input, has_pin) = (request.policy.passcode_input, user.pin.is_some());
+        let likeliest = splits(input, typed, appended, has_pin).into_iter().next();
+        let split = likeliest.unwrap_or_else(|| CredentialSplit::password(typed));
+        let demands_more = *request.policy.second_factor_for(user) != SecondFactor::None;
+        let is_shown = |passcode: &[u8]| -> Result<bool, Error> {
+            // The client takes no device, so the context lists none.
+            let devices: Vec<_> = self.cluster.look(|state| {
+                let tokens = state.app_tokens_for(context.request.asker, user);
+                let all = state.devices_of(user).chain(tokens);
+                all.map(|(id, device)| (id, device.clone())).collect()
+            });
+            let (found, _) = context.match_passcode_of(&devices, &self.keys, passcode)?;
+            let is_code =
+                std::str::from_utf8(passcode).is_ok_and(|text| RecoveryCode::parse(text).is_some());
+            Ok(found != PasscodeMatch::Wrong || is_code)
+        };
+        Ok(match &split.passcode {
+            Some(passcode) if !demands_more && !is_shown(passcode)? => {
+                CredentialSplit::password(typed)
+            }
+            Some(_) | None => split,
+        })
+    }
+}
+
+/// A directory asks the user `name` something, and continues at `continuation`.
+pub(super) fn directory_challenge(
+    user: Option<UserId>,
+    directory: &Directory,
+    name: &UserName,
+    continuation: Option<Continuation>,
+    reply_attributes: Option<RelayedReply>,
+) -> Examination {
+    let continuation = continuation.unwrap_or_default();
+    Examination::DirectoryChallenge {
+        user,
+        token: DirectoryToken::new(directory.revision, name, continuation),
+        reply_attributes,
+    }
+}
+
+/// Whether `name`, as a directory writes it, may mean `user`. The domain before or after the name
+/// does not matter.
+pub(super) fn names_match(user: &UserName, name: &str) -> bool {
+    let local = |name: &str| {
+        let name = name.rsplit_once('\\').map_or(name, |(_, user)| user);
+        let name = name.split_once('@').map_or(name, |(user, _)| user);
+        UserName::canonical(name).ok()
+    };
+    let user = local(user.as_str());
+    user.is_some() && user == local(name)
+}

@@ -1,0 +1,177 @@
+//! Examines a request against this node's state, which may be old. `apply` checks each finding.
+//!
+//! This file chooses the next step. The login of a known user goes through [`first_factor`] to
+//! [`second_factor`], or continues in [`challenge_answer`]. Other names go to [`unknown_user`].
+
+mod challenge_answer;
+mod first_factor;
+mod refusal;
+mod second_factor;
+mod unknown_user;
+
+use smol_str::SmolStr;
+use watchword_base::clock;
+use watchword_core::client::FirstFactor;
+use watchword_core::command::{Decision, Finding};
+use watchword_core::id::UserId;
+use watchword_core::login::attempt::Reason;
+use watchword_core::login::challenge::ChallengeRef;
+use watchword_core::login::policy;
+use watchword_core::user::name::UserName;
+use watchword_directory::RelayedReply;
+
+use crate::challenge::{DirectoryToken, PendingLogin};
+use crate::examine::refusal::failed;
+use crate::factor::credential_split;
+use crate::out_of_band::OutOfBandLogin;
+use crate::request_context::{UserLookup, client_proof};
+use crate::retry::pending_login;
+use crate::{Credential, Error, Logins, Outcome, Request};
+
+/// The result of an examination.
+pub(crate) enum Examination {
+    /// A copy of the request has been decided.
+    Decided(Decision),
+    /// A copy of the request got a challenge, which is sent again.
+    StoredChallenge(Outcome),
+    /// The user must be asked with the text `prompt`. `reply_attributes` are sent after a right
+    /// answer.
+    Challenge { login: PendingLogin, prompt: SmolStr, reply_attributes: Option<RelayedReply> },
+    /// A directory asks something. `user` is `None` if the name is unknown here.
+    DirectoryChallenge {
+        user: Option<UserId>,
+        token: DirectoryToken,
+        reply_attributes: Option<RelayedReply>,
+    },
+    /// The user must be asked in an app, or on the phone.
+    OutOfBand(OutOfBandLogin),
+    /// The state was old. The request must be examined again.
+    Stale,
+    /// The client sent an alias of this user, as a directory has said now or to an earlier request.
+    Alias(UserName),
+    /// The finding for the log entry, and the attributes for the reply.
+    Conclude {
+        user: Option<UserId>,
+        challenge: Option<ChallengeRef>,
+        finding: Finding,
+        reply_attributes: Option<RelayedReply>,
+    },
+}
+
+impl Examination {
+    /// Whether the user gets further. That reveals that the password or the passcode is right.
+    pub(crate) fn reveals_success(&self) -> bool {
+        match self {
+            Self::Challenge { .. } | Self::DirectoryChallenge { .. } | Self::OutOfBand(_) => true,
+            Self::Conclude { finding, .. } => !matches!(finding, Finding::Failed(_)),
+            Self::Decided(_) | Self::StoredChallenge(_) | Self::Stale | Self::Alias(_) => false,
+        }
+    }
+
+    /// The same, with the attributes for an accepted user. A refused user never gets them.
+    pub(crate) fn with_accept_attributes(self, granted: Option<RelayedReply>) -> Self {
+        match self {
+            Self::Challenge { login, prompt, .. } => {
+                Self::Challenge { login, prompt, reply_attributes: granted }
+            }
+            Self::OutOfBand(asked) => {
+                Self::OutOfBand(OutOfBandLogin { reply_attributes: granted, ..asked })
+            }
+            Self::Conclude {
+                user, challenge, finding: finding @ Finding::Proven { .. }, ..
+            } => Self::Conclude { user, challenge, finding, reply_attributes: granted },
+            other => other,
+        }
+    }
+
+    /// The same, with the attributes for a refused user.
+    fn with_reject_attributes(self, refused: Option<RelayedReply>) -> Self {
+        match self {
+            Self::Conclude { user, challenge, finding: finding @ Finding::Failed(_), .. } => {
+                Self::Conclude { user, challenge, finding, reply_attributes: refused }
+            }
+            other => other,
+        }
+    }
+}
+
+impl Logins {
+    /// Examines the request against this node's state.
+    pub(crate) async fn examine(&self, request: &Request) -> Result<Examination, Error> {
+        let is_single_use = self.cluster.look(|state| pending_login::is_single_use(state, request));
+        if is_single_use {
+            // A copy of the request may have reached another node, which has asked the directory
+            // already.
+            self.cluster.catch_up().await?;
+        }
+        if let Some(decision) = self.failure_cache.find(request, || self.user_named(request)) {
+            return Ok(Examination::Decided(decision));
+        }
+        let name = UserName::canonical(&request.username).ok();
+        let now = clock::now();
+        let lookup = self.cluster.look(|state| UserLookup::in_state(state, request, now));
+        if is_single_use
+            && !matches!(lookup, UserLookup::Decided(_))
+            && let Some(question) = self.stored_challenge(request)?
+        {
+            return Ok(Examination::StoredChallenge(question));
+        }
+        if !request.can_be_checked() && !matches!(lookup, UserLookup::Decided(_)) {
+            request.trace_step(format_args!(
+                "first factor: the request contains nothing that can be checked"
+            ));
+            let user = match lookup {
+                UserLookup::User(context) => Some(context.id),
+                UserLookup::Decided(_) | UserLookup::Unknown => None,
+            };
+            return Ok(failed(user, Reason::PasswordUncheckable));
+        }
+        let context = match lookup {
+            UserLookup::Decided(decision) => return Ok(Examination::Decided(decision)),
+            UserLookup::Unknown => {
+                return match self.pending_user(request)? {
+                    Some(user) => Ok(Examination::Alias(user)),
+                    None => self.examine_unknown_user(request, name.as_ref()).await,
+                };
+            }
+            // Read last, so that the rest of the context may be older than this, but never newer.
+            UserLookup::User(mut context) => {
+                context.previous_proof = self.previous_proof(request, context.id)?;
+                context
+            }
+        };
+        request.trace_step(format_args!("user {} is known", context.user.name.text()));
+        let exempts_disabled = request.policy.exemptions.disabled;
+        if let Err(reason) =
+            policy::admit_for(request.asker, &context.user, context.now, exempts_disabled)
+        {
+            self.delay_refusal(request).await?;
+            return Ok(failed(Some(context.id), reason));
+        }
+        if let Some(waiting) = self.join_pending_login(&context).await? {
+            return Ok(waiting);
+        }
+        if let Some(token) = &request.challenge {
+            return self.examine_answer(&context, token).await;
+        }
+        match &request.policy.first_factor {
+            FirstFactor::None => {
+                request.trace_step(format_args!("first factor: the client has checked it"));
+                if matches!(request.credential, Credential::Response { .. }) {
+                    return Ok(failed(Some(context.id), Reason::PasswordUncheckable));
+                }
+                let typed = request.credential.typed();
+                let both = credential_split::static_challenge(typed).and_then(|both| both.passcode);
+                let typed = both.as_deref().map_or(typed, Vec::as_slice);
+                let first = self.cluster.look(|state| client_proof(state, request));
+                self.examine_second_factor(&context, first, None, typed).await
+            }
+            FirstFactor::Sources(sources) => self.examine_first_factor(&context, sources).await,
+        }
+    }
+
+    /// The user whom the request names.
+    pub(crate) fn user_named(&self, request: &Request) -> Option<UserId> {
+        self.cluster.look(|state| state.named(&request.username).map(|(id, _)| id))
+    }
+}

@@ -1,0 +1,99 @@
+//! Refusals. Each takes the same time whatever its reason, and rests on a fresh state.
+
+use std::sync::atomic::Ordering;
+
+use watchword_core::client::Source;
+use watchword_core::command::Finding;
+use watchword_core::factor::DIGITS_MIN;
+use watchword_core::id::UserId;
+use watchword_core::login::attempt::Reason;
+use watchword_core::login::challenge::ChallengeRef;
+use zeroize::Zeroizing;
+
+use crate::examine::Examination;
+use crate::factor::credential_split;
+use crate::factor::credential_split::{AppendedPasscode, password_forms, splits};
+use crate::factor::mschap::compare_dummy_response;
+use crate::request_context::RequestContext;
+use crate::{Credential, Error, Logins, Request};
+
+impl Logins {
+    /// Concludes that the user has shown something wrong. Before this counts, the node gets a fresh
+    /// state: on an old one, a new password looks wrong, and so do the next passcodes of a token
+    /// that was used at another node. `apply` cannot check this later, because it does not see what
+    /// the user has typed.
+    pub(crate) async fn conclude_wrong(
+        &self,
+        context: &RequestContext<'_>,
+        challenge: Option<ChallengeRef>,
+        reason: Reason,
+    ) -> Result<Examination, Error> {
+        let compared = context.compared.load(Ordering::Relaxed);
+        // The failure counts even if that time cannot be spent. Otherwise an attacker could keep
+        // the node busy and go on guessing.
+        drop(self.equalise_time(context.request, compared).await);
+        self.cluster.catch_up().await?;
+        if !self.cluster.look(|state| context.is_current(state)) {
+            return Ok(Examination::Stale);
+        }
+        let finding = Finding::Failed(reason);
+        Ok(Examination::Conclude {
+            user: Some(context.id),
+            challenge,
+            finding,
+            reply_attributes: None,
+        })
+    }
+
+    /// Takes the time of all comparisons, before a refusal that needed none. Then it brings this
+    /// node's state up to date.
+    pub(super) async fn delay_refusal(&self, request: &Request) -> Result<(), Error> {
+        self.equalise_time(request, 0).await?;
+        Ok(self.cluster.catch_up().await?)
+    }
+
+    /// Makes all refusals take the same time, whatever their reason. `compared` comparisons have
+    /// taken their time already. The time must not tell an attacker whether the user exists or is
+    /// locked, or whether the password is right.
+    async fn equalise_time(&self, request: &Request, compared: usize) -> Result<(), Error> {
+        let compares = request.policy.first_factor.sources().contains(&Source::Local);
+        match &request.credential {
+            Credential::Typed(typed) if compares && request.challenge.is_none() => {
+                self.compare_dummy_passwords(request, typed, compared).await?;
+            }
+            Credential::Response { .. } if compares && compared == 0 => {
+                compare_dummy_response(request);
+            }
+            Credential::Typed(_)
+            | Credential::Response { .. }
+            | Credential::Passkey(_)
+            | Credential::Nothing => {}
+        }
+        Ok(())
+    }
+
+    async fn compare_dummy_passwords(
+        &self,
+        request: &Request,
+        typed: &Zeroizing<Vec<u8>>,
+        compared: usize,
+    ) -> Result<(), Error> {
+        let appended = credential_split::appended(typed, usize::from(DIGITS_MIN));
+        let appended = appended.map(|at| AppendedPasscode { at, is_right: false });
+        // As many splits as any user could have.
+        let splits = splits(request.policy.passcode_input, typed, appended, true);
+        for password in splits.iter().flat_map(|one| password_forms(&one.password)).skip(compared) {
+            self.passwords.verify(password, None).await?;
+        }
+        Ok(())
+    }
+}
+
+pub(super) fn failed(user: Option<UserId>, reason: Reason) -> Examination {
+    Examination::Conclude {
+        user,
+        challenge: None,
+        finding: Finding::Failed(reason),
+        reply_attributes: None,
+    }
+}

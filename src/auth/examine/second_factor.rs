@@ -1,0 +1,309 @@
+//! The second factor, once the first one is right: checks what the user has typed, finds what
+//! replaces it, or asks for it.
+
+use watchword_core::client::SecondFactor;
+use watchword_core::command::{Finding, FirstProof, Proof};
+use watchword_core::login::attempt::Reason;
+use watchword_core::login::challenge::ChallengeRef;
+use watchword_core::state::State;
+
+use crate::challenge::{Expected, PendingLogin, PromptKind, new_challenge};
+use crate::examine::Examination;
+use crate::factor::credential_split;
+use crate::factor::credential_split::MethodChoice;
+use crate::factor::method_order::Channel;
+use crate::factor::passcode::{PasscodeMatch, TypedPin};
+use crate::out_of_band::OutOfBandLogin;
+use crate::out_of_band::app::code_digest;
+use crate::prompt::passcode_prompt;
+use crate::request_context::RequestContext;
+use crate::{Error, Logins};
+
+impl Logins {
+    /// Examines the second factor when the first one is right. `typed` should be the passcode. If
+    /// it is empty, the user is asked for the second factor.
+    pub(crate) async fn examine_second_factor(
+        &self,
+        context: &RequestContext<'_>,
+        first: FirstProof,
+        answered: Option<(ChallengeRef, PromptKind)>,
+        typed: &[u8],
+    ) -> Result<Examination, Error> {
+        let RequestContext { request, id, user, .. } = context;
+        let challenge = answered.map(|(challenge, _)| challenge);
+        let conclude = |finding| Examination::Conclude {
+            user: Some(*id),
+            challenge,
+            finding,
+            reply_attributes: None,
+        };
+        let proven_by = |second| Ok(conclude(Finding::proven(first, second)));
+        let is_certain = request.is_name_authentic(first);
+        if *request.policy.second_factor_for(user) == SecondFactor::None {
+            request.trace_step(format_args!("second factor: the client demands none"));
+            return proven_by(Proof::NotDemanded);
+        }
+        let choice = credential_split::parse_choice(typed);
+        let found = match typed.is_empty() || choice.is_some() {
+            true => None,
+            false => Some(context.match_passcode(&self.keys, typed)?),
+        };
+        if let Some(second) = self.second_factor_waiver(context, is_certain) {
+            // The user may type a second factor all the same. If it is right, it is used up, so
+            // that it cannot work again. Or this login has used it up already, and its client asks
+            // again.
+            return match self.optional_second_factor(context, answered, found, typed).await? {
+                Some((second, pin)) => {
+                    request.trace_step(format_args!("second factor: what was typed is right"));
+                    Ok(conclude(Finding::Proven { first, second, pin }))
+                }
+                None => proven_by(second),
+            };
+        }
+        if let Some(reason) = context.lacks_device() {
+            return self.conclude_wrong(context, challenge, reason).await;
+        }
+        let Some((found, pin)) = found else {
+            return self.ask_for_second_factor(context, first, answered, choice);
+        };
+        match found {
+            PasscodeMatch::Fresh { device, moving_factor } => {
+                request.trace_step(format_args!("second factor: the passcode is right"));
+                let second = Proof::Passcode { device, moving_factor };
+                return self.conclude_proven(context, first, challenge, second, pin).await;
+            }
+            PasscodeMatch::Used => {
+                request.trace_step(format_args!(
+                    "second factor: the passcode was right once and is used up"
+                ));
+                return self.conclude_wrong(context, challenge, Reason::PasscodeUsed).await;
+            }
+            PasscodeMatch::Wrong => {}
+        }
+        if let Some((challenge, PromptKind::Text)) = answered
+            && let Some((passcode, pin)) = context.texted(typed)
+        {
+            request.trace_step(format_args!(
+                "second factor: compared with the passcode that was texted"
+            ));
+            let (passcode, is_wrong) = self.compare_text(challenge.id, passcode.as_str())?;
+            // The PIN is compared only if the passcode is right. Otherwise the time would tell an
+            // attacker without the text whether the PIN is right.
+            if is_wrong {
+                return self.conclude_wrong(context, Some(challenge), Reason::PasscodeWrong).await;
+            }
+            let second = Proof::Texted { passcode };
+            return self.conclude_proven(context, first, Some(challenge), second, pin).await;
+        }
+        if let Some(second) = context.recovery(typed) {
+            request.trace_step(format_args!("second factor: a recovery code"));
+            return proven_by(second);
+        }
+        if let Some(second) = self.invitation_proof(context, typed)? {
+            request.trace_step(format_args!("second factor: the code of an invitation"));
+            return proven_by(second);
+        }
+        request.trace_step(format_args!(
+            "second factor: the passcode matches none of the user's devices"
+        ));
+        self.conclude_wrong(context, challenge, Reason::PasscodeWrong).await
+    }
+
+    /// The typed code of an invitation, if it is the user's.
+    fn invitation_proof(
+        &self,
+        context: &RequestContext<'_>,
+        typed: &[u8],
+    ) -> Result<Option<Proof>, Error> {
+        let Ok(typed) = std::str::from_utf8(typed) else { return Ok(None) };
+        if !context.is_invited {
+            return Ok(None);
+        }
+        let code = code_digest(&self.keys, typed).map_err(Error::Challenge)?;
+        let invitation = self.cluster.look(|state| {
+            state.activations().get(&code, context.now).map(|invitation| invitation.user)
+        });
+        Ok((invitation == Some(context.id)).then_some(Proof::Invited { code }))
+    }
+
+    /// The second factor that the user has typed although the login needs none, with the revision
+    /// of the PIN. `None` if it is not certainly right.
+    async fn optional_second_factor(
+        &self,
+        context: &RequestContext<'_>,
+        answered: Option<(ChallengeRef, PromptKind)>,
+        found: Option<(PasscodeMatch, TypedPin)>,
+        typed: &[u8],
+    ) -> Result<Option<(Proof, Option<u64>)>, Error> {
+        let Some((found, pin)) = found else { return Ok(None) };
+        let (second, pin) = match (found, answered, context.texted(typed)) {
+            (PasscodeMatch::Fresh { device, moving_factor }, ..) => {
+                (Proof::Passcode { device, moving_factor }, pin)
+            }
+            (_, Some((challenge, PromptKind::Text)), Some((passcode, pin))) => {
+                let (passcode, is_wrong) = self.compare_text(challenge.id, passcode.as_str())?;
+                let second = Proof::Texted { passcode };
+                let is_asked = |state: &State| state.open_challenges().get(challenge.id).is_some();
+                let is_known =
+                    context.previous_proof == Some(second) || self.cluster.look(is_asked);
+                if is_wrong || !is_known {
+                    return Ok(None);
+                }
+                (second, pin)
+            }
+            // A recovery code needs no PIN.
+            _ => return Ok(context.recovery(typed).map(|second| (second, None))),
+        };
+        Ok(match &context.user.pin {
+            None => Some((second, None)),
+            Some(held) if self.is_pin(context.id, held, pin).await? => {
+                Some((second, Some(held.revision)))
+            }
+            Some(_) => None,
+        })
+    }
+
+    /// What replaces the second factor, if anything does. The bypass comes last, because it is used
+    /// up.
+    fn second_factor_waiver(
+        &self,
+        context: &RequestContext<'_>,
+        is_certain: bool,
+    ) -> Option<Proof> {
+        let RequestContext { request, user, now, .. } = context;
+        if request.asker.needs_second() {
+            return None;
+        }
+        if request.policy.trusts(request.place()) {
+            request.trace_step(format_args!("second factor: {} is trusted", request.remote));
+            return Some(Proof::TrustedNetwork);
+        }
+        if !is_certain {
+            return None;
+        }
+        if context.is_remembered {
+            request.trace_step(format_args!("second factor: it was shown lately"));
+            return Some(Proof::Remembered);
+        }
+        if let Some(exemption) = context.exemption() {
+            request.trace_step(format_args!("second factor: the client exempts this user"));
+            return Some(Proof::Exempt(exemption));
+        }
+        let bypass = user.bypass_at(*now)?;
+        request.trace_step(format_args!("second factor: bypassed ({})", bypass.reason));
+        Some(Proof::Bypass { revision: bypass.revision })
+    }
+
+    /// Asks the user for the second factor, which was not typed. If that is impossible, the login
+    /// is concluded.
+    fn ask_for_second_factor(
+        &self,
+        context: &RequestContext<'_>,
+        first: FirstProof,
+        answered: Option<(ChallengeRef, PromptKind)>,
+        choice: Option<MethodChoice>,
+    ) -> Result<Examination, Error> {
+        let user = context.id;
+        let (before, prompted) = answered.unzip();
+        let out_of_band = |channels, continues| {
+            let (challenge, reply_attributes) = (before, None);
+            let login = OutOfBandLogin {
+                user,
+                first,
+                channels,
+                choice,
+                challenge,
+                continues,
+                reply_attributes,
+            };
+            Examination::OutOfBand(login)
+        };
+        let conclude = |challenge, finding| Examination::Conclude {
+            user: Some(user),
+            challenge,
+            finding,
+            reply_attributes: None,
+        };
+        let missing = |challenge| conclude(challenge, Finding::Failed(Reason::PasscodeMissing));
+        let not_asked = |challenge| match context.is_out_of_reach {
+            true if context.request.policy.exemptions.undelivered
+                && context.request.is_name_authentic(first) =>
+            {
+                conclude(challenge, Finding::proven(first, Proof::OutOfReach))
+            }
+            true => conclude(challenge, Finding::Failed(Reason::Undelivered)),
+            false => missing(challenge),
+        };
+        // A user who is asked in another way keeps the challenge, and so its expiry: the password
+        // was not shown again.
+        let challenge = || match before {
+            Some(challenge) => Ok(challenge),
+            None => {
+                let expires = context.now.plus_ms(context.settings.challenge_seconds() * 1000);
+                new_challenge(expires).map_err(Error::Challenge)
+            }
+        };
+        let takes_challenge = context.request.takes_challenge();
+        let method = match choice {
+            Some(MethodChoice::Questions) if takes_challenge => {
+                if let Some(challenge_step) = self.begin_questions(context, first, challenge()?)? {
+                    return Ok(challenge_step);
+                }
+                None
+            }
+            Some(MethodChoice::Method(method)) => Some(method),
+            Some(MethodChoice::Questions) | None => None,
+        };
+        let channels = context.channels(method);
+        Ok(match (prompted.filter(|_| choice.is_none()), channels.as_slice().first()) {
+            // The user has pressed Enter, so the login that shows a number continues.
+            (Some(PromptKind::Number), _) => out_of_band(vec![Channel::App].into_iter(), true),
+            (Some(PromptKind::Passcode | PromptKind::Text), _) => missing(before),
+            // A user who has only questions need not type `?` for them.
+            (None, None) if takes_challenge => {
+                let challenge_step = self.begin_questions(context, first, challenge()?)?;
+                challenge_step.unwrap_or_else(|| not_asked(before))
+            }
+            (None, None) => not_asked(before),
+            (None, Some(Channel::Passcode)) => {
+                let challenge = challenge()?;
+                let prompted = prompted.unwrap_or(PromptKind::Passcode);
+                let expected = Expected::Factor { first, prompted };
+                let login = PendingLogin::new(context.cluster, user, challenge, expected);
+                let asker = context.request.asker;
+                let prompt =
+                    self.cluster.look(|state| passcode_prompt(state, asker, Some(&context.user)));
+                Examination::Challenge { login, prompt, reply_attributes: None }
+            }
+            (None, Some(_)) => out_of_band(channels, false),
+        })
+    }
+
+    /// The second factor is right. A user who has a PIN must have typed the PIN, too.
+    pub(crate) async fn conclude_proven(
+        &self,
+        context: &RequestContext<'_>,
+        first: FirstProof,
+        challenge: Option<ChallengeRef>,
+        second: Proof,
+        typed: TypedPin,
+    ) -> Result<Examination, Error> {
+        let pin = match &context.user.pin {
+            None => None,
+            Some(pin) if self.is_pin(context.id, pin, typed).await? => Some(pin.revision),
+            Some(_) => {
+                context
+                    .request
+                    .trace_step(format_args!("second factor: the PIN is wrong or missing"));
+                return self.conclude_wrong(context, challenge, Reason::PinWrong).await;
+            }
+        };
+        let finding = Finding::Proven { first, second, pin };
+        Ok(Examination::Conclude {
+            user: Some(context.id),
+            challenge,
+            finding,
+            reply_attributes: None,
+        })
+    }
+}

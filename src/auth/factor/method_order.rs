@@ -1,0 +1,104 @@
+//! The order in which a user who has typed no passcode is asked: app, call, SMS or passcode.
+
+use std::collections::BTreeSet;
+use std::vec;
+
+use watchword_core::client::SecondFactor;
+use watchword_core::id::DeviceId;
+use watchword_core::provider::Medium;
+use watchword_core::user::Method;
+use watchword_core::user::device::{Contact, Device};
+
+use crate::request_context::RequestContext;
+
+/// How a user who has typed no passcode is asked for the second factor.
+pub(crate) enum Channel {
+    /// In the apps.
+    App,
+    /// By a call.
+    Call,
+    /// By a text to this phone.
+    Text(DeviceId),
+    /// By a text to this phone, which is answered from there.
+    Reply(DeviceId),
+    /// Where the login is typed.
+    Passcode,
+}
+
+impl RequestContext<'_> {
+    /// Ways to ask for the second factor, best first: what was requested just now (`choice`), the
+    /// user's preference, then the client's order. Ways that cannot work here are left out.
+    pub(crate) fn channels(&self, choice: Option<Method>) -> vec::IntoIter<Channel> {
+        let takes_challenge = self.request.takes_challenge();
+        // A token's passcode is always one of the ways. It comes last if the order does not contain
+        // it.
+        let order = match self.request.policy.second_factor_for(&self.user) {
+            SecondFactor::Only(factors) => {
+                factors.iter().filter_map(|factor| Method::of(*factor)).collect()
+            }
+            SecondFactor::None | SecondFactor::Any => self.settings.method_order(),
+        };
+        let order = order.into_iter().chain([Method::Passcode]);
+        let mut methods: Vec<_> = choice.into_iter().chain(self.user.method).chain(order).collect();
+        let mut known = BTreeSet::new();
+        methods.retain(|method| known.insert(method.name()));
+        let channels = methods.into_iter().flat_map(|method| {
+            let is_such = |device: &Device| Method::of(device.factor()) == Some(method);
+            let devices = self.devices.iter().chain(&self.app_tokens);
+            let devices = devices.filter(move |(_, device)| is_such(device));
+            let mut channels: Vec<_> = devices
+                .filter_map(|(id, device)| match method {
+                    Method::App => Some(Channel::App),
+                    Method::Call => {
+                        self.provider_media.contains(&Medium::Call).then_some(Channel::Call)
+                    }
+                    Method::Text => {
+                        let is_answered =
+                            device.phone().is_some_and(|one| one.contact == Contact::Reply);
+                        let can_text = takes_challenge || is_answered;
+                        let channel =
+                            if is_answered { Channel::Reply(*id) } else { Channel::Text(*id) };
+                        (can_text && self.provider_media.contains(&Medium::Text)).then_some(channel)
+                    }
+                    Method::Passcode => takes_challenge.then_some(Channel::Passcode),
+                })
+                .collect();
+            if method != Method::Text {
+                // Only texts go to one phone at a time.
+                channels.truncate(1);
+            }
+            channels.sort_by_key(|channel| self.has_lost(channel));
+            channels
+        });
+        let mut channels: Vec<_> = channels.collect();
+        // A second provider may succeed. Without one, other ways come first, unless the user asked
+        // for a text.
+        let has_another =
+            self.provider_media.iter().filter(|one| **one == Medium::Text).count() > 1;
+        if !has_another && choice != Some(Method::Text) {
+            channels.sort_by_key(|channel| self.has_lost(channel));
+        }
+        let is_exempt = self.is_out_of_reach && self.request.policy.exemptions.undelivered;
+        let has_codes = |device: &Device| device.codes().is_some_and(|codes| !codes.is_empty());
+        let has_passkey =
+            takes_challenge && self.devices.iter().any(|(_, device)| device.passkey().is_some());
+        // Users type a recovery code, or that of an invitation, in place of a passcode. The login
+        // asks for one only if it can ask for nothing else.
+        let has_code = self.is_invited || self.devices.iter().any(|(_, device)| has_codes(device));
+        let needs_code = has_code && !is_exempt && self.questions().is_none();
+        if channels.is_empty() && takes_challenge && (needs_code || has_passkey) {
+            channels.push(Channel::Passcode);
+        }
+        // Pages offer passkeys together with the field for a passcode.
+        let is_page = self.request.asker.is_at_own_pages() && self.request.is_polling;
+        if has_passkey && is_page && choice.is_none() && self.user.method.is_none() {
+            channels.insert(0, Channel::Passcode);
+        }
+        channels.into_iter()
+    }
+
+    /// Whether the latest text on this way did not arrive.
+    fn has_lost(&self, channel: &Channel) -> bool {
+        matches!(channel, Channel::Text(phone) | Channel::Reply(phone) if self.lost.contains(phone))
+    }
+}
