@@ -16,7 +16,7 @@ use std::time::Duration;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::type_config::TypeConfigExt;
 use serde::{Deserialize, Serialize};
-use watchword_archive::{Archive, Erased, Error, Files, Flaw, Mark, Order, Record};
+use watchword_archive::{Archive, Defect, EraseOutcome, Error, Files, Mark, Order, Record};
 use watchword_core::format::codec;
 use watchword_core::history::Told;
 use watchword_core::history::record;
@@ -91,9 +91,9 @@ pub(crate) fn store(archive: &Archive, told: Vec<Told>) -> io::Result<()> {
 
 /// Something by which records are found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Key(u64);
+pub struct HistoryKey(u64);
 
-impl Key {
+impl HistoryKey {
     /// Records about a user.
     pub fn id(id: [u8; 16]) -> Self {
         // Ids are random, so any part of them is a good hash.
@@ -121,18 +121,18 @@ fn keys(bytes: &[u8], keys: &mut Vec<u64>) {
             other => other.as_ref().and_then(about),
         },
     };
-    keys.extend(user.map(|user| Key::id(user.0).0));
+    keys.extend(user.map(|user| HistoryKey::id(user.0).0));
 }
 
 /// Asks for records.
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Wanted {
+pub(crate) struct HistoryRequest {
     /// The number of the first.
     from: u64,
 }
 
 /// Records in order, each with the mark whether a segment begins with it.
-pub(crate) type Piece = Vec<(bool, Vec<u8>)>;
+pub(crate) type HistoryChunk = Vec<(bool, Vec<u8>)>;
 
 impl Cluster {
     /// Calls `see` with the records whose numbers are in `numbers`, until it says stop. With a key,
@@ -144,7 +144,7 @@ impl Cluster {
         &self,
         numbers: std::ops::Range<u64>,
         order: Order,
-        key: Option<Key>,
+        key: Option<HistoryKey>,
         see: impl FnMut(u64, record::Record) -> ControlFlow<()>,
     ) -> Result<(), Error> {
         self.visit_some_history(numbers, order, key, |_| true, see)
@@ -159,7 +159,7 @@ impl Cluster {
         &self,
         numbers: std::ops::Range<u64>,
         order: Order,
-        key: Option<Key>,
+        key: Option<HistoryKey>,
         wanted: impl Fn(&record::Glance<'_>) -> bool,
         mut see: impl FnMut(u64, record::Record) -> ControlFlow<()>,
     ) -> Result<(), Error> {
@@ -184,7 +184,7 @@ impl Cluster {
 
     /// Compares this node's archive with what the replicated state knows of it. Returns the
     /// segments that are not whole, and the number of records. Blocks, and reads everything.
-    pub fn verify_history(&self) -> (Vec<Flaw>, u64) {
+    pub fn verify_history(&self) -> (Vec<Defect>, u64) {
         let (end, erased_until) = self.look(|state| {
             let history = state.history();
             let erased = history.erased().map(|(_, until)| until).max();
@@ -212,13 +212,13 @@ impl Cluster {
         let (archive, segments) = (self.inner.archive.clone(), self.segments());
         let is_about =
             move |bytes: &[u8]| read_record(bytes).is_some_and(|one| about(&one) == Some(user));
-        let key = Key::id(user.0).0;
+        let key = HistoryKey::id(user.0).0;
         let erasing = off_thread(move || archive.erase(key, until, &segments, is_about));
         match erasing.await?.map_err(io::Error::other)? {
-            Erased::Some => {}
-            Erased::Waiting => drop(tended.insert(user, now + ERASE_AGAIN)),
+            EraseOutcome::Some => {}
+            EraseOutcome::Waiting => drop(tended.insert(user, now + ERASE_AGAIN)),
             // A new node may still get records from others.
-            Erased::All => drop(tended.insert(user, now + ERASED_FOR)),
+            EraseOutcome::All => drop(tended.insert(user, now + ERASED_FOR)),
         }
         Ok(true)
     }
@@ -241,7 +241,7 @@ impl Cluster {
     }
 
     /// Records for another node.
-    pub(crate) async fn history_from(&self, wanted: Wanted) -> io::Result<Piece> {
+    pub(crate) async fn history_from(&self, wanted: HistoryRequest) -> io::Result<HistoryChunk> {
         let archive = self.inner.archive.clone();
         let read = off_thread(move || archive.read(wanted.from, PIECE)).await?;
         let records = read.map_err(io::Error::other)?.into_iter();
@@ -249,7 +249,7 @@ impl Cluster {
     }
 
     /// Does one step of what the archive needs. Returns whether there is more to do.
-    async fn tend_history(&self) -> io::Result<bool> {
+    async fn maintain_history(&self) -> io::Result<bool> {
         let archive = self.inner.archive.clone();
         let kept = self.look(|state| state.history().segments().next().map(|(first, _)| first));
         if let Some(missing) = self.missing() {
@@ -290,7 +290,7 @@ impl Cluster {
     }
 
     /// Asks the other members for records, one after the other.
-    async fn ask_for_history(&self, from: u64) -> Option<Piece> {
+    async fn ask_for_history(&self, from: u64) -> Option<HistoryChunk> {
         let (state, me) = (self.state(), self.inner.node_id);
         let others: Vec<(NodeId, String)> = state
             .nodes()
@@ -304,10 +304,10 @@ impl Cluster {
             others.into_iter().partition(|(id, _)| Some(*id) == leader);
         for (id, address) in first.into_iter().chain(last) {
             let Some(mut peer) = self.inner.network.peer(id, &address) else { continue };
-            let Ok(request) = client::frame(&Wanted { from }) else { continue };
+            let Ok(request) = client::frame(&HistoryRequest { from }) else { continue };
             let answer = TypeConfig::timeout(TIMEOUT, peer.history(request)).await;
             if let Ok(Ok(answer)) = answer
-                && let Ok(piece) = client::open::<Piece>(answer.get_ref())
+                && let Ok(piece) = client::open::<HistoryChunk>(answer.get_ref())
                 && !piece.is_empty()
             {
                 return Some(piece);
@@ -321,7 +321,7 @@ impl Cluster {
 pub(crate) async fn keep(cluster: Cluster) {
     let (mut has_failed, mut tended) = (false, BTreeMap::new());
     while cluster.inner.raft.metrics().borrow_watched().running_state.is_ok() {
-        let step = match cluster.tend_history().await {
+        let step = match cluster.maintain_history().await {
             Ok(false) => cluster.erase_history(&mut tended).await,
             step => step,
         };
@@ -330,7 +330,7 @@ pub(crate) async fn keep(cluster: Cluster) {
             Ok(false) => LOOK,
             Err(error) => {
                 if !has_failed {
-                    tracing::warn!(%error, "the record of logins cannot be tended");
+                    tracing::warn!(%error, "cannot maintain the history archive");
                 }
                 has_failed = true;
                 LOOK

@@ -24,7 +24,7 @@ use crate::peer::client;
 use crate::raft_types::TypeConfig;
 
 /// Signs with the key of this node. `None` if it cannot.
-pub type Sign = Arc<dyn Fn(&[u8]) -> Option<Vec<u8>> + Send + Sync>;
+pub type Signer = Arc<dyn Fn(&[u8]) -> Option<Vec<u8>> + Send + Sync>;
 
 /// How often the task looks whether its replica still runs.
 const LOOK: Duration = Duration::from_secs(1);
@@ -115,7 +115,7 @@ impl Cluster {
         } else {
             tracing::warn!(
                 signatures = signatures.len(),
-                "no majority signs the record of logins and changes; see: watchword audit verify"
+                "no majority has signed the history of logins and changes; see: watchword audit verify"
             );
         }
     }

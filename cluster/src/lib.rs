@@ -25,7 +25,7 @@
 //! * `contact`: the last contact with the leader; `quorum`: whether a leader still has a quorum
 //! * `survey`: the clocks of the members, and the digests of their states
 //! * `promise`: the votes and entries that the members have acknowledged to each other
-//! * `timekeeper`: whether this node knows the time; `doubt`: whether that time can be right;
+//! * `clock_sync`: whether this node knows the time; `doubt`: whether that time can be right;
 //!   `correction`: corrects the state's time after clocks were ahead
 //! * `message`: the messages between peers, in one list
 //! * `membership`: makes the recorded nodes followers and voters
@@ -37,7 +37,7 @@
 //! * `history`: the archive of all logins and changes; `signing`: signatures of it
 //! * `rescue`: continues without a lost majority, and starts from a saved state
 //! * `dump`: the store in readable form
-//! * `contain`: turns a panic of the database into an error
+//! * `catch_panic`: turns a panic of the database into an error
 //! * `blocking`: runs work that keeps a core busy
 //! * `probe`: what happens between two steps of a write
 
@@ -69,22 +69,22 @@ mod tests;
 mod time;
 
 pub use blocking::off_thread;
-pub use history::{Key, read_record};
-pub use history_signature::{Sign, statement};
-pub use log::dump::{Content, Dump, DumpedEntry, DumpedSnapshot, Members, dump};
-pub use log::memory_disk::{Inspected, MemoryDisk};
+pub use history::{HistoryKey, read_record};
+pub use history_signature::{Signer, statement};
+pub use log::dump::{Dump, DumpedEntry, DumpedSnapshot, EntryContent, Members, dump};
+pub use log::memory_disk::{InspectedEntry, MemoryDisk};
 pub use member::address_check::AddressError;
-pub use member::health_poll::Peer;
+pub use member::health_poll::PeerHealth;
 pub use member::leader_transfer::TransferError;
-pub use member::quorum_check::Without;
-pub use member::recovery::{Remains, create_from, recover, remains};
-pub use member::split_brain::{Elsewhere, GoesOn, who_goes_on};
+pub use member::quorum_check::QuorumCheck;
+pub use member::recovery::{SurvivingStore, create_from, recover, remains};
+pub use member::split_brain::{RecoveryStatus, RunningNode, running_nodes};
 pub use open::{NoLeader, ServeError, ShutdownError, SnapshotFailed};
-pub use options::{IsSynchronised, KeepKey, Options, SNAPSHOT_AFTER_ENTRIES, Timing};
-pub use peer::cert_verifier::whatever_the_date;
-pub use peer::key_distribution::HandOutError;
+pub use options::{ClockSyncCheck, KeyStore, Options, SNAPSHOT_AFTER_ENTRIES, Timing};
+pub use peer::cert_verifier::verify_ignoring_dates;
+pub use peer::key_distribution::KeyDistributionError;
 pub use peer::message::read_as_every_message;
-pub use peer::remote_management::AskError;
+pub use peer::remote_management::ManagementError;
 pub use peer::transport::{
     Bearer, Caller, ConnectionMark, Credentials, Transport, TransportError, node_name,
 };
@@ -93,7 +93,7 @@ pub use raft_types::NodeId;
 pub use read::ReadError;
 pub use status::{Member, Role, Status};
 pub use storage::OpenError;
-pub use watchword_archive::{Error as HistoryError, Flaw, FlawKind, Order};
+pub use watchword_archive::{Defect, DefectKind, Error as HistoryError, Order};
 
 /// A handle to this node's replica. Clones are cheap and share it.
 #[derive(Clone)]
@@ -103,16 +103,16 @@ pub struct Cluster {
 
 struct Inner {
     raft: raft_types::Raft,
-    view: Arc<state_machine::View>,
+    view: Arc<state_machine::AppliedState>,
     medium: log::medium::Medium,
     archive: watchword_archive::Archive,
     /// The votes and entries that this replica has acknowledged.
-    given: member::rollback_guard::Given,
+    given: member::rollback_guard::OwnPromises,
     clock: options::Clock,
     node_id: NodeId,
     proposer: propose::Proposer,
     network: peer::client::Network,
-    contact: Arc<member::leader_contact::Contact>,
+    contact: Arc<member::leader_contact::LeaderContact>,
     /// Whether an administrator has taken this node out of service.
     drained: AtomicBool,
     /// Whether it is being shut down. Then openraft no longer answers its peers.
@@ -120,9 +120,9 @@ struct Inner {
     candidacy: member::candidacy::Candidacy,
     /// Held while leadership is handed over.
     hand_over: tokio::sync::Mutex<()>,
-    halt: member::leader_transfer::Halt,
+    halt: member::leader_transfer::ProposalGate,
     /// The nodes that `recover` has removed, if this node has continued alone.
-    apart: Option<member::split_brain::Apart>,
+    apart: Option<member::split_brain::RecoveryRecord>,
     /// Notified when this node serves its peers.
     served: tokio::sync::Notify,
     /// Silence after which the leader counts as gone.
@@ -130,13 +130,13 @@ struct Inner {
     /// Further addresses at which this node looks for silent members.
     searched: ArcSwap<Vec<String>>,
     transport: Option<Transport>,
-    survey: Arc<member::health_poll::Survey>,
-    read_rounds: read::Rounds,
+    survey: Arc<member::health_poll::HealthPoll>,
+    read_rounds: read::ReadRounds,
     version: &'static str,
     instance: u64,
-    keep_key: KeepKey,
-    sign: history_signature::Sign,
-    is_synchronised: IsSynchronised,
+    keep_key: KeyStore,
+    sign: history_signature::Signer,
+    is_synchronised: ClockSyncCheck,
 }
 
 impl Cluster {

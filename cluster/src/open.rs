@@ -23,18 +23,18 @@ use watchword_proto::peer_server::PeerServer;
 use crate::blocking::off_thread;
 use crate::log::block::log_id;
 use crate::log::group_commit;
-use crate::log::medium::{Medium, Recovered, Request};
+use crate::log::medium::{Medium, RecoveredStore, StoreRequest};
 use crate::log::memory_disk::MemoryDisk;
 use crate::log::raft_log::LogStore;
-use crate::log::snapshot::Shelf;
+use crate::log::snapshot::SnapshotSlot;
 use crate::member::candidacy::Candidacy;
-use crate::member::health_poll::Survey;
-use crate::member::leader_contact::Contact;
+use crate::member::health_poll::HealthPoll;
+use crate::member::leader_contact::LeaderContact;
 use crate::member::leader_quorum::Quorum;
-use crate::member::leader_transfer::Halt;
-use crate::member::raft_membership::Pace;
-use crate::member::rollback_guard::{Given, Promises};
-use crate::member::split_brain::Apart;
+use crate::member::leader_transfer::ProposalGate;
+use crate::member::raft_membership::MembershipTiming;
+use crate::member::rollback_guard::{OwnPromises, PeerPromises};
+use crate::member::split_brain::RecoveryRecord;
 use crate::member::{discovery, health_poll, raft_membership, split_brain};
 use crate::options::Options;
 use crate::peer::client::{
@@ -46,7 +46,7 @@ use crate::peer::socket::Stream;
 use crate::peer::transport::{Credentials, Transport, TransportError};
 use crate::propose::{Proposer, Route};
 use crate::raft_types::{Membership, NodeId, Raft, RaftEntry, TypeConfig};
-use crate::read::Rounds;
+use crate::read::ReadRounds;
 use crate::state_machine::StateMachine;
 use crate::status::is_sole_voter;
 use crate::storage::OpenError;
@@ -59,7 +59,7 @@ const REPLAYED_AT_ONCE: u64 = 4_096;
 #[derive(Debug, thiserror::Error)]
 pub enum ShutdownError {
     /// The replication did not stop.
-    #[error("the replication did not stop: {0}")]
+    #[error("cannot shut Raft down: {0}")]
     Raft(String),
     /// The store could not be written and closed.
     #[error("the store could not be closed")]
@@ -172,7 +172,7 @@ impl Cluster {
         let served = server.await.map_err(ServeError::Server);
         // The server has dropped the streams, so the port is free when this returns.
         if let Err(error) = reception.await {
-            tracing::error!(%error, "the reception of peers has failed");
+            tracing::error!(%error, "the peer listener failed");
         }
         served
     }
@@ -228,7 +228,7 @@ impl Cluster {
         options: Options,
         medium: Medium,
         archive: Archive,
-        recovered: Recovered,
+        recovered: RecoveredStore,
     ) -> Result<Self, OpenError> {
         let failed = failed(&options.data_dir);
         let config = Arc::new(options::config(&options)?);
@@ -241,28 +241,32 @@ impl Cluster {
             medium.progress().set_committed(recovered.last);
         }
         let log = LogStore::new(medium.clone(), &recovered);
-        let shelf = Shelf::new(medium.clone(), recovered.snapshot.clone());
+        let snapshot_slot = SnapshotSlot::new(medium.clone(), recovered.snapshot.clone());
         let checkpoints = Arc::default();
         let timeout_entries = options.snapshot_after_entries.saturating_mul(3);
-        let mut state_machine =
-            StateMachine::new(shelf, archive.clone(), Arc::clone(&checkpoints), timeout_entries);
-        bring_up_to_date(&mut state_machine, &log, &medium).await.map_err(failed)?;
+        let mut state_machine = StateMachine::new(
+            snapshot_slot,
+            archive.clone(),
+            Arc::clone(&checkpoints),
+            timeout_entries,
+        );
+        restore_state(&mut state_machine, &log, &medium).await.map_err(failed)?;
         let view = state_machine.view();
-        let apart = view.look(|state| Apart::read(&options.data_dir, state));
+        let apart = view.look(|state| RecoveryRecord::read(&options.data_dir, state));
         let apart =
             apart.map_err(|source| OpenError::Io { dir: options.data_dir.clone(), source })?;
         // Only `recover` begins an epoch, and it works on a store that no process has open.
         let epoch = options.epoch.max(view.look(|state| state.nodes().epoch()));
-        let given = Given::new(&recovered);
-        let network = Network::new(&options, epoch, Promises::new(recovered.promises));
+        let given = OwnPromises::new(&recovered);
+        let network = Network::new(&options, epoch, PeerPromises::new(recovered.promises));
         let raft = Raft::new(node_id, config, network.clone(), log, state_machine)
             .await
             .map_err(|fatal| OpenError::Raft(fatal.to_string()))?;
         let timeout = options.timing.election_max * 2;
-        let contact = Arc::new(Contact::new(timeout));
+        let contact = Arc::new(LeaderContact::new(timeout));
         network.watch(Quorum::new(raft.metrics(), timeout));
-        let survey = Arc::new(Survey::new(options.clock.clone(), checkpoints));
-        let halt = Halt::default();
+        let survey = Arc::new(HealthPoll::new(options.clock.clone(), checkpoints));
+        let halt = ProposalGate::default();
         let transport = options.transport.clone();
         let cluster = Self {
             inner: Arc::new(Inner {
@@ -296,7 +300,7 @@ impl Cluster {
                 searched: ArcSwap::default(),
                 transport: options.transport,
                 survey,
-                read_rounds: Rounds::new(),
+                read_rounds: ReadRounds::new(),
                 version: options.version,
                 instance: options.instance,
                 keep_key: options.keep_key,
@@ -318,13 +322,13 @@ impl Cluster {
             transport
                 .map(|transport| TypeConfig::spawn(discovery::keep(cluster.clone(), transport))),
         );
-        let pace = Pace { settle: options.settle, checkpoint: options.checkpoint };
+        let pace = MembershipTiming { settle: options.settle, checkpoint: options.checkpoint };
         drop(TypeConfig::spawn(raft_membership::keep(cluster.clone(), pace)));
         if sole_voter {
             let elected = cluster.inner.raft.trigger().elect(false).await;
             elected.map_err(|fatal| OpenError::Raft(cluster.stop_reason(&fatal)))?;
             if let Err(error) = cluster.wait_for_leader(timeout).await {
-                tracing::warn!(%error, "the election of the only voter takes long");
+                tracing::warn!(%error, "the only voter has not elected itself yet");
             }
         }
         Ok(cluster)
@@ -391,7 +395,7 @@ impl Cluster {
         let archive = self.inner.archive.clone();
         // If this fails, the log makes the last records again.
         drop(off_thread(move || archive.close()).await);
-        let closed = self.inner.medium.call(|done| Request::Close { done }).await;
+        let closed = self.inner.medium.call(|done| StoreRequest::Close { done }).await;
         stopped.map_err(|error| ShutdownError::Raft(error.to_string()))?;
         closed.map_err(ShutdownError::Store)
     }
@@ -406,7 +410,7 @@ fn first_entry(node_id: NodeId, address: String) -> RaftEntry {
 /// Loads the snapshot and applies what is known to be committed after it.
 ///
 /// openraft would do the same, in small steps and with a line in its log for each.
-async fn bring_up_to_date(
+async fn restore_state(
     state_machine: &mut StateMachine,
     log: &LogStore,
     medium: &Medium,
@@ -456,7 +460,7 @@ pub(crate) async fn create_store(
 pub(crate) async fn open_store(
     data_dir: &Path,
     node_id: NodeId,
-) -> Result<(Medium, Recovered), OpenError> {
+) -> Result<(Medium, RecoveredStore), OpenError> {
     let dir = data_dir.to_owned();
     let opening = off_thread(move || storage::open(&dir, Some(node_id)));
     let (storage, recovered) = opening.await.map_err(failed(data_dir))??;

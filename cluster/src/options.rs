@@ -9,7 +9,7 @@ use std::time::Duration;
 use openraft::{Config, SnapshotPolicy};
 use watchword_core::time::Timestamp;
 
-use crate::history_signature::Sign;
+use crate::history_signature::Signer;
 use crate::peer::transport::Transport;
 use crate::raft_types::NodeId;
 use crate::storage::OpenError;
@@ -26,10 +26,10 @@ const PAYLOAD_ENTRIES_MAX: u64 = 1_024;
 const BATCH_ENTRIES_MAX: u64 = 4_096;
 
 /// Stores a key that another member hands to this node. Returns the reason if it cannot. May block.
-pub type KeepKey = Arc<dyn Fn(&[u8]) -> Result<(), String> + Send + Sync>;
+pub type KeyStore = Arc<dyn Fn(&[u8]) -> Result<(), String> + Send + Sync>;
 
 /// Says whether a time server sets the system's clock; false if that is not known. May block.
-pub type IsSynchronised = Arc<dyn Fn() -> bool + Send + Sync>;
+pub type ClockSyncCheck = Arc<dyn Fn() -> bool + Send + Sync>;
 
 /// The source of the time.
 pub(crate) type Clock = Arc<dyn Fn() -> Timestamp + Send + Sync>;
@@ -61,11 +61,11 @@ pub struct Options {
     /// The release, as other members show it.
     pub version: &'static str,
     /// Stores a key that another member hands out.
-    pub keep_key: KeepKey,
+    pub keep_key: KeyStore,
     /// Signs the history with the key of this node.
-    pub sign: Sign,
+    pub sign: Signer,
     /// Asked when the clocks of a majority show a time that has leapt.
-    pub is_synchronised: IsSynchronised,
+    pub is_synchronised: ClockSyncCheck,
 }
 
 impl Options {
@@ -83,7 +83,7 @@ impl Options {
             epoch: 0,
             instance: next_instance(),
             version: env!("CARGO_PKG_VERSION"),
-            keep_key: Arc::new(|_| Err("it keeps no keys".to_owned())),
+            keep_key: Arc::new(|_| Err("this node has no keyring".to_owned())),
             sign: Arc::new(|_| None),
             is_synchronised: Arc::new(|| false),
         }

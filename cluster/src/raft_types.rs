@@ -7,7 +7,7 @@
 use openraft::alias::{EntryOf, LogIdOf, SnapshotMetaOf, SnapshotOf, StoredMembershipOf, VoteOf};
 use watchword_core::Applied;
 
-use crate::log::encoded_command::Logged;
+use crate::log::encoded_command::EncodedCommand;
 use crate::log::snapshot::SnapshotData;
 use crate::state_machine::StateMachine;
 
@@ -19,7 +19,7 @@ pub use watchword_core::node::NodeId;
 openraft::declare_raft_types!(
     /// openraft's type parameters.
     pub(crate) TypeConfig:
-        D = Logged,
+        D = EncodedCommand,
         R = Applied,
         NodeId = NodeId,
         Node = openraft::BasicNode,

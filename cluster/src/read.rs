@@ -51,13 +51,13 @@ pub enum ReadError {
 /// Lets readers that come while the leader is being asked share the next round. So two rounds serve
 /// any number of readers. The round under way serves none of them, because its result may be older
 /// than their calls.
-pub(crate) struct Rounds {
+pub(crate) struct ReadRounds {
     begun: AtomicU64,
     /// The latest round that ended, and what it learned.
     ended: tokio::sync::Mutex<(u64, Result<u64, ReadError>)>,
 }
 
-impl Rounds {
+impl ReadRounds {
     /// Makes the rounds. None has begun yet.
     pub(crate) fn new() -> Self {
         let ended = tokio::sync::Mutex::new((0, Err(ReadError::NoLeader)));
@@ -163,7 +163,7 @@ impl Cluster {
         let answer = answer.and_then(|answer| client::open(&answer.into_inner()));
         answer.unwrap_or_else(|status| {
             self.inner.network.note(&status);
-            tracing::debug!(leader, %status, "the leader gives no index to read at");
+            tracing::debug!(leader, %status, "cannot get a read index from the leader");
             Err(ReadError::NoLeader)
         })
     }
@@ -179,7 +179,7 @@ mod tests {
 
     #[tokio::test]
     async fn readers_share_a_round_that_begins_after_them() {
-        let rounds = Arc::new(Rounds::new());
+        let rounds = Arc::new(ReadRounds::new());
         let (go_on, asked) = (Arc::new(Notify::new()), Arc::new(AtomicU64::new(0)));
         let read = || {
             let (rounds, go_on, asked) = (rounds.clone(), go_on.clone(), asked.clone());

@@ -25,7 +25,7 @@ use watchword_core::{Applied, Command, State};
 
 use crate::blocking::off_thread;
 use crate::history;
-use crate::log::snapshot::{Shelf, SnapshotData};
+use crate::log::snapshot::{SnapshotData, SnapshotSlot};
 use crate::member::health_poll::Checkpoints;
 use crate::raft_types::{LogId, RaftEntry, Snapshot, SnapshotMeta, StoredMembership, TypeConfig};
 
@@ -36,14 +36,14 @@ const CHUNK: usize = 256;
 const PEER_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The state, and the index of the last entry in it.
-pub(crate) struct View {
+pub(crate) struct AppliedState {
     state: RwLock<State>,
     applied: watch::Sender<u64>,
     /// The same index, for code that reads it on every login without a lock.
     index: AtomicU64,
 }
 
-impl View {
+impl AppliedState {
     fn new() -> Self {
         Self { state: RwLock::default(), applied: watch::Sender::new(0), index: AtomicU64::new(0) }
     }
@@ -80,10 +80,10 @@ impl View {
 
 /// Applies entries to the state.
 pub(crate) struct StateMachine {
-    view: Arc<View>,
+    view: Arc<AppliedState>,
     applied: Option<LogId>,
     membership: StoredMembership,
-    shelf: Shelf,
+    snapshot_slot: SnapshotSlot,
     archive: Archive,
     checkpoints: Arc<Checkpoints>,
     /// Entries for which a snapshot waits while peers are being sent the last one.
@@ -94,16 +94,16 @@ impl StateMachine {
     /// An empty state. A snapshot of it waits for `timeout` entries while peers are being sent the
     /// last one.
     pub(crate) fn new(
-        shelf: Shelf,
+        snapshot_slot: SnapshotSlot,
         archive: Archive,
         checkpoints: Arc<Checkpoints>,
         timeout: u64,
     ) -> Self {
         Self {
-            view: Arc::new(View::new()),
+            view: Arc::new(AppliedState::new()),
             applied: None,
             membership: StoredMembership::default(),
-            shelf,
+            snapshot_slot,
             archive,
             checkpoints,
             timeout,
@@ -111,7 +111,7 @@ impl StateMachine {
     }
 
     /// Returns the view through which other code reads the state.
-    pub(crate) fn view(&self) -> Arc<View> {
+    pub(crate) fn view(&self) -> Arc<AppliedState> {
         self.view.clone()
     }
 
@@ -122,7 +122,7 @@ impl StateMachine {
 
     /// Loads the current snapshot, if there is one.
     pub(crate) async fn restore(&mut self) -> io::Result<()> {
-        match self.shelf.current() {
+        match self.snapshot_slot.current() {
             Some(snapshot) => self.install(&snapshot.meta, snapshot.snapshot).await,
             None => Ok(()),
         }
@@ -200,7 +200,7 @@ impl StateMachine {
         let state = decoded.map_err(io::Error::other)?;
         check_feature_level(&state)?;
         sync(&self.archive).await?;
-        self.shelf.keep(meta, &data, &bytes).await?;
+        self.snapshot_slot.keep(meta, &data, &bytes).await?;
         // The old state is dropped after the lock is released, because dropping it takes long.
         let old = self.view.change(|current| std::mem::replace(current, state));
         self.applied = meta.last_log_id;
@@ -260,7 +260,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
                 last_log_id: self.applied,
                 last_membership: self.membership.clone(),
             },
-            shelf: self.shelf.clone(),
+            snapshot_slot: self.snapshot_slot.clone(),
             archive: self.archive.clone(),
             view: self.view.clone(),
             latest: self.applied.map_or(0, |applied| applied.index).saturating_add(self.timeout),
@@ -276,7 +276,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     }
 
     async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot>, io::Error> {
-        Ok(self.shelf.current())
+        Ok(self.snapshot_slot.current())
     }
 }
 
@@ -284,9 +284,9 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 pub(crate) struct SnapshotBuilder {
     state: State,
     meta: SnapshotMeta,
-    shelf: Shelf,
+    snapshot_slot: SnapshotSlot,
     archive: Archive,
-    view: Arc<View>,
+    view: Arc<AppliedState>,
     /// After this entry, the node writes its snapshot even if it still sends the last one to peers.
     latest: u64,
 }
@@ -299,7 +299,7 @@ impl SnapshotBuilder {
         let waited = TypeConfig::timeout(PEER_TIMEOUT, async {
             tokio::select! {
                 biased;
-                () = self.shelf.until_returned() => {}
+                () = self.snapshot_slot.wait_for_senders() => {}
                 _ = changes.wait_for(|applied| *applied >= self.latest) => {}
             }
         });
@@ -315,6 +315,6 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
         let state = self.state.clone();
         let bytes = off_thread(move || state.encode()).await?;
         sync(&self.archive).await?;
-        self.shelf.put(self.meta.clone(), &bytes.map_err(io::Error::other)?).await
+        self.snapshot_slot.put(self.meta.clone(), &bytes.map_err(io::Error::other)?).await
     }
 }

@@ -9,7 +9,7 @@ use openraft::{RaftMetrics, ServerState};
 use serde::{Deserialize, Serialize};
 
 use crate::Cluster;
-use crate::member::health_poll::Peer;
+use crate::member::health_poll::PeerHealth;
 use crate::member::leader_quorum;
 use crate::peer::service::REMOVED_FOR_GOOD;
 use crate::raft_types::{Membership, NodeId, TypeConfig};
@@ -74,7 +74,7 @@ pub struct Status {
     /// Whether it was taken out of service.
     pub drained: bool,
     /// The reports of the other members.
-    pub peers: Vec<Peer>,
+    pub peers: Vec<PeerHealth>,
     /// Milliseconds by which this node's clock is ahead of the voters' median, once that is known.
     pub clock_error_ms: Option<i64>,
     /// Index of the latest checkpoint at which all voters that answer hold the same state.
@@ -100,22 +100,22 @@ impl Status {
             None if self.drained => "taken out of service",
             // This node has joined, and waits until a member tells it about the others.
             None if self.voters.is_empty() => {
-                "no node of the cluster has reached this one yet; why, `watchword members` says on the others"
+                "no node of the cluster has reached this one yet; run `watchword members` on another node to see why"
             }
             None if self.unfit.is_some() => return self.unfit.clone(),
-            None if self.leader.is_none() => return Some(self.unheard("no leader")),
+            None if self.leader.is_none() => return Some(self.with_unreachable_hint("no leader")),
             None if self.in_contact => {
                 return self.lagging.clone().or_else(|| self.leader_out_of_reach());
             }
             None if self.leader == Some(self.node_id) => "the other voters do not answer",
-            None => return Some(self.unheard("the leader is silent")),
+            None => return Some(self.with_unreachable_hint("the leader does not answer")),
         };
         Some(reason.to_owned())
     }
 
     /// Adds to `reason` what another member has reported: that it does not reach this node, and
     /// why.
-    fn unheard(&self, reason: &str) -> String {
+    fn with_unreachable_hint(&self, reason: &str) -> String {
         match &self.unreached {
             Some((by, why)) => {
                 format!("{reason}; node {by} does not reach this one at {why}")
@@ -232,8 +232,8 @@ impl Cluster {
 
     /// Returns the address at which `node` was not reached at the last attempt, and the reason.
     /// `None` if it was reached.
-    pub fn trouble(&self, node: NodeId) -> Option<String> {
-        self.inner.network.trouble(node)
+    pub fn connection_error(&self, node: NodeId) -> Option<String> {
+        self.inner.network.connection_error(node)
     }
 
     /// Whether `node` votes or follows, by the latest membership that this node knows.

@@ -16,7 +16,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use watchword_cluster::dump;
-use watchword_cluster::{Cluster, Content, MemoryDisk, OpenError, Options, ProposeError, Role};
+use watchword_cluster::{
+    Cluster, EntryContent, MemoryDisk, OpenError, Options, ProposeError, Role,
+};
 use watchword_core::id::UserId;
 use watchword_core::limits::ENTRY_BYTES_MAX;
 use watchword_core::time::Timestamp;
@@ -236,7 +238,7 @@ async fn the_log_is_purged_behind_a_snapshot_and_the_store_opens_again() {
     let dump = dump(dir.path()).expect("readable");
     assert_eq!(dump.entries.first().map(|entry| entry.index), dump.purged.map(|last| last + 1));
     assert!(dump.entries.windows(2).all(|pair| pair[0].index + 1 == pair[1].index));
-    assert!(dump.entries.iter().any(|entry| matches!(entry.content, Content::Command(_))));
+    assert!(dump.entries.iter().any(|entry| matches!(entry.content, EntryContent::Command(_))));
     let snapshot = dump.snapshot.expect("is there");
     assert_eq!(snapshot.index, index);
     assert_eq!(snapshot.members.addresses[&1], "a:1");

@@ -24,10 +24,10 @@ use pki::Pki;
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
-use watchword_base::port_reservation::Reserved;
+use watchword_base::port_reservation::ReservedPort;
 use watchword_cluster::{
-    Cluster, Credentials, MemoryDisk, Options, ProposeError, Role, Status, TransferError,
-    Transport, Without, node_name,
+    Cluster, Credentials, MemoryDisk, Options, ProposeError, QuorumCheck, Role, Status,
+    TransferError, Transport, node_name,
 };
 use watchword_core::command::NodeChange;
 use watchword_core::id::ClusterId;
@@ -38,7 +38,7 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// An address that no other test gets, also while its replica is stopped.
 fn own_address() -> SocketAddr {
-    Box::leak(Box::new(Reserved::any().expect("a port"))).address()
+    Box::leak(Box::new(ReservedPort::any().expect("a port"))).address()
 }
 
 /// One running replica.
@@ -258,8 +258,8 @@ async fn an_old_data_directory_that_was_put_back_is_refused() {
         if hands_over {
             // The next leader remembers nothing of the node.
             let leader = sites.iter().find(|site| site.cluster.status().role == Role::Leader);
-            let heir = leader.expect("a leader").cluster.transfer(None).await;
-            assert!(heir.is_ok(), "{heir:?}");
+            let successor = leader.expect("a leader").cluster.transfer(None).await;
+            assert!(successor.is_ok(), "{successor:?}");
         }
         let listener = TcpListener::bind(&address).await.expect("its port again");
         let site = Site::start_in(old, &pki, node, listener).await;
@@ -350,12 +350,12 @@ async fn leadership_is_handed_over_and_a_removed_leader_leaves() {
     let pki = Pki::new();
     let sites = found(&pki, 3).await;
     let first = leader_of(&sites);
-    let heir = sites[(first + 1) % 3].cluster.status().node_id;
-    assert_eq!(sites[first].cluster.transfer(Some(heir)).await, Ok(heir));
+    let successor = sites[(first + 1) % 3].cluster.status().node_id;
+    assert_eq!(sites[first].cluster.transfer(Some(successor)).await, Ok(successor));
     let second = (first + 1) % 3;
     sites[second].until("it leads", |cluster| cluster.status().role == Role::Leader).await;
     assert_eq!(sites[first].propose_in_time(add_user(1)).await, Ok(Applied::Done));
-    let removed = sites[first].propose_in_time(Command::RemoveNode { node: heir }).await;
+    let removed = sites[first].propose_in_time(Command::RemoveNode { node: successor }).await;
     assert_eq!(removed, Ok(Applied::Done));
     let other = &sites[first];
     other.until("it has left", |cluster| cluster.status().voters.len() == 2).await;
@@ -477,7 +477,8 @@ async fn it_is_known_what_the_others_could_do_without_a_node() {
     let mut sites = found(&Pki::new(), 2).await;
     let ids: Vec<_> = sites.iter().map(|site| site.cluster.status().node_id).collect();
     for id in &ids {
-        let needed = Without { can_stop: false, can_leave: true, serves: true, others_serve: true };
+        let needed =
+            QuorumCheck { can_stop: false, can_leave: true, serves: true, others_serve: true };
         assert_eq!(sites[0].cluster.without(*id).await, needed);
     }
     sites[1].cluster.drain(true).await.expect("the other leads");
@@ -589,7 +590,11 @@ async fn a_drained_leader_hands_over_to_a_node_that_has_just_got_its_vote() {
     let sites = found(&Pki::new(), 2).await;
     assert_eq!(sites[0].cluster.drain(true).await, Ok(()));
     sites[1].until("it leads", |cluster| cluster.status().role == Role::Leader).await;
-    assert_eq!(sites[1].cluster.drain(true).await, Err(TransferError::NoHeir), "nobody is left");
+    assert_eq!(
+        sites[1].cluster.drain(true).await,
+        Err(TransferError::NoSuccessor),
+        "nobody is left"
+    );
     assert_eq!(sites[1].cluster.status().role, Role::Leader);
 }
 

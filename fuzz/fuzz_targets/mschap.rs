@@ -3,12 +3,12 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use watchword_radius::mschap::{ErrorCode, Login, NtHash, Sent};
+use watchword_radius::mschap::{ErrorCode, Login, NtHash, MschapRequest};
 use watchword_radius::relay::attributes;
 use watchword_radius::vendor::microsoft_in;
 
 fuzz_target!(|bytes: &[u8]| {
-    let Some(sent) = Sent::read(microsoft_in(attributes(bytes))) else { return };
+    let Some(sent) = MschapRequest::read(microsoft_in(attributes(bytes))) else { return };
     let (login, hash) = (sent.login(), NtHash::of("password"));
     let right = Login::respond(login.ident, login.challenge, login.peer_challenge, "nobody", &hash);
     assert_eq!(login.answers("nobody", &hash), *login == right);
@@ -19,6 +19,6 @@ fuzz_target!(|bytes: &[u8]| {
     ] {
         assert_eq!(microsoft_in(attributes(&said)).count(), count);
         // Nothing that a server says can be taken for what a client sends.
-        assert!(Sent::read(microsoft_in(attributes(&said))).is_none());
+        assert!(MschapRequest::read(microsoft_in(attributes(&said))).is_none());
     }
 });

@@ -81,7 +81,7 @@ use watchword_core::{Applied, Command, Refusal};
 
 use watchword_auth::{Backends, HashError, Logins};
 use watchword_base::random::{self, RandomError};
-use watchword_keys::certificate::ShownCertificate;
+use watchword_keys::certificate::ServerCertificate;
 use watchword_keys::{KeyError, Keyring};
 
 /// How often a change is proposed whose fate is unknown.
@@ -111,7 +111,7 @@ pub struct AdminParts {
     logins: Logins,
     stop: CancellationToken,
     /// The certificates that the node shows, by the sections of its file that name them.
-    shown: Arc<[(&'static str, Arc<ShownCertificate>)]>,
+    shown: Arc<[(&'static str, Arc<ServerCertificate>)]>,
     /// Keys whose use is being recorded.
     uses: Arc<Uses>,
     /// By what users are found.
@@ -236,7 +236,7 @@ impl Admin {
     #[must_use]
     pub fn showing(
         mut self,
-        shown: impl IntoIterator<Item = (&'static str, Arc<ShownCertificate>)>,
+        shown: impl IntoIterator<Item = (&'static str, Arc<ServerCertificate>)>,
     ) -> Self {
         Arc::make_mut(&mut self.parts).shown = shown.into_iter().collect();
         self

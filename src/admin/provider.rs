@@ -26,7 +26,7 @@ use super::{Admin, AdminError, validation_hint};
 use watchword_auth::test_call_url;
 use watchword_base::error_chain::chain;
 use watchword_delivery::{
-    CallError, Called, DeliveryError, Heard, Message, SIP_PORT, Sound, Text, new_push_key,
+    CallError, CallEvent, CallOutcome, DeliveryError, Message, SIP_PORT, Sms, Sound, new_push_key,
 };
 use watchword_keys::Owner;
 
@@ -192,19 +192,23 @@ impl Admin {
             Contact::Text | Contact::Reply => {
                 let (text, number) = (Zeroizing::new(TRIAL.to_owned()), phone.number);
                 let (lost, reports) = (String::new(), String::new());
-                let message = Message::Text(Text { number, text, lost, reports });
+                let message = Message::Text(Sms { number, text, lost, reports });
                 let taken = self.reach.deliveries.send(&providers, &message, ONCE).await;
                 taken_of(taken, "text")
             }
             Contact::Call => {
                 let heard = self.try_call(providers, phone).await;
                 heard.map_err(|error| chain(&error)).map(|heard| match heard {
-                    Some(Heard::Keys(keys)) => {
+                    Some(CallEvent::Keys(keys)) => {
                         format!("the call was answered, and {}# pressed", *keys)
                     }
-                    Some(Heard::Nothing) => "the call was answered, and nothing pressed".to_owned(),
-                    Some(Heard::Speech) => "a machine has answered the call, it seems".to_owned(),
-                    Some(Heard::End) => "the call was answered, and ended there".to_owned(),
+                    Some(CallEvent::Nothing) => {
+                        "the call was answered, and nothing pressed".to_owned()
+                    }
+                    Some(CallEvent::Speech) => {
+                        "a machine has answered the call, it seems".to_owned()
+                    }
+                    Some(CallEvent::End) => "the call was answered, and ended there".to_owned(),
                     None => {
                         "the provider has taken the call; it says that nobody was let in, if it \
                              reaches the nodes"
@@ -222,7 +226,7 @@ impl Admin {
         &self,
         providers: Vec<ProviderEntry>,
         phone: Phone,
-    ) -> Result<Option<Heard>, CallError> {
+    ) -> Result<Option<CallEvent>, CallError> {
         let (page, [greeting, thanks]) = self.cluster.look(|state| {
             let language = state.settings().user_language();
             let sounds = [Prompt::Greeting, Prompt::Approved];
@@ -232,7 +236,7 @@ impl Admin {
         let deliveries = self.reach.deliveries.clone();
         // The call ends properly even if the administrator does not wait for the result.
         let trial = tokio::spawn(async move {
-            let Called::Answered(mut call) =
+            let CallOutcome::Answered(mut call) =
                 deliveries.call(&providers, &phone, &page, ONCE).await?
             else {
                 return Ok(None);

@@ -6,13 +6,13 @@
 use std::ops::{ControlFlow, Range};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use crate::erase::{Erased, digest_before, erase};
+use crate::erase::{EraseOutcome, digest_before, erase};
 use crate::files::{Files, Lock};
-use crate::read_view::View;
+use crate::read_view::ReadView;
 use crate::record::{Record, Records};
-use crate::scan::Wanted;
-use crate::state::State;
-use crate::verify::{Flaw, Mark, verify};
+use crate::scan::ScanFilter;
+use crate::state::ArchiveState;
+use crate::verify::{Defect, Mark, verify};
 use crate::{Error, index};
 use watchword_core::user::erasure::digest_behind;
 
@@ -52,9 +52,9 @@ pub struct Archive(Arc<Shared>);
 struct Shared {
     files: Files,
     keys: Keys,
-    state: Mutex<State>,
+    state: Mutex<ArchiveState>,
     /// Held by whoever makes something durable, joins, or removes. Taken before `state`.
-    upkeep: Mutex<()>,
+    maintenance: Mutex<()>,
     /// Held while an index is made.
     tidying: Mutex<()>,
     /// `None` when the archive is closed.
@@ -66,9 +66,9 @@ impl Archive {
     /// whole record. Only the last file is read, and those that were not synced.
     pub fn open(files: Files, keys: Keys) -> Result<Self, Error> {
         let lock = Mutex::new(Some(files.lock()?));
-        let state = Mutex::new(State::open(&files)?);
-        let (upkeep, tidying) = (Mutex::default(), Mutex::default());
-        let archive = Self(Arc::new(Shared { files, keys, state, upkeep, tidying, lock }));
+        let state = Mutex::new(ArchiveState::open(&files)?);
+        let (maintenance, tidying) = (Mutex::default(), Mutex::default());
+        let archive = Self(Arc::new(Shared { files, keys, state, maintenance, tidying, lock }));
         archive.join()?;
         Ok(archive)
     }
@@ -107,7 +107,7 @@ impl Archive {
     /// change, and what was lost is a gap.
     pub fn sync(&self) -> Result<(), Error> {
         {
-            let _upkeep = lock(&self.0.upkeep);
+            let _upkeep = lock(&self.0.maintenance);
             self.sync_now(true)?;
         }
         self.join()
@@ -134,7 +134,7 @@ impl Archive {
                 // Meanwhile another gap has appeared, and some of these files are gone.
                 continue;
             }
-            state.is_in_doubt |= synced.is_err();
+            state.needs_reload |= synced.is_err();
             synced?;
             state.note_synced(unsynced.ends);
             return unsynced.ends.write(files, false);
@@ -143,11 +143,11 @@ impl Archive {
 
     /// Joins what was kept aside with the rest, if nothing is missing in between.
     fn join(&self) -> Result<(), Error> {
-        let _upkeep = lock(&self.0.upkeep);
+        let _upkeep = lock(&self.0.maintenance);
         let files = &self.0.files;
         while let Some(left) = self.seam() {
             if left.end - left.start > FEW_RECORDS {
-                let view = View::new(self.state().chains(), &left);
+                let view = ReadView::new(self.state().chains(), &left);
                 let copied = self.read_view(&view, left, COPIED_BYTES);
                 self.changing()?.copy(files, copied)?;
                 continue;
@@ -156,7 +156,7 @@ impl Archive {
             // The last few are copied while nobody can append more.
             let mut state = self.changing()?;
             let Some(left) = state.seam() else { break };
-            let view = View::new(state.chains(), &left);
+            let view = ReadView::new(state.chains(), &left);
             state.copy(files, self.read_view(&view, left, usize::MAX))?;
             state.join(files)?;
         }
@@ -170,12 +170,13 @@ impl Archive {
     /// Returns records of a view whose files nobody removes meanwhile, and the number of the first.
     fn read_view(
         &self,
-        view: &View,
+        view: &ReadView,
         numbers: Range<u64>,
         bytes_max: usize,
     ) -> Result<Records, Error> {
         let mut read = Records::new(numbers.start, bytes_max);
-        let wanted = Wanted { numbers, order: Order::OldestFirst, key: None, keys: self.0.keys };
+        let wanted =
+            ScanFilter { numbers, order: Order::OldestFirst, key: None, keys: self.0.keys };
         let see = |number, record: Record<&[u8]>| read.add(number, record);
         match wanted.visit(&self.0.files, view, see, |_| Ok(()))? {
             Some(gone) => Err(gone.error),
@@ -214,7 +215,7 @@ impl Archive {
     /// Begins the archive anew at `number`, if the gap begins before it: other nodes have removed
     /// the records before that. What was appended after the gap stays.
     pub fn skip_to(&self, number: u64) -> Result<(), Error> {
-        let _upkeep = lock(&self.0.upkeep);
+        let _upkeep = lock(&self.0.maintenance);
         self.changing()?.skip_to(&self.0.files, number)
     }
 
@@ -246,14 +247,14 @@ impl Archive {
         key: Option<u64>,
         mut see: impl FnMut(u64, Record<&[u8]>) -> ControlFlow<()>,
     ) -> Result<(), Error> {
-        let mut wanted = Wanted { numbers, order, key, keys: self.0.keys };
+        let mut wanted = ScanFilter { numbers, order, key, keys: self.0.keys };
         let drop_index = |first| {
             self.state().main.note_unindexed(first);
             self.0.files.remove(&index::name(first))
         };
         let mut gone_before = None;
         loop {
-            let view = View::new(self.state().chains(), &wanted.numbers);
+            let view = ReadView::new(self.state().chains(), &wanted.numbers);
             let visited = wanted.visit(&self.0.files, &view, &mut see, drop_index)?;
             let Some(gone) = visited else { return Ok(()) };
             // A new view does not name what was removed or renamed meanwhile.
@@ -277,7 +278,7 @@ impl Archive {
             let (numbers, view) = {
                 let mut state = self.state();
                 let Some(numbers) = state.main.next_to_index() else { return Ok(false) };
-                (numbers.clone(), View::new(state.chains(), &numbers))
+                (numbers.clone(), ReadView::new(state.chains(), &numbers))
             };
             let Some(part) = view.parts(numbers.clone()).next() else { continue };
             if part.index(files).is_some() {
@@ -301,8 +302,8 @@ impl Archive {
 
     /// All segments of which there are records, oldest first.
     pub fn segments(&self) -> Result<Vec<Segment>, Error> {
-        let _upkeep = lock(&self.0.upkeep);
-        let view = View::new(self.state().chains(), &(0..u64::MAX));
+        let _upkeep = lock(&self.0.maintenance);
+        let view = ReadView::new(self.state().chains(), &(0..u64::MAX));
         let mut segments: Vec<Segment> = Vec::new();
         for part in view.parts(0..u64::MAX) {
             let bytes = u64::from(part.bytes(&self.0.files)?);
@@ -321,7 +322,7 @@ impl Archive {
 
     /// Removes all segments that lie before `number` as a whole. Behind a gap, nothing is removed.
     pub fn remove_before(&self, number: u64) -> Result<(), Error> {
-        let _upkeep = lock(&self.0.upkeep);
+        let _upkeep = lock(&self.0.maintenance);
         let removed = self.changing()?.main.take_before(number);
         removed.iter().try_for_each(|piece| piece.remove(&self.0.files))
     }
@@ -331,8 +332,8 @@ impl Archive {
     /// record, and the digest there. Records that were appended since do not matter. Only records
     /// before `erased_until` may have been erased.
     #[must_use]
-    pub fn verify(&self, segments: &[Mark], end: Mark, erased_until: u64) -> Vec<Flaw> {
-        let view = View::new(self.state().chains(), &(0..u64::MAX));
+    pub fn verify(&self, segments: &[Mark], end: Mark, erased_until: u64) -> Vec<Defect> {
+        let view = ReadView::new(self.state().chains(), &(0..u64::MAX));
         verify(&self.0.files, &view, segments, end, erased_until)
     }
 
@@ -344,7 +345,7 @@ impl Archive {
         until: u64,
         segments: &[Mark],
         is_meant: impl Fn(&[u8]) -> bool,
-    ) -> Result<Erased, Error> {
+    ) -> Result<EraseOutcome, Error> {
         let mut numbers = Vec::new();
         self.visit(0..until, Order::OldestFirst, Some(key), |number, bytes| {
             if is_meant(bytes) && digest_behind(bytes).is_none() {
@@ -353,9 +354,9 @@ impl Archive {
             ControlFlow::Continue(())
         })?;
         // Nobody removes or joins files meanwhile.
-        let _upkeep = lock(&self.0.upkeep);
+        let _upkeep = lock(&self.0.maintenance);
         self.check_open()?;
-        let (files, view) = (&self.0.files, View::new(self.state().chains(), &(0..until)));
+        let (files, view) = (&self.0.files, ReadView::new(self.state().chains(), &(0..until)));
         for &number in &numbers {
             let Some(part) = view.parts(number..number + 1).next() else { continue };
             if !part.is_complete() {
@@ -363,19 +364,19 @@ impl Archive {
             }
             if let Some(digest) = digest_before(files, &view, segments, &part.piece)? {
                 erase(files, &part, digest, &numbers)?;
-                return Ok(Erased::Some);
+                return Ok(EraseOutcome::Some);
             }
         }
-        Ok(if numbers.is_empty() { Erased::All } else { Erased::Waiting })
+        Ok(if numbers.is_empty() { EraseOutcome::All } else { EraseOutcome::Waiting })
     }
 
     /// The state, for a look.
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, ArchiveState> {
         lock(&self.0.state)
     }
 
     /// The state, for a change: it is what the disk has.
-    fn changing(&self) -> Result<MutexGuard<'_, State>, Error> {
+    fn changing(&self) -> Result<MutexGuard<'_, ArchiveState>, Error> {
         let mut state = self.state();
         self.check_open()?;
         state.settle(&self.0.files)?;

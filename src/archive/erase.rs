@@ -10,7 +10,7 @@ use watchword_core::user::erasure::erased;
 use crate::Error;
 use crate::files::Files;
 use crate::piece::{self, Piece};
-use crate::read_view::{Part, View};
+use crate::read_view::{Part, ReadView};
 use crate::record::{self, Record};
 use crate::verify::Mark;
 
@@ -19,7 +19,7 @@ const UNFINISHED: &str = ".unfinished";
 
 /// What has become of the records that were to be erased.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Erased {
+pub enum EraseOutcome {
     /// None is left.
     All,
     /// Those of one file are gone. There may be more.
@@ -36,7 +36,7 @@ pub(crate) fn is_unfinished(name: &str) -> bool {
 /// The digest of all records before a piece. `None`: some of them are missing.
 pub(crate) fn digest_before(
     files: &Files,
-    view: &View,
+    view: &ReadView,
     segments: &[Mark],
     piece: &Piece,
 ) -> Result<Option<Digest>, Error> {

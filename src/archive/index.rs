@@ -57,12 +57,12 @@ pub(crate) struct Index {
 }
 
 /// A block is not as it was written.
-pub(crate) struct Damaged;
+pub(crate) struct DamagedBlock;
 
 /// Makes the index of a piece, in one pass over its records.
 pub(crate) fn build(files: &Files, first: u64, pages: &mut Pages, keys: Keys) -> Result<(), Error> {
     let file = files.create(&name(first))?;
-    let mut writer = Writer { file, at: 0, runs: Vec::new(), hashes: Vec::new() };
+    let mut writer = IndexWriter { file, at: 0, runs: Vec::new(), hashes: Vec::new() };
     let (mut postings, mut found) = (Vec::new(), Vec::new());
     for (record, number) in (0u32..).zip(first..pages.end()) {
         keys(pages.record(number)?.bytes, &mut found);
@@ -77,14 +77,14 @@ pub(crate) fn build(files: &Files, first: u64, pages: &mut Pages, keys: Keys) ->
     writer.finish(pages.places(), pages.end_place())
 }
 
-struct Writer {
+struct IndexWriter {
     file: File,
     at: u64,
     runs: Vec<u32>,
     hashes: Vec<u32>,
 }
 
-impl Writer {
+impl IndexWriter {
     fn write_run(&mut self, postings: &mut Vec<u64>) -> Result<(), Error> {
         if postings.is_empty() {
             return Ok(());
@@ -162,7 +162,7 @@ impl Index {
         key: u64,
         order: Order,
         mut see: impl FnMut(u32) -> ControlFlow<()>,
-    ) -> Result<ControlFlow<()>, Damaged> {
+    ) -> Result<ControlFlow<()>, DamagedBlock> {
         let wanted = hash(key);
         let mut blocks = self.blocks_with(wanted);
         if order == Order::NewestFirst {
@@ -204,12 +204,12 @@ impl Index {
         found
     }
 
-    fn read_block(&self, at: u64, postings: usize) -> Result<Vec<u64>, Damaged> {
+    fn read_block(&self, at: u64, postings: usize) -> Result<Vec<u64>, DamagedBlock> {
         let mut block = vec![0; CHECK_BYTES + postings * POSTING_BYTES];
-        self.file.read(&mut block, at).map_err(|_| Damaged)?;
-        let (check, content) = block.split_first_chunk::<CHECK_BYTES>().ok_or(Damaged)?;
+        self.file.read(&mut block, at).map_err(|_| DamagedBlock)?;
+        let (check, content) = block.split_first_chunk::<CHECK_BYTES>().ok_or(DamagedBlock)?;
         if crc32fast::hash(content) != u32::from_le_bytes(*check) {
-            return Err(Damaged);
+            return Err(DamagedBlock);
         }
         let (postings, _) = content.as_chunks::<POSTING_BYTES>();
         Ok(postings.iter().map(|posting| u64::from_le_bytes(*posting)).collect())

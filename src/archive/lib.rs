@@ -43,8 +43,8 @@ mod sync_mark;
 mod verify;
 
 pub use archive::{Archive, Keys, Order, Segment};
-pub use erase::Erased;
+pub use erase::EraseOutcome;
 pub use error::Error;
 pub use files::{Files, Memory};
 pub use record::{RECORD_BYTES_MAX, Record};
-pub use verify::{Flaw, FlawKind, Mark};
+pub use verify::{Defect, DefectKind, Mark};

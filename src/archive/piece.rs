@@ -217,7 +217,7 @@ impl Pages {
         let record = start.and_then(|start| self.page.get(start as usize..));
         match record.map(|bytes| record::split(bytes, number)) {
             Some(Ok((record, _))) => Ok(record),
-            _ => Err(self.bytes.file.damaged(format!("record {number} is not whole"))),
+            _ => Err(self.bytes.file.damaged(format!("record {number} is incomplete"))),
         }
     }
 

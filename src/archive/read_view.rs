@@ -10,7 +10,7 @@ use crate::index::Index;
 use crate::piece::{Octets, Pages, Piece, survey};
 
 /// The archive as it was at some moment.
-pub(crate) struct View(Vec<ChainView>);
+pub(crate) struct ReadView(Vec<ChainView>);
 
 struct ChainView {
     pieces: Arc<Vec<Piece>>,
@@ -31,7 +31,7 @@ pub(crate) struct Part<'a> {
     tail: Option<&'a TailView>,
 }
 
-impl View {
+impl ReadView {
     /// A view for a reader of these records.
     pub(crate) fn new<'a>(chains: impl Iterator<Item = &'a Chain>, numbers: &Range<u64>) -> Self {
         let mut from = 0;

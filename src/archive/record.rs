@@ -66,7 +66,7 @@ impl Records {
 
 /// Why there is no record at some place.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Flaw {
+pub(crate) enum RecordError {
     /// It needs this many bytes.
     Short(usize),
     /// It was changed, or never was one.
@@ -87,28 +87,30 @@ pub(crate) fn encode(number: u64, record: Record<&[u8]>, bytes: &mut Vec<u8>) {
 }
 
 /// The record at the beginning of `bytes`, and what follows it.
-pub(crate) fn split(bytes: &[u8], number: u64) -> Result<(Record<&[u8]>, &[u8]), Flaw> {
+pub(crate) fn split(bytes: &[u8], number: u64) -> Result<(Record<&[u8]>, &[u8]), RecordError> {
     let whole = length_at(bytes)?;
-    let (frame, rest) = bytes.split_at_checked(whole).ok_or(Flaw::Short(whole))?;
-    let (expected, checked) = frame.split_first_chunk::<CHECK_BYTES>().ok_or(Flaw::Damaged)?;
-    let (length, content) = checked.split_first_chunk::<4>().ok_or(Flaw::Damaged)?;
+    let (frame, rest) = bytes.split_at_checked(whole).ok_or(RecordError::Short(whole))?;
+    let (expected, checked) =
+        frame.split_first_chunk::<CHECK_BYTES>().ok_or(RecordError::Damaged)?;
+    let (length, content) = checked.split_first_chunk::<4>().ok_or(RecordError::Damaged)?;
     let mut check = hasher(number);
     check.update(checked);
     if check.finalize() != u32::from_le_bytes(*expected) {
-        return Err(Flaw::Damaged);
+        return Err(RecordError::Damaged);
     }
     let begins_segment = u32::from_le_bytes(*length) & BEGINS_SEGMENT != 0;
     Ok((Record { begins_segment, bytes: content }, rest))
 }
 
 /// How many bytes the record at the beginning of `bytes` takes. This does not check the record.
-pub(crate) fn length_at(bytes: &[u8]) -> Result<usize, Flaw> {
-    let (head, _) = bytes.split_first_chunk::<HEAD_BYTES>().ok_or(Flaw::Short(HEAD_BYTES))?;
+pub(crate) fn length_at(bytes: &[u8]) -> Result<usize, RecordError> {
+    let (head, _) =
+        bytes.split_first_chunk::<HEAD_BYTES>().ok_or(RecordError::Short(HEAD_BYTES))?;
     let [.., a, b, c, d] = *head;
     let length = u32::from_le_bytes([a, b, c, d]) & !BEGINS_SEGMENT;
     match (length as usize).checked_sub(1) {
         Some(length) if length <= RECORD_BYTES_MAX => Ok(HEAD_BYTES + length),
-        _ => Err(Flaw::Damaged),
+        _ => Err(RecordError::Damaged),
     }
 }
 
@@ -137,10 +139,10 @@ mod tests {
             let whole = written.len();
             written.extend_from_slice(&rest);
             prop_assert_eq!(split(&written, number), Ok((record.borrowed(), rest.as_slice())));
-            prop_assert_eq!(split(&written, number ^ 1), Err(Flaw::Damaged));
+            prop_assert_eq!(split(&written, number ^ 1), Err(RecordError::Damaged));
             for end in 0..whole {
                 let needed = if end < HEAD_BYTES { HEAD_BYTES } else { whole };
-                prop_assert_eq!(split(&written[..end], number), Err(Flaw::Short(needed)));
+                prop_assert_eq!(split(&written[..end], number), Err(RecordError::Short(needed)));
             }
         }
 
@@ -166,7 +168,7 @@ mod tests {
 
     #[test]
     fn zeros_are_no_record() {
-        assert_eq!(split(&[0; 64], 0), Err(Flaw::Damaged));
-        assert_eq!(length_at(&[0; 64]), Err(Flaw::Damaged));
+        assert_eq!(split(&[0; 64], 0), Err(RecordError::Damaged));
+        assert_eq!(length_at(&[0; 64]), Err(RecordError::Damaged));
     }
 }

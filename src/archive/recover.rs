@@ -13,7 +13,7 @@ use crate::chain::{Chain, Tail};
 use crate::erase::is_unfinished;
 use crate::files::Files;
 use crate::piece::{Octets, Pages, Piece, survey};
-use crate::sync_mark::Synced;
+use crate::sync_mark::SyncMark;
 use crate::{Error, index};
 
 /// Opens the chain before the gap, and the one that is kept aside.
@@ -30,7 +30,7 @@ pub(crate) fn recover(files: &Files) -> Result<(Chain, Option<Chain>), Error> {
             files.remove(&index::name(first))?;
         }
     }
-    let synced = Synced::read(files)?;
+    let synced = SyncMark::read(files)?;
     let main = recover_chain(files, pieces, synced.main, false)?;
     let mut aside = recover_chain(files, aside, synced.aside, true)?;
     // A crash has interrupted the removal of what had joined the rest.
@@ -41,7 +41,7 @@ pub(crate) fn recover(files: &Files) -> Result<(Chain, Option<Chain>), Error> {
     files.sync_names()?;
     // Somebody may have removed files. Records that are written in their place are not durable yet.
     let aside_end = aside.as_ref().map_or(0, |aside| aside.end);
-    let there = Synced { main: synced.main.min(main.end), aside: synced.aside.min(aside_end) };
+    let there = SyncMark { main: synced.main.min(main.end), aside: synced.aside.min(aside_end) };
     if there != synced {
         there.write(files, true)?;
     }

@@ -5,14 +5,14 @@ use std::ops::{ControlFlow, Range};
 use watchword_core::user::erasure::digest_behind;
 
 use crate::files::Files;
-use crate::index::{Damaged, Index};
+use crate::index::{DamagedBlock, Index};
 use crate::piece::Pages;
-use crate::read_view::{Part, View};
+use crate::read_view::{Part, ReadView};
 use crate::record::Record;
 use crate::{Error, Keys, Order};
 
 /// What a reader wants to see.
-pub(crate) struct Wanted {
+pub(crate) struct ScanFilter {
     pub(crate) numbers: Range<u64>,
     pub(crate) order: Order,
     pub(crate) key: Option<u64>,
@@ -20,23 +20,23 @@ pub(crate) struct Wanted {
 }
 
 /// A file that a view names is not there. It was removed or renamed since, or is lost.
-pub(crate) struct Gone {
+pub(crate) struct FileGone {
     /// The error if it is lost.
     pub(crate) error: Error,
     /// What the reader has not seen.
     pub(crate) rest: Range<u64>,
 }
 
-impl Wanted {
+impl ScanFilter {
     /// Calls `see` with the wanted records of a view, until it says stop. Calls `drop_index` with
     /// the first record of each piece whose index is damaged.
     pub(crate) fn visit(
         &self,
         files: &Files,
-        view: &View,
+        view: &ReadView,
         mut see: impl FnMut(u64, Record<&[u8]>) -> ControlFlow<()>,
         drop_index: impl Fn(u64) -> Result<(), Error>,
-    ) -> Result<Option<Gone>, Error> {
+    ) -> Result<Option<FileGone>, Error> {
         let mut parts = view.parts(self.numbers.clone());
         let mut next = || match self.order {
             Order::OldestFirst => parts.next(),
@@ -50,7 +50,7 @@ impl Wanted {
                         Order::OldestFirst => rest.start = rest.start.max(part.from),
                         Order::NewestFirst => rest.end = rest.end.min(part.numbers.end),
                     }
-                    return Ok(Some(Gone { error: part.missing(files), rest }));
+                    return Ok(Some(FileGone { error: part.missing(files), rest }));
                 }
                 visited => visited?,
             };
@@ -70,15 +70,15 @@ impl Wanted {
         files: &Files,
         part: &Part<'_>,
         see: &mut impl FnMut(u64, Record<&[u8]>) -> ControlFlow<()>,
-    ) -> Result<Visited, Error> {
+    ) -> Result<ScanOutcome, Error> {
         let start = self.numbers.start.max(part.from);
         let mut rest = start..self.numbers.end.min(part.numbers.end);
         let index = part.index(files);
         let mut has_damaged_index = false;
         if let (Some(key), Some(index)) = (self.key, &index) {
             match self.visit_found(files, part, index, key, &mut rest, see)? {
-                Ok(flow) => return Ok(Visited { flow, has_damaged_index }),
-                Err(Damaged) => has_damaged_index = true,
+                Ok(flow) => return Ok(ScanOutcome { flow, has_damaged_index }),
+                Err(DamagedBlock) => has_damaged_index = true,
             }
         }
         let (mut pages, mut found) = (part.open(files, index.as_ref())?, Vec::new());
@@ -87,7 +87,7 @@ impl Wanted {
             Order::OldestFirst => rest.try_for_each(&mut see),
             Order::NewestFirst => rest.rev().try_for_each(&mut see),
         };
-        Ok(Visited { flow: stopped(flow)?, has_damaged_index })
+        Ok(ScanOutcome { flow: stopped(flow)?, has_damaged_index })
     }
 
     /// Shows the records that the index names. What is left in `rest` was not searched.
@@ -99,7 +99,7 @@ impl Wanted {
         key: u64,
         rest: &mut Range<u64>,
         see: &mut impl FnMut(u64, Record<&[u8]>) -> ControlFlow<()>,
-    ) -> Result<Result<ControlFlow<()>, Damaged>, Error> {
+    ) -> Result<Result<ControlFlow<()>, DamagedBlock>, Error> {
         // Most pieces have no such record, and need not be opened.
         let (mut pages, mut found, mut failed) = (None, Vec::new(), None);
         let searched = index.find(key, self.order, |record| {
@@ -158,7 +158,7 @@ fn stopped(flow: ControlFlow<Option<Error>>) -> Result<ControlFlow<()>, Error> {
 }
 
 /// What came of one piece.
-struct Visited {
+struct ScanOutcome {
     /// Whether the reader wants more.
     flow: ControlFlow<()>,
     has_damaged_index: bool,

@@ -13,10 +13,10 @@ use crate::files::Files;
 use crate::piece::Piece;
 use crate::record::{Record, Records};
 use crate::recover::{recover, remove_behind};
-use crate::sync_mark::Synced;
+use crate::sync_mark::SyncMark;
 
 /// The open archive.
-pub(crate) struct State {
+pub(crate) struct ArchiveState {
     /// All records before the gap, or all records.
     pub(crate) main: Chain,
     /// What was appended after the gap.
@@ -24,27 +24,27 @@ pub(crate) struct State {
     /// Counts how often what was kept aside was forgotten.
     pub(crate) forgotten: u64,
     /// The disk may not have what is here: read it again before the next change.
-    pub(crate) is_in_doubt: bool,
+    pub(crate) needs_reload: bool,
 }
 
 /// What a sync has to make durable.
-pub(crate) struct Unsynced {
+pub(crate) struct PendingSync {
     pub(crate) pieces: Vec<Piece>,
     /// How far the chains are durable then.
-    pub(crate) ends: Synced,
+    pub(crate) ends: SyncMark,
     pub(crate) forgotten: u64,
 }
 
-impl State {
+impl ArchiveState {
     /// Opens what is there.
     pub(crate) fn open(files: &Files) -> Result<Self, Error> {
         let (main, aside) = recover(files)?;
-        Ok(Self { main, aside, forgotten: 0, is_in_doubt: false })
+        Ok(Self { main, aside, forgotten: 0, needs_reload: false })
     }
 
     /// Reads the disk again after a failure, with what the buffers still hold.
     pub(crate) fn settle(&mut self, files: &Files) -> Result<(), Error> {
-        if self.is_in_doubt {
+        if self.needs_reload {
             // If this fails, the records come again.
             let _ = self.write();
             *self = Self { forgotten: self.forgotten + 1, ..Self::open(files)? };
@@ -115,26 +115,26 @@ impl State {
         let Some(mut aside) = self.aside.take() else { return Ok(()) };
         self.forgotten += 1;
         // If this fails, some of its files are still there.
-        self.is_in_doubt = true;
+        self.needs_reload = true;
         remove_behind(files, Arc::make_mut(&mut aside.pieces), 0)?;
-        self.is_in_doubt = false;
+        self.needs_reload = false;
         Ok(())
     }
 
     /// What is not durable, without what is kept aside if that is not wanted.
-    pub(crate) fn unsynced(&mut self, with_aside: bool) -> Result<Unsynced, Error> {
+    pub(crate) fn unsynced(&mut self, with_aside: bool) -> Result<PendingSync, Error> {
         self.write()?;
         let mut pieces = self.main.unsynced().to_vec();
-        let mut ends = Synced { main: self.main.end, aside: 0 };
+        let mut ends = SyncMark { main: self.main.end, aside: 0 };
         if let Some(aside) = &self.aside {
             ends.aside = if with_aside { aside.end } else { aside.durable };
             pieces.extend_from_slice(if with_aside { aside.unsynced() } else { &[] });
         }
-        Ok(Unsynced { pieces, ends, forgotten: self.forgotten })
+        Ok(PendingSync { pieces, ends, forgotten: self.forgotten })
     }
 
     /// Notes what is durable now.
-    pub(crate) fn note_synced(&mut self, ends: Synced) {
+    pub(crate) fn note_synced(&mut self, ends: SyncMark) {
         self.main.durable = ends.main;
         if let Some(aside) = &mut self.aside {
             aside.durable = ends.aside;
@@ -187,7 +187,7 @@ impl State {
             return Ok(());
         };
         // If this fails, the disk decides. After each step, it has all records.
-        self.is_in_doubt = true;
+        self.needs_reload = true;
         let pieces = Arc::make_mut(&mut aside.pieces);
         let copied = pieces.partition_point(|piece| piece.first < main.end);
         pieces.drain(..copied).try_for_each(|piece| piece.remove(files))?;
@@ -204,7 +204,7 @@ impl State {
             main.durable = main.durable.max(aside.durable);
             main.tail = aside.tail;
         }
-        self.is_in_doubt = false;
+        self.needs_reload = false;
         Ok(())
     }
 
@@ -217,13 +217,13 @@ impl State {
         if number > self.end() {
             self.forget_aside(files)?;
         }
-        self.is_in_doubt = true;
+        self.needs_reload = true;
         remove_behind(files, Arc::make_mut(&mut self.main.pieces), 0)?;
         files.sync_names()?;
         match &self.aside {
             Some(aside) if aside.first() <= number => {
                 self.main = Chain::empty(aside.first(), false);
-                self.is_in_doubt = false;
+                self.needs_reload = false;
                 self.join(files)?;
                 let removed = self.main.take_before(number);
                 removed.iter().try_for_each(|piece| piece.remove(files))
@@ -235,7 +235,7 @@ impl State {
                 self.main.write()?;
                 self.main.tail.as_ref().map_or(Ok(()), |tail| tail.file.sync())?;
                 files.sync_names()?;
-                self.is_in_doubt = false;
+                self.needs_reload = false;
                 Ok(())
             }
         }

@@ -17,12 +17,12 @@ const NAME: &str = "synced";
 
 /// All records before these numbers were durable.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Synced {
+pub(crate) struct SyncMark {
     pub(crate) main: u64,
     pub(crate) aside: u64,
 }
 
-impl Synced {
+impl SyncMark {
     /// What the file says. Without it, nothing counts as durable.
     pub(crate) fn read(files: &Files) -> Result<Self, Error> {
         let mut bytes = [0; 20];

@@ -11,7 +11,7 @@ use watchword_core::user::erasure::digest_behind;
 use crate::Error;
 use crate::files::Files;
 use crate::piece::Piece;
-use crate::read_view::{Part, View};
+use crate::read_view::{Part, ReadView};
 
 /// A place in the history, and the digest of all records before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,18 +24,18 @@ pub struct Mark {
 
 /// A segment that is not what it should be.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Flaw {
+pub struct Defect {
     /// The number of the segment's first record.
     pub segment: u64,
     /// The file in which this was noticed. A missing file has the name that it should have.
     pub file: PathBuf,
     /// The problem.
-    pub kind: FlawKind,
+    pub kind: DefectKind,
 }
 
 /// What is wrong with a segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FlawKind {
+pub enum DefectKind {
     /// It is not there.
     Missing,
     /// Records are missing in it, or there are too many.
@@ -52,16 +52,16 @@ pub enum FlawKind {
 /// before `erased_until` may have been erased.
 pub(crate) fn verify(
     files: &Files,
-    view: &View,
+    view: &ReadView,
     segments: &[Mark],
     end: Mark,
     erased_until: u64,
-) -> Vec<Flaw> {
+) -> Vec<Defect> {
     let first = segments.first().unwrap_or(&end).number;
     let older = view.parts(0..first).filter(|part| part.piece.first < first);
-    let mut flaws: Vec<Flaw> = older
+    let mut flaws: Vec<Defect> = older
         .filter(|part| part.piece.begins_segment)
-        .map(|part| flaw(files, &part, part.piece.first, FlawKind::Unexpected))
+        .map(|part| flaw(files, &part, part.piece.first, DefectKind::Unexpected))
         .collect();
     let ends = segments.iter().skip(1).chain([&end]);
     for (segment, end) in segments.iter().zip(ends) {
@@ -73,10 +73,10 @@ pub(crate) fn verify(
 /// Reads one segment, which ends before `end`.
 fn check(
     files: &Files,
-    view: &View,
+    view: &ReadView,
     (segment, end): (&Mark, &Mark),
     erased_until: u64,
-) -> Option<Flaw> {
+) -> Option<Defect> {
     let (mut digest, mut next) = (segment.digest, segment.number);
     // The archive may begin in the middle of a segment.
     let begins_archive = |part: &Part<'_>| view.first() == Some(part.piece.first);
@@ -88,17 +88,17 @@ fn check(
         let found = |kind| Some(flaw(files, &part, segment.number, kind));
         let is_first = next == segment.number;
         if part.piece.begins_segment != is_first && !begins_archive(&part) {
-            return found(FlawKind::Changed);
+            return found(DefectKind::Changed);
         }
         let mut pages = match part.open(files, None) {
             Ok(pages) => pages,
             Err(error) => return found(kind_of(&error)),
         };
         if !pages.belong_to(&part.piece).unwrap_or(false) {
-            return found(FlawKind::Changed);
+            return found(DefectKind::Changed);
         }
         if ![part.numbers.end, end.number].contains(&pages.end()) {
-            return found(FlawKind::WrongLength);
+            return found(DefectKind::WrongLength);
         }
         for number in part.from..pages.end().min(end.number) {
             let record = match pages.record(number) {
@@ -107,10 +107,10 @@ fn check(
             };
             let should_begin = number == segment.number;
             if record.begins_segment != should_begin && !(should_begin && begins_archive(&part)) {
-                return found(FlawKind::Changed);
+                return found(DefectKind::Changed);
             }
             if number >= erased_until && digest_behind(record.bytes).is_some() {
-                return found(FlawKind::Changed);
+                return found(DefectKind::Changed);
             }
             digest = digest.after(record.bytes);
         }
@@ -118,22 +118,22 @@ fn check(
     }
     let kind = match next {
         next if next == end.number && digest == end.digest => return None,
-        next if next == end.number => FlawKind::Changed,
-        next if next == segment.number => FlawKind::Missing,
-        _ => FlawKind::WrongLength,
+        next if next == end.number => DefectKind::Changed,
+        next if next == segment.number => DefectKind::Missing,
+        _ => DefectKind::WrongLength,
     };
     let piece = Piece { first: segment.number, begins_segment: true, is_aside: false };
-    Some(Flaw { segment: segment.number, file: files.path(&piece.name()), kind })
+    Some(Defect { segment: segment.number, file: files.path(&piece.name()), kind })
 }
 
-fn flaw(files: &Files, part: &Part<'_>, segment: u64, kind: FlawKind) -> Flaw {
-    Flaw { segment, file: files.path(&part.piece.name()), kind }
+fn flaw(files: &Files, part: &Part<'_>, segment: u64, kind: DefectKind) -> Defect {
+    Defect { segment, file: files.path(&part.piece.name()), kind }
 }
 
-fn kind_of(error: &Error) -> FlawKind {
+fn kind_of(error: &Error) -> DefectKind {
     match error {
-        Error::Damaged { .. } => FlawKind::Changed,
-        error if error.is_missing() => FlawKind::Missing,
-        _ => FlawKind::Unreadable,
+        Error::Damaged { .. } => DefectKind::Changed,
+        error if error.is_missing() => DefectKind::Missing,
+        _ => DefectKind::Unreadable,
     }
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use watchword_delivery::Deliveries;
 use watchword_directory::Directories;
 use watchword_keys::Keyring;
-use watchword_keys::certificate::ShownCertificate;
+use watchword_keys::certificate::ServerCertificate;
 
 /// The connections of one node to directories and providers.
 #[derive(Clone)]
@@ -20,7 +20,7 @@ pub struct Backends {
 impl Backends {
     /// Makes no connection yet. The node shows `certificate` to RADIUS servers that it asks over
     /// TLS.
-    pub fn new(keys: &Arc<Keyring>, certificate: Option<Arc<ShownCertificate>>) -> Self {
+    pub fn new(keys: &Arc<Keyring>, certificate: Option<Arc<ServerCertificate>>) -> Self {
         Self {
             directories: Arc::new(Directories::new(keys.clone(), certificate)),
             deliveries: Arc::new(Deliveries::new(keys.clone())),

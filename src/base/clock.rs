@@ -26,11 +26,13 @@ pub fn is_synchronised() -> bool {
     let mut busctl = Command::new("busctl");
     busctl.args(["get-property", SERVICE, "/org/freedesktop/timedate1", SERVICE]);
     busctl.args(["NTPSynchronized", "TimeUSec"]).stdin(Stdio::null());
-    busctl.output().is_ok_and(|said| is_vouched_for(&String::from_utf8_lossy(&said.stdout), now()))
+    busctl
+        .output()
+        .is_ok_and(|said| reports_synchronised(&String::from_utf8_lossy(&said.stdout), now()))
 }
 
 /// Whether `busctl` has said that the clock is synchronised, and that it shows `now`.
-fn is_vouched_for(said: &str, now: Timestamp) -> bool {
+fn reports_synchronised(said: &str, now: Timestamp) -> bool {
     let Some(("b true", time)) = said.trim_end().split_once('\n') else { return false };
     let microseconds = time.strip_prefix("t ").and_then(|time| time.parse::<u64>().ok());
     microseconds.is_some_and(|time| now.0.abs_diff(time / 1000) < 10_000)
@@ -67,7 +69,7 @@ mod tests {
             ("b true\n", false),
             ("", false),
         ] {
-            assert_eq!(is_vouched_for(said, now), is_vouched, "{said:?}");
+            assert_eq!(reports_synchronised(said, now), is_vouched, "{said:?}");
         }
     }
 }

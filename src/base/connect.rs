@@ -148,7 +148,7 @@ mod tests {
     #[tokio::test]
     async fn an_address_that_does_not_answer_does_not_hide_the_next() {
         let (dead, _queue) = dead().await;
-        let reserved = crate::port_reservation::Reserved::any().expect("a port");
+        let reserved = crate::port_reservation::ReservedPort::any().expect("a port");
         let closed = reserved.address();
         let alive = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let alive = alive.local_addr().expect("an address");

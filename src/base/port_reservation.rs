@@ -11,13 +11,13 @@ use socket2::{Domain, Socket, Type};
 /// A TCP port of 127.0.0.1 that the system gives to nobody while this value lives. A server that names
 /// the port can listen there, also in another process. Until then, connections are refused.
 #[derive(Debug)]
-pub struct Reserved {
+pub struct ReservedPort {
     address: SocketAddr,
     /// Bound, but not listening. Linux lets one other socket listen beside it (`SO_REUSEADDR`).
     _socket: Socket,
 }
 
-impl Reserved {
+impl ReservedPort {
     /// Reserves a port that the system chooses.
     ///
     /// # Errors
@@ -45,7 +45,7 @@ mod tests {
 
     #[test]
     fn a_server_can_listen_at_a_reserved_port_and_the_system_gives_it_to_nobody() {
-        let reserved: Vec<_> = (0..300).map(|_| Reserved::any().expect("a port")).collect();
+        let reserved: Vec<_> = (0..300).map(|_| ReservedPort::any().expect("a port")).collect();
         for _ in 0..3_000 {
             let other = TcpListener::bind("127.0.0.1:0").and_then(|other| other.local_addr());
             let other = other.expect("a port");

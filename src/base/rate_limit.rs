@@ -14,22 +14,22 @@ use watchword_core::mutant::Mutant;
 const KNOWN_MIN: usize = 1_024;
 
 /// Says for each caller whether it may do something now.
-pub struct Rates<K> {
+pub struct RateLimiter<K> {
     at_once: u32,
     pace: Duration,
-    known: Mutex<Known<K>>,
+    known: Mutex<CallerTable<K>>,
 }
 
-struct Known<K> {
+struct CallerTable<K> {
     due: HashMap<K, Duration>,
     /// The number of remembered callers at which the next search begins.
-    look_at: usize,
+    prune_at: usize,
 }
 
-impl<K: Eq + Hash> Rates<K> {
+impl<K: Eq + Hash> RateLimiter<K> {
     /// Allows each caller `at_once` calls at once, and one more after each `pace`.
     pub fn new(at_once: u32, pace: Duration) -> Self {
-        let known = Known { due: HashMap::new(), look_at: KNOWN_MIN };
+        let known = CallerTable { due: HashMap::new(), prune_at: KNOWN_MIN };
         Self { at_once, pace, known: Mutex::new(known) }
     }
 
@@ -41,10 +41,10 @@ impl<K: Eq + Hash> Rates<K> {
     /// The same for a caller with a limit of its own: how many calls at once, and the pace.
     pub fn admits_at(&self, one: K, now: Duration, (at_once, pace): (u32, Duration)) -> bool {
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
-        if known.due.len() >= known.look_at {
+        if known.due.len() >= known.prune_at {
             // A caller whose time has passed is the same as one that has never called.
             known.due.retain(|_, due| *due > now);
-            known.look_at = KNOWN_MIN.max(2 * known.due.len());
+            known.prune_at = KNOWN_MIN.max(2 * known.due.len());
         }
         let due = known.due.entry(one).or_default();
         let next = (*due).max(now) + pace;
@@ -62,7 +62,7 @@ mod tests {
 
     #[test]
     fn each_may_some_times_at_once_and_then_at_its_pace() {
-        let rates = Rates::new(3, Duration::from_secs(10));
+        let rates = RateLimiter::new(3, Duration::from_secs(10));
         let admitted = |one: &'static str, second: u64| {
             (0..9).filter(|_| rates.admits(one, Duration::from_secs(second))).count()
         };
@@ -73,7 +73,7 @@ mod tests {
 
     #[test]
     fn who_has_done_nothing_for_long_is_forgotten() {
-        let rates = Rates::new(1, Duration::from_secs(1));
+        let rates = RateLimiter::new(1, Duration::from_secs(1));
         for one in 0..10 * KNOWN_MIN {
             assert!(rates.admits(one, Duration::from_secs(one as u64)));
         }

@@ -19,9 +19,9 @@ const REST_MAX: Duration = Duration::from_secs(30);
 
 /// The recent answers and failures of a server.
 pub struct Health {
-    lately: Mutex<Lately>,
-    rest_min: Duration,
-    rest_max: Duration,
+    recent: Mutex<RecentFailures>,
+    backoff_min: Duration,
+    backoff_max: Duration,
 }
 
 impl Default for Health {
@@ -31,44 +31,44 @@ impl Default for Health {
 }
 
 #[derive(Default)]
-struct Lately {
+struct RecentFailures {
     failures: u32,
     /// The time until which it rests, by the monotonic clock.
-    rests_until: Duration,
+    backoff_until: Duration,
     /// Why it has failed first.
     reason: Option<String>,
 }
 
 impl Health {
-    /// Leaves a server alone for `rest_min` after its first failure, and for `rest_max` after many.
-    pub fn resting(rest_min: Duration, rest_max: Duration) -> Self {
-        Self { lately: Mutex::default(), rest_min, rest_max }
+    /// Leaves a server alone for `backoff_min` after its first failure, and for `backoff_max` after many.
+    pub fn resting(backoff_min: Duration, backoff_max: Duration) -> Self {
+        Self { recent: Mutex::default(), backoff_min, backoff_max }
     }
 
     /// Whether it may be asked now. After a failure, one login at a time may ask it, for `timeout`
     /// at most.
     pub fn is_due(&self, timeout: Duration) -> bool {
         let now = clock::monotonic();
-        let mut lately = self.lately();
-        if lately.failures > 0 {
-            if now < lately.rests_until {
+        let mut recent = self.recent();
+        if recent.failures > 0 {
+            if now < recent.backoff_until {
                 return false;
             }
             // The other logins wait for the result of this one.
-            lately.rests_until = now + timeout;
+            recent.backoff_until = now + timeout;
         }
         true
     }
 
     /// How long it will be left alone. `None` while it is well.
     pub fn rests(&self) -> Option<Duration> {
-        let lately = self.lately();
-        (lately.failures > 0).then(|| lately.rests_until.saturating_sub(clock::monotonic()))
+        let recent = self.recent();
+        (recent.failures > 0).then(|| recent.backoff_until.saturating_sub(clock::monotonic()))
     }
 
     /// Why it has failed. `None` while it is well.
     pub fn failure(&self) -> Option<String> {
-        self.lately().reason.clone()
+        self.recent().reason.clone()
     }
 
     /// Notes whether `server` has answered, and logs it if that has changed. True when it has just
@@ -78,30 +78,30 @@ impl Health {
         server: &dyn fmt::Display,
         answered: &Result<T, E>,
     ) -> bool {
-        let mut lately = self.lately();
+        let mut recent = self.recent();
         match answered {
-            Ok(_) if lately.failures > 0 => {
-                *lately = Lately::default();
-                tracing::info!(%server, "a server answers again");
+            Ok(_) if recent.failures > 0 => {
+                *recent = RecentFailures::default();
+                tracing::info!(%server, "server is available again");
                 false
             }
             Ok(_) => false,
             Err(error) => {
-                let is_news = lately.failures == 0;
+                let is_news = recent.failures == 0;
                 if is_news {
-                    tracing::warn!(%server, error = chain(error), "a server fails");
-                    lately.reason = Some(chain(error));
+                    tracing::warn!(%server, error = chain(error), "server failed");
+                    recent.reason = Some(chain(error));
                 }
-                lately.failures = lately.failures.saturating_add(1);
+                recent.failures = recent.failures.saturating_add(1);
                 let doubled =
-                    self.rest_min.saturating_mul(1 << lately.failures.min(6).saturating_sub(1));
-                lately.rests_until = clock::monotonic() + doubled.min(self.rest_max);
+                    self.backoff_min.saturating_mul(1 << recent.failures.min(6).saturating_sub(1));
+                recent.backoff_until = clock::monotonic() + doubled.min(self.backoff_max);
                 is_news
             }
         }
     }
 
-    fn lately(&self) -> MutexGuard<'_, Lately> {
-        self.lately.lock().unwrap_or_else(PoisonError::into_inner)
+    fn recent(&self) -> MutexGuard<'_, RecentFailures> {
+        self.recent.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

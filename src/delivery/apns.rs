@@ -13,7 +13,7 @@ use rustls::pki_types::pem::PemObject;
 use serde_json::{Map, Value, json};
 use watchword_core::directory::Trust;
 
-use super::http_client::Session;
+use super::http_client::Http2Session;
 use super::message::Account;
 use super::{ProviderError, jwt, malformed, no_key};
 use watchword_base::clock;
@@ -36,7 +36,7 @@ pub(super) struct App {
 
 /// Sends pushes for one team of developers.
 pub(super) struct ApnsCarrier {
-    session: Session,
+    session: Http2Session,
     app: App,
     team: Arc<str>,
     key: EcdsaKeyPair,
@@ -60,7 +60,7 @@ impl ApnsCarrier {
             Some((team, EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, key).ok()?))
         };
         let (team, key) = account.and_then(signing).ok_or_else(no_key)?;
-        let session = Session::new(dial, trust, timeout)?;
+        let session = Http2Session::new(dial, trust, timeout)?;
         Ok(Self { session, app, team, key, token: Mutex::default() })
     }
 
@@ -73,7 +73,7 @@ impl ApnsCarrier {
         of_use: Duration,
     ) -> Result<(), ProviderError> {
         let mut told: Map<String, Value> =
-            serde_json::from_str(text).map_err(|_| malformed("this is no object"))?;
+            serde_json::from_str(text).map_err(|_| malformed("expected a JSON object"))?;
         // The app may replace this text before the user sees it.
         let shown =
             json!({"alert": "A login waits for you.", "sound": "default", "mutable-content": 1});

@@ -8,7 +8,7 @@
 //! | no connection | the same, and one retry if there is time | last for a minute, then longer |
 //! | "not now" | the same, and retries while there is time | last until it accepts messages again |
 //!
-//! "Last" means that the provider is asked after the others. A text or a call that a provider may
+//! "Last" means that the provider is asked after the others. An SMS or a call that a provider may
 //! have accepted is never repeated. A mail or a push may be, because a second one does no harm. If
 //! an app does not accept pushes any more, no other provider is asked.
 
@@ -21,7 +21,7 @@ use watchword_core::provider::Provider;
 use watchword_core::user::device::Phone;
 
 use super::message::{AnyCarrier, Message};
-use super::{CallError, Called, Fault, ProviderError, relay};
+use super::{CallError, CallOutcome, Fault, ProviderError, relay};
 use watchword_base::clock;
 use watchword_base::random;
 use watchword_base::server_health::Health;
@@ -36,7 +36,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(60);
 
 /// The client of one provider, and its recent failures.
 pub(super) struct Carrier {
-    pub(super) asked: Asked,
+    pub(super) asked: Sender,
     timeout: Duration,
     health: Health,
     /// The time until which the provider wants no messages, by the monotonic clock.
@@ -44,15 +44,15 @@ pub(super) struct Carrier {
 }
 
 /// Who asks a provider.
-pub(super) enum Asked {
+pub(super) enum Sender {
     /// This node.
     Here(AnyCarrier),
     /// A delivery host.
-    There(relay::Remote),
+    There(relay::RemoteProvider),
 }
 
 impl Carrier {
-    pub(super) fn new(asked: Asked, timeout: Duration) -> Self {
+    pub(super) fn new(asked: Sender, timeout: Duration) -> Self {
         let [rest_min, rest_max] = REST;
         let health = Health::resting(rest_min, rest_max);
         Self { asked, timeout, health, busy_until: Mutex::default() }
@@ -60,8 +60,8 @@ impl Carrier {
 
     pub(super) async fn send(&self, name: &str, message: &Message) -> Result<(), ProviderError> {
         let sent = match &self.asked {
-            Asked::Here(client) => client.send(message).await,
-            Asked::There(host) => host.send(message).await,
+            Sender::Here(client) => client.send(message).await,
+            Sender::There(host) => host.send(message).await,
         };
         self.note(name, sent.as_ref().err());
         sent
@@ -72,10 +72,10 @@ impl Carrier {
         name: &str,
         phone: &Phone,
         page: &str,
-    ) -> Result<Called, CallError> {
+    ) -> Result<CallOutcome, CallError> {
         let called = match &self.asked {
-            Asked::Here(client) => client.call(phone, page).await,
-            Asked::There(host) => host.call(phone, page).await,
+            Sender::Here(client) => client.call(phone, page).await,
+            Sender::There(host) => host.call(phone, page).await,
         };
         let error = match &called {
             Err(CallError::Provider(error)) => Some(error),
@@ -115,13 +115,13 @@ impl Carrier {
 }
 
 /// The providers that can still be asked about one message.
-pub(super) struct Turns<'a> {
-    waiting: Vec<Turn<'a>>,
+pub(super) struct Candidates<'a> {
+    waiting: Vec<Candidate<'a>>,
     until: Instant,
 }
 
 /// One provider's turn.
-pub(super) struct Turn<'a> {
+pub(super) struct Candidate<'a> {
     pub(super) id: ProviderId,
     pub(super) provider: &'a Provider,
     pub(super) carrier: Arc<Carrier>,
@@ -129,10 +129,10 @@ pub(super) struct Turn<'a> {
     /// How often it was already asked about this message.
     tries: u32,
     /// Whether it was well before this message.
-    was_well: bool,
+    was_healthy: bool,
 }
 
-impl<'a> Turns<'a> {
+impl<'a> Candidates<'a> {
     /// Takes `carriers` in their order, but those that have lately failed last. The login waits for
     /// `timeout`. Retries may use half of that time, because the user needs the rest.
     pub(super) fn new(
@@ -143,14 +143,14 @@ impl<'a> Turns<'a> {
         let (due, resting): (Vec<_>, Vec<_>) =
             carriers.partition(|(_, _, carrier)| carrier.is_due());
         let waiting = due.into_iter().chain(resting).map(|(id, provider, carrier)| {
-            let was_well = carrier.health.rests().is_none();
-            Turn { id, provider, carrier, due: now, tries: 0, was_well }
+            let was_healthy = carrier.health.rests().is_none();
+            Candidate { id, provider, carrier, due: now, tries: 0, was_healthy }
         });
         Self { waiting: waiting.collect(), until: now + timeout / 2 }
     }
 
     /// Waits until the next provider is due, and returns it.
-    pub(super) async fn next(&mut self) -> Option<Turn<'a>> {
+    pub(super) async fn next(&mut self) -> Option<Candidate<'a>> {
         let turns = self.waiting.iter().enumerate();
         let (place, _) = turns.min_by_key(|(_, turn)| turn.due)?;
         let turn = self.waiting.remove(place);
@@ -160,18 +160,18 @@ impl<'a> Turns<'a> {
 
     /// Plans a retry with a provider that has not accepted the message, if that can help and there
     /// is time.
-    pub(super) fn again(&mut self, turn: Turn<'a>, error: &ProviderError) {
+    pub(super) fn again(&mut self, turn: Candidate<'a>, error: &ProviderError) {
         let Fault::Moment { after_ms } = error.fault() else { return };
         let is_silent = matches!(error, ProviderError::Connect(_));
         // An unreachable provider gets one retry, and none if it was already down. Otherwise each
         // login would lose this time.
-        if is_silent && (turn.tries > 0 || !turn.was_well) {
+        if is_silent && (turn.tries > 0 || !turn.was_healthy) {
             return;
         }
         let pause = after_ms.map_or_else(|| pause(turn.tries), Duration::from_millis);
         let due = tokio::time::Instant::now().checked_add(pause);
         if let Some(due) = due.filter(|due| *due < self.until) {
-            self.waiting.push(Turn { due, tries: turn.tries + 1, ..turn });
+            self.waiting.push(Candidate { due, tries: turn.tries + 1, ..turn });
         }
     }
 }

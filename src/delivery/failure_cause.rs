@@ -46,16 +46,16 @@ pub enum ProviderError {
     #[error("it has not answered: {0}")]
     Unknown(String),
     /// The app does not accept pushes any more.
-    #[error("the app does not want to be woken any more")]
+    #[error("the app's push subscription has ended")]
     Gone,
     /// The request or the provider's settings make no sense.
     #[error("it cannot be asked: {0}")]
     Malformed(String),
     /// This node cannot open the provider's sealed password.
-    #[error("its password does not open")]
+    #[error("cannot decrypt the provider's password")]
     Key(#[source] KeyError),
     /// The certificates in its settings cannot be used.
-    #[error("it cannot be trusted")]
+    #[error("its TLS settings are invalid")]
     Trust(#[source] TrustError),
 }
 

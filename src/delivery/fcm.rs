@@ -20,7 +20,7 @@ use tokio::time::timeout;
 use watchword_core::directory::Trust;
 
 use super::http::percent_encoded;
-use super::http_client::Exchange;
+use super::http_client::HttpClient;
 use super::message::Account;
 use super::{ProviderError, jwt, malformed, no_key};
 use watchword_base::clock;
@@ -36,7 +36,7 @@ const MARGIN_SECONDS: u64 = 5 * 60;
 
 /// Sends pushes for one service account.
 pub(super) struct FcmCarrier {
-    exchange: Exchange,
+    exchange: HttpClient,
     timeout: Duration,
     url: Arc<str>,
     tokens: Arc<str>,
@@ -48,7 +48,7 @@ pub(super) struct FcmCarrier {
 
 /// The answer with the token (RFC 6749 section 5.1).
 #[derive(Deserialize)]
-struct Granted {
+struct TokenResponse {
     access_token: String,
     expires_in: u64,
 }
@@ -68,7 +68,7 @@ impl FcmCarrier {
             Some((account, RsaKeyPair::from_pkcs8(key.secret_pkcs8_der()).ok()?))
         };
         let (account, key) = account.and_then(signing).ok_or_else(no_key)?;
-        let exchange = Exchange::new(dial, trust, timeout)?;
+        let exchange = HttpClient::new(dial, trust, timeout)?;
         Ok(Self { exchange, timeout, url, tokens, account, key, token: Mutex::default() })
     }
 
@@ -80,7 +80,8 @@ impl FcmCarrier {
         text: &str,
         of_use: Duration,
     ) -> Result<(), ProviderError> {
-        let told: Value = serde_json::from_str(text).map_err(|_| malformed("this is no object"))?;
+        let told: Value =
+            serde_json::from_str(text).map_err(|_| malformed("expected a JSON object"))?;
         let ttl = format!("{}s", of_use.as_secs());
         let message = json!({
             "message": {"token": device, "data": told, "android": {"priority": "HIGH", "ttl": ttl}},
@@ -89,7 +90,7 @@ impl FcmCarrier {
             .header(AUTHORIZATION, format!("Bearer {}", self.token().await?))
             .header(CONTENT_TYPE, "application/json")
             .body(Full::new(Bytes::from(message.to_string())));
-        let request = request.map_err(|_| malformed("its address is no URL"))?;
+        let request = request.map_err(|_| malformed("its URL is invalid"))?;
         let answer = self.exchange.ask(request).await?;
         let said = answer.said();
         match answer.status {
@@ -141,13 +142,13 @@ impl FcmCarrier {
         let request = Request::post(&*self.tokens)
             .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
             .body(Full::new(Bytes::from(form)));
-        let request = request.map_err(|_| malformed("its address for tokens is no URL"))?;
+        let request = request.map_err(|_| malformed("its token URL is invalid"))?;
         let answer = self.exchange.ask(request).await?;
         if answer.status != StatusCode::OK {
             return Err(answer.harmless_refusal(&answer.said()));
         }
-        let granted: Granted = serde_json::from_slice(&answer.body)
-            .map_err(|_| malformed("what it has granted is none"))?;
+        let granted: TokenResponse = serde_json::from_slice(&answer.body)
+            .map_err(|_| malformed("its access token is malformed"))?;
         let until = now + granted.expires_in.saturating_sub(MARGIN_SECONDS);
         let token: Arc<str> = granted.access_token.into();
         *held = Some((token.clone(), until));

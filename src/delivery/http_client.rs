@@ -62,13 +62,13 @@ impl HttpResponse {
 }
 
 /// Sends requests to servers with a trusted certificate. Each request has its own connection.
-pub struct Exchange {
+pub struct HttpClient {
     dial: Dial,
     tls: Arc<ClientConfig>,
     timeout: Duration,
 }
 
-impl Exchange {
+impl HttpClient {
     /// Creates a client. `timeout` applies to each step: the connection, the answer's status, and
     /// the rest of the answer.
     pub fn new(dial: &Dial, trust: &Trust, timeout: Duration) -> Result<Self, ProviderError> {
@@ -84,9 +84,11 @@ impl Exchange {
         let url = request.uri().clone();
         let wire = self.connect(&url).await?;
         let named = HeaderValue::from_str(url.authority().map_or("", |host| host.as_str()));
-        request.headers_mut().insert(HOST, named.map_err(|_| malformed("its host is no name"))?);
+        request
+            .headers_mut()
+            .insert(HOST, named.map_err(|_| malformed("its host name is invalid"))?);
         let path = url.path_and_query().map_or("/", |path| path.as_str());
-        *request.uri_mut() = path.parse::<Uri>().map_err(|_| malformed("its path is none"))?;
+        *request.uri_mut() = path.parse::<Uri>().map_err(|_| malformed("its path is invalid"))?;
         let asking = async {
             let (mut sender, connection) = http1::handshake(TokioIo::new(wire)).await?;
             let connection = AbortOnDropHandle::new(tokio::spawn(connection));
@@ -97,7 +99,7 @@ impl Exchange {
     }
 
     async fn connect(&self, url: &Uri) -> Result<Wire, ProviderError> {
-        let unnamed = || ProviderError::Malformed("its address names no host".to_owned());
+        let unnamed = || ProviderError::Malformed("its URL has no host".to_owned());
         let authority = url.authority().ok_or_else(unnamed)?;
         let is_https = url.scheme_str() == Some("https");
         let port = authority.port_u16().unwrap_or(if is_https { 443 } else { 80 });
@@ -137,19 +139,19 @@ impl Exchange {
 
 /// The same with HTTP/2 (RFC 9113), over one connection that stays open. Some providers treat
 /// frequent reconnections as an attack.
-pub(super) struct Session {
-    exchange: Exchange,
+pub(super) struct Http2Session {
+    exchange: HttpClient,
     open: Mutex<Option<http2::SendRequest<Full<Bytes>>>>,
 }
 
-impl Session {
+impl Http2Session {
     /// Creates a client without connection.
     pub(super) fn new(
         dial: &Dial,
         trust: &Trust,
         timeout: Duration,
     ) -> Result<Self, ProviderError> {
-        let mut exchange = Exchange::new(dial, trust, timeout)?;
+        let mut exchange = HttpClient::new(dial, trust, timeout)?;
         Arc::make_mut(&mut exchange.tls).alpn_protocols = vec![b"h2".to_vec()];
         Ok(Self { exchange, open: Mutex::default() })
     }
@@ -192,7 +194,7 @@ impl Session {
         // It ends when the last sender is dropped.
         tokio::spawn(async move {
             if let Err(error) = connection.await {
-                tracing::debug!(error = chain(&error), "a provider has ended the connection");
+                tracing::debug!(error = chain(&error), "the provider closed the connection");
             }
         });
         *open = Some(sender.clone());

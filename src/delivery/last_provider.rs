@@ -1,7 +1,7 @@
-//! Remembers which provider took the latest text to a number. If that text did not arrive, the next
+//! Remembers which provider took the latest SMS to a number. If that text did not arrive, the next
 //! one to the same number goes to another provider first.
 //!
-//! Other numbers are not affected: most texts are lost because a phone is off, or because its
+//! Other numbers are not affected: most SMS are lost because a phone is off, or because its
 //! number has changed.
 
 use std::collections::VecDeque;
@@ -12,16 +12,16 @@ use watchword_base::clock;
 use watchword_core::id::ProviderId;
 use watchword_core::provider::ProviderEntry;
 
-/// How long texts are remembered, and how many.
+/// How long SMS are remembered, and how many.
 const REMEMBERED: Duration = Duration::from_secs(3_600);
 const TAKEN_MAX: usize = 4_096;
 
-/// The latest texts, the newest at the end.
+/// The latest SMS, the newest at the end.
 #[derive(Default)]
-pub(super) struct Takers(Mutex<VecDeque<Taken>>);
+pub(super) struct LastProviders(Mutex<VecDeque<LastSms>>);
 
-/// The latest text that one provider took for one number.
-struct Taken {
+/// The latest SMS that one provider took for one number.
+struct LastSms {
     number: Arc<str>,
     /// `None`: another node sent it, so the provider is not known here.
     by: Option<ProviderId>,
@@ -29,13 +29,13 @@ struct Taken {
     is_lost: bool,
 }
 
-impl Takers {
-    /// Notes that `provider` took a text for `number`.
+impl LastProviders {
+    /// Notes that `provider` took an SMS for `number`.
     pub(super) fn note(&self, number: &Arc<str>, provider: ProviderId) {
         self.push(number, Some(provider), false);
     }
 
-    /// Notes that the latest text to `number` did not arrive.
+    /// Notes that the latest SMS to `number` did not arrive.
     pub(super) fn lose(&self, number: &Arc<str>) {
         if let Some(latest) = self.taken().iter_mut().rfind(|one| one.number == *number) {
             latest.is_lost = true;
@@ -44,7 +44,7 @@ impl Takers {
         self.push(number, None, true);
     }
 
-    /// Moves the providers that lost texts to `number` to the end of `carriers`, the latest to the
+    /// Moves the providers that lost SMS to `number` to the end of `carriers`, the latest to the
     /// very end.
     pub(super) fn put_last(&self, number: &str, carriers: &mut [ProviderEntry]) {
         let taken = self.taken();
@@ -64,13 +64,13 @@ impl Takers {
             let is_same = one.number == *number && one.by == by;
             !is_same && at.saturating_sub(one.at) < REMEMBERED
         });
-        taken.push_back(Taken { number: number.clone(), by, at, is_lost });
+        taken.push_back(LastSms { number: number.clone(), by, at, is_lost });
         if taken.len() > TAKEN_MAX {
             taken.pop_front();
         }
     }
 
-    fn taken(&self) -> MutexGuard<'_, VecDeque<Taken>> {
+    fn taken(&self) -> MutexGuard<'_, VecDeque<LastSms>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

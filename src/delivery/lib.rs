@@ -1,8 +1,8 @@
-//! Delivery: sends texts and mails, calls users, and wakes their apps, through the providers that
+//! Delivery: sends SMS and mails, calls users, and wakes their apps, through the providers that
 //! an administrator has added.
 //!
 //! Before anything is sent, the log records the providers to ask and the node that asks them. So no
-//! other node sends it too. This crate does not send a text twice, nor call twice: it tries the
+//! other node sends it too. This crate does not send an SMS twice, nor call twice: it tries the
 //! next provider only if the one before has certainly not accepted the message; see `failover`.
 //! Mails and pushes may arrive twice, because that does no harm.
 //!
@@ -36,19 +36,19 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 pub use connect::connect;
-use failover::{Asked, Carrier, Turns};
+use failover::{Candidates, Carrier, Sender};
 pub use failure_cause::{Fault, ProviderError};
 pub use http::percent_encoded;
-pub use http_client::{Exchange, HttpResponse};
-use last_provider::Takers;
+pub use http_client::{HttpClient, HttpResponse};
+use last_provider::LastProviders;
 pub use mail::is_address as is_mail_address;
-use message::{Access, AnyCarrier, Ways};
-pub use message::{Message, Text};
+use message::{AnyCarrier, Connectors, ProviderAccess};
+pub use message::{Message, Sms};
 use relay::Hosts;
-pub use relay::{PROTOCOL as RELAY_PROTOCOL, RelayError, Relayed, serve as relay};
+pub use relay::{PROTOCOL as RELAY_PROTOCOL, RelayConfig, RelayError, serve as relay};
 pub use sip::g711::mu as in_mu_law;
-pub use sip::{CallError, Heard};
-pub use sms_report::{TextEvent, TextNews};
+pub use sip::{CallError, CallEvent};
+pub use sms_report::{SmsEvent, SmsReport};
 pub use speech::{Sound, twiml};
 use tokio::net::TcpStream;
 use tokio::sync::{Semaphore, mpsc};
@@ -74,7 +74,7 @@ use watchword_keys::{Keyring, Owner};
 pub const SIP_PORT: u16 = 5060;
 /// How many apps are woken at the same time. Each one takes a connection.
 const PUSHES_MAX: usize = 256;
-/// How many events about texts may wait.
+/// How many events about SMS may wait.
 const NEWS_MAX: usize = 1_024;
 /// How long a server may take for each step of a post.
 const POST_TIMEOUT: Duration = Duration::from_secs(10);
@@ -86,7 +86,7 @@ fn malformed(reason: &str) -> ProviderError {
 
 /// The error for a provider whose requests must be signed, if there is no key.
 fn no_key() -> ProviderError {
-    malformed("it has no key to sign with")
+    malformed("it has no signing key")
 }
 
 /// Why nothing was delivered.
@@ -96,7 +96,7 @@ pub enum DeliveryError {
     #[error("no provider can send this; add one: watchword provider add")]
     NoProvider,
     /// No provider has accepted it. The source is the failure of one of them.
-    #[error("provider {provider:?} has not taken it")]
+    #[error("provider {provider:?} did not accept it")]
     NotTaken {
         /// Its name.
         provider: Arc<str>,
@@ -112,13 +112,13 @@ pub struct Deliveries {
     known: Mutex<HashMap<ProviderId, (u64, Arc<Carrier>)>>,
     hosts: Arc<Hosts>,
     pushes: Semaphore,
-    takers: Takers,
-    ways: Ways,
-    news: Mutex<Option<mpsc::Receiver<TextNews>>>,
+    last_providers: LastProviders,
+    connectors: Connectors,
+    news: Mutex<Option<mpsc::Receiver<SmsReport>>>,
 }
 
 /// The result of a call that a provider has accepted.
-pub enum Called {
+pub enum CallOutcome {
     /// The user has answered.
     Answered(Call),
     /// The provider calls by itself, and asks the nodes what to say.
@@ -136,7 +136,7 @@ pub enum Call {
 impl Call {
     /// Plays `sound` until the user presses a key, and returns the keys up to `#`.
     #[compiled_here]
-    pub async fn ask(&mut self, sound: Sound, timeout: Duration) -> Heard {
+    pub async fn ask(&mut self, sound: Sound, timeout: Duration) -> CallEvent {
         match self {
             Self::Here(call) => call.ask(sound, timeout).await,
             Self::There(call) => call.ask(sound, timeout).await,
@@ -189,14 +189,14 @@ impl Deliveries {
             known: Mutex::default(),
             hosts: Arc::default(),
             pushes: Semaphore::new(PUSHES_MAX),
-            takers: Takers::default(),
-            ways: Ways { dial, news: incoming },
+            last_providers: LastProviders::default(),
+            connectors: Connectors { dial, news: incoming },
             news: Mutex::new(Some(news)),
         }
     }
 
-    /// Returns the queue of events about texts. Only the first caller gets it.
-    pub fn text_news(&self) -> Option<mpsc::Receiver<TextNews>> {
+    /// Returns the queue of events about SMS. Only the first caller gets it.
+    pub fn sms_reports(&self) -> Option<mpsc::Receiver<SmsReport>> {
         self.news.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 
@@ -221,7 +221,7 @@ impl Deliveries {
     pub async fn post(&self, url: &str, json: String) -> Result<(), ProviderError> {
         let request = hyper::Request::post(url).header("content-type", "application/json");
         let request = request.body(json.into()).map_err(|_| malformed("it has no address"))?;
-        let exchange = Exchange::new(&self.ways.dial, &Trust::System, POST_TIMEOUT)?;
+        let exchange = HttpClient::new(&self.connectors.dial, &Trust::System, POST_TIMEOUT)?;
         let answer = exchange.ask(request).await?;
         answer
             .status
@@ -237,7 +237,7 @@ impl Deliveries {
     #[compiled_here]
     pub async fn open(&self, host: &str, port: u16, trust: &Trust) -> std::io::Result<Wire> {
         let tls = Arc::new(tls_client(trust).map_err(std::io::Error::other)?);
-        connect(&self.ways.dial, &host.into(), port, Some(&tls)).await
+        connect(&self.connectors.dial, &host.into(), port, Some(&tls)).await
     }
 
     /// Accepts a delivery host, and uses it until it disconnects. `is_known` says whether a
@@ -250,7 +250,7 @@ impl Deliveries {
         host: TlsStream<TcpStream>,
         is_known: impl Fn(&[u8; 32]) -> bool,
     ) -> Result<(), RelayError> {
-        self.hosts.attach(host, is_known, &self.ways.news).await
+        self.hosts.attach(host, is_known, &self.connectors.news).await
     }
 
     /// Sends `message` through the first of `carriers` that accepts it. The login waits for
@@ -268,7 +268,7 @@ impl Deliveries {
     ) -> Result<Option<String>, DeliveryError> {
         let mut carriers = carriers.to_vec();
         if let Message::Text(text) = message {
-            self.takers.put_last(&text.number, &mut carriers);
+            self.last_providers.put_last(&text.number, &mut carriers);
         }
         let (mut turns, mut failure) = self.turns(&carriers, timeout);
         while let Some(turn) = turns.next().await {
@@ -282,13 +282,13 @@ impl Deliveries {
             drop(permit);
             if let (Message::Text(text), Ok(()) | Err(ProviderError::Unknown(_))) = (message, &sent)
             {
-                self.takers.note(&text.number, turn.id);
+                self.last_providers.note(&text.number, turn.id);
             }
             match sent {
                 Ok(()) => return Ok(None),
                 Err(error @ ProviderError::Unknown(_)) => {
                     let error = chain(&error);
-                    tracing::warn!(provider = %name, error, "something may not have been sent");
+                    tracing::warn!(provider = %name, error, "delivery outcome unknown");
                     return Ok(Some(error));
                 }
                 Err(source @ ProviderError::Gone) => return Err(not_taken(provider, source)),
@@ -301,10 +301,10 @@ impl Deliveries {
         Err(failure)
     }
 
-    /// Notes that the latest text to `number` did not arrive. The next one goes to another provider
+    /// Notes that the latest SMS to `number` did not arrive. The next one goes to another provider
     /// first.
-    pub fn lose_text(&self, number: &Arc<str>) {
-        self.takers.lose(number);
+    pub fn note_lost_sms(&self, number: &Arc<str>) {
+        self.last_providers.lose(number);
     }
 
     /// Calls `phone` through the first of `carriers` that connects the call, and waits until the
@@ -320,7 +320,7 @@ impl Deliveries {
         phone: &Phone,
         page: &str,
         timeout: Duration,
-    ) -> Result<Called, CallError> {
+    ) -> Result<CallOutcome, CallError> {
         let (mut turns, mut failure) = self.turns(carriers, timeout);
         while let Some(turn) = turns.next().await {
             let (provider, name) = (turn.provider, &turn.provider.fields.name);
@@ -328,7 +328,7 @@ impl Deliveries {
                 Ok(called) => return Ok(called),
                 Err(CallError::Provider(source)) => {
                     let error = chain(&source);
-                    tracing::warn!(provider = %name, error, "a call was not put through");
+                    tracing::warn!(provider = %name, error, "call failed");
                     let may_have_rung = matches!(source, ProviderError::Unknown(_));
                     if !may_have_rung {
                         turns.again(turn, &source);
@@ -350,7 +350,7 @@ impl Deliveries {
         &self,
         carriers: &'a [ProviderEntry],
         timeout: Duration,
-    ) -> (Turns<'a>, DeliveryError) {
+    ) -> (Candidates<'a>, DeliveryError) {
         let (mut usable, mut failure) = (Vec::new(), DeliveryError::NoProvider);
         for (id, provider) in carriers {
             match self.carrier(*id, provider) {
@@ -358,17 +358,17 @@ impl Deliveries {
                 Err(source) => failure = failure.or(not_taken(provider, source)),
             }
         }
-        (Turns::new(usable.into_iter(), timeout), failure)
+        (Candidates::new(usable.into_iter(), timeout), failure)
     }
 
-    /// Connects to those of `carriers` that can report the texts of users.
+    /// Connects to those of `carriers` that can report the SMS of users.
     #[compiled_here]
     pub async fn listen(&self, carriers: &[ProviderEntry]) {
         for (id, provider) in carriers {
             let listening = match self.carrier(*id, provider) {
                 Ok(carrier) => match &carrier.asked {
-                    Asked::Here(client) => client.listen().await,
-                    Asked::There(host) => {
+                    Sender::Here(client) => client.listen().await,
+                    Sender::There(host) => {
                         host.listen();
                         Ok(())
                     }
@@ -378,7 +378,7 @@ impl Deliveries {
             if let Err(error) = listening {
                 log_throttle::once_a_second("listen", |suppressed| {
                     let (name, error) = (&provider.fields.name, chain(&error));
-                    tracing::warn!(provider = %name, error, suppressed, "texts are not heard");
+                    tracing::warn!(provider = %name, error, suppressed, "cannot receive SMS");
                 });
             }
         }
@@ -420,7 +420,7 @@ impl Deliveries {
     }
 
     /// Collects everything that is needed to ask the provider.
-    fn access(&self, id: ProviderId, provider: &Provider) -> Result<Access, ProviderError> {
+    fn access(&self, id: ProviderId, provider: &Provider) -> Result<ProviderAccess, ProviderError> {
         let fields = &provider.fields;
         let account = match &fields.account {
             None => None,
@@ -438,7 +438,7 @@ impl Deliveries {
             }
             gateway => (gateway, Arc::default()),
         };
-        Ok(Access {
+        Ok(ProviderAccess {
             id,
             revision: provider.revision,
             gateway,
@@ -458,7 +458,7 @@ impl Deliveries {
         if let (Gateway::WebPush { .. }, Some((contact, _))) = (&fields.gateway, &fields.account) {
             webpush::check_contact(contact)?;
         }
-        AnyCarrier::new(&self.access(id, &provider)?, &self.ways).map(drop)
+        AnyCarrier::new(&self.access(id, &provider)?, &self.connectors).map(drop)
     }
 
     /// Returns the client for this revision of the provider, a new one if necessary.
@@ -473,8 +473,8 @@ impl Deliveries {
         let timeout = access.timeout();
         let through = &provider.fields.through;
         let asked = match through.is_empty() {
-            true => Asked::Here(AnyCarrier::new(&access, &self.ways)?),
-            false => Asked::There(self.hosts.remote(access, through.clone())),
+            true => Sender::Here(AnyCarrier::new(&access, &self.connectors)?),
+            false => Sender::There(self.hosts.remote(access, through.clone())),
         };
         let carrier = Arc::new(Carrier::new(asked, timeout));
         known.insert(id, (provider.revision, carrier.clone()));

@@ -53,11 +53,12 @@ impl MailCarrier {
         timeout: Duration,
     ) -> Result<Self, ProviderError> {
         let malformed = |what: &str| ProviderError::Malformed(what.to_owned());
-        let sender = mailbox(sender).ok_or_else(|| malformed("its sender is no mail address"))?;
+        let sender =
+            mailbox(sender).ok_or_else(|| malformed("its sender is not a mail address"))?;
         let tls = match server.security {
             Security::None => Tls::None,
-            Security::StartTls => Tls::Required(believing(server)?),
-            Security::Tls => Tls::Wrapper(believing(server)?),
+            Security::StartTls => Tls::Required(with_trust(server)?),
+            Security::Tls => Tls::Wrapper(with_trust(server)?),
         };
         let mut transport = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(&*server.host)
             .port(server.port)
@@ -77,7 +78,7 @@ impl MailCarrier {
         subject: &str,
         text: &str,
     ) -> Result<(), ProviderError> {
-        let none = || ProviderError::Malformed("it is for no mail address".to_owned());
+        let none = || ProviderError::Malformed("the recipient is not a mail address".to_owned());
         let to = mailbox(to).ok_or_else(none)?;
         let is_plain = to.email.user().is_ascii();
         let message = message(&self.sender, to, subject, text)?;
@@ -88,7 +89,8 @@ impl MailCarrier {
             // This address needs SMTPUTF8 (RFC 6531), which few servers know. They accept all other
             // mails.
             Err(error) if error.is_client() && !is_plain => {
-                let said = "it takes no address with special letters before the @".to_owned();
+                let said =
+                    "it does not accept non-ASCII letters before the @ (SMTPUTF8)".to_owned();
                 Err(ProviderError::Refused { fault: Fault::Recipient, said })
             }
             Err(error) => Err(refused(error)),
@@ -114,7 +116,7 @@ fn message(
         .header(MIME_VERSION_1_0)
         .header(ContentType::TEXT_PLAIN)
         .body(text.to_owned())
-        .map_err(|_| malformed("no mail can be made of it"))
+        .map_err(|_| malformed("cannot build the mail"))
 }
 
 /// Finds the cause when a server refuses a mail (RFC 5321 section 4.2, RFC 4954 section 6).
@@ -129,7 +131,7 @@ fn refused(error: Error) -> ProviderError {
     ProviderError::Refused { fault, said: error.to_string() }
 }
 
-fn believing(server: &Server) -> Result<TlsParameters, ProviderError> {
+fn with_trust(server: &Server) -> Result<TlsParameters, ProviderError> {
     let malformed = |what: &str| ProviderError::Malformed(what.to_owned());
     let mut parameters = TlsParameters::builder(server.host.to_string());
     match &server.trust {
@@ -138,11 +140,14 @@ fn believing(server: &Server) -> Result<TlsParameters, ProviderError> {
             parameters = parameters.certificate_store(CertificateStore::None);
             for authority in authorities.iter() {
                 let certificate = Certificate::from_der(authority.to_vec());
-                let certificate = certificate.map_err(|_| malformed("an authority is none"))?;
+                let certificate =
+                    certificate.map_err(|_| malformed("a CA certificate is invalid"))?;
                 parameters = parameters.add_root_certificate(certificate);
             }
         }
-        Trust::Fingerprints(_) => return Err(malformed("a digest tells no mail server")),
+        Trust::Fingerprints(_) => {
+            return Err(malformed("fingerprints are not supported for mail servers"));
+        }
     }
     parameters.build_rustls().map_err(|_| malformed("TLS cannot be set up"))
 }

@@ -10,12 +10,12 @@ use watchword_core::provider::Gateway;
 use watchword_core::user::device::Phone;
 use zeroize::Zeroizing;
 
-use super::http_client::Exchange;
-use super::redact::discreet;
-use super::sms_report::TextNews;
+use super::http_client::HttpClient;
+use super::redact::redact;
+use super::sms_report::SmsReport;
 use super::{
-    Call, CallError, Called, ProviderError, Subscription, apns, fcm, http, mail, sip, smpp, voice,
-    webpush,
+    Call, CallError, CallOutcome, ProviderError, Subscription, apns, fcm, http, mail, sip, smpp,
+    voice, webpush,
 };
 use watchword_base::connect::Dial;
 
@@ -25,8 +25,8 @@ pub(super) type Account = (Arc<str>, Zeroizing<String>);
 /// A message to a user.
 #[derive(Clone, Serialize, Deserialize)]
 pub enum Message {
-    /// A text.
-    Text(Text),
+    /// An SMS.
+    Text(Sms),
     /// A push to an app.
     Push {
         /// Where the app receives pushes.
@@ -47,9 +47,9 @@ pub enum Message {
     },
 }
 
-/// A text to a phone.
+/// An SMS to a phone.
 #[derive(Clone, Serialize, Deserialize)]
-pub struct Text {
+pub struct Sms {
     /// The phone's number in E.164 format.
     pub number: Arc<str>,
     /// The text.
@@ -62,23 +62,23 @@ pub struct Text {
     pub reports: String,
 }
 
-/// How clients open connections, and where they put events about texts.
+/// How clients open connections, and where they put events about SMS.
 #[derive(Clone)]
-pub(super) struct Ways {
+pub(super) struct Connectors {
     pub(super) dial: Dial,
-    pub(super) news: mpsc::Sender<TextNews>,
+    pub(super) news: mpsc::Sender<SmsReport>,
 }
 
 /// Everything that is needed to ask a provider, with its password in the clear.
 #[derive(Clone, Serialize, Deserialize)]
-pub(super) struct Access {
+pub(super) struct ProviderAccess {
     pub(super) id: ProviderId,
     pub(super) revision: u64,
     pub(super) gateway: Gateway,
     pub(super) account: Option<Account>,
     pub(super) sender: Arc<str>,
     pub(super) timeout_ms: u64,
-    /// If this is not empty, the provider has taken a text only if its answer contains one of
+    /// If this is not empty, the provider has taken an SMS only if its answer contains one of
     /// these. Delivery hosts of the first release ignore the field.
     #[serde(default)]
     pub(super) taken: Arc<[Arc<str>]>,
@@ -97,10 +97,10 @@ pub(super) enum AnyCarrier {
 }
 
 fn not_carried() -> ProviderError {
-    ProviderError::Malformed("it does not carry this".to_owned())
+    ProviderError::Malformed("it does not support this kind of message".to_owned())
 }
 
-impl Access {
+impl ProviderAccess {
     pub(super) fn timeout(&self) -> Duration {
         Duration::from_millis(self.timeout_ms)
     }
@@ -108,8 +108,11 @@ impl Access {
 
 impl AnyCarrier {
     /// Creates a client without connections.
-    pub(super) fn new(access: &Access, ways: &Ways) -> Result<Self, ProviderError> {
-        let Access { gateway, account, sender, taken, .. } = access.clone();
+    pub(super) fn new(
+        access: &ProviderAccess,
+        connectors: &Connectors,
+    ) -> Result<Self, ProviderError> {
+        let ProviderAccess { gateway, account, sender, taken, .. } = access.clone();
         let timeout = access.timeout();
         Ok(match gateway {
             Gateway::Smpp { host, port, trust } => Self::Smpp(smpp::SmppCarrier::new(
@@ -118,10 +121,10 @@ impl AnyCarrier {
                 account,
                 sender,
                 timeout,
-                ways,
+                connectors,
             )?),
             Gateway::Http { url, body, trust } | Gateway::HttpSaying { url, body, trust, .. } => {
-                let exchange = Exchange::new(&ways.dial, &trust, timeout)?;
+                let exchange = HttpClient::new(&connectors.dial, &trust, timeout)?;
                 let request = (url, body);
                 Self::Http(http::HttpCarrier::new(exchange, request, account, sender, taken)?)
             }
@@ -129,17 +132,26 @@ impl AnyCarrier {
                 Self::Sip(sip::SipCarrier::new((host, port), registers, account, sender, timeout))
             }
             Gateway::Voice { url, trust } => Self::Voice(voice::VoiceCarrier::new(
-                &ways.dial, url, &trust, account, sender, timeout,
+                &connectors.dial,
+                url,
+                &trust,
+                account,
+                sender,
+                timeout,
             )?),
             Gateway::WebPush { services, trust } => Self::WebPush(webpush::WebPushCarrier::new(
-                &ways.dial, services, &trust, account, timeout,
+                &connectors.dial,
+                services,
+                &trust,
+                account,
+                timeout,
             )?),
             Gateway::Apns { url, topic, key_id, trust } => {
                 let app = apns::App { url, topic, key_id };
-                Self::Apns(apns::ApnsCarrier::new(&ways.dial, app, &trust, account, timeout)?)
+                Self::Apns(apns::ApnsCarrier::new(&connectors.dial, app, &trust, account, timeout)?)
             }
             Gateway::Fcm { url, tokens, trust } => Self::Fcm(fcm::FcmCarrier::new(
-                &ways.dial,
+                &connectors.dial,
                 (url, tokens),
                 &trust,
                 account,
@@ -155,12 +167,12 @@ impl AnyCarrier {
     /// Sends a message. Errors get into the log, so this function and the following ones remove
     /// personal data from them.
     pub(super) async fn send(&self, message: &Message) -> Result<(), ProviderError> {
-        self.try_send(message).await.map_err(ProviderError::discreet)
+        self.try_send(message).await.map_err(ProviderError::redact)
     }
 
     async fn try_send(&self, message: &Message) -> Result<(), ProviderError> {
         match (self, message) {
-            (Self::Smpp(client), Message::Text(Text { number, text, .. })) => {
+            (Self::Smpp(client), Message::Text(Sms { number, text, .. })) => {
                 client.text(number, text).await
             }
             (Self::Http(client), Message::Text(text)) => client.text(text).await,
@@ -184,40 +196,40 @@ impl AnyCarrier {
 
     /// Calls `phone`, and waits until the user answers. A provider that calls by itself gets the
     /// URL `page` instead, where a node says what to say.
-    pub(super) async fn call(&self, phone: &Phone, page: &str) -> Result<Called, CallError> {
+    pub(super) async fn call(&self, phone: &Phone, page: &str) -> Result<CallOutcome, CallError> {
         self.try_call(phone, page).await.map_err(|error| match error {
-            CallError::Provider(error) => CallError::Provider(error.discreet()),
+            CallError::Provider(error) => CallError::Provider(error.redact()),
             error => error,
         })
     }
 
-    async fn try_call(&self, phone: &Phone, page: &str) -> Result<Called, CallError> {
+    async fn try_call(&self, phone: &Phone, page: &str) -> Result<CallOutcome, CallError> {
         match self {
             Self::Sip(client) => {
                 let mut call = client.call(&phone.number).await?;
                 call.dial(&phone.extension).await;
-                Ok(Called::Answered(Call::Here(Box::new(call))))
+                Ok(CallOutcome::Answered(Call::Here(Box::new(call))))
             }
             Self::Voice(client) => match client.call(phone, page).await {
-                Ok(()) => Ok(Called::Placed),
+                Ok(()) => Ok(CallOutcome::Placed),
                 Err(ProviderError::Unknown(reason)) => {
-                    let reason = discreet(&reason);
-                    tracing::warn!(reason, "somebody may not have been called");
-                    Ok(Called::Placed)
+                    let reason = redact(&reason);
+                    tracing::warn!(reason, "call outcome unknown");
+                    Ok(CallOutcome::Placed)
                 }
                 Err(error) => Err(CallError::Provider(error)),
             },
             _ => {
-                let reason = "it does not carry calls".to_owned();
+                let reason = "it does not support calls".to_owned();
                 Err(CallError::Provider(ProviderError::Malformed(reason)))
             }
         }
     }
 
-    /// Connects to the provider, if it can report the texts of users.
+    /// Connects to the provider, if it can report the SMS of users.
     pub(super) async fn listen(&self) -> Result<(), ProviderError> {
         match self {
-            Self::Smpp(client) => client.listen().await.map_err(ProviderError::discreet),
+            Self::Smpp(client) => client.listen().await.map_err(ProviderError::redact),
             _ => Ok(()),
         }
     }

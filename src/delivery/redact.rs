@@ -21,32 +21,32 @@ const TOKEN_MIN: usize = 24;
 
 impl ProviderError {
     /// The same error without personal data.
-    pub(super) fn discreet(self) -> Self {
+    pub(super) fn redact(self) -> Self {
         match self {
             Self::Connect(error) => {
                 // This text comes from a library, not from the provider. It may name certificates,
                 // so long words stay.
-                let said = without_people(&chain(&error), |_| false);
+                let said = redacted(&chain(&error), |_| false);
                 Self::Connect(io::Error::new(error.kind(), said))
             }
-            Self::Refused { fault, said } => Self::Refused { fault, said: discreet(&said) },
-            Self::Unknown(said) => Self::Unknown(discreet(&said)),
-            Self::Malformed(said) => Self::Malformed(discreet(&said)),
+            Self::Refused { fault, said } => Self::Refused { fault, said: redact(&said) },
+            Self::Unknown(said) => Self::Unknown(redact(&said)),
+            Self::Malformed(said) => Self::Malformed(redact(&said)),
             error @ (Self::Gone | Self::Key(_) | Self::Trust(_)) => error,
         }
     }
 }
 
 /// Returns `said` without personal data.
-pub(super) fn discreet(said: &str) -> String {
-    without_people(said, |part| {
+pub(super) fn redact(said: &str) -> String {
+    redacted(said, |part| {
         part.len() >= TOKEN_MIN
             && part.bytes().any(|byte| byte.is_ascii_digit())
             && part.bytes().any(|byte| byte.is_ascii_alphabetic())
     })
 }
 
-fn without_people(said: &str, is_token: fn(&str) -> bool) -> String {
+fn redacted(said: &str, is_token: fn(&str) -> bool) -> String {
     // These characters are encoded in URLs: plus, blank and at sign.
     let said = said.replace("%2B", "+").replace("%2b", "+").replace("%20", " ").replace("%40", "@");
     let words = said.split_inclusive(char::is_whitespace).map(|word| {
@@ -107,7 +107,7 @@ mod tests {
             ("error code 30007 of 192.168.100.200", "error code 30007 of 192.168.100.200"),
             ("", ""),
         ] {
-            assert_eq!(discreet(said), told, "{said}");
+            assert_eq!(redact(said), told, "{said}");
         }
     }
 }

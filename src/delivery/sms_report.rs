@@ -1,4 +1,4 @@
-//! Reads what providers report about texts: answers of users, and texts that did not arrive.
+//! Reads what providers report about SMS: answers of users, and SMS that did not arrive.
 
 use serde::{Deserialize, Serialize};
 use watchword_core::factor::DIGITS_MIN;
@@ -11,34 +11,34 @@ const WORDS_MAX: usize = 4;
 /// From this many digits on, a number without country code identifies one phone.
 const NATIONAL_DIGITS_MIN: usize = 7;
 
-/// A provider's report about a text. The number has the provider's format, but only digits.
+/// A provider's report about an SMS. The number has the provider's format, but only digits.
 #[derive(Clone, Serialize, Deserialize)]
-pub struct TextNews {
+pub struct SmsReport {
     /// The number.
     pub number: String,
     /// The event.
-    pub event: TextEvent,
+    pub event: SmsEvent,
 }
 
-/// What happened to a text.
+/// What happened to an SMS.
 #[derive(Clone, Serialize, Deserialize)]
-pub enum TextEvent {
-    /// The user has answered with a text that contains these digits.
+pub enum SmsEvent {
+    /// The user has answered with an SMS that contains these digits.
     Answered(Zeroizing<String>),
     /// It did not arrive.
     Lost,
 }
 
-impl TextNews {
-    /// Reads a text from `number`. `None`: it cannot be a passcode.
+impl SmsReport {
+    /// Reads an SMS from `number`. `None`: it cannot be a passcode.
     pub fn answered(number: &str, text: &str) -> Option<Self> {
-        let event = TextEvent::Answered(passcode(text)?);
+        let event = SmsEvent::Answered(passcode(text)?);
         Some(Self { number: digits(number).to_string(), event })
     }
 
-    /// A text to `number` did not arrive.
+    /// An SMS to `number` did not arrive.
     pub fn lost(number: &str) -> Self {
-        Self { number: digits(number).to_string(), event: TextEvent::Lost }
+        Self { number: digits(number).to_string(), event: SmsEvent::Lost }
     }
 
     /// Whether the report may be about the phone with the E.164 number `number`. Some networks
@@ -103,7 +103,7 @@ mod tests {
 
     #[test]
     fn a_number_is_known_however_the_network_writes_it() {
-        let is_about = |told: &str, number: &str| TextNews::lost(told).is_about(number);
+        let is_about = |told: &str, number: &str| SmsReport::lost(told).is_about(number);
         for told in
             ["493022730000", "+49 30 22730000", "004930 22730000", "03022730000", "3022730000"]
         {

@@ -12,7 +12,7 @@ use super::*;
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// An HTTP gateway for texts.
+/// An HTTP gateway for SMS.
 struct HttpGateway {
     entry: ProviderEntry,
     asked: Arc<Mutex<usize>>,
@@ -80,7 +80,7 @@ fn deliveries() -> (Deliveries, tempfile::TempDir) {
 fn message() -> Message {
     let (lost, reports) = (String::new(), String::new());
     let text = Zeroizing::new("123456".to_owned());
-    Message::Text(Text { number: "+493022730000".into(), text, lost, reports })
+    Message::Text(Sms { number: "+493022730000".into(), text, lost, reports })
 }
 
 #[tokio::test]
@@ -146,18 +146,18 @@ async fn a_text_that_was_lost_goes_by_another_provider() {
     let carriers = gateways.each_ref().map(|gateway| gateway.entry.clone());
     let sends = async |number: &str| {
         let Message::Text(text) = message() else { panic!("a text") };
-        let message = Message::Text(Text { number: number.into(), ..text });
+        let message = Message::Text(Sms { number: number.into(), ..text });
         deliveries.send(&carriers, &message, TIMEOUT).await.expect("it is taken");
         gateways.each_ref().map(HttpGateway::asked)
     };
     let [jo, mo] = ["+493022730000", "+493022730001"];
     assert_eq!(sends(jo).await, [1, 0]);
-    deliveries.lose_text(&jo.into());
+    deliveries.note_lost_sms(&jo.into());
     assert_eq!(sends(jo).await, [1, 1]);
     assert_eq!(sends(mo).await, [2, 1], "that is nobody else's concern");
-    deliveries.lose_text(&jo.into());
+    deliveries.note_lost_sms(&jo.into());
     assert_eq!(sends(jo).await, [3, 1], "the second has lost it, too");
     let sent_by_another_node = "+493022730002";
-    deliveries.lose_text(&sent_by_another_node.into());
+    deliveries.note_lost_sms(&sent_by_another_node.into());
     assert_eq!(sends(sent_by_another_node).await, [3, 2]);
 }

@@ -14,7 +14,7 @@ use watchword_core::directory::Trust;
 use watchword_core::user::device::Phone;
 
 use super::http::percent_encoded;
-use super::http_client::Exchange;
+use super::http_client::HttpClient;
 use super::message::Account;
 use super::{ProviderError, malformed};
 use watchword_base::connect::Dial;
@@ -24,7 +24,7 @@ const RINGING_SECONDS: u8 = 30;
 
 /// The client of one provider.
 pub(super) struct VoiceCarrier {
-    exchange: Exchange,
+    exchange: HttpClient,
     url: Arc<str>,
     account: Option<Account>,
     sender: Arc<str>,
@@ -39,13 +39,13 @@ impl VoiceCarrier {
         sender: Arc<str>,
         timeout: Duration,
     ) -> Result<Self, ProviderError> {
-        Ok(Self { exchange: Exchange::new(dial, trust, timeout)?, url, account, sender })
+        Ok(Self { exchange: HttpClient::new(dial, trust, timeout)?, url, account, sender })
     }
 
     /// Asks the provider to call `phone`, and to request `page` for what to say.
     pub(super) async fn call(&self, phone: &Phone, page: &str) -> Result<(), ProviderError> {
         if page.starts_with('/') {
-            return Err(malformed("app.url does not say where it reaches the nodes"));
+            return Err(malformed("app.url is not set, so it cannot reach the nodes"));
         }
         let (name, password) = self.account.as_ref().ok_or_else(|| malformed("no account"))?;
         let (end, seconds) = (format!("{page}/end"), RINGING_SECONDS.to_string());
@@ -68,7 +68,7 @@ impl VoiceCarrier {
             .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
             .body(Full::new(Bytes::from(form.join("&"))));
         let answer =
-            self.exchange.ask(request.map_err(|_| malformed("its address is no URL"))?).await?;
+            self.exchange.ask(request.map_err(|_| malformed("its URL is invalid"))?).await?;
         match answer.status.is_success() {
             true => Ok(()),
             false => Err(answer.refusal(&answer.said().replace(&*phone.number, "…"))),

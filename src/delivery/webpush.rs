@@ -20,7 +20,7 @@ use watchword_core::provider::Gateway;
 use watchword_core::user::device::PublicKey;
 use zeroize::Zeroizing;
 
-use super::http_client::Exchange;
+use super::http_client::HttpClient;
 use super::message::Account;
 use super::{ProviderError, is_mail_address, jwt, malformed, no_key};
 use watchword_base::clock;
@@ -99,7 +99,7 @@ impl Subscription {
 
 /// Sends pushes for the cluster.
 pub(super) struct WebPushCarrier {
-    exchange: Exchange,
+    exchange: HttpClient,
     services: Arc<[Arc<str>]>,
     contact: Arc<str>,
     key: EcdsaKeyPair,
@@ -158,7 +158,7 @@ impl WebPushCarrier {
         let (contact, key) = account
             .and_then(|account| Some((account.0.clone(), signing_key(&account)?)))
             .ok_or_else(no_key)?;
-        Ok(Self { exchange: Exchange::new(dial, trust, timeout)?, services, contact, key })
+        Ok(Self { exchange: HttpClient::new(dial, trust, timeout)?, services, contact, key })
     }
 
     /// Pushes `text` to an app. The service drops it if it cannot deliver it within `of_use`.
@@ -168,16 +168,18 @@ impl WebPushCarrier {
         text: &[u8],
         of_use: Duration,
     ) -> Result<(), ProviderError> {
-        let url: Uri = to.endpoint.parse().map_err(|_| malformed("the app named no URL"))?;
-        let origin = origin(&url).ok_or_else(|| malformed("the app named no push service"))?;
+        let url: Uri =
+            to.endpoint.parse().map_err(|_| malformed("the app's endpoint is not a URL"))?;
+        let origin =
+            origin(&url).ok_or_else(|| malformed("the app's endpoint names no push service"))?;
         if !is_one_of(&self.services, &origin) {
-            return Err(malformed(&format!("{origin} is none of its push services")));
+            return Err(malformed(&format!("{origin} is not one of its push services")));
         }
-        let (receiver, secret) = to.keys().ok_or_else(|| malformed("the app's key is none"))?;
+        let (receiver, secret) = to.keys().ok_or_else(|| malformed("the app's key is invalid"))?;
         let sender = PrivateKey::generate(&ECDH_P256).map_err(|_| malformed("no key"))?;
         let salt = random::bytes().map_err(|error| malformed(&error.to_string()))?;
         let message = encrypted(text, &sender, salt, &receiver, &secret);
-        let message = message.ok_or_else(|| malformed("nothing can be encrypted for the app"))?;
+        let message = message.ok_or_else(|| malformed("cannot encrypt the push for the app"))?;
         let key = BASE64URL_NOPAD.encode(self.key.public_key().as_ref());
         let token = self.token(&origin).ok_or_else(|| malformed("the key cannot sign"))?;
         let request = Request::post(url)

@@ -13,13 +13,13 @@ impl CertificateProblem {
     /// Returns the problem of the certificate, if that is why TLS has failed.
     pub(crate) fn behind(error: &io::Error) -> Option<Self> {
         match error.get_ref()?.downcast_ref::<Error>()? {
-            Error::InvalidCertificate(problem) => Some(Self(in_words(problem))),
+            Error::InvalidCertificate(problem) => Some(Self(describe(problem))),
             _ => None,
         }
     }
 }
 
-fn in_words(problem: &CertificateError) -> String {
+fn describe(problem: &CertificateError) -> String {
     match problem {
         CertificateError::UnknownIssuer => {
             "is from an authority that is not trusted here: name the authority by --ca-file, or the \
@@ -31,7 +31,7 @@ fn in_words(problem: &CertificateError) -> String {
         }
         CertificateError::Revoked => "was revoked",
         // Only the verifier that compares fingerprints returns this error.
-        CertificateError::ApplicationVerificationFailure => "has none of the fingerprints",
+        CertificateError::ApplicationVerificationFailure => "matches none of the fingerprints",
         CertificateError::NotValidForName => "is for another name",
         CertificateError::NotValidForNameContext { expected, presented } => {
             let names = if presented.is_empty() { "no name".into() } else { presented.join(", ") };
@@ -39,7 +39,7 @@ fn in_words(problem: &CertificateError) -> String {
         }
         // The library has no variant for this error.
         other if other.to_string().contains("CaUsedAsEndEntity") => {
-            "is self-signed, or an authority's own: name it by --fingerprint"
+            "is self-signed or a CA certificate: name it by --fingerprint"
         }
         other => return format!("is not valid: {other}"),
     }

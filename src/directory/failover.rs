@@ -48,13 +48,13 @@ pub(crate) enum Fault {
 }
 
 /// An error that knows its cause.
-pub(crate) trait Blame: std::error::Error {
+pub(crate) trait HasFault: std::error::Error {
     /// The cause.
     fn fault(&self) -> Fault;
 }
 
 /// The recent answers and failures of a server.
-pub(crate) struct Standing {
+pub(crate) struct ServerHealth {
     /// Whether this node can reach it.
     reach: Health,
     /// Whether it is set up correctly. Such a failure does not pass by itself.
@@ -67,7 +67,7 @@ pub(crate) struct Standing {
     failed: AtomicU64,
 }
 
-impl Default for Standing {
+impl Default for ServerHealth {
     fn default() -> Self {
         Self {
             reach: Health::default(),
@@ -79,7 +79,7 @@ impl Default for Standing {
     }
 }
 
-impl Standing {
+impl ServerHealth {
     /// Whether it is asked in its turn now, by a login that takes at most `timeout`. Otherwise it
     /// is asked last.
     pub(crate) fn is_due(&self, timeout: Duration) -> bool {
@@ -88,7 +88,7 @@ impl Standing {
 
     /// How long it may take to check a password, if it answers everything else within `timeout`. A
     /// server that has not answered the last logins gets no extra time.
-    pub(crate) fn thought(&self, timeout: Duration) -> Duration {
+    pub(crate) fn password_timeout(&self, timeout: Duration) -> Duration {
         match self.answers_logins() {
             true => (THOUGHT * timeout).min(THOUGHT_MAX).max(timeout),
             false => timeout,
@@ -102,18 +102,22 @@ impl Standing {
 
     /// How long the node leaves it alone because it was unreachable. `None`: it is reachable, as
     /// far as this node knows.
-    pub(crate) fn is_away(&self) -> Option<Duration> {
+    pub(crate) fn backoff(&self) -> Option<Duration> {
         self.reach.rests()
     }
 
     /// Notes whether `server` has answered a probe. A probe says nothing about logins.
-    pub(crate) fn note_probe<E: Blame>(&self, server: &dyn fmt::Display, answered: &Result<(), E>) {
+    pub(crate) fn note_probe<E: HasFault>(
+        &self,
+        server: &dyn fmt::Display,
+        answered: &Result<(), E>,
+    ) {
         self.reach.note(server, answered);
     }
 
     /// Notes whether `server` has answered a login that was sent at `asked`, by the monotonic
     /// clock. Returns true if the server has just become unreachable.
-    pub(crate) fn note<T, E: Blame>(
+    pub(crate) fn note<T, E: HasFault>(
         &self,
         server: &dyn fmt::Display,
         asked: Duration,
@@ -146,7 +150,7 @@ impl Standing {
 }
 
 /// A server that can be asked.
-pub(crate) trait Asked<E: Blame> {
+pub(crate) trait FailoverServer<E: HasFault> {
     /// Whether it is asked in its turn.
     fn is_due(&self) -> bool;
     /// Notes whether it has answered a login that was sent at `asked`, by the monotonic clock.
@@ -163,8 +167,8 @@ pub(crate) async fn first_answer<'a, S, T, E, F>(
     ask: impl Fn(&'a S) -> F,
 ) -> Result<T, Option<E>>
 where
-    S: Asked<E> + 'a,
-    E: Blame,
+    S: FailoverServer<E> + 'a,
+    E: HasFault,
     F: Future<Output = Result<T, E>>,
 {
     let (due, resting): (Vec<_>, Vec<_>) = servers.partition(|server| server.is_due());
@@ -186,7 +190,7 @@ where
 
 /// Why the node has stopped waiting for an answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Silence {
+pub(crate) enum TimeoutCause {
     /// The server is down.
     Gone,
     /// The server is up, but has used all its time.
@@ -194,14 +198,14 @@ pub(crate) enum Silence {
 }
 
 /// Waits for `answer` for up to `timeout`, as long as the server is up; if it is down, for up to
-/// `timeout`. `is_there` checks that within half of `timeout`. The first check starts when the
+/// `timeout`. `is_alive` checks that within half of `timeout`. The first check starts when the
 /// other half is over; more follow at growing intervals.
 pub(crate) async fn wait<T, F>(
     answer: impl Future<Output = T>,
     timeout: Duration,
     limit: Duration,
-    is_there: impl Fn() -> F,
-) -> Result<T, Silence>
+    is_alive: impl Fn() -> F,
+) -> Result<T, TimeoutCause>
 where
     F: Future<Output = bool>,
 {
@@ -210,16 +214,16 @@ where
     loop {
         let looks = async {
             sleep(pause).await;
-            is_there().await
+            is_alive().await
         };
         tokio::select! {
             biased;
             answer = &mut answer => return Ok(answer),
-            is_there = looks => {
+            is_alive = looks => {
                 let waited = started.elapsed();
-                let has_time = if is_there { limit } else { timeout };
+                let has_time = if is_alive { limit } else { timeout };
                 if waited >= has_time {
-                    return Err(if is_there { Silence::Late } else { Silence::Gone });
+                    return Err(if is_alive { TimeoutCause::Late } else { TimeoutCause::Gone });
                 }
                 pause = (2 * pause).min(has_time - waited);
             }
@@ -238,7 +242,7 @@ mod tests {
     #[error("{0:?}")]
     struct Failed(Fault);
 
-    impl Blame for Failed {
+    impl HasFault for Failed {
         fn fault(&self) -> Fault {
             self.0
         }
@@ -247,9 +251,9 @@ mod tests {
     const TIMEOUT: Duration = Duration::from_millis(20);
 
     #[derive(Default)]
-    struct One(Standing);
+    struct One(ServerHealth);
 
-    impl Asked<Failed> for One {
+    impl FailoverServer<Failed> for One {
         fn is_due(&self) -> bool {
             self.0.is_due(TIMEOUT)
         }
@@ -310,15 +314,15 @@ mod tests {
 
     #[test]
     fn one_silent_login_does_not_speak_for_a_server_that_answers_others() {
-        let (server, silent) = (Standing::default(), Err::<(), _>(Failed(Fault::Unanswered)));
+        let (server, silent) = (ServerHealth::default(), Err::<(), _>(Failed(Fault::Unanswered)));
         let asked = clock::monotonic();
         server.answered.store(clock::in_ms(asked) + 1, Ordering::Relaxed);
         server.note(&"one", asked, &silent);
         assert!(server.is_due(TIMEOUT), "another login was answered meanwhile");
-        assert_eq!(server.thought(TIMEOUT), THOUGHT * TIMEOUT);
+        assert_eq!(server.password_timeout(TIMEOUT), THOUGHT * TIMEOUT);
         server.note(&"one", clock::monotonic() + TIMEOUT, &silent);
         assert!(!server.is_due(TIMEOUT), "none was");
-        assert_eq!(server.thought(TIMEOUT), TIMEOUT, "it is not waited for as long again");
+        assert_eq!(server.password_timeout(TIMEOUT), TIMEOUT, "it is not waited for as long again");
         server.note_probe::<Failed>(&"one", &Ok(()));
         assert!(!server.is_due(TIMEOUT), "that it answers a probe says nothing about logins");
         server.note::<_, Failed>(&"one", asked, &Ok(()));
@@ -334,7 +338,10 @@ mod tests {
         };
         assert_eq!(wait(late, TIMEOUT, long, || ready(true)).await, Ok("answer"));
         let never = || pending::<()>();
-        assert_eq!(wait(never(), TIMEOUT, long, || ready(false)).await, Err(Silence::Gone));
-        assert_eq!(wait(never(), TIMEOUT, 3 * TIMEOUT, || ready(true)).await, Err(Silence::Late));
+        assert_eq!(wait(never(), TIMEOUT, long, || ready(false)).await, Err(TimeoutCause::Gone));
+        assert_eq!(
+            wait(never(), TIMEOUT, 3 * TIMEOUT, || ready(true)).await,
+            Err(TimeoutCause::Late)
+        );
     }
 }

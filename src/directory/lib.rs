@@ -30,12 +30,12 @@ use watchword_core::normalize::composed;
 use watchword_core::state::State;
 use watchword_keys::tls::TrustError;
 
-use failover::{Blame, Fault};
-use tls_config::Trusted;
+use failover::{Fault, HasFault};
+use tls_config::DirectoryTls;
 use watchword_base::connect::{Dial, over_tcp};
 use watchword_base::error_chain::chain;
 use watchword_base::text::sent;
-use watchword_keys::certificate::ShownCertificate;
+use watchword_keys::certificate::ServerCertificate;
 use watchword_keys::{KeyError, Keyring, Owner};
 use watchword_radius::dictionary::Dictionary;
 use watchword_radius::secret::{Secret, SecretError};
@@ -127,9 +127,9 @@ impl fmt::Display for Answer {
             Self::Wrong => f.write_str("the password is wrong"),
             Self::Unknown => f.write_str("the user is unknown"),
             Self::Refused(reason) => write!(f, "the user is refused: {reason}"),
-            Self::Asks => f.write_str("the user is asked something"),
+            Self::Asks => f.write_str("the server sends a challenge"),
             Self::Uncheckable => f.write_str("this kind of password cannot be checked"),
-            Self::Unanswered => f.write_str("nothing in time, so the password counts as wrong"),
+            Self::Unanswered => f.write_str("no answer in time, so the password counts as wrong"),
         }
     }
 }
@@ -148,7 +148,7 @@ pub enum ServerError {
     Winbind(#[from] winbind::ServerError),
 }
 
-impl Blame for ServerError {
+impl HasFault for ServerError {
     fn fault(&self) -> Fault {
         match self {
             Self::Ldap(error) => error.fault(),
@@ -174,13 +174,13 @@ pub enum DirectoryError {
     #[error("directory {0:?} has no such server")]
     NoServer(Arc<str>),
     /// The directory accepts no accounting.
-    #[error("directory {0:?} takes no accounting")]
+    #[error("directory {0:?} does not accept accounting")]
     NoAccounting(Arc<str>),
     /// Too many logins already wait for the directory.
     #[error("too many logins wait for directory {0:?}")]
     Overloaded(Arc<str>),
     /// The certificates in the directory's settings cannot be used.
-    #[error("directory {directory:?} cannot be trusted")]
+    #[error("the TLS settings of directory {directory:?} are invalid")]
     Trust {
         /// Its name.
         directory: Arc<str>,
@@ -189,7 +189,7 @@ pub enum DirectoryError {
         source: TrustError,
     },
     /// This node cannot open the sealed secret of the directory.
-    #[error("the secret of directory {directory:?} does not open")]
+    #[error("cannot decrypt the secret of directory {directory:?}")]
     Key {
         /// Its name.
         directory: Arc<str>,
@@ -234,9 +234,9 @@ impl DirectoryError {
 /// The connections to all directories that this node has asked. A node has one such object.
 pub struct Directories {
     keys: Arc<Keyring>,
-    certificate: Option<Arc<ShownCertificate>>,
+    certificate: Option<Arc<ServerCertificate>>,
     dial: Dial,
-    known: Mutex<HashMap<DirectoryId, (u64, Connected)>>,
+    known: Mutex<HashMap<DirectoryId, (u64, DirectoryClient)>>,
     /// The vendor attributes that RADIUS servers encrypt, and the revision of the dictionaries that
     /// define them.
     secrets: Mutex<(Option<u64>, Arc<VendorSecrets>)>,
@@ -244,7 +244,7 @@ pub struct Directories {
 
 /// The client of one directory.
 #[derive(Clone)]
-enum Connected {
+enum DirectoryClient {
     Ldap(Arc<ldap::LdapDirectory>),
     Radius(Arc<radius::RadiusDirectory>),
     Winbind(Arc<winbind::WinbindDirectory>),
@@ -252,14 +252,14 @@ enum Connected {
 
 impl Directories {
     /// Creates a client without connections. It shows `certificate` to RADIUS servers over TLS.
-    pub fn new(keys: Arc<Keyring>, certificate: Option<Arc<ShownCertificate>>) -> Self {
+    pub fn new(keys: Arc<Keyring>, certificate: Option<Arc<ServerCertificate>>) -> Self {
         Self::dialling(keys, certificate, over_tcp())
     }
 
     /// The same, but `dial` opens the connections to RADIUS servers over TLS.
     pub fn dialling(
         keys: Arc<Keyring>,
-        certificate: Option<Arc<ShownCertificate>>,
+        certificate: Option<Arc<ServerCertificate>>,
         dial: Dial,
     ) -> Self {
         Self { keys, certificate, dial, known: Mutex::default(), secrets: Mutex::default() }
@@ -279,9 +279,9 @@ impl Directories {
     ) -> Result<Reply, DirectoryError> {
         let secrets = self.secrets().1.clone();
         let answered = match self.client(id, directory)? {
-            Connected::Radius(client) => client.check(question, &secrets).await,
-            Connected::Winbind(client) => client.check(question).await,
-            Connected::Ldap(client) => match question.password.map(text) {
+            DirectoryClient::Radius(client) => client.check(question, &secrets).await,
+            DirectoryClient::Winbind(client) => client.check(question).await,
+            DirectoryClient::Ldap(client) => match question.password.map(text) {
                 // A bind with an empty password checks nothing and succeeds (RFC 4513 section
                 // 5.1.2).
                 Some(password) if password.is_empty() => Ok(Answer::Wrong.into()),
@@ -293,7 +293,7 @@ impl Directories {
         };
         match answered {
             Err(error) if error.is_unanswered() => {
-                tracing::warn!(error = chain(&error), "a password counts as wrong");
+                tracing::warn!(error = chain(&error), "counting an unanswered password as wrong");
                 Ok(Answer::Unanswered.into())
             }
             answered => answered,
@@ -339,8 +339,8 @@ impl Directories {
         typed: &str,
     ) -> Result<Vec<SmolStr>, DirectoryError> {
         match self.client(id, directory)? {
-            Connected::Ldap(client) => client.names(typed).await,
-            Connected::Radius(_) | Connected::Winbind(_) => Ok(Vec::new()),
+            DirectoryClient::Ldap(client) => client.names(typed).await,
+            DirectoryClient::Radius(_) | DirectoryClient::Winbind(_) => Ok(Vec::new()),
         }
     }
 
@@ -357,8 +357,8 @@ impl Directories {
         cluster: ClusterId,
     ) -> Result<(), DirectoryError> {
         match self.client(id, directory)? {
-            Connected::Radius(client) => client.account(relayed.attributes(), cluster).await,
-            Connected::Ldap(_) | Connected::Winbind(_) => {
+            DirectoryClient::Radius(client) => client.account(relayed.attributes(), cluster).await,
+            DirectoryClient::Ldap(_) | DirectoryClient::Winbind(_) => {
                 Err(DirectoryError::NoAccounting(directory.name.clone()))
             }
         }
@@ -377,9 +377,9 @@ impl Directories {
         question: &Question<'_>,
     ) -> Result<Vec<(String, Result<Answer, ServerError>)>, DirectoryError> {
         Ok(match self.client(id, directory)? {
-            Connected::Radius(client) => named(client.try_each(question).await),
-            Connected::Winbind(client) => named(client.try_each(question).await),
-            Connected::Ldap(client) => {
+            DirectoryClient::Radius(client) => named(client.try_each(question).await),
+            DirectoryClient::Winbind(client) => named(client.try_each(question).await),
+            DirectoryClient::Ldap(client) => {
                 let password = question.password.map(text).unwrap_or_default();
                 named(client.try_each(question.name, &password).await)
             }
@@ -397,8 +397,8 @@ impl Directories {
         directory: &Directory,
     ) -> Result<Option<Vec<Person>>, DirectoryError> {
         match self.client(id, directory)? {
-            Connected::Ldap(client) => client.people().await,
-            Connected::Radius(_) | Connected::Winbind(_) => Ok(None),
+            DirectoryClient::Ldap(client) => client.people().await,
+            DirectoryClient::Radius(_) | DirectoryClient::Winbind(_) => Ok(None),
         }
     }
 
@@ -414,18 +414,22 @@ impl Directories {
         directory: &Directory,
     ) -> Result<Vec<Lockout>, DirectoryError> {
         match self.client(id, directory)? {
-            Connected::Ldap(client) => client.lockouts().await,
-            Connected::Radius(_) | Connected::Winbind(_) => Ok(Vec::new()),
+            DirectoryClient::Ldap(client) => client.lockouts().await,
+            DirectoryClient::Radius(_) | DirectoryClient::Winbind(_) => Ok(Vec::new()),
         }
     }
 
     /// Returns the client for this revision of the directory, a new one if necessary.
-    fn client(&self, id: DirectoryId, directory: &Directory) -> Result<Connected, DirectoryError> {
+    fn client(
+        &self,
+        id: DirectoryId,
+        directory: &Directory,
+    ) -> Result<DirectoryClient, DirectoryError> {
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((revision, client)) = known.get(&id)
             && *revision == directory.revision
         {
-            if let (Connected::Radius(client), DirectoryKind::Radius(target)) =
+            if let (DirectoryClient::Radius(client), DirectoryKind::Radius(target)) =
                 (client, &directory.kind)
             {
                 client.note_signs(target);
@@ -445,7 +449,7 @@ impl Directories {
             DirectoryKind::Ldap(settings) => {
                 let client = ldap::LdapDirectory::new(name(), settings, secret)
                     .map_err(|source| DirectoryError::Trust { directory: name(), source })?;
-                Connected::Ldap(Arc::new(client))
+                DirectoryClient::Ldap(Arc::new(client))
             }
             DirectoryKind::Radius(target) => {
                 let transport = match &target.transport {
@@ -458,7 +462,7 @@ impl Directories {
                     }
                     RadiusTransport::Tls(trust) => {
                         let certificate = self.certificate.clone();
-                        let tls = Trusted::new(trust, move |trust| {
+                        let tls = DirectoryTls::new(trust, move |trust| {
                             radius::tls::client(trust, certificate.clone())
                         });
                         let tls = tls.map_err(|source| DirectoryError::Trust {
@@ -468,14 +472,14 @@ impl Directories {
                         radius::Transport::Tls(Arc::new(tls), self.dial.clone())
                     }
                 };
-                Connected::Radius(Arc::new(radius::RadiusDirectory::new(
+                DirectoryClient::Radius(Arc::new(radius::RadiusDirectory::new(
                     name(),
                     target,
                     &transport,
                 )))
             }
             DirectoryKind::Winbind(settings) => {
-                Connected::Winbind(Arc::new(winbind::WinbindDirectory::new(name(), settings)))
+                DirectoryClient::Winbind(Arc::new(winbind::WinbindDirectory::new(name(), settings)))
             }
         };
         known.insert(id, (directory.revision, client.clone()));

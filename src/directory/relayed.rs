@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use watchword_base::text::sent;
 use watchword_radius::attribute::AttributeType;
-use watchword_radius::mschap::{Login, Sent};
+use watchword_radius::mschap::{Login, MschapRequest};
 use watchword_radius::relay;
 use watchword_radius::vendor::{self, VENDOR_MICROSOFT};
 use zeroize::Zeroizing;
@@ -52,16 +52,16 @@ impl Relayed {
 
     /// The MS-CHAPv2 login or password change in the request, if there is one. EAP messages are not
     /// opened.
-    pub(crate) fn mschap(&self) -> Option<Sent> {
+    pub(crate) fn mschap(&self) -> Option<MschapRequest> {
         let is_eap = relay::first(&self.0, AttributeType::EAP_MESSAGE).is_some();
-        Sent::read(vendor::microsoft_in(relay::attributes(&self.0))).filter(|_| !is_eap)
+        MschapRequest::read(vendor::microsoft_in(relay::attributes(&self.0))).filter(|_| !is_eap)
     }
 
     /// The MS-CHAPv2 login in the request, if there is one. `None` for a password change.
     pub fn mschap_login(&self) -> Option<Login> {
         match self.mschap()? {
-            Sent::Login(login) => Some(login),
-            Sent::Change(_) => None,
+            MschapRequest::Login(login) => Some(login),
+            MschapRequest::Change(_) => None,
         }
     }
 }

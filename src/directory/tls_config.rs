@@ -7,17 +7,17 @@ use rustls::ClientConfig;
 use watchword_core::directory::Trust;
 use watchword_keys::tls::TrustError;
 
-type Build = dyn Fn(&Trust) -> Result<Arc<ClientConfig>, TrustError> + Send + Sync;
+type TlsBuilder = dyn Fn(&Trust) -> Result<Arc<ClientConfig>, TrustError> + Send + Sync;
 
 /// The TLS configuration of one directory. When a server's certificate is refused, the system's
 /// authorities are read again, because an administrator may have added the missing one.
-pub(crate) struct Trusted {
+pub(crate) struct DirectoryTls {
     trust: Trust,
-    build: Box<Build>,
+    build: Box<TlsBuilder>,
     config: Mutex<Arc<ClientConfig>>,
 }
 
-impl Trusted {
+impl DirectoryTls {
     /// Builds the configuration from `trust` with `build`.
     pub(crate) fn new(
         trust: &Trust,
@@ -54,7 +54,7 @@ mod tests {
         let build =
             |_: &Trust| tls::client(&Trust::Fingerprints(Arc::default()), None).map(Arc::new);
         for (trust, is_read_again) in [(Trust::System, true), (pinned, false)] {
-            let trusted = Trusted::new(&trust, build).expect("can be built");
+            let trusted = DirectoryTls::new(&trust, build).expect("can be built");
             let before = trusted.config();
             trusted.refresh();
             assert_eq!(!Arc::ptr_eq(&before, &trusted.config()), is_read_again);

@@ -108,10 +108,10 @@ pub enum KeyError {
     #[error(transparent)]
     Random(#[from] RandomError),
     /// The ciphertext is damaged, under another key, or another record's.
-    #[error("a sealed secret does not open: damaged, or sealed under another key")]
+    #[error("cannot decrypt a secret: it is damaged, or was encrypted with another key")]
     DoesNotOpen,
     /// Sealing failed.
-    #[error("a secret could not be sealed")]
+    #[error("cannot encrypt a secret")]
     Seal,
     /// A file could not be read or written.
     #[error("cannot access {path}")]
@@ -136,7 +136,7 @@ pub enum KeyError {
     #[error("{0} holds no passphrase")]
     PassphraseEmpty(PathBuf),
     /// The bytes are no data key.
-    #[error("these bytes are no data key")]
+    #[error("the data key is malformed")]
     DataKeyMalformed,
     /// The cluster uses a key that this node never got.
     #[error("this node does not hold the data key {0} that the cluster uses")]
@@ -145,13 +145,13 @@ pub enum KeyError {
     #[error("another data key has the id {0} already; try again")]
     KeyIdTaken(KeyId),
     /// Too many attempts to replace the data key were cut off.
-    #[error("{KEYS_MAX} data keys are held already")]
+    #[error("the keyring is full: it holds {KEYS_MAX} data keys")]
     TooManyKeys,
     /// The keyring file is not one.
     #[error("{0} is damaged or from a newer release")]
     KeyringMalformed(PathBuf),
     /// The wrapped data key does not open.
-    #[error("{0} does not open with the configured key or passphrase")]
+    #[error("cannot decrypt {0} with the configured key or passphrase")]
     WrongKey(PathBuf),
     /// The data key is wrapped in another way than the node's file says.
     #[error(
@@ -202,13 +202,13 @@ pub enum KeyError {
 
 /// The data keys that this node holds.
 pub struct Keyring {
-    held: ArcSwap<Held>,
+    held: ArcSwap<HeldKeys>,
     /// The file that holds them, wrapped. Locked while the held keys change.
     file: Mutex<KeyringFile>,
 }
 
 #[derive(Clone)]
-struct Held {
+struct HeldKeys {
     /// The keys in the file.
     keys: DataKeys,
     /// Keys that the file no longer holds. They still open short-lived seals, such as challenges,
@@ -224,7 +224,7 @@ impl fmt::Debug for Keyring {
 
 impl Keyring {
     fn new(keys: DataKeys, file: KeyringFile) -> Self {
-        let held = Held { keys, retired: Vec::new() };
+        let held = HeldKeys { keys, retired: Vec::new() };
         Self { held: ArcSwap::from_pointee(held), file: Mutex::new(file) }
     }
 
@@ -294,7 +294,7 @@ impl Keyring {
             return Ok(());
         }
         let _alone = self.file.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut held = Held::clone(&self.held.load());
+        let mut held = HeldKeys::clone(&self.held.load());
         held.keys.current = held.keys.get(id).ok_or(KeyError::NotHeld(id))?.clone();
         self.held.store(Arc::new(held));
         Ok(())
@@ -306,7 +306,7 @@ impl Keyring {
     /// When it cannot be written, or there are too many.
     pub fn hold(&self, key: DataKey) -> Result<(), KeyError> {
         let file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut held = Held::clone(&self.held.load());
+        let mut held = HeldKeys::clone(&self.held.load());
         match held.get(key.id()) {
             Some(other) if other.as_bytes() == key.as_bytes() => return Ok(()),
             Some(other) => return Err(KeyError::KeyIdTaken(other.id())),
@@ -331,7 +331,7 @@ impl Keyring {
     pub fn retire(&self, in_force: &InForce) -> Result<(), KeyError> {
         self.follow(in_force)?;
         let file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut held = Held::clone(&self.held.load());
+        let mut held = HeldKeys::clone(&self.held.load());
         let keys = std::mem::take(&mut held.keys.all);
         let (over, needed) = keys.into_iter().partition(|key| is_over(key, in_force));
         held.keys.all = needed;
@@ -375,7 +375,7 @@ impl Keyring {
     }
 }
 
-impl Held {
+impl HeldKeys {
     fn get(&self, id: KeyId) -> Option<&Arc<DataKey>> {
         self.keys.get(id).or_else(|| self.retired.iter().find(|key| key.id() == id))
     }

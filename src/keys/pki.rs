@@ -55,13 +55,13 @@ pub enum PkiError {
     #[error("a key cannot be used")]
     Key,
     /// A signature is missing, or was made with another key.
-    #[error("the node has not proven that it holds the private half of its key")]
+    #[error("the node has not proven that it holds its private key")]
     NotProven,
     /// No random numbers.
     #[error(transparent)]
     Random(#[from] RandomError),
     /// The text is no token.
-    #[error("this is no join token; make one with: watchword token create")]
+    #[error("this is not a join token; create one with: watchword token create")]
     Token,
 }
 
@@ -156,7 +156,7 @@ impl Authority {
     pub fn create(cluster: ClusterId) -> Result<(Self, PrivateKey), PkiError> {
         let key = PrivateKey::generate()?;
         let mut params = Self::params(cluster);
-        (params.not_before, params.not_after) = always_until(NO_END)?;
+        (params.not_before, params.not_after) = valid_until(NO_END)?;
         let certificate = params.self_signed(&key.pair)?.der().clone();
         Ok((Self::open(cluster, certificate, key.pkcs8())?, key))
     }
@@ -201,7 +201,7 @@ impl Authority {
         let key = Ed25519PublicKey(ed25519_key(public_key)?);
         let mut params = CertificateParams::new([name.to_owned()])?;
         params.distinguished_name = DistinguishedName::new();
-        (params.not_before, params.not_after) = always_until(now.plus_ms(NODE_DAYS * DAY_MS))?;
+        (params.not_before, params.not_after) = valid_until(now.plus_ms(NODE_DAYS * DAY_MS))?;
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages =
             vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
@@ -222,7 +222,7 @@ impl PublicKeyData for Ed25519PublicKey<'_> {
 }
 
 /// Returns a validity from before any clock's time until `end`.
-fn always_until(end: Timestamp) -> Result<(OffsetDateTime, OffsetDateTime), PkiError> {
+fn valid_until(end: Timestamp) -> Result<(OffsetDateTime, OffsetDateTime), PkiError> {
     let end = i64::try_from(end.seconds()).ok();
     let end = end.and_then(|end| OffsetDateTime::from_unix_timestamp(end).ok());
     Ok((OffsetDateTime::UNIX_EPOCH, end.ok_or(PkiError::Key)?))

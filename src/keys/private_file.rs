@@ -57,7 +57,7 @@ fn place<T>(
         let prefix = prefix(path);
         builder.prefix(&prefix).suffix(UNFINISHED);
         let file = builder.tempfile_in(directory(path));
-        let mut file = file.map_err(|error| not_begun(&error, directory(path)))?;
+        let mut file = file.map_err(|error| without_temporary_name(&error, directory(path)))?;
         file.write_all(bytes)?;
         file.as_file().sync_all()?;
         name(file)?;
@@ -67,7 +67,7 @@ fn place<T>(
 }
 
 /// The error without the random name, which nobody knows.
-fn not_begun(error: &io::Error, directory: &Path) -> io::Error {
+fn without_temporary_name(error: &io::Error, directory: &Path) -> io::Error {
     let reason = match error.kind() {
         io::ErrorKind::NotFound => format!("there is no directory {}", directory.display()),
         _ => error.to_string().split(" at path ").next().unwrap_or_default().to_owned(),
@@ -83,7 +83,7 @@ fn not_begun(error: &io::Error, directory: &Path) -> io::Error {
 pub fn remove_private(path: &Path) -> Result<(), KeyError> {
     let failed = |source| KeyError::File { path: path.to_owned(), source };
     let mut was_there = false;
-    for name in left_of(path).map_err(failed)? {
+    for name in names_of(path).map_err(failed)? {
         match std::fs::remove_file(directory(path).join(name)) {
             Ok(()) => was_there = true,
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
@@ -94,7 +94,7 @@ pub fn remove_private(path: &Path) -> Result<(), KeyError> {
 }
 
 /// The names of a file and of the unfinished files for it.
-fn left_of(path: &Path) -> io::Result<Vec<OsString>> {
+fn names_of(path: &Path) -> io::Result<Vec<OsString>> {
     let name = path.file_name().unwrap_or_default();
     // An unfinished file of release 0.1.0.
     let mut before = name.to_owned();

@@ -10,7 +10,7 @@ use rustls::pki_types::{CertificateDer, InvalidDnsNameError, ServerName, UnixTim
 use rustls::{CertificateError, ClientConfig, ConfigBuilder, Error, RootCertStore};
 use watchword_core::directory::Trust;
 
-use crate::certificate::{ShownCertificate, is_one_of, proofs_of_possession, provider};
+use crate::certificate::{ServerCertificate, is_one_of, proofs_of_possession, provider};
 
 /// Why no server can be trusted.
 #[derive(Debug, thiserror::Error)]
@@ -32,7 +32,7 @@ pub enum TrustError {
 /// When there is no certificate or authority to trust, or TLS cannot be set up.
 pub fn client(
     trust: &Trust,
-    certificate: Option<Arc<ShownCertificate>>,
+    certificate: Option<Arc<ServerCertificate>>,
 ) -> Result<ClientConfig, TrustError> {
     let provider = provider();
     let builder = ClientConfig::builder_with_provider(provider.clone())
@@ -56,7 +56,7 @@ pub fn client(
             roots
         }
         Trust::Fingerprints(digests) => {
-            let pinned = Pinned { digests: digests.clone(), provider };
+            let pinned = FingerprintVerifier { digests: digests.clone(), provider };
             let builder = builder.dangerous().with_custom_certificate_verifier(Arc::new(pinned));
             return Ok(showing(builder, certificate));
         }
@@ -74,7 +74,7 @@ pub fn tls_client(trust: &Trust) -> Result<ClientConfig, TrustError> {
 
 fn showing(
     builder: ConfigBuilder<ClientConfig, WantsClientCert>,
-    certificate: Option<Arc<ShownCertificate>>,
+    certificate: Option<Arc<ServerCertificate>>,
 ) -> ClientConfig {
     match certificate {
         Some(certificate) => builder.with_client_cert_resolver(certificate),
@@ -102,12 +102,12 @@ pub struct NameError(Arc<str>, #[source] InvalidDnsNameError);
 
 /// Accepts certificates by their digests, or by those of their keys. Names and dates do not matter.
 #[derive(Debug)]
-struct Pinned {
+struct FingerprintVerifier {
     digests: Arc<[[u8; 32]]>,
     provider: Arc<CryptoProvider>,
 }
 
-impl ServerCertVerifier for Pinned {
+impl ServerCertVerifier for FingerprintVerifier {
     fn verify_server_cert(
         &self,
         certificate: &CertificateDer<'_>,

@@ -149,10 +149,10 @@ impl PortalConfig {
         let mut config: Self = read_toml(path, &text)?;
         let out_of_range = |reason| ConfigError::OutOfRange { path: path.to_owned(), reason };
         if config.nodes.is_empty() {
-            return Err(out_of_range("`nodes` names no node"));
+            return Err(out_of_range("`nodes` is empty"));
         }
         if config.https.sdk_listen.is_some() {
-            return Err(out_of_range("[https] sdk_listen belongs to nodes: programs ask them"));
+            return Err(out_of_range("[https] sdk_listen is for nodes only"));
         }
         check_https(&config.https).map_err(out_of_range)?;
         let base = path.parent().unwrap_or(Path::new(""));
@@ -170,9 +170,9 @@ fn check_https(https: &HttpsConfig) -> Result<(), &'static str> {
         return Err("[https] connections_per_address must be 1 or more");
     }
     match https.local_listen {
-        Some(address) if !address.ip().is_loopback() => Err(
-            "[https] local_listen must be an address of this host alone, such as 127.0.0.1:8080",
-        ),
+        Some(address) if !address.ip().is_loopback() => {
+            Err("[https] local_listen must be a loopback address, such as 127.0.0.1:8080")
+        }
         _ => Ok(()),
     }
 }

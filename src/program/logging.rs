@@ -33,15 +33,15 @@ const RENAMED: [(&str, &str); 18] = [
 ];
 
 /// Replaces the present filter.
-type Replace = Box<dyn Fn(EnvFilter) -> Result<(), reload::Error> + Send + Sync>;
+type FilterHandle = Box<dyn Fn(EnvFilter) -> Result<(), reload::Error> + Send + Sync>;
 
 /// Set when this process starts to log.
-static REPLACE: OnceLock<Replace> = OnceLock::new();
+static REPLACE: OnceLock<FilterHandle> = OnceLock::new();
 
 /// `[log] level` is not a valid filter.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "[log] level {level:?} is no level: write error, warn, info, debug, trace or off, or filters for single modules, such as \
+    "[log] level {level:?} is not a level: write error, warn, info, debug, trace or off, or filters for single modules, such as \
      \"info,watchword_front_radius=debug\""
 )]
 pub struct LevelError {
@@ -75,7 +75,7 @@ impl Level {
         if let Some(replace) = REPLACE.get()
             && let Err(error) = replace(self.0)
         {
-            tracing::warn!(%error, "the level of the log stays as it was");
+            tracing::warn!(%error, "cannot change the log level");
         }
     }
 }
@@ -90,7 +90,7 @@ pub fn start(config: &LogConfig) -> Result<(), LevelError> {
         .with_env_filter(filter)
         .with_writer(io::stderr)
         .with_ansi(io::stderr().is_terminal());
-    let (started, replace): (_, Replace) = match config.format {
+    let (started, replace): (_, FilterHandle) = match config.format {
         LogFormat::Text => {
             let builder = builder.with_filter_reloading();
             let handle = builder.reload_handle();
@@ -105,7 +105,7 @@ pub fn start(config: &LogConfig) -> Result<(), LevelError> {
     match started {
         // This is the first start, so the cell is still empty.
         Ok(()) => drop(REPLACE.set(replace)),
-        Err(error) => tracing::debug!(error, "logging runs already"),
+        Err(error) => tracing::debug!(error, "logging is already set up"),
     }
     Ok(())
 }

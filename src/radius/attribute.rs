@@ -184,7 +184,7 @@ impl fmt::Debug for Attribute<'_> {
 
 /// Why bytes are not a sequence of attributes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Malformed {
+pub enum MalformedAttribute {
     /// A length below 2 leaves no room for the attribute's own header.
     TooShort,
     /// An attribute runs past the end.
@@ -194,10 +194,10 @@ pub enum Malformed {
 /// The attributes in `bytes` one by one, in order. Ends at the first malformed one, which it
 /// yields as an error; sub-attributes in the usual format of RFC 2865 section 5.26 look the same.
 #[derive(Clone, Debug)]
-pub(super) struct Walk<'a>(pub(super) &'a [u8]);
+pub(super) struct AttributeIter<'a>(pub(super) &'a [u8]);
 
-impl<'a> Iterator for Walk<'a> {
-    type Item = Result<Attribute<'a>, Malformed>;
+impl<'a> Iterator for AttributeIter<'a> {
+    type Item = Result<Attribute<'a>, MalformedAttribute>;
 
     fn next(&mut self) -> Option<Self::Item> {
         if self.0.is_empty() {
@@ -209,14 +209,14 @@ impl<'a> Iterator for Walk<'a> {
     }
 }
 
-fn split_attribute(bytes: &[u8]) -> Result<(Attribute<'_>, &[u8]), Malformed> {
+fn split_attribute(bytes: &[u8]) -> Result<(Attribute<'_>, &[u8]), MalformedAttribute> {
     let (&[kind, length], _) =
-        bytes.split_first_chunk::<ATTRIBUTE_HEADER_BYTES>().ok_or(Malformed::Overrun)?;
+        bytes.split_first_chunk::<ATTRIBUTE_HEADER_BYTES>().ok_or(MalformedAttribute::Overrun)?;
     let length = usize::from(length);
     if length < ATTRIBUTE_HEADER_BYTES {
-        return Err(Malformed::TooShort);
+        return Err(MalformedAttribute::TooShort);
     }
-    let (whole, rest) = bytes.split_at_checked(length).ok_or(Malformed::Overrun)?;
+    let (whole, rest) = bytes.split_at_checked(length).ok_or(MalformedAttribute::Overrun)?;
     let value = whole.get(ATTRIBUTE_HEADER_BYTES..).unwrap_or_default();
     Ok((Attribute { kind: AttributeType(kind), value }, rest))
 }
@@ -262,12 +262,13 @@ mod tests {
 
     #[test]
     fn a_walk_ends_at_the_first_malformed_attribute() {
-        let walk = |bytes| Walk(bytes).map(|item| item.map(|a| a.value)).collect::<Vec<_>>();
+        let walk =
+            |bytes| AttributeIter(bytes).map(|item| item.map(|a| a.value)).collect::<Vec<_>>();
         assert_eq!(walk(&[]), []);
         assert_eq!(walk(&[1, 2, 2, 3, 9]), [Ok(&[][..]), Ok(&[9][..])]);
-        assert_eq!(walk(&[1, 1, 2, 3, 9]), [Err(Malformed::TooShort)]);
-        assert_eq!(walk(&[1, 0]), [Err(Malformed::TooShort)]);
-        assert_eq!(walk(&[1, 3, 7, 2]), [Ok(&[7][..]), Err(Malformed::Overrun)]);
-        assert_eq!(walk(&[1, 4, 7]), [Err(Malformed::Overrun)]);
+        assert_eq!(walk(&[1, 1, 2, 3, 9]), [Err(MalformedAttribute::TooShort)]);
+        assert_eq!(walk(&[1, 0]), [Err(MalformedAttribute::TooShort)]);
+        assert_eq!(walk(&[1, 3, 7, 2]), [Ok(&[7][..]), Err(MalformedAttribute::Overrun)]);
+        assert_eq!(walk(&[1, 4, 7]), [Err(MalformedAttribute::Overrun)]);
     }
 }

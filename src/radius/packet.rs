@@ -5,7 +5,7 @@
 //! parsed packet is *not* authentic: see [`crate::authenticator`]. The caller decides which packets
 //! it accepts. If it drops one, it counts it, with `PacketError::name` as the metric's label.
 
-use super::attribute::{Attribute, AttributeType, Malformed, Walk};
+use super::attribute::{Attribute, AttributeIter, AttributeType, MalformedAttribute};
 
 /// Octets of code, identifier, length and authenticator; the shortest packet.
 pub const HEADER_BYTES: usize = 20;
@@ -156,11 +156,11 @@ impl PacketError {
     }
 }
 
-impl From<Malformed> for PacketError {
-    fn from(malformed: Malformed) -> Self {
+impl From<MalformedAttribute> for PacketError {
+    fn from(malformed: MalformedAttribute) -> Self {
         match malformed {
-            Malformed::TooShort => Self::AttributeTooShort,
-            Malformed::Overrun => Self::AttributeOverrun,
+            MalformedAttribute::TooShort => Self::AttributeTooShort,
+            MalformedAttribute::Overrun => Self::AttributeOverrun,
         }
     }
 }
@@ -205,7 +205,7 @@ impl<'a> Packet<'a> {
         let [code, identifier, ..] = *start;
         let bytes = datagram.get(..length).ok_or(PacketError::Truncated)?;
         let attributes = bytes.get(HEADER_BYTES..).unwrap_or_default();
-        for attribute in Walk(attributes) {
+        for attribute in AttributeIter(attributes) {
             attribute?;
         }
         Ok(Self { code: code.into(), identifier, authenticator, bytes, attributes })
@@ -225,7 +225,7 @@ impl<'a> Packet<'a> {
     /// All attributes in the order in which they arrived, unknown ones included.
     pub fn attributes(&self) -> impl Iterator<Item = Attribute<'a>> + Clone + use<'a> {
         // The whole sequence has been walked before, so no item is an error.
-        Walk(self.attributes).flatten()
+        AttributeIter(self.attributes).flatten()
     }
 
     /// The values of all attributes of type `kind`, in order.

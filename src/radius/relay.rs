@@ -14,7 +14,7 @@ use sha2::{Digest, Sha256};
 use watchword_core::id::ClusterId;
 use zeroize::Zeroizing;
 
-use super::attribute::{ATTRIBUTE_HEADER_BYTES, Attribute, AttributeType, Walk};
+use super::attribute::{ATTRIBUTE_HEADER_BYTES, Attribute, AttributeIter, AttributeType};
 use super::packet::{Authenticator, Packet};
 use super::password;
 use super::salt_encryption::{self, HiddenError, SALT_BYTES};
@@ -34,10 +34,10 @@ const MPPE_KEYS_BYTES: usize = 32;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RelayError {
     /// A hidden value in it cannot be revealed.
-    #[error("the {0} of the reply does not open")]
+    #[error("cannot decrypt the {0} of the reply")]
     Hidden(AttributeType, #[source] HiddenError),
     /// It does not fit into a packet.
-    #[error("the reply cannot be passed on")]
+    #[error("cannot forward the reply")]
     Build(#[from] BuildError),
 }
 
@@ -183,7 +183,7 @@ pub fn put_reply(
 /// The attributes in `taken`, one by one.
 pub fn attributes(taken: &[u8]) -> impl Iterator<Item = Attribute<'_>> + Clone {
     // This would end at a damaged attribute. There is none, because the seal protects the bytes.
-    Walk(taken).map_while(Result::ok)
+    AttributeIter(taken).map_while(Result::ok)
 }
 
 /// Only those attributes in `taken` for which `is_wanted` is true.

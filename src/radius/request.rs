@@ -112,7 +112,7 @@ pub enum MessageAuthenticatorRule {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum ReplyError {
     /// Not a RADIUS packet.
-    #[error("the reply is no RADIUS packet")]
+    #[error("the reply is not a RADIUS packet")]
     Packet(#[source] PacketError),
     /// The identifier is that of another request.
     #[error("the reply has another identifier")]

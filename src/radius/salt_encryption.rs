@@ -25,7 +25,7 @@ pub enum HiddenError {
     Malformed,
     /// The length before the clear value is larger than the value: the secret is wrong, or the
     /// value is damaged.
-    #[error("a hidden value does not open under the shared secret")]
+    #[error("cannot decrypt a hidden value with the shared secret")]
     DoesNotOpen,
     /// The value does not fit into one attribute.
     #[error("a value is too long to be hidden")]

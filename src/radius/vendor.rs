@@ -3,7 +3,7 @@
 //! This splits a value into the vendor and its data. If the vendor uses the format that the RFC
 //! suggests, it also splits the data into sub-attributes. It does not know what they mean.
 
-use super::attribute::{Attribute, AttributeType, Walk};
+use super::attribute::{Attribute, AttributeIter, AttributeType};
 use super::packet::Packet;
 
 /// Octets before the vendor's own data.
@@ -35,9 +35,9 @@ impl<'a> VendorSpecific<'a> {
     /// The sub-attributes, each with the vendor's own type and 0 to 247 bytes of value. `None` if
     /// the data do not consist of sub-attributes from end to end. Vendors may use another format.
     pub fn sub_attributes(self) -> Option<impl Iterator<Item = SubAttribute<'a>> + Clone> {
-        Walk(self.data)
+        AttributeIter(self.data)
             .all(|item| item.is_ok())
-            .then(|| Walk(self.data).flatten().map(SubAttribute::from))
+            .then(|| AttributeIter(self.data).flatten().map(SubAttribute::from))
     }
 
     /// The first sub-attribute of type `kind`.

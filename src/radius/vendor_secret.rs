@@ -68,7 +68,7 @@ impl VendorSecrets {
 }
 
 /// An attribute that was hidden anew.
-pub(super) struct HiddenAnew {
+pub(super) struct Reencrypted {
     pub(super) vendor: u32,
     pub(super) kind: u8,
     pub(super) value: Vec<u8>,
@@ -80,7 +80,7 @@ pub(super) fn hide(
     salt: impl FnOnce() -> [u8; SALT_BYTES],
     secret: &Secret,
     request_authenticator: &Authenticator,
-) -> Option<Result<HiddenAnew, HiddenError>> {
+) -> Option<Result<Reencrypted, HiddenError>> {
     if specific.vendor & HIDDEN == 0 {
         return None;
     }
@@ -88,7 +88,7 @@ pub(super) fn hide(
     let tag_bytes = usize::from(specific.vendor & TAGGED != 0);
     let (tag, clear) = one.value.split_at_checked(tag_bytes)?;
     let hidden = salt_encryption::hide(clear, salt(), secret, request_authenticator);
-    Some(hidden.map(|hidden| HiddenAnew {
+    Some(hidden.map(|hidden| Reencrypted {
         vendor: specific.vendor & VENDOR_NUMBER_MAX,
         kind: one.kind,
         value: [tag, &hidden].concat(),

@@ -153,11 +153,11 @@ fn a_pin_that_was_given_is_changed_by_the_login_at_any_node() {
             ("12x", "A PIN has 4 to 16 digits. Choose a new one: "),
             (
                 "1234",
-                "No three digits in a row or alike, please, and no four of your telephone number. Choose another PIN: ",
+                "Avoid three equal or consecutive digits, and four digits of your phone number. Choose another PIN: ",
             ),
             ("4711", "You have had this PIN before. Choose another: "),
             ("2580", "Enter the new PIN once more: "),
-            ("2581", "These were two. Choose a new PIN: "),
+            ("2581", "The PINs do not match. Choose a new PIN: "),
             ("2580", "Enter the new PIN once more: "),
         ]
         .into_iter()

@@ -44,6 +44,9 @@ const CHANGED_BY_RESTORE: [&str; 5] =
     ["bypass_until", "bypass_detail", "codes_left", "next_counter", "used"];
 /// The description of a setting, and its range of values. These may differ in each release.
 const OF_THE_RELEASE: [&str; 2] = ["doc", "range"];
+/// Messages to users whose built-in words have been improved since a release.
+const REWORDED: [&str; 4] =
+    ["prompt.passcode_pin", "prompt.text_pin", "prompt.pin_differs", "prompt.pin_weak"];
 /// The password of the file of tokens that a node writes in the test.
 const TOKENS_PASSWORD: &str = "made up for the tokens";
 
@@ -127,10 +130,14 @@ fn compare(
     };
     match (held, today) {
         (Value::Object(held), Value::Object(today)) => {
+            let is_reworded = held.get("is_default") == Some(&Value::Bool(true))
+                && held.get("key").is_some_and(|key| REWORDED.iter().any(|one| key == one));
             for (name, held) in held {
                 let today = today.get(name);
                 let name = name.as_str();
-                let may_differ = changed.contains(&name) || OF_THE_RELEASE.contains(&name);
+                let may_differ = changed.contains(&name)
+                    || OF_THE_RELEASE.contains(&name)
+                    || is_reworded && name == "value";
                 let held = if may_differ { today.unwrap_or(held) } else { held };
                 descend(format!("{path}.{name}"), held, today);
             }

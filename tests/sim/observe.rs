@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use watchword_cluster::{Inspected, NodeId, Role};
+use watchword_cluster::{InspectedEntry, NodeId, Role};
 use watchword_core::State;
 
 use crate::host::Host;
@@ -34,7 +34,7 @@ pub(crate) struct Seen {
     /// The index of the last purged entry, and of the last entry.
     pub(crate) bounds: (u64, u64),
     /// The entries of its log from the first one that has changed.
-    pub(crate) changed: Option<Vec<Inspected>>,
+    pub(crate) changed: Option<Vec<InspectedEntry>>,
     /// Its state.
     pub(crate) state: State,
 }

@@ -6,7 +6,7 @@
 //! ```
 //!
 //! All numbers are little endian. The checksum covers everything after it. Indexes within a block
-//! are consecutive. The content of a command comes from [`Logged::bytes`], that of a membership is
+//! are consecutive. The content of a command comes from [`EncodedCommand::bytes`], that of a membership is
 //! its encoding, and a blank entry has none.
 
 use openraft::EntryPayload;
@@ -15,7 +15,7 @@ use openraft::vote::RaftLeaderId;
 use watchword_core::format::codec::{self, DecodeError, EncodeError};
 
 use crate::log::checksum;
-use crate::log::encoded_command::Logged;
+use crate::log::encoded_command::EncodedCommand;
 use crate::raft_types::{LogId, Membership, RaftEntry, StoredMembership};
 
 /// The only layout so far.
@@ -47,7 +47,7 @@ pub(crate) enum BlockError {
     #[error("it has layout {0}; this release reads layout {FORMAT}")]
     UnknownFormat(u8),
     /// Its length does not match its content.
-    #[error("its parts do not add up")]
+    #[error("its lengths are inconsistent")]
     Malformed,
     /// The checksum matches, but this release cannot decode the content.
     #[error("entry {index} cannot be decoded")]
@@ -154,7 +154,7 @@ impl Frame<'_> {
         let content = |source| BlockError::Content { index: self.id.index, source };
         let payload = match self.kind {
             BLANK => EntryPayload::Blank,
-            COMMAND => EntryPayload::Normal(Logged::decode(self.content).map_err(content)?),
+            COMMAND => EntryPayload::Normal(EncodedCommand::decode(self.content).map_err(content)?),
             MEMBERSHIP => EntryPayload::Membership(self.decode_membership()?),
             kind => return Err(BlockError::UnknownKind { index: self.id.index, kind }),
         };
@@ -178,7 +178,7 @@ impl Frame<'_> {
 
 /// Checks a block and splits it into entries.
 pub(crate) fn frames(block: &[u8]) -> Result<Vec<Frame<'_>>, BlockError> {
-    let mut rest = Rest(checksum::open(block).ok_or(BlockError::Checksum)?);
+    let mut rest = BlockReader(checksum::open(block).ok_or(BlockError::Checksum)?);
     let [format] = rest.take()?;
     if format != FORMAT {
         return Err(BlockError::UnknownFormat(format));
@@ -207,9 +207,9 @@ pub(crate) fn log_id(term: u64, node: u64, index: u64) -> LogId {
     LogId { leader_id: RaftLeaderId::new(term, node), index }
 }
 
-struct Rest<'a>(&'a [u8]);
+struct BlockReader<'a>(&'a [u8]);
 
-impl<'a> Rest<'a> {
+impl<'a> BlockReader<'a> {
     fn take<const N: usize>(&mut self) -> Result<[u8; N], BlockError> {
         let (head, tail) = self.0.split_first_chunk::<N>().ok_or(BlockError::Malformed)?;
         self.0 = tail;
@@ -239,7 +239,7 @@ mod tests {
             by: "test".into(),
             for_ms: None,
         };
-        let logged = Logged::new(Entry { time: Timestamp(1), command }).expect("encodes");
+        let logged = EncodedCommand::new(Entry { time: Timestamp(1), command }).expect("encodes");
         RaftEntry::new(log_id(3, 1, index), EntryPayload::Normal(logged))
     }
 

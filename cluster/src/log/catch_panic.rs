@@ -18,7 +18,7 @@ static HOOK: Once = Once::new();
 /// Runs `work`. If it panics, returns the message of the panic.
 ///
 /// After a panic, do not use anything that `work` has touched: its state is unknown.
-pub(crate) fn contain<T>(work: impl FnOnce() -> T) -> Result<T, String> {
+pub(crate) fn catch_panic<T>(work: impl FnOnce() -> T) -> Result<T, String> {
     HOOK.call_once(|| {
         let before = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
@@ -46,8 +46,8 @@ mod tests {
 
     #[test]
     fn a_panic_becomes_its_message() {
-        assert_eq!(contain(|| 7), Ok(7));
-        let gone: Result<(), _> = contain(|| panic!("page {} is gone", 3));
+        assert_eq!(catch_panic(|| 7), Ok(7));
+        let gone: Result<(), _> = catch_panic(|| panic!("page {} is gone", 3));
         assert_eq!(gone, Err("page 3 is gone".to_owned()));
     }
 }

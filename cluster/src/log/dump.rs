@@ -47,11 +47,11 @@ pub struct DumpedEntry {
     /// The node that proposed it.
     pub leader: NodeId,
     /// Its content.
-    pub content: Content,
+    pub content: EntryContent,
 }
 
 /// The content of an entry.
-pub enum Content {
+pub enum EntryContent {
     /// Nothing. A leader begins its term with such an entry.
     Nothing,
     /// A command.
@@ -122,9 +122,9 @@ fn dumped_entry(entry: RaftEntry) -> DumpedEntry {
         term: id.leader_id.term,
         leader: id.leader_id.node_id,
         content: match entry.payload {
-            EntryPayload::Blank => Content::Nothing,
-            EntryPayload::Normal(logged) => Content::Command(Box::new(logged.entry().clone())),
-            EntryPayload::Membership(membership) => Content::Members(members(&membership)),
+            EntryPayload::Blank => EntryContent::Nothing,
+            EntryPayload::Normal(logged) => EntryContent::Command(Box::new(logged.entry().clone())),
+            EntryPayload::Membership(membership) => EntryContent::Members(members(&membership)),
         },
     }
 }

@@ -20,25 +20,25 @@ const ENTRY_MEMORY_MAX: usize = 32 * ENTRY_BYTES_MAX;
 
 /// One command with its time, in both forms.
 #[derive(Clone)]
-pub(crate) struct Logged(Arc<Both>);
+pub(crate) struct EncodedCommand(Arc<CommandAndBytes>);
 
 #[derive(Clone)]
-struct Both {
+struct CommandAndBytes {
     entry: Entry,
     bytes: Box<[u8]>,
 }
 
-impl Logged {
+impl EncodedCommand {
     /// Encodes `entry`.
     pub(crate) fn new(entry: Entry) -> Result<Self, EncodeError> {
         let bytes = codec::encode(&entry)?.into_boxed_slice();
-        Ok(Self(Arc::new(Both { entry, bytes })))
+        Ok(Self(Arc::new(CommandAndBytes { entry, bytes })))
     }
 
-    /// The inverse: reads what [`Logged::bytes`] gave.
+    /// The inverse: reads what [`EncodedCommand::bytes`] gave.
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let entry = codec::decode::<Entry, ENTRY_MEMORY_MAX>(bytes)?;
-        Ok(Self(Arc::new(Both { entry, bytes: bytes.into() })))
+        Ok(Self(Arc::new(CommandAndBytes { entry, bytes: bytes.into() })))
     }
 
     /// Returns the same command with another time.
@@ -58,36 +58,36 @@ impl Logged {
     }
 }
 
-impl fmt::Display for Logged {
+impl fmt::Display for EncodedCommand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "command of {} bytes", self.0.bytes.len())
     }
 }
 
-impl fmt::Debug for Logged {
+impl fmt::Debug for EncodedCommand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Display::fmt(self, f)
     }
 }
 
-impl Serialize for Logged {
+impl Serialize for EncodedCommand {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_bytes(self.bytes())
     }
 }
 
-impl<'de> Deserialize<'de> for Logged {
+impl<'de> Deserialize<'de> for EncodedCommand {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         struct Bytes;
         impl Visitor<'_> for Bytes {
-            type Value = Logged;
+            type Value = EncodedCommand;
 
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
                 f.write_str("the bytes of a log entry")
             }
 
-            fn visit_bytes<E: Error>(self, bytes: &[u8]) -> Result<Logged, E> {
-                Logged::decode(bytes).map_err(E::custom)
+            fn visit_bytes<E: Error>(self, bytes: &[u8]) -> Result<EncodedCommand, E> {
+                EncodedCommand::decode(bytes).map_err(E::custom)
             }
         }
         deserializer.deserialize_bytes(Bytes)

@@ -23,9 +23,11 @@ use openraft::type_config::TypeConfigExt;
 use tokio::sync::mpsc;
 use tokio::sync::mpsc::error::TryRecvError;
 
-use crate::log::catch_panic::contain;
-use crate::log::medium::{Medium, Progress, Recovered, Request, ResultSender, answer};
-use crate::log::write_hook::Step;
+use crate::log::catch_panic::catch_panic;
+use crate::log::medium::{
+    Medium, RecoveredStore, ResultSender, StoreRequest, WriteProgress, answer,
+};
+use crate::log::write_hook::WriteStep;
 use crate::raft_types::{LogId, TypeConfig};
 use crate::storage::{Reader, Storage};
 
@@ -42,18 +44,18 @@ const TAKEN_IN_TURN: [usize; 4] = [1, 8, 2, 64];
 const LOOKS: u32 = 10;
 const LOOKS_AT_ONCE: u32 = 7;
 
-/// Hands the store to a thread of its own. The thread ends after [`Request::Close`], or when the
+/// Hands the store to a thread of its own. The thread ends after [`StoreRequest::Close`], or when the
 /// last handle is gone.
-pub(crate) fn start(storage: Storage, recovered: &Recovered) -> io::Result<Medium> {
-    let (mut worker, medium) = Worker::new(&storage, recovered, &[usize::MAX]);
+pub(crate) fn start(storage: Storage, recovered: &RecoveredStore) -> io::Result<Medium> {
+    let (mut worker, medium) = CommitWorker::new(&storage, recovered, &[usize::MAX]);
     worker.looks = LOOKS;
     thread::Builder::new().name("watchword-store".into()).spawn(move || worker.run(storage))?;
     Ok(medium)
 }
 
 /// Hands the store to a task, in a simulation.
-pub(crate) fn start_simulated(storage: Storage, recovered: &Recovered) -> Medium {
-    let (mut worker, medium) = Worker::new(&storage, recovered, &TAKEN_IN_TURN);
+pub(crate) fn start_simulated(storage: Storage, recovered: &RecoveredStore) -> Medium {
+    let (mut worker, medium) = CommitWorker::new(&storage, recovered, &TAKEN_IN_TURN);
     drop(TypeConfig::spawn(async move {
         let mut storage = storage;
         let worked = worker.work(&mut storage).await;
@@ -63,8 +65,8 @@ pub(crate) fn start_simulated(storage: Storage, recovered: &Recovered) -> Medium
 }
 
 /// Work that can wait between groups.
-enum Bulk {
-    Request(Request),
+enum BulkWork {
+    Request(StoreRequest),
     RemoveBlocks,
     RemoveChunks { before: u64 },
 }
@@ -84,12 +86,12 @@ impl Waiter {
     }
 }
 
-struct Worker {
-    waiting: mpsc::UnboundedReceiver<Request>,
-    progress: Arc<Progress>,
+struct CommitWorker {
+    waiting: mpsc::UnboundedReceiver<StoreRequest>,
+    progress: Arc<WriteProgress>,
     reader: Reader,
-    urgent: VecDeque<Request>,
-    bulk: VecDeque<Bulk>,
+    urgent: VecDeque<StoreRequest>,
+    bulk: VecDeque<BulkWork>,
     /// The callers that wait for the current group. They are here so that a panic does not lose
     /// them.
     waiters: Vec<Waiter>,
@@ -102,16 +104,20 @@ struct Worker {
     is_busy: bool,
 }
 
-impl Worker {
-    fn new(storage: &Storage, recovered: &Recovered, taken: &'static [usize]) -> (Self, Medium) {
+impl CommitWorker {
+    fn new(
+        storage: &Storage,
+        recovered: &RecoveredStore,
+        taken: &'static [usize],
+    ) -> (Self, Medium) {
         let (requests, waiting) = mpsc::unbounded_channel();
-        let progress = Arc::new(Progress::new(recovered.last, recovered.committed));
+        let progress = Arc::new(WriteProgress::new(recovered.last, recovered.committed));
         let reader = storage.reader();
         let medium = Medium::new(requests, reader.clone(), progress.clone());
         // Work that an earlier run has not finished.
-        let mut bulk = VecDeque::from([Bulk::RemoveBlocks]);
+        let mut bulk = VecDeque::from([BulkWork::RemoveBlocks]);
         if let Some(snapshot) = &recovered.snapshot {
-            bulk.push_back(Bulk::RemoveChunks { before: snapshot.generation });
+            bulk.push_back(BulkWork::RemoveChunks { before: snapshot.generation });
         }
         let worker = Self {
             waiting,
@@ -130,9 +136,9 @@ impl Worker {
 
     /// The main function of the thread.
     fn run(mut self, mut storage: Storage) {
-        let worked = match contain(|| block_on(self.work(&mut storage))) {
+        let worked = match catch_panic(|| block_on(self.work(&mut storage))) {
             Ok(worked) => worked.map_err(|error| error.to_string()),
-            Err(panic) => Err(format!("the database broke down: {panic}")),
+            Err(panic) => Err(format!("the database panicked: {panic}")),
         };
         block_on(self.end(storage, worked));
     }
@@ -144,7 +150,7 @@ impl Worker {
         }
         // Closes the database, then releases the lock.
         self.reader.close();
-        if let Err(panic) = contain(|| drop(storage)) {
+        if let Err(panic) = catch_panic(|| drop(storage)) {
             tracing::error!(panic, "the database could not be closed");
         }
         match worked {
@@ -189,7 +195,7 @@ impl Worker {
     }
 
     /// The next request; `None` when nobody can send one any more.
-    async fn next(&mut self) -> Option<Request> {
+    async fn next(&mut self) -> Option<StoreRequest> {
         for look in 0..if self.is_busy { self.looks } else { 0 } {
             match self.waiting.try_recv() {
                 Ok(request) => return Some(request),
@@ -203,19 +209,19 @@ impl Worker {
         self.waiting.recv().await
     }
 
-    fn sort(&mut self, request: Request) {
+    fn sort(&mut self, request: StoreRequest) {
         match request {
-            Request::Append { .. }
-            | Request::Vote { .. }
-            | Request::Remember { .. }
-            | Request::Truncate { .. }
-            | Request::Purge { .. } => self.urgent.push_back(request),
-            Request::PutChunks { .. } | Request::PutSnapshot { .. } => {
-                self.bulk.push_back(Bulk::Request(request));
+            StoreRequest::Append { .. }
+            | StoreRequest::Vote { .. }
+            | StoreRequest::Remember { .. }
+            | StoreRequest::Truncate { .. }
+            | StoreRequest::Purge { .. } => self.urgent.push_back(request),
+            StoreRequest::PutChunks { .. } | StoreRequest::PutSnapshot { .. } => {
+                self.bulk.push_back(BulkWork::Request(request));
             }
-            Request::Close { done } => {
+            StoreRequest::Close { done } => {
                 // Removal goes on after the next start.
-                self.bulk.retain(|bulk| matches!(bulk, Bulk::Request(_)));
+                self.bulk.retain(|bulk| matches!(bulk, BulkWork::Request(_)));
                 self.closing = Some(done);
             }
         }
@@ -225,7 +231,7 @@ impl Worker {
     async fn commit_group(&mut self, storage: &mut Storage) -> io::Result<()> {
         let result = match self.urgent.pop_front() {
             None => return Ok(()),
-            Some(Request::Truncate { after, done }) => {
+            Some(StoreRequest::Truncate { after, done }) => {
                 self.waiters.push(Waiter::Other(done));
                 storage.truncate(after).await
             }
@@ -240,22 +246,22 @@ impl Worker {
     async fn write_group(&mut self, storage: &mut Storage) -> io::Result<()> {
         while let Some(request) = self.urgent.pop_front() {
             match request {
-                Request::Append { entries, done } => {
+                StoreRequest::Append { entries, done } => {
                     self.waiters.push(Waiter::Append(done));
                     entries.iter().try_for_each(|entry| storage.append(entry))?;
                 }
-                Request::Vote { vote, done } => {
+                StoreRequest::Vote { vote, done } => {
                     self.waiters.push(Waiter::Other(done));
                     storage.put_vote(vote)?;
                 }
-                Request::Remember { promises, done } => {
+                StoreRequest::Remember { promises, done } => {
                     self.waiters.push(Waiter::Other(done));
                     storage.put_promises(&promises)?;
                 }
-                Request::Purge { upto, done } => {
+                StoreRequest::Purge { upto, done } => {
                     self.waiters.push(Waiter::Other(done));
                     storage.put_purged(upto)?;
-                    self.bulk.push_back(Bulk::RemoveBlocks);
+                    self.bulk.push_back(BulkWork::RemoveBlocks);
                 }
                 other => {
                     self.urgent.push_front(other);
@@ -263,7 +269,7 @@ impl Worker {
                 }
             }
         }
-        storage.reached(Step::Gathered).await?;
+        storage.reached(WriteStep::Gathered).await?;
         storage.note_committed(self.progress.committed());
         storage.commit().await
     }
@@ -290,21 +296,21 @@ impl Worker {
     async fn step(&mut self, storage: &mut Storage) -> io::Result<()> {
         let more = match self.bulk.pop_front() {
             None => return Ok(()),
-            Some(Bulk::Request(request)) => return self.serve(storage, request).await,
-            Some(Bulk::RemoveBlocks) => {
-                storage.remove_blocks(REMOVED_PER_STEP)?.then_some(Bulk::RemoveBlocks)
+            Some(BulkWork::Request(request)) => return self.serve(storage, request).await,
+            Some(BulkWork::RemoveBlocks) => {
+                storage.remove_blocks(REMOVED_PER_STEP)?.then_some(BulkWork::RemoveBlocks)
             }
-            Some(Bulk::RemoveChunks { before }) => storage
+            Some(BulkWork::RemoveChunks { before }) => storage
                 .remove_chunks(before, REMOVED_PER_STEP)?
-                .then_some(Bulk::RemoveChunks { before }),
+                .then_some(BulkWork::RemoveChunks { before }),
         };
         self.bulk.extend(more);
         Ok(())
     }
 
-    async fn serve(&mut self, storage: &mut Storage, request: Request) -> io::Result<()> {
+    async fn serve(&mut self, storage: &mut Storage, request: StoreRequest) -> io::Result<()> {
         match request {
-            Request::PutChunks { generation, first, chunks, done } => {
+            StoreRequest::PutChunks { generation, first, chunks, done } => {
                 self.waiters.push(Waiter::Other(done));
                 let put = (first..)
                     .zip(&chunks)
@@ -315,29 +321,29 @@ impl Worker {
                 };
                 self.finish(storage.last(), result)
             }
-            Request::PutSnapshot { record, done } => {
+            StoreRequest::PutSnapshot { record, done } => {
                 self.waiters.push(Waiter::Other(done));
                 let result = match storage.put_snapshot(&record) {
                     Ok(()) => storage.commit().await,
                     failed => failed,
                 };
-                self.bulk.push_back(Bulk::RemoveChunks { before: record.generation });
+                self.bulk.push_back(BulkWork::RemoveChunks { before: record.generation });
                 self.finish(storage.last(), result)
             }
             // `sort` has put these elsewhere.
-            Request::Append { .. }
-            | Request::Vote { .. }
-            | Request::Remember { .. }
-            | Request::Truncate { .. }
-            | Request::Purge { .. }
-            | Request::Close { .. } => Ok(()),
+            StoreRequest::Append { .. }
+            | StoreRequest::Vote { .. }
+            | StoreRequest::Remember { .. }
+            | StoreRequest::Truncate { .. }
+            | StoreRequest::Purge { .. }
+            | StoreRequest::Close { .. } => Ok(()),
         }
     }
 
     /// Refuses all later requests, until nobody can send one any more.
     async fn refuse_all(&mut self, failure: &str) {
         if let Some(done) = self.closing.take() {
-            Request::Close { done }.refuse(failure);
+            StoreRequest::Close { done }.refuse(failure);
         }
         for waiter in self.waiters.drain(..) {
             waiter.tell(Err(io::Error::other(failure.to_owned())));
@@ -346,7 +352,7 @@ impl Worker {
             request.refuse(failure);
         }
         for bulk in self.bulk.drain(..) {
-            if let Bulk::Request(request) = bulk {
+            if let BulkWork::Request(request) = bulk {
                 request.refuse(failure);
             }
         }

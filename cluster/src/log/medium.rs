@@ -15,7 +15,7 @@ use tokio::sync::{SetOnce, mpsc, oneshot};
 use watchword_core::mutant::Mutant;
 
 use crate::blocking::off_thread;
-use crate::log::memory_disk::Witness;
+use crate::log::memory_disk::LogObserver;
 use crate::log::sidecar::Marks;
 use crate::raft_types::{
     LogId, NodeId, RaftEntry, SnapshotMeta, StoredMembership, TypeConfig, Vote,
@@ -26,7 +26,7 @@ use crate::storage::Reader;
 pub(crate) type ResultSender<T> = oneshot::Sender<io::Result<T>>;
 
 /// Something to do, in order.
-pub(crate) enum Request {
+pub(crate) enum StoreRequest {
     /// Adds consecutive entries at the end of the log.
     Append {
         /// The entries.
@@ -87,7 +87,7 @@ pub(crate) enum Request {
     },
 }
 
-impl Request {
+impl StoreRequest {
     /// Refuses the request.
     pub(crate) fn refuse(self, reason: &str) {
         let error = || io::Error::other(reason.to_owned());
@@ -126,7 +126,7 @@ pub(crate) struct SnapshotRecord {
 
 /// The content of a medium when it is opened.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Recovered {
+pub(crate) struct RecoveredStore {
     /// The vote, if one was ever given.
     pub(crate) vote: Option<Vote>,
     /// The last entry that was purged.
@@ -143,7 +143,7 @@ pub(crate) struct Recovered {
     pub(crate) promises: BTreeMap<NodeId, Marks>,
 }
 
-impl Recovered {
+impl RecoveredStore {
     /// The last entry that the snapshot covers.
     pub(crate) fn covered(&self) -> Option<LogId> {
         self.snapshot.as_ref().and_then(|record| record.meta.last_log_id)
@@ -167,7 +167,7 @@ pub(crate) fn up_to_end(committed: Option<LogId>, last: Option<LogId>) -> Option
 
 /// The reports of a medium's writer, and the data that it writes with the next group.
 #[derive(Default)]
-pub(crate) struct Progress {
+pub(crate) struct WriteProgress {
     /// Index after the last entry that can be read back from the medium.
     written: AtomicU64,
     /// Written along with the next group; see [`crate::log::raft_log`] on why that is enough.
@@ -176,7 +176,7 @@ pub(crate) struct Progress {
     fault: SetOnce<String>,
 }
 
-impl Progress {
+impl WriteProgress {
     pub(crate) fn new(last: Option<LogId>, committed: Option<LogId>) -> Self {
         let progress = Self::default();
         progress.set_written(last);
@@ -220,30 +220,30 @@ impl Progress {
 /// A handle to the store. Clones share it.
 #[derive(Clone)]
 pub(crate) struct Medium {
-    requests: mpsc::UnboundedSender<Request>,
+    requests: mpsc::UnboundedSender<StoreRequest>,
     reader: Reader,
-    progress: Arc<Progress>,
+    progress: Arc<WriteProgress>,
     /// The observer of the log, in a simulation.
-    witness: Option<Witness>,
+    witness: Option<LogObserver>,
 }
 
 impl Medium {
     /// The store that `reader` reads, and whose writer takes `requests`.
     pub(crate) fn new(
-        requests: mpsc::UnboundedSender<Request>,
+        requests: mpsc::UnboundedSender<StoreRequest>,
         reader: Reader,
-        progress: Arc<Progress>,
+        progress: Arc<WriteProgress>,
     ) -> Self {
         Self { requests, reader, progress, witness: None }
     }
 
     /// Lets `witness` watch the log from now on.
-    pub(crate) fn watched_by(self, witness: Witness) -> Self {
+    pub(crate) fn watched_by(self, witness: LogObserver) -> Self {
         Self { witness: Some(witness), ..self }
     }
 
     /// Queues `request`.
-    pub(crate) fn submit(&self, request: Request) {
+    pub(crate) fn submit(&self, request: StoreRequest) {
         if let Some(witness) = &self.witness {
             witness.note(&request);
         }
@@ -255,7 +255,7 @@ impl Medium {
     /// Queues the request that `make` gives and waits for its answer.
     pub(crate) async fn call<T>(
         &self,
-        make: impl FnOnce(ResultSender<T>) -> Request,
+        make: impl FnOnce(ResultSender<T>) -> StoreRequest,
     ) -> io::Result<T> {
         let (to, answer) = oneshot::channel();
         self.submit(make(to));
@@ -265,7 +265,7 @@ impl Medium {
     /// Adds consecutive entries at the end of the log and waits until they are durable.
     pub(crate) async fn append(&self, entries: Vec<RaftEntry>) -> io::Result<()> {
         let (to, flushed) = TypeConfig::oneshot();
-        self.submit(Request::Append { entries, done: IOFlushed::signal(to) });
+        self.submit(StoreRequest::Append { entries, done: IOFlushed::signal(to) });
         flushed.await.map_err(io::Error::other)?
     }
 
@@ -283,7 +283,7 @@ impl Medium {
     }
 
     /// Returns the reports of the writer.
-    pub(crate) fn progress(&self) -> &Progress {
+    pub(crate) fn progress(&self) -> &WriteProgress {
         &self.progress
     }
 }

@@ -17,8 +17,8 @@ use watchword_core::format::codec;
 
 use crate::history;
 use crate::log::group_commit;
-use crate::log::medium::{Medium, Recovered, Request};
-use crate::log::write_hook::Probe;
+use crate::log::medium::{Medium, RecoveredStore, StoreRequest};
+use crate::log::write_hook::WriteHook;
 use crate::open::failed;
 use crate::raft_types::{NodeId, RaftEntry};
 use crate::storage::{self, Drive, OpenError, Reader};
@@ -29,14 +29,14 @@ pub struct MemoryDisk {
     drive: Drive,
     /// The files of the archive.
     archive: watchword_archive::Memory,
-    witness: Witness,
+    witness: LogObserver,
     sync_delay: Duration,
     hangs: Arc<AtomicBool>,
 }
 
 /// One entry of a log, for code that compares logs.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Inspected {
+pub struct InspectedEntry {
     /// Its index.
     pub index: u64,
     /// The leader that made it, by its term and its id. Two may be elected in one term, one after
@@ -52,7 +52,7 @@ impl MemoryDisk {
         Self {
             drive: Drive::default(),
             archive: watchword_archive::Memory::default(),
-            witness: Witness::default(),
+            witness: LogObserver::default(),
             sync_delay,
             hangs: Arc::default(),
         }
@@ -80,10 +80,10 @@ impl MemoryDisk {
 
     /// The entries of the log from the first that has changed since the last call, as a reader sees
     /// them. `None` if none has changed. For checks that replicas keep their rules.
-    pub fn take_changed(&self) -> Option<Vec<Inspected>> {
+    pub fn take_changed(&self) -> Option<Vec<InspectedEntry>> {
         let mut witnessed = self.witness.witnessed();
         let from = witnessed.changed_from.take()?;
-        let inspected = |entry: &RaftEntry| Inspected {
+        let inspected = |entry: &RaftEntry| InspectedEntry {
             index: entry.index(),
             leader: {
                 let id = entry.log_id().leader_id;
@@ -128,8 +128,8 @@ impl MemoryDisk {
     }
 
     /// Opens the store, and hands it to a task.
-    pub(crate) fn open(&self, node_id: NodeId) -> Result<(Medium, Recovered), OpenError> {
-        let probe = Probe::Time { group: self.sync_delay, hangs: self.hangs.clone() };
+    pub(crate) fn open(&self, node_id: NodeId) -> Result<(Medium, RecoveredStore), OpenError> {
+        let probe = WriteHook::Time { group: self.sync_delay, hangs: self.hangs.clone() };
         let (storage, recovered) = storage::open_on(&self.drive, node_id, probe)?;
         self.witness.begin(&storage.reader(), &recovered)?;
         let medium = group_commit::start_simulated(storage, &recovered);
@@ -139,19 +139,19 @@ impl MemoryDisk {
 
 /// Sees each change of the log at the same time as its replica. Clones share what they have seen.
 #[derive(Clone, Default)]
-pub(crate) struct Witness(Arc<Mutex<Witnessed>>);
+pub(crate) struct LogObserver(Arc<Mutex<ObservedLog>>);
 
 #[derive(Default)]
-struct Witnessed {
+struct ObservedLog {
     log: BTreeMap<u64, RaftEntry>,
     purged: u64,
     /// Lowest index of the log that has changed since somebody asked.
     changed_from: Option<u64>,
 }
 
-impl Witness {
+impl LogObserver {
     /// Starts with the content of the disk.
-    fn begin(&self, reader: &Reader, recovered: &Recovered) -> Result<(), OpenError> {
+    fn begin(&self, reader: &Reader, recovered: &RecoveredStore) -> Result<(), OpenError> {
         let mut log = BTreeMap::new();
         let mut next = recovered.purged.map_or(0, |purged| purged.index + 1);
         while Some(next) <= recovered.last.map(|last| last.index) {
@@ -161,25 +161,25 @@ impl Witness {
             log.extend(entries.into_iter().map(|entry| (entry.index(), entry)));
         }
         let purged = recovered.purged.map_or(0, |purged| purged.index);
-        *self.witnessed() = Witnessed { log, purged, changed_from: Some(0) };
+        *self.witnessed() = ObservedLog { log, purged, changed_from: Some(0) };
         Ok(())
     }
 
     /// Notes what a request changes.
-    pub(crate) fn note(&self, request: &Request) {
+    pub(crate) fn note(&self, request: &StoreRequest) {
         let mut witnessed = self.witnessed();
         let changed_from = match request {
-            Request::Append { entries, .. } => {
+            StoreRequest::Append { entries, .. } => {
                 let entry = |entry: &RaftEntry| (entry.index(), entry.clone());
                 witnessed.log.extend(entries.iter().map(entry));
                 entries.first().map(RaftEntry::index)
             }
-            Request::Truncate { after, .. } => {
+            StoreRequest::Truncate { after, .. } => {
                 let from = after.map_or(0, |after| after.index + 1);
                 witnessed.log.split_off(&from);
                 Some(from)
             }
-            Request::Purge { upto, .. } => {
+            StoreRequest::Purge { upto, .. } => {
                 witnessed.log = witnessed.log.split_off(&(upto.index + 1));
                 witnessed.purged = upto.index;
                 None
@@ -190,7 +190,7 @@ impl Witness {
         witnessed.changed_from = before.into_iter().chain(changed_from).min();
     }
 
-    fn witnessed(&self) -> MutexGuard<'_, Witnessed> {
+    fn witnessed(&self) -> MutexGuard<'_, ObservedLog> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -20,7 +20,7 @@ use openraft::entry::RaftEntry as _;
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{EntryPayload, LogState, OptionalSend, RaftLogReader};
 
-use crate::log::medium::{Medium, Recovered, Request};
+use crate::log::medium::{Medium, RecoveredStore, StoreRequest};
 use crate::raft_types::{LogId, RaftEntry, TypeConfig, Vote};
 
 /// Encoded length of the entries that stay in memory.
@@ -34,11 +34,11 @@ const PAYLOAD_BYTES_MAX: usize = 1024 * 1024;
 #[derive(Clone)]
 pub(crate) struct LogStore {
     medium: Medium,
-    recent: Arc<Mutex<Recent>>,
+    recent: Arc<Mutex<LogCache>>,
 }
 
 /// The data that needs no access to the medium.
-struct Recent {
+struct LogCache {
     vote: Option<Vote>,
     purged: Option<LogId>,
     last: Option<LogId>,
@@ -54,9 +54,9 @@ struct Recent {
 
 impl LogStore {
     /// The log on `medium`.
-    pub(crate) fn new(medium: Medium, recovered: &Recovered) -> Self {
+    pub(crate) fn new(medium: Medium, recovered: &RecoveredStore) -> Self {
         let start = recovered.purged.map_or(0, |purged| purged.index + 1);
-        let recent = Recent {
+        let recent = LogCache {
             vote: recovered.vote,
             purged: recovered.purged,
             last: recovered.last,
@@ -68,7 +68,7 @@ impl LogStore {
         Self { medium, recent: Arc::new(Mutex::new(recent)) }
     }
 
-    fn recent(&self) -> MutexGuard<'_, Recent> {
+    fn recent(&self) -> MutexGuard<'_, LogCache> {
         self.recent.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -76,7 +76,7 @@ impl LogStore {
     async fn read(
         &self,
         (from, to): (u64, u64),
-        oldest: impl Fn(&Recent) -> u64,
+        oldest: impl Fn(&LogCache) -> u64,
     ) -> io::Result<Vec<RaftEntry>> {
         let (mut from, in_memory, hot) = {
             let recent = self.recent();
@@ -98,7 +98,7 @@ impl LogStore {
     }
 }
 
-impl Recent {
+impl LogCache {
     /// Index of the first entry in memory.
     fn first(&self) -> Option<u64> {
         self.entries.front().map(|entry| entry.index())
@@ -229,7 +229,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), io::Error> {
         let vote = *vote;
         if !Mutant::ForgetVote.is_active() {
-            self.medium.call(|done| Request::Vote { vote, done }).await?;
+            self.medium.call(|done| StoreRequest::Vote { vote, done }).await?;
         }
         self.recent().vote = Some(vote);
         Ok(())
@@ -261,17 +261,17 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         } else {
             done
         };
-        self.medium.submit(Request::Append { entries, done });
+        self.medium.submit(StoreRequest::Append { entries, done });
         Ok(())
     }
 
     async fn truncate_after(&mut self, after: Option<LogId>) -> Result<(), io::Error> {
         self.recent().truncate(after);
-        self.medium.call(|done| Request::Truncate { after, done }).await
+        self.medium.call(|done| StoreRequest::Truncate { after, done }).await
     }
 
     async fn purge(&mut self, upto: LogId) -> Result<(), io::Error> {
-        self.medium.call(|done| Request::Purge { upto, done }).await?;
+        self.medium.call(|done| StoreRequest::Purge { upto, done }).await?;
         self.recent().purge(upto);
         Ok(())
     }

@@ -82,7 +82,7 @@ pub(crate) enum SidecarError {
     #[error("it is missing")]
     Missing,
     /// Neither slot is whole.
-    #[error("neither of its slots is whole")]
+    #[error("both of its slots are damaged")]
     Damaged,
     /// It belongs to another node.
     #[error("it belongs to node {0}")]

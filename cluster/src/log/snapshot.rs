@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex as StdMutex, PoisonError};
 
 use tokio::sync::{Mutex, RwLock, watch};
 
-use crate::log::medium::{Medium, Request, SnapshotRecord};
+use crate::log::medium::{Medium, SnapshotRecord, StoreRequest};
 use crate::raft_types::{Snapshot, SnapshotMeta};
 use crate::storage::CHUNK_BYTES;
 
@@ -23,7 +23,7 @@ const CHUNKS_PER_REQUEST: usize = 64;
 #[derive(Clone)]
 pub(crate) enum SnapshotData {
     /// It lies on a shelf, and is read when it is needed.
-    Stored(Shelf, SnapshotRecord),
+    Stored(SnapshotSlot, SnapshotRecord),
     /// It came from the leader.
     Received(Arc<[u8]>),
 }
@@ -32,39 +32,39 @@ impl SnapshotData {
     /// The encoded state.
     pub(crate) async fn read(&self) -> io::Result<Arc<[u8]>> {
         match self {
-            Self::Stored(shelf, record) => shelf.read(record).await.map(Arc::from),
+            Self::Stored(snapshot_slot, record) => snapshot_slot.read(record).await.map(Arc::from),
             Self::Received(bytes) => Ok(bytes.clone()),
         }
     }
 
     /// Notes that it is being sent to a peer, for as long as the loan is kept.
-    pub(crate) fn lend(&self) -> Option<Loan> {
+    pub(crate) fn begin_send(&self) -> Option<SendGuard> {
         match self {
-            Self::Stored(shelf, _) => Some(Loan::new(shelf.lent.clone())),
+            Self::Stored(snapshot_slot, _) => Some(SendGuard::new(snapshot_slot.senders.clone())),
             Self::Received(_) => None,
         }
     }
 }
 
 /// Marks that a peer is being sent a snapshot, until it is dropped.
-pub(crate) struct Loan(Arc<watch::Sender<usize>>);
+pub(crate) struct SendGuard(Arc<watch::Sender<usize>>);
 
-impl Loan {
-    fn new(lent: Arc<watch::Sender<usize>>) -> Self {
-        lent.send_modify(|lent| *lent += 1);
-        Self(lent)
+impl SendGuard {
+    fn new(senders: Arc<watch::Sender<usize>>) -> Self {
+        senders.send_modify(|senders| *senders += 1);
+        Self(senders)
     }
 }
 
-impl Drop for Loan {
+impl Drop for SendGuard {
     fn drop(&mut self) {
-        self.0.send_modify(|lent| *lent -= 1);
+        self.0.send_modify(|senders| *senders -= 1);
     }
 }
 
 /// The place for this node's snapshot.
 #[derive(Clone)]
-pub(crate) struct Shelf {
+pub(crate) struct SnapshotSlot {
     medium: Medium,
     current: Arc<StdMutex<Option<SnapshotRecord>>>,
     /// The last generation that was begun. Locked while a snapshot is written, so that there is one
@@ -74,10 +74,10 @@ pub(crate) struct Shelf {
     /// current, so that the pieces stay during a read.
     reading: Arc<RwLock<()>>,
     /// How many peers are being sent the state.
-    lent: Arc<watch::Sender<usize>>,
+    senders: Arc<watch::Sender<usize>>,
 }
 
-impl Shelf {
+impl SnapshotSlot {
     /// The shelf on `medium`, with the snapshot `current`.
     pub(crate) fn new(medium: Medium, current: Option<SnapshotRecord>) -> Self {
         let generation = current.as_ref().map_or(0, |record| record.generation);
@@ -86,14 +86,14 @@ impl Shelf {
             current: Arc::new(StdMutex::new(current)),
             generation: Arc::new(Mutex::new(generation)),
             reading: Arc::default(),
-            lent: Arc::new(watch::Sender::new(0)),
+            senders: Arc::new(watch::Sender::new(0)),
         }
     }
 
     /// Waits until no peer is being sent the state.
-    pub(crate) async fn until_returned(&self) {
+    pub(crate) async fn wait_for_senders(&self) {
         // The sender is this shelf's own, so it is there.
-        drop(self.lent.subscribe().wait_for(|lent| *lent == 0).await);
+        drop(self.senders.subscribe().wait_for(|senders| *senders == 0).await);
     }
 
     /// The current snapshot.
@@ -115,7 +115,11 @@ impl Shelf {
         bytes: &[u8],
     ) -> io::Result<()> {
         match data {
-            SnapshotData::Stored(shelf, _) if Arc::ptr_eq(&shelf.current, &self.current) => Ok(()),
+            SnapshotData::Stored(snapshot_slot, _)
+                if Arc::ptr_eq(&snapshot_slot.current, &self.current) =>
+            {
+                Ok(())
+            }
             SnapshotData::Stored(..) | SnapshotData::Received(_) => {
                 self.put(meta.clone(), bytes).await.map(drop)
             }
@@ -138,7 +142,7 @@ impl Shelf {
             let first = chunks;
             chunks += u32::try_from(run.len()).map_err(io::Error::other)?;
             self.medium
-                .call(|done| Request::PutChunks { generation, first, chunks: run, done })
+                .call(|done| StoreRequest::PutChunks { generation, first, chunks: run, done })
                 .await?;
         }
         let record = SnapshotRecord {
@@ -149,7 +153,7 @@ impl Shelf {
             crc: crc32fast::hash(bytes),
         };
         let nobody_reads = self.reading.write().await;
-        self.medium.call(|done| Request::PutSnapshot { record: record.clone(), done }).await?;
+        self.medium.call(|done| StoreRequest::PutSnapshot { record: record.clone(), done }).await?;
         drop(nobody_reads);
         *self.current.lock().unwrap_or_else(PoisonError::into_inner) = Some(record.clone());
         Ok(self.stored(record))

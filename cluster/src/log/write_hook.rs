@@ -15,7 +15,7 @@ const HUNG: Duration = Duration::from_millis(10);
 
 /// The step that has just ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Step {
+pub(crate) enum WriteStep {
     /// A group was taken in. More requests may wait by now.
     Gathered,
     /// The sidecar was lowered for a truncation.
@@ -32,7 +32,7 @@ pub(crate) enum Step {
 
 /// See the module.
 #[derive(Clone)]
-pub(crate) enum Probe {
+pub(crate) enum WriteHook {
     /// A real disk.
     Nothing,
     /// A simulation, in which a group takes this long.
@@ -44,21 +44,21 @@ pub(crate) enum Probe {
     },
     /// A test.
     #[cfg(test)]
-    Look(Arc<Look>),
+    Look(Arc<HookFn>),
 }
 
 #[cfg(test)]
-type Look = dyn Fn(Step) -> io::Result<()> + Send + Sync;
+type HookFn = dyn Fn(WriteStep) -> io::Result<()> + Send + Sync;
 
-impl Probe {
+impl WriteHook {
     /// Calls `look` at each step.
     #[cfg(test)]
-    pub(crate) fn new(look: impl Fn(Step) -> io::Result<()> + Send + Sync + 'static) -> Self {
+    pub(crate) fn new(look: impl Fn(WriteStep) -> io::Result<()> + Send + Sync + 'static) -> Self {
         Self::Look(Arc::new(look))
     }
 
     /// Must be called after each `step`.
-    pub(crate) async fn after(&self, step: Step) -> io::Result<()> {
+    pub(crate) async fn after(&self, step: WriteStep) -> io::Result<()> {
         match self {
             Self::Nothing => {}
             Self::Time { group, hangs } => {
@@ -76,13 +76,13 @@ impl Probe {
 
 /// Lets the time pass that follows `step`: half of a group's in the sync, the rest before and after
 /// it.
-async fn pass(group: Duration, step: Step) {
+async fn pass(group: Duration, step: WriteStep) {
     // The runtime's clock knows no shorter time.
     let whole = u64::try_from(group.as_millis()).unwrap_or(u64::MAX);
     let ms = match step {
-        Step::Gathered | Step::Synced => whole / 4,
-        Step::Flushed => whole - whole / 4 * 2,
-        Step::Lowered | Step::Written | Step::Marked => 0,
+        WriteStep::Gathered | WriteStep::Synced => whole / 4,
+        WriteStep::Flushed => whole - whole / 4 * 2,
+        WriteStep::Lowered | WriteStep::Written | WriteStep::Marked => 0,
     };
     if ms > 0 {
         TypeConfig::sleep(Duration::from_millis(ms)).await;

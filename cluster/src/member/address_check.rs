@@ -16,7 +16,7 @@ use watchword_base::connect::is_address;
 use watchword_core::mutant::Mutant;
 
 use crate::Cluster;
-use crate::member::health_poll::Report;
+use crate::member::health_poll::HealthReport;
 use crate::peer::client;
 use crate::raft_types::{NodeId, TypeConfig};
 
@@ -26,13 +26,13 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The answer of a member that has tried an address: the process that runs there as the node, or
 /// the reason why there is none.
-pub(crate) type Reached = Result<u64, String>;
+pub(crate) type AddressProbe = Result<u64, String>;
 
 /// Why an address cannot be recorded for a node.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AddressError {
     /// The text is no address.
-    #[error("{0:?} is no address; write it as HOST:PORT")]
+    #[error("{0:?} is not an address; write it as HOST:PORT")]
     Malformed(String),
     /// A member does not reach it there.
     #[error("node {by} does not reach node {node} at {address}: {reason}")]
@@ -48,7 +48,7 @@ pub enum AddressError {
     },
     /// The node runs elsewhere, and a copy of it answers at this address.
     #[error(
-        "at {address} another process runs as node {node} than at its recorded address; stop one of them"
+        "two processes run as node {node}, at {address} and at its recorded address; stop one of them"
     )]
     Copy {
         /// The node that moves.
@@ -94,7 +94,7 @@ impl Cluster {
     }
 
     /// Has all members try `address`. Returns the answers, each with the id of its member.
-    async fn try_everywhere(&self, node: NodeId, address: &str) -> Vec<(NodeId, Reached)> {
+    async fn try_everywhere(&self, node: NodeId, address: &str) -> Vec<(NodeId, AddressProbe)> {
         let me = self.inner.node_id;
         let metrics = self.inner.raft.metrics().borrow_watched().clone();
         let members = metrics.membership_config.membership();
@@ -102,7 +102,7 @@ impl Cluster {
         let tried: FuturesUnordered<_> = members
             .nodes()
             .filter(|(id, _)| tries(id))
-            .map(|(id, member)| self.have_tried(*id, member.addr.clone(), node, address))
+            .map(|(id, member)| self.probe_through(*id, member.addr.clone(), node, address))
             .collect();
         let mut tried: Vec<_> = tried.filter_map(std::future::ready).collect().await;
         if tried.is_empty() {
@@ -115,35 +115,35 @@ impl Cluster {
     }
 
     /// Has `member` try the address; returns its answer, or `None` if its release has no such call.
-    async fn have_tried(
+    async fn probe_through(
         &self,
         member: NodeId,
         at: String,
         node: NodeId,
         address: &str,
-    ) -> Option<(NodeId, Reached)> {
+    ) -> Option<(NodeId, AddressProbe)> {
         if member == self.inner.node_id {
             return Some((member, self.reach(node, address).await));
         }
         let mut peer = self.inner.network.peer(member, &at)?;
         let request = client::frame(&(node, address)).ok()?;
         let reached = match TypeConfig::timeout(TIMEOUT, peer.try_address(request)).await {
-            Ok(Ok(answer)) => client::open::<Reached>(answer.get_ref())
+            Ok(Ok(answer)) => client::open::<AddressProbe>(answer.get_ref())
                 .unwrap_or_else(|status| Err(status.message().to_owned())),
             Ok(Err(status)) if status.code() == Code::Unimplemented => return None,
             Ok(Err(status)) => Err(status.message().to_owned()),
-            Err(_) => Err("it takes too long".to_owned()),
+            Err(_) => Err("timed out".to_owned()),
         };
         Some((member, reached))
     }
 
     /// Returns the process that answers at `address` as `node`.
-    pub(crate) async fn reach(&self, node: NodeId, address: &str) -> Reached {
+    pub(crate) async fn reach(&self, node: NodeId, address: &str) -> AddressProbe {
         let reached = TypeConfig::timeout(TRY, self.find(node, address)).await;
-        reached.unwrap_or_else(|_| Err("nobody answers in time".to_owned()))
+        reached.unwrap_or_else(|_| Err("timed out".to_owned()))
     }
 
-    async fn find(&self, node: NodeId, address: &str) -> Reached {
+    async fn find(&self, node: NodeId, address: &str) -> AddressProbe {
         let transport = self.inner.transport.as_ref().ok_or("this node has no transport")?;
         match transport.identify(address).await {
             Ok(found) if found == node => {}
@@ -152,8 +152,10 @@ impl Cluster {
         }
         let mut peer = self.inner.network.visit(node, address).ok_or("it has no transport")?;
         let request = client::frame(&()).map_err(|status| status.message().to_owned())?;
-        let report =
-            peer.survey(request).await.and_then(|told| client::open::<Report>(told.get_ref()));
+        let report = peer
+            .survey(request)
+            .await
+            .and_then(|told| client::open::<HealthReport>(told.get_ref()));
         report.map(|report| report.instance).map_err(|status| status.message().to_owned())
     }
 }

@@ -29,9 +29,9 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// New addresses of members that do not answer at the recorded ones. Clones share them.
 #[derive(Clone, Default)]
-pub(crate) struct Found(Arc<Mutex<BTreeMap<NodeId, Arc<str>>>>);
+pub(crate) struct DiscoveredAddresses(Arc<Mutex<BTreeMap<NodeId, Arc<str>>>>);
 
-impl Found {
+impl DiscoveredAddresses {
     /// Returns the new address of `node`.
     pub(crate) fn get(&self, node: NodeId) -> Option<Arc<str>> {
         self.all().get(&node).cloned()
@@ -59,10 +59,10 @@ impl Cluster {
     }
 
     /// Checks whether another process answers as this node at `address`.
-    async fn look_for_twin(&self, address: &str) {
+    async fn check_for_duplicate(&self, address: &str) {
         let found = self.reach(self.inner.node_id, address).await;
         if found.is_ok_and(|instance| instance != self.inner.instance) {
-            self.inner.survey.note_twin(address);
+            self.inner.survey.note_duplicate(address);
         }
     }
 
@@ -76,7 +76,7 @@ impl Cluster {
     }
 
     /// Records that `node` is at `address`, if it does not answer where it is recorded.
-    async fn put_right(&self, node: NodeId, address: &str) {
+    async fn record_address(&self, node: NodeId, address: &str) {
         let recorded = self.look(|state| {
             let known = state.nodes().get(node).filter(|known| known.removed.is_none());
             known.map(|known| known.address.clone())
@@ -91,15 +91,15 @@ impl Cluster {
             return self.inner.network.found().forget(node);
         }
         if let Err(error) = self.try_address(node, address).await {
-            return tracing::debug!(node, %error, "its new address is not recorded yet");
+            return tracing::debug!(node, %error, "cannot record a node's new address yet");
         }
         let change = NodeChange { address: Some(address.into()), priority: None };
         match self.propose(Command::EditNode { node, change }).await {
             Ok(Applied::Refused(refusal)) => {
-                tracing::warn!(node, address, %refusal, "its new address is not recorded");
+                tracing::warn!(node, address, %refusal, "a node's new address was refused");
             }
-            Ok(_) => tracing::info!(node, address, "its new address is recorded"),
-            Err(error) => tracing::debug!(node, %error, "its new address is not recorded yet"),
+            Ok(_) => tracing::info!(node, address, "recorded a node's new address"),
+            Err(error) => tracing::debug!(node, %error, "cannot record a node's new address yet"),
         }
     }
 }
@@ -121,18 +121,18 @@ pub(crate) async fn keep(cluster: Cluster, transport: Transport) {
             let answers: Vec<_> = asked.collect::<FuturesUnordered<_>>().collect().await;
             for (node, address) in answers.into_iter().flatten() {
                 if node == cluster.inner.node_id {
-                    cluster.look_for_twin(&address).await;
+                    cluster.check_for_duplicate(&address).await;
                 }
                 let is_sought =
                     silent.iter().any(|(id, recorded)| *id == node && *recorded != address);
                 if is_sought && cluster.inner.network.found().note(node, &address) {
-                    tracing::info!(node, address, "found where its record does not say");
+                    tracing::info!(node, address, "node found at a new address");
                 }
             }
         }
         let found = cluster.inner.network.found().all().clone();
         for (node, address) in found {
-            cluster.put_right(node, &address).await;
+            cluster.record_address(node, &address).await;
         }
     }
 }
@@ -149,7 +149,7 @@ mod tests {
 
     #[test]
     fn the_latest_place_counts() {
-        let found = Found::default();
+        let found = DiscoveredAddresses::default();
         assert!(found.note(2, "a:1") && !found.note(2, "a:1") && found.note(2, "b:1"));
         assert_eq!((found.get(2).as_deref(), found.get(3)), (Some("b:1"), None));
         found.forget(2);

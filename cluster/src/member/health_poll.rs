@@ -33,8 +33,8 @@ use crate::peer::client;
 use crate::propose::ProposeError;
 use crate::raft_types::{Instant, Membership, NodeId, TypeConfig};
 use crate::status::Role;
-use crate::time::clock_sync::{Recorded, Timekeeper, in_ms};
-use crate::time::correction::Witness;
+use crate::time::clock_sync::{ClockSync, RecordedTime, in_ms};
+use crate::time::correction::TimeConfirmation;
 
 /// Pause between two rounds, and the shorter one until a quorum has answered.
 const PERIOD: Duration = Duration::from_secs(1);
@@ -56,7 +56,7 @@ type Digest = [u8; 32];
 
 /// The report of a member about itself.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Report {
+pub(crate) struct HealthReport {
     version: String,
     pub(crate) instance: u64,
     role: Role,
@@ -72,7 +72,7 @@ pub(crate) struct Report {
 /// The part of a member's answer that the first release does not send. The form of the report
 /// itself cannot change, because that release reads it.
 #[derive(Clone, Debug, Default)]
-struct Addition {
+struct ReportExtension {
     /// The highest feature level that it understands.
     feature_level: u32,
     /// Why it is not ready; empty if it is. `None` if it runs the first release, which does not say
@@ -85,19 +85,19 @@ struct Addition {
 }
 
 /// The latest answer of another member.
-struct Heard {
+struct ReceivedReport {
     at: Instant,
     /// How far its wall clock was from this node's steady one, in milliseconds.
     clock_distance_ms: i64,
-    report: Report,
-    addition: Addition,
+    report: HealthReport,
+    addition: ReportExtension,
     /// Rounds since then in which a quorum has answered.
     missed: u32,
 }
 
 /// The facts about another member.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Peer {
+pub struct PeerHealth {
     /// Its id.
     pub id: NodeId,
     /// The release that it runs.
@@ -121,7 +121,7 @@ pub struct Peer {
     pub drained: bool,
 }
 
-impl Peer {
+impl PeerHealth {
     /// Whether other nodes can count on it: it has answered recently, and its store works.
     pub fn is_up(&self) -> bool {
         self.silence < FRESH && self.role != Role::Stopped
@@ -129,15 +129,15 @@ impl Peer {
 }
 
 /// The results of the survey.
-pub(crate) struct Survey {
+pub(crate) struct HealthPoll {
     /// Whether this node knows the time.
-    pub(crate) time: Timekeeper,
-    heard: Mutex<BTreeMap<NodeId, Heard>>,
+    pub(crate) time: ClockSync,
+    heard: Mutex<BTreeMap<NodeId, ReceivedReport>>,
     checkpoints: Arc<Checkpoints>,
     /// Whether another process answered for this node.
-    has_twin: AtomicBool,
+    has_duplicate: AtomicBool,
     /// Whether a quorum has answered, and has said what this node has promised.
-    is_acquainted: AtomicBool,
+    has_heard_quorum: AtomicBool,
     /// Index of the latest checkpoint at which all voters that answer hold the same state.
     equal_at: AtomicU64,
     /// Index of the first checkpoint at which a member was found to differ; zero for none.
@@ -164,7 +164,7 @@ impl Checkpoints {
                     latest.pop_front();
                 }
             }
-            Err(error) => tracing::error!(%error, index, "no digest of the state"),
+            Err(error) => tracing::error!(%error, index, "cannot compute the digest of the state"),
         }));
     }
 
@@ -173,15 +173,15 @@ impl Checkpoints {
     }
 }
 
-impl Survey {
+impl HealthPoll {
     /// Nothing is known yet.
     pub(crate) fn new(clock: Clock, checkpoints: Arc<Checkpoints>) -> Self {
         Self {
-            time: Timekeeper::new(clock),
+            time: ClockSync::new(clock),
             heard: Mutex::default(),
             checkpoints,
-            has_twin: AtomicBool::new(false),
-            is_acquainted: AtomicBool::new(false),
+            has_duplicate: AtomicBool::new(false),
+            has_heard_quorum: AtomicBool::new(false),
             equal_at: AtomicU64::new(0),
             differs_at: AtomicU64::new(0),
             is_alone_at: AtomicU64::new(0),
@@ -198,15 +198,15 @@ impl Survey {
                 "its state differs from the other nodes' since entry {index}; rebuild it"
             ));
         }
-        if self.has_twin.load(Ordering::Relaxed) {
+        if self.has_duplicate.load(Ordering::Relaxed) {
             return Err("another process runs as this node; stop one of them".to_owned());
         }
         self.time.time()
     }
 
     /// Whether a quorum has answered this node since it was started.
-    pub(crate) fn is_acquainted(&self) -> bool {
-        self.is_acquainted.load(Ordering::Acquire)
+    pub(crate) fn has_heard_quorum(&self) -> bool {
+        self.has_heard_quorum.load(Ordering::Acquire)
     }
 
     /// Index of the latest checkpoint at which all voters that answer hold the same state.
@@ -225,12 +225,12 @@ impl Survey {
     }
 
     /// Returns the facts about the other members, by id.
-    pub(crate) fn peers(&self) -> Vec<Peer> {
+    pub(crate) fn peers(&self) -> Vec<PeerHealth> {
         let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
         let own = self.time.distance(self.time.shown());
-        let peer = |(&id, heard): (&NodeId, &Heard)| {
-            let Heard { at, clock_distance_ms, ref report, ref addition, .. } = *heard;
-            Peer {
+        let peer = |(&id, heard): (&NodeId, &ReceivedReport)| {
+            let ReceivedReport { at, clock_distance_ms, ref report, ref addition, .. } = *heard;
+            PeerHealth {
                 id,
                 version: report.version.clone(),
                 role: report.role,
@@ -269,7 +269,8 @@ impl Survey {
     /// Whether the process `instance` may still run as a member.
     fn may_run(&self, instance: u64) -> bool {
         let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_it = |one: &Heard| one.report.instance == instance && one.missed < MISSED_MAX;
+        let is_it =
+            |one: &ReceivedReport| one.report.instance == instance && one.missed < MISSED_MAX;
         self.time.age() < ACQUAINTANCE || heard.values().any(is_it)
     }
 
@@ -277,7 +278,7 @@ impl Survey {
     /// answered, no member counts as missing, because the fault may be this node's own.
     fn note_missing(&self, begun: Instant, others: &[NodeId], votes: bool) {
         let mut heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
-        let answers = |one: &Heard| one.at >= begun;
+        let answers = |one: &ReceivedReport| one.at >= begun;
         let present = others.iter().filter(|id| heard.get(id).is_some_and(answers)).count();
         let votes = usize::from(votes);
         let is_quorum = (present + votes) * 2 > others.len() + votes;
@@ -299,22 +300,28 @@ impl Survey {
     }
 
     /// Notes that another process runs as this node, at `address`.
-    pub(crate) fn note_twin(&self, address: &str) {
-        if !self.has_twin.swap(true, Ordering::Relaxed) {
+    pub(crate) fn note_duplicate(&self, address: &str) {
+        if !self.has_duplicate.swap(true, Ordering::Relaxed) {
             tracing::error!(address, "another process runs as this node");
         }
     }
 
-    fn note(&self, id: NodeId, clock_distance_ms: i64, report: Report, addition: Addition) {
+    fn note(
+        &self,
+        id: NodeId,
+        clock_distance_ms: i64,
+        report: HealthReport,
+        addition: ReportExtension,
+    ) {
         let mut heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
         let at = TypeConfig::now();
-        heard.insert(id, Heard { at, clock_distance_ms, report, addition, missed: 0 });
+        heard.insert(id, ReceivedReport { at, clock_distance_ms, report, addition, missed: 0 });
     }
 
     /// Draws conclusions from the recent reports of the `others`, which are the voters except this
     /// node, and from what is `recorded`. Returns whether they and this node are a quorum. If not,
     /// it concludes nothing.
-    fn conclude(&self, others: &[NodeId], votes: bool, recorded: Recorded) -> bool {
+    fn conclude(&self, others: &[NodeId], votes: bool, recorded: RecordedTime) -> bool {
         let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
         let fresh: Vec<_> = others
             .iter()
@@ -332,7 +339,7 @@ impl Survey {
             None => self.time.note_dispute(),
         }
         for (index, digest) in self.checkpoints.latest() {
-            let told = |(id, heard): &(NodeId, &Heard)| {
+            let told = |(id, heard): &(NodeId, &ReceivedReport)| {
                 let told = heard.report.checkpoints.iter().find(|(at, _)| *at == index)?;
                 Some((*id, told.1))
             };
@@ -378,7 +385,7 @@ fn median(mut values: Vec<i64>, limit: i64) -> Option<i64> {
 /// Asks and concludes for as long as the replica runs.
 pub(crate) async fn keep(cluster: Cluster) {
     split_brain::settle(&cluster).await;
-    let (mut is_known, mut witness) = (false, Witness::default());
+    let (mut is_known, mut witness) = (false, TimeConfirmation::default());
     loop {
         let metrics = cluster.inner.raft.metrics().borrow_watched().clone();
         if metrics.running_state.is_err() {
@@ -392,9 +399,9 @@ pub(crate) async fn keep(cluster: Cluster) {
             membership.voter_ids().partition(|&id| id == me);
         survey.note_missing(begun, &other_voters, !mine.is_empty());
         // Only after all were asked: one of them may know that this node was removed.
-        let recorded = cluster.look(Recorded::of);
+        let recorded = cluster.look(RecordedTime::of);
         is_known |= survey.conclude(&other_voters, !mine.is_empty(), recorded);
-        survey.is_acquainted.fetch_or(is_known, Ordering::Release);
+        survey.has_heard_quorum.fetch_or(is_known, Ordering::Release);
         cluster.inner.network.promises().write(&cluster.inner.medium, membership);
         witness.look(&cluster).await;
         cluster.note_fitness();
@@ -438,10 +445,10 @@ async fn ask(cluster: &Cluster, id: NodeId, address: String) {
     {
         return;
     }
-    let Ok(report) = client::open::<Report>(answer.get_ref()) else { return };
+    let Ok(report) = client::open::<HealthReport>(answer.get_ref()) else { return };
     if id == cluster.inner.node_id {
         if report.instance != cluster.inner.instance {
-            survey.note_twin(&address);
+            survey.note_duplicate(&address);
         }
         return;
     }
@@ -450,7 +457,12 @@ async fn ask(cluster: &Cluster, id: NodeId, address: String) {
     let Frame { feature_level, not_ready, drained, unreached, .. } = answer.into_inner();
     // The first release does not send its feature level.
     let feature_level = feature_level.max(1);
-    survey.note(id, distance, report, Addition { feature_level, not_ready, drained, unreached });
+    survey.note(
+        id,
+        distance,
+        report,
+        ReportExtension { feature_level, not_ready, drained, unreached },
+    );
 }
 
 impl Cluster {
@@ -476,7 +488,7 @@ impl Cluster {
     /// release does not send.
     pub(crate) fn answer_to(&self, asker: NodeId) -> Result<Frame, tonic::Status> {
         let status = self.status();
-        let report = Report {
+        let report = HealthReport {
             version: self.inner.version.to_owned(),
             instance: self.inner.instance,
             stands: status.cannot_lead().is_none(),
@@ -490,7 +502,7 @@ impl Cluster {
             feature_level: FEATURE_LEVEL,
             not_ready: Some(status.unready().unwrap_or_default()),
             drained: status.drained,
-            unreached: self.inner.network.trouble(asker).unwrap_or_default(),
+            unreached: self.inner.network.connection_error(asker).unwrap_or_default(),
             ..client::frame(&report)?
         })
     }
@@ -517,7 +529,7 @@ impl Cluster {
     /// Why this node must not examine anything yet: its state is too old.
     pub(crate) fn lagging(&self) -> Option<String> {
         let behind = self.inner.contact.lag(self.inner.view.applied())?;
-        Some(format!("it is {behind} entries behind the leader and catches up"))
+        Some(format!("it is {behind} entries behind the leader and is catching up"))
     }
 }
 
@@ -527,7 +539,8 @@ mod tests {
 
     /// Greatest error of a clock here.
     const LIMIT: i64 = 10_000;
-    const RECORDED: Recorded = Recorded { limit_ms: LIMIT, latest: None, can_go_back: true };
+    const RECORDED: RecordedTime =
+        RecordedTime { limit_ms: LIMIT, latest: None, can_go_back: true };
     const START: u64 = 1_800_000_000_000;
 
     #[test]
@@ -545,8 +558,8 @@ mod tests {
         assert_eq!(found(&[i64::MIN, i64::MAX]), None);
     }
 
-    fn report(digest: u8) -> Report {
-        Report {
+    fn report(digest: u8) -> HealthReport {
+        HealthReport {
             version: String::new(),
             instance: 1,
             stands: true,
@@ -560,15 +573,15 @@ mod tests {
 
     /// Node 1's survey at checkpoint 9, and what sets its clock. Node 1 has digest 1. `others`
     /// gives the other nodes, how far their clocks are ahead of node 1's, and their digests.
-    fn survey(others: &[(NodeId, i64, u8)]) -> (Survey, Arc<AtomicU64>) {
+    fn survey(others: &[(NodeId, i64, u8)]) -> (HealthPoll, Arc<AtomicU64>) {
         let shown = Arc::new(AtomicU64::new(START));
         let clock = shown.clone();
         let clock = Arc::new(move || Timestamp(clock.load(Ordering::Relaxed)));
-        let survey = Survey::new(clock, Arc::default());
+        let survey = HealthPoll::new(clock, Arc::default());
         survey.checkpoints.latest.lock().expect("sound").push_back((9, [1; 32]));
         for &(id, offset, digest) in others {
             let distance = survey.time.distance(Timestamp(START)) + offset;
-            survey.note(id, distance, report(digest), Addition::default());
+            survey.note(id, distance, report(digest), ReportExtension::default());
         }
         (survey, shown)
     }
@@ -583,8 +596,8 @@ mod tests {
             for _ in 0..rounds {
                 let begun = TypeConfig::now();
                 if hears_third {
-                    let third = Report { instance: 3, ..report(1) };
-                    survey.note(3, 0, third, Addition::default());
+                    let third = HealthReport { instance: 3, ..report(1) };
+                    survey.note(3, 0, third, ReportExtension::default());
                 }
                 survey.note_missing(begun, &[2, 3], true);
             }
@@ -637,7 +650,7 @@ mod tests {
         tokio::time::advance(FRESH).await;
         shown.store(START + 5_000, Ordering::Relaxed);
         let ahead = survey.time.distance(Timestamp(START)) + 305_000;
-        survey.note(2, ahead, report(1), Addition::default());
+        survey.note(2, ahead, report(1), ReportExtension::default());
         assert!(survey.conclude(&[2, 3], true, RECORDED));
         assert!(survey.time().is_ok(), "node 3 is gone, and node 2 wrong or right");
     }
@@ -646,9 +659,9 @@ mod tests {
     async fn a_clock_is_judged_by_a_quorum_only() {
         let (survey, _) = survey(&[(2, -60_000, 1)]);
         assert!(!survey.conclude(&[2, 3, 4], true, RECORDED));
-        assert!(!survey.time.is_told());
+        assert!(!survey.time.has_agreed_time());
         let behind = survey.time.distance(Timestamp(START)) - 60_010;
-        survey.note(3, behind, report(1), Addition::default());
+        survey.note(3, behind, report(1), ReportExtension::default());
         assert!(survey.conclude(&[2, 3], true, RECORDED));
         assert_eq!(survey.time.error_ms(), Some(60_000));
         let reason = survey.time().expect_err("it is ahead");

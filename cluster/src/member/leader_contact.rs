@@ -24,7 +24,7 @@ const LOOK: Duration = Duration::from_millis(50);
 const NEVER: u64 = 0;
 
 /// The last message of a leader to this node.
-pub(crate) struct Contact {
+pub(crate) struct LeaderContact {
     since: Instant,
     from: AtomicU64,
     /// Milliseconds after `since`.
@@ -37,7 +37,7 @@ pub(crate) struct Contact {
     first_committed: AtomicU64,
 }
 
-impl Contact {
+impl LeaderContact {
     /// Makes a contact without any message yet.
     pub(crate) fn new(timeout: Duration) -> Self {
         Self {
@@ -106,7 +106,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_node_that_was_away_catches_up_first() {
-        let contact = Contact::new(Duration::from_secs(1));
+        let contact = LeaderContact::new(Duration::from_secs(1));
         assert_eq!((contact.silence(2), contact.lag(0)), (Duration::MAX, None));
         contact.note(2, 500, true);
         assert!(contact.silence(2) < Duration::from_secs(1));
@@ -123,8 +123,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn nobody_waits_longer_for_a_leader_than_it_is_heard_of() {
         let second = Duration::from_secs(1);
-        let contact = Contact::new(second);
-        let waited = async |contact: &Contact, leader| {
+        let contact = LeaderContact::new(second);
+        let waited = async |contact: &LeaderContact, leader| {
             let begun = TypeConfig::now();
             contact.lost(leader).await;
             begun.elapsed()

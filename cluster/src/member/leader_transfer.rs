@@ -30,22 +30,22 @@ const HEIR_PAUSE: Duration = Duration::from_millis(50);
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TransferError {
     /// Only the leader can.
-    #[error("this node does not lead; the leader is {}", .0.map_or_else(|| "unknown".to_owned(), |id| format!("node {id}")))]
+    #[error("this node is not the leader; the leader is {}", .0.map_or_else(|| "unknown".to_owned(), |id| format!("node {id}")))]
     NotLeader(Option<NodeId>),
     /// No other voter would lead.
     #[error("no other voter is ready to lead")]
-    NoHeir,
+    NoSuccessor,
     /// The other node has no vote.
-    #[error("node {0} is no voter")]
+    #[error("node {0} is not a voter")]
     NotVoter(NodeId),
     /// The other node would not lead.
-    #[error("node {0} is not ready to lead; `members` tells why")]
+    #[error("node {0} is not ready to lead; `members` shows why")]
     NotReady(NodeId),
     /// The other node does not write to its disk in time.
-    #[error("node {0} writes nothing to its disk in time; this node leads on")]
+    #[error("node {0} did not write to its disk in time; this node stays leader")]
     Hangs(NodeId),
     /// It did not take over in time.
-    #[error("node {0} did not take over in time; this node leads on")]
+    #[error("node {0} did not take over in time; this node stays leader")]
     NotTaken(NodeId),
     /// This node has stopped.
     #[error("the replica has stopped: {0}")]
@@ -54,24 +54,24 @@ pub enum TransferError {
 
 /// Holds proposals back here while another node is asked to take over. Clones share it.
 #[derive(Clone, Default)]
-pub(crate) struct Halt(Arc<AtomicBool>);
+pub(crate) struct ProposalGate(Arc<AtomicBool>);
 
 /// Holds proposals back until it is dropped.
-struct Halted<'a>(&'a Halt);
+struct ProposalGateGuard<'a>(&'a ProposalGate);
 
-impl Halt {
+impl ProposalGate {
     /// Whether nothing may be proposed here now.
     pub(crate) fn is_on(&self) -> bool {
         self.0.load(Ordering::Acquire)
     }
 
-    fn begin(&self) -> Halted<'_> {
+    fn begin(&self) -> ProposalGateGuard<'_> {
         self.0.store(true, Ordering::Release);
-        Halted(self)
+        ProposalGateGuard(self)
     }
 }
 
-impl Drop for Halted<'_> {
+impl Drop for ProposalGateGuard<'_> {
     fn drop(&mut self) {
         self.0.0.store(false, Ordering::Release);
     }
@@ -98,57 +98,59 @@ impl Cluster {
         Ok(())
     }
 
-    /// Hands leadership to `heir`, or to the best of the voters that would lead, and waits until
+    /// Hands leadership to `successor`, or to the best of the voters that would lead, and waits until
     /// that node leads.
     ///
     /// # Errors
     /// When this node does not lead, or no other node takes over. In the second case this node
     /// leads on.
     #[compiled_here]
-    pub async fn transfer(&self, heir: Option<NodeId>) -> Result<NodeId, TransferError> {
+    pub async fn transfer(&self, successor: Option<NodeId>) -> Result<NodeId, TransferError> {
         // Only one hand-over at a time: each looks for the current leader again.
         let _turn = self.inner.hand_over.lock().await;
-        if let Some(heir) = heir {
-            return self.hand_over(self.checked_heir(heir).await?).await;
+        if let Some(successor) = successor {
+            return self.hand_over(self.checked_successor(successor).await?).await;
         }
         let mut tried = BTreeSet::new();
         let mut failure = None;
         loop {
-            match self.best_heir(&tried).await {
-                Ok(heir) => match self.hand_over(heir).await {
+            match self.best_successor(&tried).await {
+                Ok(successor) => match self.hand_over(successor).await {
                     Err(error @ (TransferError::Hangs(_) | TransferError::NotTaken(_))) => {
-                        tried.insert(heir);
+                        tried.insert(successor);
                         failure = Some(error);
                     }
                     handed_over => return handed_over,
                 },
-                Err(TransferError::NoHeir) => return Err(failure.unwrap_or(TransferError::NoHeir)),
+                Err(TransferError::NoSuccessor) => {
+                    return Err(failure.unwrap_or(TransferError::NoSuccessor));
+                }
                 Err(error) => return Err(error),
             }
         }
     }
 
-    /// Asks `heir` to stand for election, after it has shown that it writes the entries that it
+    /// Asks `successor` to stand for election, after it has shown that it writes the entries that it
     /// gets.
-    async fn hand_over(&self, heir: NodeId) -> Result<NodeId, TransferError> {
-        self.check_that_it_writes(heir).await?;
-        let not_taken = TransferError::NotTaken(heir);
+    async fn hand_over(&self, successor: NodeId) -> Result<NodeId, TransferError> {
+        self.check_disk_of(successor).await?;
+        let not_taken = TransferError::NotTaken(successor);
         let raft = &self.inner.raft;
         let metrics = self.leading()?;
-        let address = metrics.membership_config.membership().get_node(&heir);
+        let address = metrics.membership_config.membership().get_node(&successor);
         let address = address.map(|node| node.addr.clone()).unwrap_or_default();
-        let mut peer = self.inner.network.peer(heir, &address).ok_or(not_taken.clone())?;
+        let mut peer = self.inner.network.peer(successor, &address).ok_or(not_taken.clone())?;
         let _halted = self.inner.halt.begin();
         // First, everything under way must be decided: entries that the heir does not have would be
         // lost.
         let wait = raft.wait(Some(self.inner.leader_timeout));
         let settled = wait.metrics(
             |metrics| metrics.last_log_index == metrics.last_applied.map(|last| last.index),
-            "nothing under way",
+            "all entries applied",
         );
         let settled = settled.await.map_err(|_| not_taken.clone())?;
         let request =
-            TransferLeaderRequest::<TypeConfig>::new(settled.vote, heir, settled.last_applied);
+            TransferLeaderRequest::<TypeConfig>::new(settled.vote, successor, settled.last_applied);
         let request = client::frame(&request).map_err(|_| not_taken.clone())?;
         let asked =
             TypeConfig::timeout(self.inner.leader_timeout, peer.transfer_leader(request)).await;
@@ -169,9 +171,9 @@ impl Cluster {
         taken.await.ok().and_then(|metrics| metrics.current_leader).ok_or(not_taken)
     }
 
-    /// Writes an entry that changes nothing, and waits until `heir` has it on its disk. A node
+    /// Writes an entry that changes nothing, and waits until `successor` has it on its disk. A node
     /// whose disk hangs still reports that it is well.
-    async fn check_that_it_writes(&self, heir: NodeId) -> Result<(), TransferError> {
+    async fn check_disk_of(&self, successor: NodeId) -> Result<(), TransferError> {
         let raft = &self.inner.raft;
         let nobody = ChangeMembers::AddVoterIds(BTreeSet::new());
         let written = raft.change_membership(nobody, false);
@@ -182,24 +184,29 @@ impl Cluster {
             Ok(Err(_)) | Err(_) => self.leading()?.last_log_index,
         };
         let has_it = |metrics: &RaftMetrics<TypeConfig>| {
-            let matched = metrics.replication.as_ref().and_then(|all| all.get(&heir)?.as_ref());
+            let matched =
+                metrics.replication.as_ref().and_then(|all| all.get(&successor)?.as_ref());
             matched.map(|matched| matched.index) >= last
         };
         let wait = raft.wait(Some(self.inner.leader_timeout));
         match wait.metrics(has_it, "it has the entry").await {
             Ok(_) => Ok(()),
-            Err(_) => Err(self.leading().err().unwrap_or(TransferError::Hangs(heir))),
+            Err(_) => Err(self.leading().err().unwrap_or(TransferError::Hangs(successor))),
         }
     }
 
-    /// `heir`, if it is a voter that would lead.
-    async fn checked_heir(&self, heir: NodeId) -> Result<NodeId, TransferError> {
+    /// `successor`, if it is a voter that would lead.
+    async fn checked_successor(&self, successor: NodeId) -> Result<NodeId, TransferError> {
         let metrics = self.leading()?;
         let membership = metrics.membership_config.membership();
-        if heir == self.inner.node_id || !membership.voter_ids().any(|id| id == heir) {
-            return Err(TransferError::NotVoter(heir));
+        if successor == self.inner.node_id || !membership.voter_ids().any(|id| id == successor) {
+            return Err(TransferError::NotVoter(successor));
         }
-        if self.would_lead(heir).await { Ok(heir) } else { Err(TransferError::NotReady(heir)) }
+        if self.would_lead(successor).await {
+            Ok(successor)
+        } else {
+            Err(TransferError::NotReady(successor))
+        }
     }
 
     /// Whether `id` says now that it would lead.
@@ -211,7 +218,7 @@ impl Cluster {
     /// The best of the other voters, except those in `tried`. A voter that has just got its vote,
     /// or has just come back, gets a moment to say that it would lead. If the others are gone,
     /// there is no such wait.
-    async fn best_heir(&self, tried: &BTreeSet<NodeId>) -> Result<NodeId, TransferError> {
+    async fn best_successor(&self, tried: &BTreeSet<NodeId>) -> Result<NodeId, TransferError> {
         let deadline = TypeConfig::now() + HEIR_TIMEOUT;
         loop {
             let metrics = self.leading()?;
@@ -219,16 +226,17 @@ impl Cluster {
             // since.
             let asked = TypeConfig::now();
             health_poll::ask_all(self, metrics.membership_config.membership()).await;
-            let mut heirs = heirs(self, &metrics).into_iter().map(|(_, heir)| heir);
+            let mut successors =
+                successors(self, &metrics).into_iter().map(|(_, successor)| successor);
             let stands = |id: &NodeId| self.inner.survey.stands_since(*id, asked);
-            if let Some(heir) = heirs.find(|id| !tried.contains(id) && stands(id)) {
-                return Ok(heir);
+            if let Some(successor) = successors.find(|id| !tried.contains(id) && stands(id)) {
+                return Ok(successor);
             }
             let is_alone =
                 is_sole_voter(metrics.membership_config.membership(), self.inner.node_id)
                     || !leader_quorum::is_heard(&metrics, self.inner.leader_timeout);
             if is_alone || !tried.is_empty() || TypeConfig::now() >= deadline {
-                return Err(TransferError::NoHeir);
+                return Err(TransferError::NoSuccessor);
             }
             TypeConfig::sleep(HEIR_PAUSE).await;
         }
@@ -250,7 +258,10 @@ impl Cluster {
 
 /// The other voters that would lead, each with its priority, the best first: by priority, then by
 /// how much of the log they have.
-pub(crate) fn heirs(cluster: &Cluster, metrics: &RaftMetrics<TypeConfig>) -> Vec<(u8, NodeId)> {
+pub(crate) fn successors(
+    cluster: &Cluster,
+    metrics: &RaftMetrics<TypeConfig>,
+) -> Vec<(u8, NodeId)> {
     let state = cluster.state();
     let matched = |id: &NodeId| metrics.replication.as_ref().and_then(|all| all.get(id).cloned());
     let priority = |id: NodeId| {
@@ -260,7 +271,7 @@ pub(crate) fn heirs(cluster: &Cluster, metrics: &RaftMetrics<TypeConfig>) -> Vec
     let voters = metrics.membership_config.membership().voter_ids();
     let others = voters.filter(|id| *id != cluster.inner.node_id);
     let standing = others.filter(|id| cluster.inner.survey.stands(*id));
-    let mut heirs: Vec<_> = standing.filter_map(priority).collect();
-    heirs.sort_by_key(|(priority, id)| std::cmp::Reverse((*priority, matched(id), *id)));
-    heirs
+    let mut successors: Vec<_> = standing.filter_map(priority).collect();
+    successors.sort_by_key(|(priority, id)| std::cmp::Reverse((*priority, matched(id), *id)));
+    successors
 }

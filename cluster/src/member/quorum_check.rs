@@ -23,7 +23,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 
 /// What the cluster could do without one of its nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Without {
+pub struct QuorumCheck {
     /// Whether the others could decide something if the node stopped.
     pub can_stop: bool,
     /// Whether the others could decide something if the node left the cluster for ever.
@@ -34,7 +34,7 @@ pub struct Without {
     pub others_serve: bool,
 }
 
-impl Without {
+impl QuorumCheck {
     fn is_harmless(self) -> bool {
         self.can_stop && self.can_leave && self.others_serve
     }
@@ -43,12 +43,12 @@ impl Without {
 impl Cluster {
     /// Asks all members how they are, and returns what they could do without `node`.
     #[compiled_here]
-    pub async fn without(&self, node: NodeId) -> Without {
+    pub async fn without(&self, node: NodeId) -> QuorumCheck {
         let begun = TypeConfig::now();
         let (mut rounds, mut serves) = (1, false);
         loop {
             self.ask_members().await;
-            let mut found = self.found_without(node, begun);
+            let mut found = self.quorum_check_since(node, begun);
             serves |= found.serves;
             found.serves = serves;
             if found.is_harmless() || rounds == ROUNDS {
@@ -60,12 +60,12 @@ impl Cluster {
     }
 
     /// The same, by the answers that have come at `since` or later.
-    fn found_without(&self, node: NodeId, since: Instant) -> Without {
+    fn quorum_check_since(&self, node: NodeId, since: Instant) -> QuorumCheck {
         let (status, me) = (self.status(), self.inner.node_id);
         let answers = |id: &NodeId| *id == me || self.inner.survey.hears_since(*id, since);
         let others: BTreeSet<_> =
             status.up.iter().copied().filter(|id| *id != node && answers(id)).collect();
-        Without {
+        QuorumCheck {
             can_stop: can_stop(&status.configurations, &others, node),
             can_leave: can_leave(&status.configurations, &others, node),
             serves: status.serves(node),
@@ -75,7 +75,7 @@ impl Cluster {
 
     /// Whether the voters that have answered recently could decide something if `node` left. This
     /// asks nobody.
-    pub(crate) fn seems_dispensable(&self, node: NodeId) -> bool {
+    pub(crate) fn has_quorum_without(&self, node: NodeId) -> bool {
         let metrics = self.inner.raft.metrics().borrow_watched().clone();
         let configurations = metrics.membership_config.membership().get_joint_config();
         let (mut others, me) = (self.status().up, self.inner.node_id);

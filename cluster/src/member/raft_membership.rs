@@ -18,7 +18,7 @@ use watchword_core::mutant::Mutant;
 use watchword_core::{Command, State};
 
 use crate::Cluster;
-use crate::member::leader_transfer::heirs;
+use crate::member::leader_transfer::successors;
 use crate::raft_types::{Instant, NodeId, TypeConfig};
 
 /// Pause between two looks.
@@ -30,7 +30,7 @@ const VOTERS_MAX: usize = 7;
 
 /// One step.
 #[derive(Debug, PartialEq, Eq)]
-enum Step {
+enum MembershipStep {
     /// A leader was lost between the two entries of a change: the second is still to be written.
     Finish,
     /// The node may follow now.
@@ -49,7 +49,7 @@ enum Step {
 
 /// How fast the membership follows the record.
 #[derive(Clone, Copy)]
-pub(crate) struct Pace {
+pub(crate) struct MembershipTiming {
     /// How long a learner must have kept up before it votes.
     pub(crate) settle: Duration,
     /// Time between two comparisons of the members' states.
@@ -69,7 +69,7 @@ const LEAVE_TIMEOUT: Duration = Duration::from_secs(10);
 const LEAVE_PAUSE: Duration = Duration::from_millis(50);
 
 /// Takes steps for as long as the replica runs.
-pub(crate) async fn keep(cluster: Cluster, pace: Pace) {
+pub(crate) async fn keep(cluster: Cluster, pace: MembershipTiming) {
     let mut followers = Followers::new(pace.settle);
     let mut checkpoint = Checkpoint { due: TypeConfig::now() + pace.checkpoint, index: 0 };
     let mut preferred_from = TypeConfig::now();
@@ -93,25 +93,25 @@ pub(crate) async fn keep(cluster: Cluster, pace: Pace) {
         let mut step = next_step(&cluster, &metrics, &followers);
         // One of the others may have died a moment ago. Then this change could never be finished,
         // and nothing else decided.
-        if let Some(Step::Remove(id)) = step
+        if let Some(MembershipStep::Remove(id)) = step
             && !cluster.without(id).await.can_leave
         {
-            step = Some(Step::Wait(id));
+            step = Some(MembershipStep::Wait(id));
         }
-        if let Some(Step::Wait(id)) = step {
+        if let Some(MembershipStep::Wait(id)) = step {
             if waited.replace(id) != Some(id) {
                 tracing::warn!(
                     node = id,
-                    "it was removed, but its vote is needed: it leaves later"
+                    "a removed node stays a voter for now because the quorum needs it"
                 );
             }
         } else if let Some(step) = step {
             followers.take(&cluster, step).await;
         } else if preferred_from <= TypeConfig::now()
-            && let Some(heir) = preferred(&cluster, &metrics, &followers)
+            && let Some(successor) = preferred(&cluster, &metrics, &followers)
         {
             preferred_from = TypeConfig::now() + PREFERENCE_PAUSE;
-            followers.take(&cluster, Step::HandOver(heir)).await;
+            followers.take(&cluster, MembershipStep::HandOver(successor)).await;
         }
         // Not while this node must decide nothing: the proposal would wait, and the hand-over
         // behind it.
@@ -119,7 +119,7 @@ pub(crate) async fn keep(cluster: Cluster, pace: Pace) {
             checkpoint.due = TypeConfig::now() + pace.checkpoint;
             checkpoint.take(&cluster).await;
         }
-        cluster.put_time_back().await;
+        cluster.set_time_back().await;
     }
 }
 
@@ -127,7 +127,7 @@ pub(crate) async fn keep(cluster: Cluster, pace: Pace) {
 /// holds. This node must neither lead nor follow others that do not know that yet.
 async fn end(cluster: &Cluster) {
     if let Err(error) = cluster.inner.raft.shutdown().await {
-        tracing::warn!(%error, "the replication did not end");
+        tracing::warn!(%error, "cannot shut Raft down");
     }
 }
 
@@ -151,7 +151,9 @@ impl Checkpoint {
         }
         match cluster.propose_indexed(Command::Checkpoint).await {
             Ok(proposed) => self.index = proposed.index,
-            Err(error) => tracing::warn!(%error, "the members' states are not compared now"),
+            Err(error) => {
+                tracing::warn!(%error, "cannot start a comparison of the members' states")
+            }
         }
     }
 }
@@ -163,17 +165,17 @@ struct Followers {
     /// Since when each follower has kept up.
     kept_up: BTreeMap<NodeId, Instant>,
     /// Nodes whose step has failed, and until when they are passed over.
-    passed_over: BTreeMap<NodeId, Instant>,
+    backed_off: BTreeMap<NodeId, Instant>,
 }
 
 impl Followers {
     fn new(settle: Duration) -> Self {
-        Self { settle, kept_up: BTreeMap::new(), passed_over: BTreeMap::new() }
+        Self { settle, kept_up: BTreeMap::new(), backed_off: BTreeMap::new() }
     }
 
     fn note_progress(&mut self, metrics: &RaftMetrics<TypeConfig>) {
         let now = TypeConfig::now();
-        self.passed_over.retain(|_, until| *until > now);
+        self.backed_off.retain(|_, until| *until > now);
         let Some(replication) = &metrics.replication else { return self.kept_up.clear() };
         let behind = metrics.last_log_index.unwrap_or(0).saturating_sub(LAG_MAX);
         for (&id, matched) in replication {
@@ -188,27 +190,27 @@ impl Followers {
     /// Whether `id` has kept up for long enough, and is not passed over.
     fn is_ready(&self, id: NodeId) -> bool {
         let has_kept_up = |since: &Instant| *since + self.settle <= TypeConfig::now();
-        !self.is_passed_over(id)
+        !self.is_backed_off(id)
             && (self.kept_up.get(&id).is_some_and(has_kept_up) || Mutant::PromoteAtOnce.is_active())
     }
 
-    fn is_passed_over(&self, id: NodeId) -> bool {
-        self.passed_over.contains_key(&id)
+    fn is_backed_off(&self, id: NodeId) -> bool {
+        self.backed_off.contains_key(&id)
     }
 
     /// Takes a step. If it fails, its node is passed over for a while: it must not keep others
     /// waiting.
-    async fn take(&mut self, cluster: &Cluster, step: Step) {
+    async fn take(&mut self, cluster: &Cluster, step: MembershipStep) {
         let with = match step {
-            Step::HandOver(id) => Some((id, HAND_OVER_PAUSE)),
-            Step::Promote(id) => Some((id, PROMOTION_PAUSE)),
+            MembershipStep::HandOver(id) => Some((id, HAND_OVER_PAUSE)),
+            MembershipStep::Promote(id) => Some((id, PROMOTION_PAUSE)),
             _ => None,
         };
         tracing::info!(?step, "membership");
         if let Err(error) = take(cluster, step).await {
             tracing::warn!(error, "the membership could not be changed; trying again");
             let until = |pause| TypeConfig::now() + pause;
-            self.passed_over.extend(with.map(|(id, pause)| (id, until(pause))));
+            self.backed_off.extend(with.map(|(id, pause)| (id, until(pause))));
         }
     }
 }
@@ -217,55 +219,57 @@ fn next_step(
     cluster: &Cluster,
     metrics: &RaftMetrics<TypeConfig>,
     followers: &Followers,
-) -> Option<Step> {
+) -> Option<MembershipStep> {
     let state = cluster.state();
     let membership = metrics.membership_config.membership();
     if membership.get_joint_config().len() > 1 {
-        return Some(Step::Finish);
+        return Some(MembershipStep::Finish);
     }
     let voters: BTreeSet<NodeId> = membership.voter_ids().collect();
     let learners: BTreeSet<NodeId> = membership.learner_ids().collect();
     let me = cluster.inner.node_id;
-    let heirs: Vec<_> = heirs(cluster, metrics).into_iter().map(|(_, id)| id).collect();
+    let successors: Vec<_> = successors(cluster, metrics).into_iter().map(|(_, id)| id).collect();
     if cluster.unfit().is_some() {
         // Hand over at once: until then this node judges by a wrong clock.
-        let heir = heirs.iter().find(|id| !followers.is_passed_over(**id));
-        return heir.or(heirs.first()).map(|heir| Step::HandOver(*heir));
+        let successor = successors.iter().find(|id| !followers.is_backed_off(**id));
+        return successor
+            .or(successors.first())
+            .map(|successor| MembershipStep::HandOver(*successor));
     }
-    let heir = heirs.into_iter().find(|id| followers.is_ready(*id));
-    if let Some(heir) = heir.filter(|_| cluster.inner.drained.load(Ordering::Relaxed)) {
-        return Some(Step::HandOver(heir));
+    let successor = successors.into_iter().find(|id| followers.is_ready(*id));
+    if let Some(successor) = successor.filter(|_| cluster.inner.drained.load(Ordering::Relaxed)) {
+        return Some(MembershipStep::HandOver(successor));
     }
     let mut waiting = None;
     for (id, node) in state.nodes().iter() {
         let is_voter = voters.contains(&id);
         let is_member = is_voter || learners.contains(&id);
         let step = match node.removed {
-            None if !is_member => Step::AddLearner(id, node.address.to_string()),
+            None if !is_member => MembershipStep::AddLearner(id, node.address.to_string()),
             None if node.votes
                 && !is_voter
                 && voters.len() < VOTERS_MAX
                 && followers.is_ready(id) =>
             {
-                Step::Promote(id)
+                MembershipStep::Promote(id)
             }
             None => match membership.get_node(&id) {
                 Some(known) if *known.addr != *node.address => {
-                    Step::Readdress(id, node.address.to_string())
+                    MembershipStep::Readdress(id, node.address.to_string())
                 }
                 _ => continue,
             },
             // A cluster without voters would decide nothing ever again.
             Some(_) if !is_member || voters.iter().eq([&id]) => continue,
-            Some(_) if id == me => match heir {
-                Some(heir) => Step::HandOver(heir),
+            Some(_) if id == me => match successor {
+                Some(successor) => MembershipStep::HandOver(successor),
                 None => continue,
             },
-            Some(_) if is_voter && !cluster.seems_dispensable(id) => {
-                waiting = Some(Step::Wait(id));
+            Some(_) if is_voter && !cluster.has_quorum_without(id) => {
+                waiting = Some(MembershipStep::Wait(id));
                 continue;
             }
-            Some(_) => Step::Remove(id),
+            Some(_) => MembershipStep::Remove(id),
         };
         return Some(step);
     }
@@ -279,35 +283,37 @@ fn preferred(
     followers: &Followers,
 ) -> Option<NodeId> {
     let own = cluster.look(|state| Some(state.nodes().get(cluster.inner.node_id)?.priority))?;
-    let heirs = heirs(cluster, metrics).into_iter();
+    let successors = successors(cluster, metrics).into_iter();
     let is_better = |(priority, id): &(u8, NodeId)| *priority > own && followers.is_ready(*id);
-    heirs.filter(is_better).map(|(_, id)| id).next()
+    successors.filter(is_better).map(|(_, id)| id).next()
 }
 
-async fn take(cluster: &Cluster, step: Step) -> Result<(), String> {
+async fn take(cluster: &Cluster, step: MembershipStep) -> Result<(), String> {
     let raft = &cluster.inner.raft;
     let change = |change: ChangeMembers<NodeId, BasicNode>| async move {
         raft.change_membership(change, false).await.map(drop).map_err(|error| error.to_string())
     };
     match step {
         // Adds nobody, which finishes the change that was begun.
-        Step::Finish => change(ChangeMembers::AddVoterIds(BTreeSet::new())).await,
-        Step::AddLearner(id, address) => {
+        MembershipStep::Finish => change(ChangeMembers::AddVoterIds(BTreeSet::new())).await,
+        MembershipStep::AddLearner(id, address) => {
             let node = BTreeMap::from([(id, BasicNode::new(address))]);
             change(ChangeMembers::AddNodes(node)).await
         }
-        Step::Readdress(id, address) => {
+        MembershipStep::Readdress(id, address) => {
             let node = BTreeMap::from([(id, BasicNode::new(address))]);
             change(ChangeMembers::SetNodes(node)).await
         }
         // If half of the voters had a wrong clock, nobody would know the time.
-        Step::Promote(id)
+        MembershipStep::Promote(id)
             if !Mutant::PromoteAtOnce.is_active() && !cluster.would_lead(id).await =>
         {
-            Err(format!("node {id} is not ready to vote; `members` tells why"))
+            Err(format!("node {id} is not ready to vote; `members` shows why"))
         }
-        Step::Promote(id) => change(ChangeMembers::AddVoterIds(BTreeSet::from([id]))).await,
-        Step::Remove(id) => {
+        MembershipStep::Promote(id) => {
+            change(ChangeMembers::AddVoterIds(BTreeSet::from([id]))).await
+        }
+        MembershipStep::Remove(id) => {
             let membership = raft.metrics().borrow_watched().membership_config.clone();
             let ids = BTreeSet::from([id]);
             if membership.membership().voter_ids().any(|voter| voter == id) {
@@ -316,9 +322,9 @@ async fn take(cluster: &Cluster, step: Step) -> Result<(), String> {
                 change(ChangeMembers::RemoveNodes(ids)).await
             }
         }
-        Step::Wait(_) => Ok(()),
-        Step::HandOver(heir) => {
-            cluster.transfer(Some(heir)).await.map(drop).map_err(|error| error.to_string())
+        MembershipStep::Wait(_) => Ok(()),
+        MembershipStep::HandOver(successor) => {
+            cluster.transfer(Some(successor)).await.map(drop).map_err(|error| error.to_string())
         }
     }
 }

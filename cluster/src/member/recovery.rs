@@ -15,10 +15,10 @@ use watchword_core::{Entry, State};
 
 use crate::history;
 use crate::log::block::log_id;
-use crate::log::encoded_command::Logged;
-use crate::log::medium::{Medium, Recovered, Request};
-use crate::log::snapshot::Shelf;
-use crate::member::split_brain::Apart;
+use crate::log::encoded_command::EncodedCommand;
+use crate::log::medium::{Medium, RecoveredStore, StoreRequest};
+use crate::log::snapshot::SnapshotSlot;
+use crate::member::split_brain::RecoveryRecord;
 use crate::open::{create_store, failed, open_store};
 use crate::raft_types::{
     LogId, Membership, NodeId, RaftEntry, SnapshotMeta, StoredMembership, Vote,
@@ -28,7 +28,7 @@ use crate::storage::{self, OpenError};
 
 /// The content of the store of a node that will continue alone.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Remains {
+pub struct SurvivingStore {
     /// Index and term of the last entry.
     pub last: (u64, u64),
     /// The voters.
@@ -42,12 +42,12 @@ pub struct Remains {
 /// # Errors
 /// When there is no store, it is in use or damaged.
 #[compiled_here]
-pub async fn remains(data_dir: &Path, node_id: NodeId) -> Result<Remains, OpenError> {
+pub async fn remains(data_dir: &Path, node_id: NodeId) -> Result<SurvivingStore, OpenError> {
     let (disk, recovered) = open_store(data_dir, node_id).await?;
     close(data_dir, disk).await?;
     let last = recovered.last.ok_or_else(|| OpenError::Missing(data_dir.to_owned()))?;
     let voters = recovered.effective_membership().map(|stored| stored.voter_ids().collect());
-    Ok(Remains {
+    Ok(SurvivingStore {
         last: (last.index, last.leader_id.term),
         voters: voters.unwrap_or_default(),
         others: others(&recovered, node_id),
@@ -55,7 +55,7 @@ pub async fn remains(data_dir: &Path, node_id: NodeId) -> Result<Remains, OpenEr
 }
 
 /// All members but `me`, and where they are reached.
-fn others(recovered: &Recovered, me: NodeId) -> Vec<Member> {
+fn others(recovered: &RecoveredStore, me: NodeId) -> Vec<Member> {
     let members = recovered.effective_membership().into_iter().flat_map(|stored| stored.nodes());
     let others = members.filter(|(id, _)| **id != me);
     others.map(|(id, node)| Member { id: *id, address: node.addr.clone() }).collect()
@@ -70,17 +70,21 @@ fn others(recovered: &Recovered, me: NodeId) -> Vec<Member> {
 #[compiled_here]
 pub async fn recover(data_dir: &Path, node_id: NodeId, now: Timestamp) -> Result<(), OpenError> {
     let (disk, recovered) = open_store(data_dir, node_id).await?;
-    let apart = Apart::new(data_dir, now, others(&recovered, node_id));
+    let apart = RecoveryRecord::new(data_dir, now, others(&recovered, node_id));
     let written = match apart.and_then(|apart| apart.write(data_dir)) {
-        Ok(()) => go_on_alone(&disk, &recovered, node_id).await,
+        Ok(()) => recover_alone(&disk, &recovered, node_id).await,
         Err(error) => Err(error),
     };
     close(data_dir, disk).await?;
     written.map_err(failed(data_dir))
 }
 
-async fn go_on_alone(disk: &Medium, recovered: &Recovered, node_id: NodeId) -> io::Result<()> {
-    let last = recovered.last.ok_or_else(|| io::Error::other("the store holds nothing"))?;
+async fn recover_alone(
+    disk: &Medium,
+    recovered: &RecoveredStore,
+    node_id: NodeId,
+) -> io::Result<()> {
+    let last = recovered.last.ok_or_else(|| io::Error::other("the store is empty"))?;
     let address = recovered
         .effective_membership()
         .and_then(|stored| stored.membership().get_node(&node_id))
@@ -89,7 +93,7 @@ async fn go_on_alone(disk: &Medium, recovered: &Recovered, node_id: NodeId) -> i
     // terms.
     let voted = recovered.vote.map_or(0, |vote| vote.leader_id.term);
     let term = voted.max(last.leader_id.term) + 1;
-    disk.call(|done| Request::Vote { vote: Vote::new(term, node_id), done }).await?;
+    disk.call(|done| StoreRequest::Vote { vote: Vote::new(term, node_id), done }).await?;
     // No other node has confirmed this node's clock, so the state's time stays as it is.
     let command = Entry { time: Timestamp(0), command: Command::Recover { node: node_id } };
     let entry =
@@ -97,7 +101,7 @@ async fn go_on_alone(disk: &Medium, recovered: &Recovered, node_id: NodeId) -> i
     let alone = Membership::from(BTreeMap::from([(node_id, address.clone())]));
     let entries = vec![
         entry(1, EntryPayload::Membership(alone)),
-        entry(2, EntryPayload::Normal(Logged::new(command).map_err(io::Error::other)?)),
+        entry(2, EntryPayload::Normal(EncodedCommand::new(command).map_err(io::Error::other)?)),
     ];
     disk.append(entries).await
 }
@@ -120,7 +124,7 @@ pub async fn create_from(
 ) -> Result<(), OpenError> {
     let bytes = state.encode().map_err(|error| failed(data_dir)(io::Error::other(error)))?;
     let _lock = storage::lock(data_dir)?;
-    let aside = storage::clear_aside(data_dir)?;
+    let aside = storage::staging_directory(data_dir)?;
     create_store(&aside, node_id, None).await?;
     let (disk, _) = open_store(&aside, node_id).await?;
     let written = begin_with(&disk, node_id, address, index, &bytes).await;
@@ -142,12 +146,12 @@ async fn begin_with(
         last_log_id: Some(last),
         last_membership: StoredMembership::new(Some(last), alone),
     };
-    disk.call(|done| Request::Vote { vote: Vote::new(1, node_id), done }).await?;
-    Shelf::new(disk.clone(), None).put(meta, bytes).await?;
-    disk.call(|done| Request::Purge { upto: last, done }).await
+    disk.call(|done| StoreRequest::Vote { vote: Vote::new(1, node_id), done }).await?;
+    SnapshotSlot::new(disk.clone(), None).put(meta, bytes).await?;
+    disk.call(|done| StoreRequest::Purge { upto: last, done }).await
 }
 
 async fn close(data_dir: &Path, disk: Medium) -> Result<(), OpenError> {
-    let closed = disk.call(|done| Request::Close { done }).await;
+    let closed = disk.call(|done| StoreRequest::Close { done }).await;
     closed.map_err(failed(data_dir))
 }

@@ -16,7 +16,7 @@ use watchword_core::format::codec;
 use watchword_core::mutant::Mutant;
 
 use crate::Cluster;
-use crate::log::medium::{Medium, Recovered, Request};
+use crate::log::medium::{Medium, RecoveredStore, StoreRequest};
 use crate::log::sidecar::Marks;
 use crate::raft_types::{LogId, Membership, NodeId, Vote};
 
@@ -40,19 +40,19 @@ impl Marks {
 }
 
 /// The promises of this node to others.
-pub(crate) struct Given {
+pub(crate) struct OwnPromises {
     /// The promises from before the start, as the store had them.
-    begun_with: Marks,
+    at_start: Marks,
     /// The promises since the start, by the node that has asked.
-    since: Promises,
+    since: PeerPromises,
 }
 
-impl Given {
+impl OwnPromises {
     /// The promises of a node that starts with what was `recovered`.
-    pub(crate) fn new(recovered: &Recovered) -> Self {
+    pub(crate) fn new(recovered: &RecoveredStore) -> Self {
         let last = recovered.last.max(recovered.covered());
-        let begun_with = Marks { vote: recovered.vote, last };
-        Self { begun_with, since: Promises::default() }
+        let at_start = Marks { vote: recovered.vote, last };
+        Self { at_start, since: PeerPromises::default() }
     }
 
     /// Notes what is about to be acknowledged to `node`.
@@ -63,24 +63,24 @@ impl Given {
     /// Whether this node remembers what `node` says that it has promised. What the log holds by now
     /// does not count: another leader may have sent the forgotten entries again.
     fn knows(&self, node: NodeId, promised: Marks) -> bool {
-        promised.are_kept_by(self.begun_with) || promised.are_kept_by(self.since.of(node))
+        promised.are_kept_by(self.at_start) || promised.are_kept_by(self.since.of(node))
     }
 }
 
 /// The promises of each member to this node. Clones share them.
 #[derive(Clone, Default)]
-pub(crate) struct Promises(Arc<Mutex<Remembered>>);
+pub(crate) struct PeerPromises(Arc<Mutex<PromiseTable>>);
 
 #[derive(Default)]
-struct Remembered {
+struct PromiseTable {
     now: BTreeMap<NodeId, Marks>,
     written: BTreeMap<NodeId, Marks>,
 }
 
-impl Promises {
+impl PeerPromises {
     /// The promises that were read from the disk.
     pub(crate) fn new(written: BTreeMap<NodeId, Marks>) -> Self {
-        Self(Arc::new(Mutex::new(Remembered { now: written.clone(), written })))
+        Self(Arc::new(Mutex::new(PromiseTable { now: written.clone(), written })))
     }
 
     /// Notes that `node` has acknowledged the vote, and under it the log up to `last`.
@@ -118,10 +118,10 @@ impl Promises {
         };
         // Nobody waits for the result: a store that fails reports that by itself.
         let (done, _) = oneshot::channel();
-        medium.submit(Request::Remember { promises, done });
+        medium.submit(StoreRequest::Remember { promises, done });
     }
 
-    fn remembered(&self) -> MutexGuard<'_, Remembered> {
+    fn remembered(&self) -> MutexGuard<'_, PromiseTable> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -134,9 +134,9 @@ impl Cluster {
         else {
             return true;
         };
-        let (me, found) = (self.inner.node_id, self.inner.given.begun_with);
+        let (me, found) = (self.inner.node_id, self.inner.given.at_start);
         self.inner.network.note_forgotten(format!(
-            "the data of this node is outdated: it has acknowledged {promised} to node {node}, and began with {found}. If node {me} runs \
+            "the data of this node is outdated: it has acknowledged {promised} to node {node}, but started with {found}. If node {me} runs \
              elsewhere, this is an old copy: switch it off. Otherwise run `watchword replace {me} --yes` on another node, empty \
              this one's data directory and join again"
         ));
@@ -201,7 +201,7 @@ mod tests {
 
     #[test]
     fn the_latest_promise_is_remembered() {
-        let promises = Promises::default();
+        let promises = PeerPromises::default();
         assert!(promises.reminder(2).is_none());
         let told = || {
             let mut metadata = MetadataMap::new();

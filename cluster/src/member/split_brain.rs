@@ -30,8 +30,8 @@ use watchword_core::mutant::Mutant;
 use watchword_core::time::Timestamp;
 
 use crate::Cluster;
-use crate::member::health_poll::Report;
-use crate::member::rollback_guard::Promises;
+use crate::member::health_poll::HealthReport;
+use crate::member::rollback_guard::PeerPromises;
 use crate::options::Options;
 use crate::peer::client::{self, Network, epoch_of};
 use crate::peer::service::REMOVED;
@@ -52,7 +52,7 @@ const SERVED_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The record that this node has continued alone, with the nodes that `recover` has removed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Apart {
+pub(crate) struct RecoveryRecord {
     /// When it began to continue alone.
     pub(crate) since: Timestamp,
     /// The removed nodes with their addresses.
@@ -61,7 +61,7 @@ pub(crate) struct Apart {
 
 /// A node's answer to the question whether it still runs and decides.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GoesOn {
+pub struct RecoveryStatus {
     /// Its epoch.
     pub epoch: u64,
     /// Whether it can commit entries.
@@ -72,16 +72,16 @@ pub struct GoesOn {
 
 /// A node that has answered.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Elsewhere {
+pub struct RunningNode {
     /// Its id.
     pub node: NodeId,
     /// Its address.
     pub address: String,
     /// Its answer. An error if something answers there, but not as a node does.
-    pub answer: Result<GoesOn, String>,
+    pub answer: Result<RecoveryStatus, String>,
 }
 
-impl Apart {
+impl RecoveryRecord {
     fn path(data_dir: &Path) -> PathBuf {
         data_dir.join(FILE)
     }
@@ -132,13 +132,13 @@ impl Apart {
         let is_removed = |(node, _): &(NodeId, String)| state.nodes().is_removed(*node);
         let is_true = apart.without.iter().all(is_removed);
         if !is_true && let Err(error) = std::fs::remove_file(Self::path(data_dir)) {
-            tracing::warn!(%error, "what a `recover` has left that was cut off cannot be removed");
+            tracing::warn!(%error, "cannot remove the files of an interrupted `recover`");
         }
         Ok((is_true && !apart.without.is_empty()).then_some(apart))
     }
 
     /// Whether `me` gives way to `other`, which has continued alone, too.
-    fn gives_way(&self, me: (u64, NodeId), node: NodeId, other: &GoesOn) -> bool {
+    fn yields_to(&self, me: (u64, NodeId), node: NodeId, other: &RecoveryStatus) -> bool {
         let rank =
             |epoch: u64, since: Timestamp, node: NodeId| (epoch, Reverse(since), Reverse(node));
         let (epoch, id) = me;
@@ -149,9 +149,9 @@ impl Apart {
 
 impl Cluster {
     /// Returns the answer of this node.
-    pub(crate) fn goes_on(&self) -> GoesOn {
+    pub(crate) fn goes_on(&self) -> RecoveryStatus {
         let status = self.status();
-        GoesOn {
+        RecoveryStatus {
             epoch: self.inner.network.epoch(),
             decides: status.role != Role::Stopped && status.in_contact,
             alone_since: self.inner.apart.as_ref().map(|apart| apart.since),
@@ -159,15 +159,15 @@ impl Cluster {
     }
 
     /// Whether this node has continued without `node`.
-    pub(crate) fn went_on_without(&self, node: NodeId) -> bool {
+    pub(crate) fn was_recovered_without(&self, node: NodeId) -> bool {
         let apart = self.inner.apart.as_ref();
         apart.is_some_and(|apart| apart.without.iter().any(|(id, _)| *id == node))
     }
 
     /// Asks the removed nodes whether one of them has continued alone, too. If so, and if
-    /// [`gives_way`](Apart::gives_way) says so, this node stops deciding. With `first`, the others
+    /// [`yields_to`](Apart::gives_way) says so, this node stops deciding. With `first`, the others
     /// ask back before they answer.
-    pub(crate) async fn look_for_rivals(&self, first: bool) {
+    pub(crate) async fn check_split_brain(&self, first: bool) {
         let (Some(apart), Some(transport)) = (&self.inner.apart, &self.inner.transport) else {
             return;
         };
@@ -181,14 +181,13 @@ impl Cluster {
         let network = &self.inner.network;
         let found = ask_all(network, transport, &others, &searched, first).await;
         let me = (network.epoch(), self.inner.node_id);
-        for Elsewhere { node, address, answer } in found {
+        for RunningNode { node, address, answer } in found {
             let Ok(other) = answer else { continue };
-            if apart.gives_way(me, node, &other) {
-                network.give_way();
+            if apart.yields_to(me, node, &other) {
+                network.yield_to_rival();
                 tracing::error!(
                     address,
-                    "node {node} went on alone before this one did, and this one gives way; empty its data \
-                     directory and let it join"
+                    "node {node} was recovered before this one, so this one stops; empty its data directory and let it join"
                 );
                 return;
             }
@@ -196,7 +195,7 @@ impl Cluster {
                 tracing::warn!(
                     node,
                     address,
-                    "it went on alone as well, and gives way to this node"
+                    "split brain: another node was recovered too, and must stop"
                 );
             }
         }
@@ -208,7 +207,7 @@ impl Cluster {
 pub(crate) async fn settle(cluster: &Cluster) {
     if cluster.inner.apart.is_some() && cluster.inner.transport.is_some() {
         drop(TypeConfig::timeout(SERVED_TIMEOUT, cluster.inner.served.notified()).await);
-        cluster.look_for_rivals(true).await;
+        cluster.check_split_brain(true).await;
     }
 }
 
@@ -216,19 +215,19 @@ pub(crate) async fn settle(cluster: &Cluster) {
 pub(crate) async fn keep(cluster: Cluster) {
     while cluster.inner.raft.metrics().borrow_watched().running_state.is_ok() {
         TypeConfig::sleep(PERIOD).await;
-        cluster.look_for_rivals(false).await;
+        cluster.check_split_brain(false).await;
     }
 }
 
 /// Asks `others`, which `recover` would remove, whether they run and decide anything. Returns only
 /// those that answer.
 #[compiled_here]
-pub async fn who_goes_on(
+pub async fn running_nodes(
     options: &Options,
     others: &[Member],
     searched: &[String],
-) -> Vec<Elsewhere> {
-    let network = Network::new(options, options.epoch, Promises::new(BTreeMap::new()));
+) -> Vec<RunningNode> {
+    let network = Network::new(options, options.epoch, PeerPromises::new(BTreeMap::new()));
     match &options.transport {
         Some(transport) => ask_all(&network, transport, others, searched, false).await,
         None => Vec::new(),
@@ -241,7 +240,7 @@ async fn ask_all(
     others: &[Member],
     searched: &[String],
     first: bool,
-) -> Vec<Elsewhere> {
+) -> Vec<RunningNode> {
     let recorded = others.iter().map(|other| (Some(other.id), &*other.address));
     let places = recorded.chain(searched.iter().map(|address| (None, &**address)));
     let asked = places.map(async |(expected, address)| {
@@ -262,8 +261,8 @@ async fn ask(
     others: &[Member],
     (expected, address): (Option<NodeId>, &str),
     first: bool,
-) -> Option<Elsewhere> {
-    let found = |node, answer| Elsewhere { node, address: address.to_owned(), answer };
+) -> Option<RunningNode> {
+    let found = |node, answer| RunningNode { node, address: address.to_owned(), answer };
     let node = match transport.identify(address).await {
         Ok(node) => others.iter().any(|other| other.id == node).then_some(node)?,
         // Something answers there, but one side does not accept the other's certificate.
@@ -274,11 +273,11 @@ async fn ask(
     };
     let mut peer = network.visit(node, address)?;
     let answer = match peer.goes_on(client::frame(&first).ok()?).await {
-        Ok(answer) => client::open::<GoesOn>(answer.get_ref()),
+        Ok(answer) => client::open::<RecoveryStatus>(answer.get_ref()),
         Err(status) if status.code() == Code::Unimplemented => {
             let report = peer.survey(client::frame(&()).ok()?).await;
-            report.and_then(|report| client::open::<Report>(report.get_ref())).map(|report| {
-                GoesOn { epoch: network.epoch(), decides: report.stands, alone_since: None }
+            report.and_then(|report| client::open::<HealthReport>(report.get_ref())).map(|report| {
+                RecoveryStatus { epoch: network.epoch(), decides: report.stands, alone_since: None }
             })
         }
         Err(status) => Err(status),
@@ -286,7 +285,7 @@ async fn ask(
     let answer = answer.or_else(|status| match epoch_of(status.metadata()) {
         // The answer is that the asking node was removed.
         Some(epoch) if status.message() == REMOVED => {
-            Ok(GoesOn { epoch, decides: true, alone_since: None })
+            Ok(RecoveryStatus { epoch, decides: true, alone_since: None })
         }
         _ => Err(status.message().to_owned()),
     });
@@ -299,9 +298,12 @@ mod tests {
 
     #[test]
     fn of_two_exactly_one_gives_way() {
-        let goes_on =
-            |epoch, since| GoesOn { epoch, decides: true, alone_since: Some(Timestamp(since)) };
-        let apart = |since| Apart { since: Timestamp(since), without: Vec::new() };
+        let goes_on = |epoch, since| RecoveryStatus {
+            epoch,
+            decides: true,
+            alone_since: Some(Timestamp(since)),
+        };
+        let apart = |since| RecoveryRecord { since: Timestamp(since), without: Vec::new() };
         // Epoch and time of node 1, the same of node 2, and who gives way.
         for (first, second, loser) in [
             ((1, 10), (1, 20), 2),
@@ -311,14 +313,14 @@ mod tests {
             ((3, 20), (2, 10), 2),
         ] {
             let yields = |mine: (u64, u64), id, other: (u64, u64), node| {
-                apart(mine.1).gives_way((mine.0, id), node, &goes_on(other.0, other.1))
+                apart(mine.1).yields_to((mine.0, id), node, &goes_on(other.0, other.1))
             };
             let ways = [yields(first, 1, second, 2), yields(second, 2, first, 1)];
             assert_eq!(ways, [loser == 1, loser == 2], "{first:?} {second:?}");
         }
-        let ended = GoesOn { decides: false, ..goes_on(9, 1) };
-        assert!(!apart(10).gives_way((1, 1), 2, &ended));
-        let survivor = GoesOn { alone_since: None, ..goes_on(1, 1) };
-        assert!(!apart(10).gives_way((1, 1), 2, &survivor), "it is told of the later epoch");
+        let ended = RecoveryStatus { decides: false, ..goes_on(9, 1) };
+        assert!(!apart(10).yields_to((1, 1), 2, &ended));
+        let survivor = RecoveryStatus { alone_since: None, ..goes_on(1, 1) };
+        assert!(!apart(10).yields_to((1, 1), 2, &survivor), "it is told of the later epoch");
     }
 }

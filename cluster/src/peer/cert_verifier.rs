@@ -20,7 +20,7 @@ use watchword_core::mutant::Mutant;
 ///
 /// # Errors
 /// When something else is wrong with the certificate.
-pub fn whatever_the_date<T>(
+pub fn verify_ignoring_dates<T>(
     now: UnixTime,
     verify: impl Fn(UnixTime) -> Result<T, Error>,
 ) -> Result<T, Error> {
@@ -37,15 +37,15 @@ pub fn whatever_the_date<T>(
 }
 
 /// Verifies the nodes that this one connects to.
-pub(crate) struct Dateless(pub(crate) Arc<WebPkiServerVerifier>);
+pub(crate) struct PeerCertVerifier(pub(crate) Arc<WebPkiServerVerifier>);
 
-impl fmt::Debug for Dateless {
+impl fmt::Debug for PeerCertVerifier {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Dateless").finish_non_exhaustive()
     }
 }
 
-impl ServerCertVerifier for Dateless {
+impl ServerCertVerifier for PeerCertVerifier {
     fn verify_server_cert(
         &self,
         certificate: &CertificateDer<'_>,
@@ -54,7 +54,7 @@ impl ServerCertVerifier for Dateless {
         ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        whatever_the_date(now, |time| {
+        verify_ignoring_dates(now, |time| {
             self.0.verify_server_cert(certificate, intermediates, name, ocsp, time)
         })
     }
@@ -113,7 +113,7 @@ mod tests {
             Arc::new(roots),
             Arc::new(default_provider()),
         );
-        let verifier = Dateless(verifier.build().expect("a verifier"));
+        let verifier = PeerCertVerifier(verifier.build().expect("a verifier"));
         let knows = |issuer, from, to, name: &'static str| {
             let mut params = CertificateParams::new(["one.watchword".to_owned()]).expect("a name");
             (params.not_before, params.not_after) =

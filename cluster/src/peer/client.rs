@@ -43,9 +43,9 @@ use watchword_proto::management_client::ManagementClient;
 use watchword_proto::peer_client::PeerClient;
 
 use crate::log::snapshot::SnapshotData;
-use crate::member::discovery::Found;
+use crate::member::discovery::DiscoveredAddresses;
 use crate::member::leader_quorum::Quorum;
-use crate::member::rollback_guard::{Promises, remind};
+use crate::member::rollback_guard::{PeerPromises, remind};
 use crate::options::Options;
 use crate::peer::service::{REMOVED, REMOVED_FOR_GOOD};
 use crate::peer::socket::BoxedStream;
@@ -84,7 +84,7 @@ pub(crate) fn open<T: DeserializeOwned>(frame: &Frame) -> Result<T, Status> {
 
 /// The entries and the vote that a leader sends.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Append {
+pub(crate) struct AppendRequest {
     /// The entries.
     pub(crate) request: AppendEntriesRequest<TypeConfig>,
     /// Whether it has recently got answers from a quorum, so that it can commit entries.
@@ -97,12 +97,12 @@ pub(crate) struct Network {
     transport: Option<Transport>,
     /// This node.
     me: NodeId,
-    peers: Arc<Mutex<BTreeMap<(NodeId, Lane), Known>>>,
+    peers: Arc<Mutex<BTreeMap<(NodeId, Lane), KnownPeer>>>,
     /// The addresses of the members, from the latest membership.
     addresses: Arc<Mutex<BTreeMap<NodeId, String>>>,
     /// New addresses of members that do not answer at the recorded ones.
-    found: Found,
-    troubles: Troubles,
+    found: DiscoveredAddresses,
+    connection_errors: ConnectionErrors,
     /// Whether this node knows that it was removed.
     removed: Arc<AtomicBool>,
     /// The directory in which this node records that it was removed, or what it has forgotten, so
@@ -118,22 +118,22 @@ pub(crate) struct Network {
     /// Says whether this node has a quorum, for its followers; set as soon as the replica runs.
     quorum: Arc<OnceLock<Quorum>>,
     /// The promises of the members to this node.
-    promises: Promises,
+    promises: PeerPromises,
 }
 
 /// A handle to what a peer serves.
-pub(crate) type PeerHandle = PeerClient<InterceptedService<Channel, Stamp>>;
+pub(crate) type PeerHandle = PeerClient<InterceptedService<Channel, CallInterceptor>>;
 
 /// A handle to the management of a peer.
-pub(crate) type Manager = ManagementClient<InterceptedService<Channel, Stamp>>;
+pub(crate) type ManagementHandle = ManagementClient<InterceptedService<Channel, CallInterceptor>>;
 
 /// Why this node did not reach some members. It tells them when they ask: a member whose recorded
 /// address is wrong hears from nobody, and cannot find out the reason itself. Clones share the
 /// list.
 #[derive(Clone, Default)]
-struct Troubles(Arc<Mutex<BTreeMap<NodeId, String>>>);
+struct ConnectionErrors(Arc<Mutex<BTreeMap<NodeId, String>>>);
 
-impl Troubles {
+impl ConnectionErrors {
     fn all(&self) -> MutexGuard<'_, BTreeMap<NodeId, String>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -141,12 +141,12 @@ impl Troubles {
 
 /// Adds this node's epoch to every call, and what it remembers of the other node.
 #[derive(Clone)]
-pub(crate) struct Stamp {
+pub(crate) struct CallInterceptor {
     epoch: u64,
     reminder: Option<MetadataValue<Binary>>,
 }
 
-impl Interceptor for Stamp {
+impl Interceptor for CallInterceptor {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
         request.metadata_mut().insert(EPOCH, MetadataValue::from(self.epoch));
         remind(request.metadata_mut(), self.reminder.clone());
@@ -169,21 +169,21 @@ enum Lane {
     Bulk,
 }
 
-struct Known {
+struct KnownPeer {
     address: String,
     channel: Channel,
 }
 
 impl Network {
     /// Connections by the transport; without one, no peer can be reached.
-    pub(crate) fn new(options: &Options, epoch: u64, promises: Promises) -> Self {
+    pub(crate) fn new(options: &Options, epoch: u64, promises: PeerPromises) -> Self {
         Self {
             transport: options.transport.clone(),
             me: options.node_id,
             peers: Arc::default(),
             addresses: Arc::default(),
-            found: Found::default(),
-            troubles: Troubles::default(),
+            found: DiscoveredAddresses::default(),
+            connection_errors: ConnectionErrors::default(),
             removed: Arc::default(),
             forgotten: Arc::default(),
             data_dir: options.data_dir.as_path().into(),
@@ -195,7 +195,7 @@ impl Network {
     }
 
     /// Returns the promises of the members to this node.
-    pub(crate) fn promises(&self) -> &Promises {
+    pub(crate) fn promises(&self) -> &PeerPromises {
         &self.promises
     }
 
@@ -208,13 +208,13 @@ impl Network {
     }
 
     /// Returns the new addresses of members that do not answer at the recorded ones.
-    pub(crate) fn found(&self) -> &Found {
+    pub(crate) fn found(&self) -> &DiscoveredAddresses {
         &self.found
     }
 
     /// Returns the address at which `node` was not reached at the last attempt, and the reason.
-    pub(crate) fn trouble(&self, node: NodeId) -> Option<String> {
-        self.troubles.all().get(&node).cloned()
+    pub(crate) fn connection_error(&self, node: NodeId) -> Option<String> {
+        self.connection_errors.all().get(&node).cloned()
     }
 
     /// Sets the source of the answer whether this node has a quorum while it leads.
@@ -222,9 +222,9 @@ impl Network {
         drop(self.quorum.set(quorum));
     }
 
-    fn append(&self, request: AppendEntriesRequest<TypeConfig>) -> Append {
+    fn append(&self, request: AppendEntriesRequest<TypeConfig>) -> AppendRequest {
         let has_quorum = self.quorum.get().is_some_and(Quorum::stands);
-        Append { request, has_quorum }
+        AppendRequest { request, has_quorum }
     }
 
     /// This node's epoch.
@@ -248,7 +248,7 @@ impl Network {
         if self.forgotten.set(what).is_ok() {
             let what = self.forgotten().unwrap_or_default();
             tracing::error!("{what}");
-            write_down(&storage::outdated_marker(&self.data_dir), what);
+            write_marker(&storage::outdated_marker(&self.data_dir), what);
         }
     }
 
@@ -267,7 +267,7 @@ impl Network {
 
     /// Ends this node's part, and that of all nodes that follow it, because another node has gone
     /// on in its place. They learn it from an epoch that is later than theirs.
-    pub(crate) fn give_way(&self) {
+    pub(crate) fn yield_to_rival(&self) {
         self.note_epoch(self.epoch.saturating_add(1));
     }
 
@@ -294,7 +294,7 @@ impl Network {
             return;
         }
         tracing::error!("{REMOVED_FOR_GOOD}");
-        write_down(&storage::removed_marker(&self.data_dir), REMOVED);
+        write_marker(&storage::removed_marker(&self.data_dir), REMOVED);
     }
 
     /// A handle to what `node` at `address` serves.
@@ -303,7 +303,7 @@ impl Network {
     }
 
     /// A handle to the management of `node` at `address`.
-    pub(crate) fn manager(&self, node: NodeId, address: &str) -> Option<Manager> {
+    pub(crate) fn manager(&self, node: NodeId, address: &str) -> Option<ManagementHandle> {
         let (channel, stamp) = self.channel_to(node, address, Lane::Urgent)?;
         Some(ManagementClient::with_interceptor(channel, stamp))
     }
@@ -313,7 +313,12 @@ impl Network {
         Some(client(channel, stamp))
     }
 
-    fn channel_to(&self, node: NodeId, address: &str, lane: Lane) -> Option<(Channel, Stamp)> {
+    fn channel_to(
+        &self,
+        node: NodeId,
+        address: &str,
+        lane: Lane,
+    ) -> Option<(Channel, CallInterceptor)> {
         let transport = self.transport.clone()?;
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         let known = peers.get(&(node, lane)).filter(|known| known.address == address);
@@ -321,20 +326,24 @@ impl Network {
             Some(known) => known.channel.clone(),
             None => {
                 let channel = channel(self.connector(transport, node, address));
-                let known = Known { address: address.to_owned(), channel: channel.clone() };
+                let known = KnownPeer { address: address.to_owned(), channel: channel.clone() };
                 peers.insert((node, lane), known);
                 channel
             }
         };
-        Some((channel, Stamp { epoch: self.epoch, reminder: self.promises.reminder(node) }))
+        Some((
+            channel,
+            CallInterceptor { epoch: self.epoch, reminder: self.promises.reminder(node) },
+        ))
     }
 
     /// A connection of its own to what `node` serves at `address`, and nowhere else.
     pub(crate) fn visit(&self, node: NodeId, address: &str) -> Option<PeerHandle> {
-        let (found, troubles) = (Found::default(), Troubles::default());
+        let (found, connection_errors) =
+            (DiscoveredAddresses::default(), ConnectionErrors::default());
         let connector = self.connector(self.transport.clone()?, node, address);
-        let connector = Connector { found, troubles, ..connector };
-        let stamp = Stamp { epoch: self.epoch, reminder: self.promises.reminder(node) };
+        let connector = Connector { found, connection_errors, ..connector };
+        let stamp = CallInterceptor { epoch: self.epoch, reminder: self.promises.reminder(node) };
         Some(client(channel(connector), stamp))
     }
 
@@ -345,23 +354,23 @@ impl Network {
             is_me: node == self.me,
             address: address.into(),
             found: self.found.clone(),
-            troubles: self.troubles.clone(),
+            connection_errors: self.connection_errors.clone(),
             failed: Arc::default(),
         }
     }
 }
 
 /// A handle to what is served behind `channel`. It adds `stamp` to each call.
-fn client(channel: Channel, stamp: Stamp) -> PeerHandle {
+fn client(channel: Channel, stamp: CallInterceptor) -> PeerHandle {
     PeerClient::with_interceptor(channel, stamp)
         .max_decoding_message_size(MESSAGE_BYTES_MAX)
         .max_encoding_message_size(MESSAGE_BYTES_MAX)
 }
 
 /// Makes a note that the next start finds, also after a power cut.
-fn write_down(marker: &Path, text: &str) {
+fn write_marker(marker: &Path, text: &str) {
     if let Err(error) = storage::mark(marker, text) {
-        tracing::error!(%error, "that cannot be written down");
+        tracing::error!(%error, "cannot write marker file {}", marker.display());
     }
 }
 
@@ -386,14 +395,14 @@ struct Connector {
     /// answers there.
     is_me: bool,
     address: Arc<str>,
-    found: Found,
-    troubles: Troubles,
-    failed: Arc<Mutex<Failed>>,
+    found: DiscoveredAddresses,
+    connection_errors: ConnectionErrors,
+    failed: Arc<Mutex<ConnectFailures>>,
 }
 
 /// The failed attempts since the last success.
 #[derive(Default)]
-struct Failed {
+struct ConnectFailures {
     count: u32,
     last: Option<Instant>,
 }
@@ -404,7 +413,7 @@ fn pause(failures: u32) -> Duration {
 }
 
 impl Connector {
-    fn failed(&self) -> MutexGuard<'_, Failed> {
+    fn failed(&self) -> MutexGuard<'_, ConnectFailures> {
         self.failed.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -421,7 +430,7 @@ impl Connector {
 
     async fn connect(self) -> io::Result<TokioIo<TlsStream<BoxedStream>>> {
         if self.is_too_early() {
-            return Err(io::Error::other("it was not reached a moment ago"));
+            return Err(io::Error::other("the last connection attempt has just failed"));
         }
         let address = &*self.address();
         let connecting = self.transport.connect(address, self.node);
@@ -434,10 +443,10 @@ impl Connector {
         match connected {
             Ok(stream) => {
                 if failed.count > 0 && !self.is_me {
-                    tracing::info!(node, address, "peer reached again");
+                    tracing::info!(node, address, "peer reachable again");
                 }
-                *failed = Failed::default();
-                self.troubles.all().remove(&node);
+                *failed = ConnectFailures::default();
+                self.connection_errors.all().remove(&node);
                 Ok(TokioIo::new(stream))
             }
             Err(error) => {
@@ -445,9 +454,9 @@ impl Connector {
                 failed.last = Some(TypeConfig::now());
                 // Logs the first, the second, the fourth attempt, and so on.
                 if failed.count.is_power_of_two() && !self.is_me {
-                    tracing::warn!(node, address, %error, "peer not reached");
+                    tracing::warn!(node, address, %error, "peer unreachable");
                 }
-                self.troubles.all().insert(node, format!("{address}: {error}"));
+                self.connection_errors.all().insert(node, format!("{address}: {error}"));
                 Err(error)
             }
         }
@@ -481,21 +490,21 @@ pub(crate) fn is_unsent(status: &Status) -> bool {
 }
 
 impl RaftNetworkFactory<TypeConfig> for Network {
-    type Network = Peer;
+    type Network = RaftPeer;
 
-    async fn new_client(&mut self, target: NodeId, node: &BasicNode) -> Peer {
-        Peer { network: self.clone(), target, address: node.addr.clone() }
+    async fn new_client(&mut self, target: NodeId, node: &BasicNode) -> RaftPeer {
+        RaftPeer { network: self.clone(), target, address: node.addr.clone() }
     }
 }
 
 /// One peer, as openraft calls it.
-pub(crate) struct Peer {
+pub(crate) struct RaftPeer {
     network: Network,
     target: NodeId,
     address: String,
 }
 
-impl Peer {
+impl RaftPeer {
     fn client(&self, lane: Lane) -> Result<PeerHandle, Unreachable<TypeConfig>> {
         // openraft keeps using the address that a member had when it came.
         let addresses = self.network.addresses.lock().unwrap_or_else(PoisonError::into_inner);
@@ -536,7 +545,7 @@ fn failed(network: &Network, status: Status) -> RPCError<TypeConfig> {
 /// Calls one method with one message, and waits no longer than openraft does.
 macro_rules! call {
     ($peer:expr, $method:ident, $message:expr, $option:expr, $kind:ident) => {{
-        let peer: &Peer = $peer;
+        let peer: &RaftPeer = $peer;
         let mut client = peer.client(Lane::Urgent)?;
         let request = peer.request($message, &$option)?;
         let timeout = $option.soft_ttl();
@@ -554,7 +563,7 @@ macro_rules! call {
     }};
 }
 
-impl RaftNetworkV2<TypeConfig> for Peer {
+impl RaftNetworkV2<TypeConfig> for RaftPeer {
     type SnapshotData = SnapshotData;
 
     async fn append_entries(
@@ -654,7 +663,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         _: RPCOption,
     ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
-        let _lent = snapshot.snapshot.lend();
+        let _lent = snapshot.snapshot.begin_send();
         let unreadable = |error: io::Error| StreamingError::Network(NetworkError::new(&error));
         let bytes = Bytes::from_owner(snapshot.snapshot.read().await.map_err(unreadable)?);
         let described: (Vote, SnapshotMeta, u64) = (vote, snapshot.meta, bytes.len() as u64);

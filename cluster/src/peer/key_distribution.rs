@@ -25,12 +25,12 @@ const PAUSE: Duration = Duration::from_millis(100);
 
 /// Why a node does not have the key.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum HandOutError {
+pub enum KeyDistributionError {
     /// It does not answer.
     #[error("node {0} does not answer; bring it back or remove it first")]
     Silent(NodeId),
     /// It answers that it cannot, or will not.
-    #[error("node {node} does not take the new data key: {reason}")]
+    #[error("node {node} refused the new data key: {reason}")]
     Refused {
         /// The node.
         node: NodeId,
@@ -46,9 +46,9 @@ impl Cluster {
     /// # Errors
     /// Names the one that does not answer.
     #[compiled_here]
-    pub async fn ask_everybody(&self) -> Result<(), HandOutError> {
+    pub async fn poll_all(&self) -> Result<(), KeyDistributionError> {
         let request = client::frame(&()).unwrap_or_default();
-        self.call_everybody(async |mut peer| peer.survey(request.clone()).await).await.map(drop)
+        self.call_all(async |mut peer| peer.survey(request.clone()).await).await.map(drop)
     }
 
     /// Hands `key` to every other node of the record. Returns the ids of all nodes, this one
@@ -57,15 +57,15 @@ impl Cluster {
     /// # Errors
     /// Names a node that has not got the key. Others may have got it.
     #[compiled_here]
-    pub async fn hand_out(&self, key: &[u8]) -> Result<Vec<NodeId>, HandOutError> {
+    pub async fn hand_out(&self, key: &[u8]) -> Result<Vec<NodeId>, KeyDistributionError> {
         let request = Frame { data: key.to_vec().into(), ..Frame::default() };
-        self.call_everybody(async |mut peer| peer.hold_key(request.clone()).await).await
+        self.call_all(async |mut peer| peer.hold_key(request.clone()).await).await
     }
 
-    async fn call_everybody<F>(
+    async fn call_all<F>(
         &self,
         call: impl Fn(PeerHandle) -> F,
-    ) -> Result<Vec<NodeId>, HandOutError>
+    ) -> Result<Vec<NodeId>, KeyDistributionError>
     where
         F: Future<Output = Result<Response<Frame>, Status>> + Send,
     {
@@ -92,11 +92,11 @@ impl Cluster {
         node: NodeId,
         address: String,
         call: &impl Fn(PeerHandle) -> F,
-    ) -> (NodeId, Result<(), HandOutError>)
+    ) -> (NodeId, Result<(), KeyDistributionError>)
     where
         F: Future<Output = Result<Response<Frame>, Status>> + Send,
     {
-        let silent = (node, Err(HandOutError::Silent(node)));
+        let silent = (node, Err(KeyDistributionError::Silent(node)));
         let begun = TypeConfig::now();
         loop {
             let Some(peer) = self.inner.network.peer(node, &address) else { return silent };
@@ -112,7 +112,7 @@ impl Cluster {
                 return silent;
             } else {
                 let reason = status.message().to_owned();
-                return (node, Err(HandOutError::Refused { node, reason }));
+                return (node, Err(KeyDistributionError::Refused { node, reason }));
             }
         }
     }

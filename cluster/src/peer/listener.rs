@@ -20,7 +20,7 @@ use watchword_core::id::{ClusterId, TokenId};
 use webpki::EndEntityCert;
 
 use crate::Cluster;
-use crate::peer::cert_verifier::whatever_the_date;
+use crate::peer::cert_verifier::verify_ignoring_dates;
 use crate::peer::socket::{BoxedStream, Stream};
 use crate::peer::transport::{Bearer, Caller, ConnectionMark, Transport, named_node};
 use crate::raft_types::{Instant, TypeConfig};
@@ -142,7 +142,7 @@ impl Doorman {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<ClientCertVerified, rustls::Error> {
-        whatever_the_date(now, |time| {
+        verify_ignoring_dates(now, |time| {
             self.members.verify_client_cert(certificate, intermediates, time)
         })
     }
@@ -259,7 +259,7 @@ impl Strangers {
             last => {
                 let suppressed = last.map_or(0, |(_, suppressed)| suppressed);
                 *last = Some((now, 0));
-                tracing::warn!(%source, %error, suppressed, "turned away at the peer port");
+                tracing::warn!(%source, %error, suppressed, "connection refused at the peer port");
             }
         }
     }

@@ -8,20 +8,20 @@ use rustls::{CertificateError, DigitallySignedStruct, Error, SignatureScheme};
 use watchword_core::id::ClusterId;
 use webpki::EndEntityCert;
 
-use crate::peer::cert_verifier::Dateless;
+use crate::peer::cert_verifier::PeerCertVerifier;
 use crate::peer::transport::{named_node, node_name};
 use crate::raft_types::NodeId;
 
 /// Accepts the certificate of any member of one cluster.
 #[derive(Debug)]
-pub(crate) struct AnyMember {
+pub(crate) struct MemberTls {
     cluster: ClusterId,
-    verifier: Dateless,
+    verifier: PeerCertVerifier,
 }
 
-impl AnyMember {
+impl MemberTls {
     /// Accepts the members of `cluster`, whose authority `verifier` trusts.
-    pub(crate) fn new(cluster: ClusterId, verifier: Dateless) -> Self {
+    pub(crate) fn new(cluster: ClusterId, verifier: PeerCertVerifier) -> Self {
         Self { cluster, verifier }
     }
 }
@@ -32,7 +32,7 @@ pub(crate) fn node_of(cluster: ClusterId, certificate: &CertificateDer<'_>) -> O
     certificate.valid_dns_names().find_map(|name| named_node(cluster, name))
 }
 
-impl ServerCertVerifier for AnyMember {
+impl ServerCertVerifier for MemberTls {
     fn verify_server_cert(
         &self,
         end_entity: &CertificateDer<'_>,

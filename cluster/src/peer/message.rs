@@ -11,22 +11,22 @@ use serde::de::DeserializeOwned;
 use watchword_core::history::Digest;
 use watchword_proto::Frame;
 
-use crate::history::{Piece, Wanted};
-use crate::log::encoded_command::Logged;
-use crate::member::address_check::Reached;
-use crate::member::health_poll::Report;
-use crate::member::split_brain::GoesOn;
-use crate::peer::client::{self, Append};
+use crate::history::{HistoryChunk, HistoryRequest};
+use crate::log::encoded_command::EncodedCommand;
+use crate::member::address_check::AddressProbe;
+use crate::member::health_poll::HealthReport;
+use crate::member::split_brain::RecoveryStatus;
+use crate::peer::client::{self, AppendRequest};
 use crate::propose::{ProposeError, Proposed};
 use crate::raft_types::{NodeId, SnapshotMeta, TypeConfig, Vote};
 use crate::read::ReadError;
 
 /// Reads a message of one kind and encodes it again.
-type Again = fn(&Frame) -> Option<Vec<u8>>;
+type Reencoder = fn(&Frame) -> Option<Vec<u8>>;
 
 /// The kinds of messages between peers.
-const KINDS: [(&str, Again); 21] = [
-    ("entries", encoded_again::<Append>),
+const KINDS: [(&str, Reencoder); 21] = [
+    ("entries", encoded_again::<AppendRequest>),
     ("answer to entries", encoded_again::<AppendEntriesResponse<TypeConfig>>),
     ("answer to a stream of entries", encoded_again::<StreamAppendResult<TypeConfig>>),
     ("vote request", encoded_again::<VoteRequest<TypeConfig>>),
@@ -35,16 +35,16 @@ const KINDS: [(&str, Again); 21] = [
     ("answer to a transfer", encoded_again::<TransferLeaderResponse<TypeConfig>>),
     ("description of a snapshot", encoded_again::<(Vote, SnapshotMeta, u64)>),
     ("answer to a snapshot", encoded_again::<SnapshotResponse<TypeConfig>>),
-    ("proposals", encoded_again::<Vec<Logged>>),
+    ("proposals", encoded_again::<Vec<EncodedCommand>>),
     ("answer to proposals", encoded_again::<Vec<Result<Proposed, ProposeError>>>),
     ("index to read at", encoded_again::<Result<u64, ReadError>>),
-    ("report", encoded_again::<Report>),
+    ("report", encoded_again::<HealthReport>),
     ("address to try", encoded_again::<(NodeId, String)>),
-    ("what is at an address", encoded_again::<Reached>),
+    ("what is at an address", encoded_again::<AddressProbe>),
     ("whether to look first", encoded_again::<bool>),
-    ("whether it goes on", encoded_again::<GoesOn>),
-    ("records that are wanted", encoded_again::<Wanted>),
-    ("records", encoded_again::<Piece>),
+    ("whether it goes on", encoded_again::<RecoveryStatus>),
+    ("records that are wanted", encoded_again::<HistoryRequest>),
+    ("records", encoded_again::<HistoryChunk>),
     ("digest to sign", encoded_again::<(u64, Digest)>),
     ("signature", encoded_again::<Option<Vec<u8>>>),
 ];

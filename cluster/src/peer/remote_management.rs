@@ -17,7 +17,7 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Why another member has not done what it was asked for.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum AskError {
+pub enum ManagementError {
     /// There is no such member.
     #[error("there is no node {0}")]
     Unknown(NodeId),
@@ -40,22 +40,28 @@ impl Cluster {
     /// # Errors
     /// When it does not answer.
     #[compiled_here]
-    pub async fn ask_member(&self, node: NodeId, request: Vec<u8>) -> Result<Vec<u8>, AskError> {
+    pub async fn ask_member(
+        &self,
+        node: NodeId,
+        request: Vec<u8>,
+    ) -> Result<Vec<u8>, ManagementError> {
         let known = |state: &watchword_core::State| {
             let one = state.nodes().get(node).filter(|one| one.removed.is_none())?;
             Some(one.address.to_string())
         };
-        let address = self.look(known).ok_or(AskError::Unknown(node))?;
-        let silent = |reason: String| AskError::Silent { node, reason };
+        let address = self.look(known).ok_or(ManagementError::Unknown(node))?;
+        let silent = |reason: String| ManagementError::Silent { node, reason };
         let Some(mut peer) = self.inner.network.manager(node, &address) else {
             return Err(silent("this node has no connections".to_owned()));
         };
         let request = Frame { data: request.into(), ..Frame::default() };
         match TypeConfig::timeout(TIMEOUT, peer.ask(request)).await {
             Ok(Ok(answer)) => Ok(answer.into_inner().data.to_vec()),
-            Ok(Err(status)) if status.code() == Code::Unimplemented => Err(AskError::Old(node)),
+            Ok(Err(status)) if status.code() == Code::Unimplemented => {
+                Err(ManagementError::Old(node))
+            }
             Ok(Err(status)) => Err(silent(status.message().to_owned())),
-            Err(_) => Err(silent("it takes too long".to_owned())),
+            Err(_) => Err(silent("timed out".to_owned())),
         }
     }
 }

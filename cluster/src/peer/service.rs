@@ -19,9 +19,9 @@ use watchword_proto::peer_server::Peer;
 use crate::Cluster;
 use crate::blocking::off_thread;
 use crate::log::snapshot::SnapshotData;
-use crate::member::leader_contact::Contact;
+use crate::member::leader_contact::LeaderContact;
 use crate::member::rollback_guard;
-use crate::peer::client::{self, Append, frame, open};
+use crate::peer::client::{self, AppendRequest, frame, open};
 use crate::peer::transport::Caller;
 use crate::raft_types::{NodeId, Snapshot, SnapshotMeta, TypeConfig, Vote};
 
@@ -58,11 +58,11 @@ impl PeerService {
 
     /// Whether this node may vote yet: a vote that it has forgotten would be a second one in the
     /// same term.
-    fn knows_its_votes(&self) -> Result<(), Status> {
-        if self.0.inner.survey.is_acquainted() {
+    fn check_may_vote(&self) -> Result<(), Status> {
+        if self.0.inner.survey.has_heard_quorum() {
             return Ok(());
         }
-        Err(Status::unavailable("it has just started and asks what it has promised"))
+        Err(Status::unavailable("it has just started and is checking that its data is current"))
     }
 
     /// Whether `node`, which is in epoch `theirs`, is served.
@@ -96,9 +96,9 @@ impl PeerService {
     }
 }
 
-impl Append {
+impl AppendRequest {
     /// Notes what the message says of its sender.
-    fn note(&self, leader: NodeId, contact: &Contact) {
+    fn note(&self, leader: NodeId, contact: &LeaderContact) {
         let committed = self.request.leader_commit.map_or(0, |id| id.index);
         contact.note(leader, committed, self.has_quorum);
     }
@@ -125,7 +125,7 @@ impl Peer for PeerService {
         let asked = vote.clone();
         let requests = request.into_inner().scan((), move |(), next| {
             let admitted = service.admit(node, epoch);
-            let append = admitted.and(next).and_then(|frame| open::<Append>(&frame));
+            let append = admitted.and(next).and_then(|frame| open::<AppendRequest>(&frame));
             match &append {
                 Ok(append) => {
                     asked.get_or_init(|| append.request.vote);
@@ -149,7 +149,7 @@ impl Peer for PeerService {
 
     async fn append_one(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         let node = self.member(&request)?;
-        let append = open::<Append>(request.get_ref())?;
+        let append = open::<AppendRequest>(request.get_ref())?;
         append.note(node, &self.0.inner.contact);
         let answer = self.0.inner.raft.append_entries(append.request).await.map_err(stopped)?;
         frame(&answer).map(Response::new)
@@ -158,7 +158,7 @@ impl Peer for PeerService {
     async fn vote(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         let node = self.member(&request)?;
         let request = open::<VoteRequest<TypeConfig>>(request.get_ref())?;
-        self.knows_its_votes()?;
+        self.check_may_vote()?;
         let vote = request.vote;
         let answer = self.0.inner.raft.vote(request).await.map_err(stopped)?;
         if answer.vote_granted {
@@ -170,7 +170,7 @@ impl Peer for PeerService {
     async fn pre_vote(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         self.member(&request)?;
         let request = open::<VoteRequest<TypeConfig>>(request.get_ref())?;
-        self.knows_its_votes()?;
+        self.check_may_vote()?;
         let answer = self.0.inner.raft.pre_vote(request).await.map_err(stopped)?;
         frame(&answer).map(Response::new)
     }
@@ -244,8 +244,8 @@ impl Peer for PeerService {
             // If this node was left behind, `admit` records that. The answer is the same.
             drop(self.admit(node, theirs));
         }
-        if open::<bool>(request.get_ref())? && self.0.went_on_without(node) {
-            self.0.look_for_rivals(false).await;
+        if open::<bool>(request.get_ref())? && self.0.was_recovered_without(node) {
+            self.0.check_split_brain(false).await;
         }
         frame(&self.0.goes_on()).map(Response::new)
     }

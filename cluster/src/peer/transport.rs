@@ -21,8 +21,8 @@ use tokio_rustls::{TlsConnector, client};
 use watchword_base::compiled_here;
 use watchword_core::id::{ClusterId, TokenId};
 
-use crate::peer::cert_verifier::Dateless;
-use crate::peer::member_tls::{AnyMember, node_of};
+use crate::peer::cert_verifier::PeerCertVerifier;
+use crate::peer::member_tls::{MemberTls, node_of};
 use crate::peer::socket::{BoxedStream, Net, Tcp};
 use crate::raft_types::NodeId;
 
@@ -203,7 +203,7 @@ impl Transport {
     /// When none does.
     #[compiled_here]
     pub async fn identify(&self, address: &str) -> io::Result<NodeId> {
-        // TLS needs a name. `AnyMember` checks the name in the certificate in its place.
+        // TLS needs a name. `MemberTls` checks the name in the certificate in its place.
         let name = ServerName::try_from(DOMAIN).map_err(io::Error::other)?;
         let stream = self.net.connect(address).await?;
         let connector = TlsConnector::from(self.tls.load().any_member.clone());
@@ -268,8 +268,9 @@ impl Tls {
             config.alpn_protocols = vec![ALPN.to_vec()];
             Ok::<_, rustls::Error>(Arc::new(config))
         };
-        let client = config(Arc::new(Dateless(peers.clone())))?;
-        let any_member = config(Arc::new(AnyMember::new(credentials.cluster, Dateless(peers))))?;
+        let client = config(Arc::new(PeerCertVerifier(peers.clone())))?;
+        let any_member =
+            config(Arc::new(MemberTls::new(credentials.cluster, PeerCertVerifier(peers))))?;
         Ok(Self { client, any_member, certificate, key })
     }
 }

@@ -41,7 +41,7 @@ use route::BATCH_MAX;
 pub(crate) use route::Route;
 
 use crate::Cluster;
-use crate::log::encoded_command::Logged;
+use crate::log::encoded_command::EncodedCommand;
 use crate::log::medium::Medium;
 use crate::raft_types::{Instant, TypeConfig};
 
@@ -78,7 +78,7 @@ pub enum ProposeError {
         reason: String,
     },
     /// Nothing was proposed: this node must not stamp anything now.
-    #[error("this node must decide nothing now: {reason}")]
+    #[error("this node cannot decide logins now: {reason}")]
     Unfit {
         /// The reason.
         reason: String,
@@ -103,35 +103,35 @@ pub struct Proposed {
 
 /// The queue in front of the log.
 pub(crate) struct Proposer {
-    queue: mpsc::UnboundedSender<Waiting>,
+    queue: mpsc::UnboundedSender<QueuedProposal>,
     /// The proposals that peers have forwarded, while this node leads.
-    forwarded: mpsc::UnboundedSender<Forwarded>,
+    forwarded: mpsc::UnboundedSender<ForwardedProposal>,
     in_flight: Arc<AtomicUsize>,
 }
 
 /// A forwarded proposal in the queue.
-struct Forwarded {
-    entries: Vec<Logged>,
+struct ForwardedProposal {
+    entries: Vec<EncodedCommand>,
     answer: oneshot::Sender<Vec<Result<Proposed, ProposeError>>>,
-    ticket: Ticket,
+    ticket: InFlightGuard,
 }
 
 /// A proposal in the queue.
-struct Waiting {
-    logged: Logged,
+struct QueuedProposal {
+    logged: EncodedCommand,
     /// The time at which it fails if it was not proposed until then.
     deadline: Instant,
     answer: oneshot::Sender<Result<Proposed, ProposeError>>,
-    ticket: Ticket,
+    ticket: InFlightGuard,
 }
 
 /// Counts a proposal until it is over, also when its caller has given up.
-struct Ticket {
+struct InFlightGuard {
     in_flight: Arc<AtomicUsize>,
     weight: usize,
 }
 
-impl Drop for Ticket {
+impl Drop for InFlightGuard {
     fn drop(&mut self) {
         self.in_flight.fetch_sub(self.weight, Ordering::Relaxed);
     }
@@ -147,8 +147,8 @@ impl Proposer {
         Self { queue, forwarded, in_flight: Arc::default() }
     }
 
-    fn enter(&self, weight: usize) -> Result<Ticket, ProposeError> {
-        let ticket = Ticket { in_flight: self.in_flight.clone(), weight };
+    fn enter(&self, weight: usize) -> Result<InFlightGuard, ProposeError> {
+        let ticket = InFlightGuard { in_flight: self.in_flight.clone(), weight };
         let before = self.in_flight.fetch_add(weight, Ordering::Relaxed);
         if before + weight > IN_FLIGHT_MAX { Err(ProposeError::Overloaded) } else { Ok(ticket) }
     }
@@ -156,12 +156,12 @@ impl Proposer {
     /// Queues a proposal; the receiver gets its outcome.
     fn submit(
         &self,
-        logged: Logged,
+        logged: EncodedCommand,
     ) -> Result<oneshot::Receiver<Result<Proposed, ProposeError>>, ProposeError> {
         let ticket = self.enter(weight(&logged))?;
         let (answer, outcome) = oneshot::channel();
         let deadline = TypeConfig::now() + LEADER_TIMEOUT;
-        let waiting = Waiting { logged, deadline, answer, ticket };
+        let waiting = QueuedProposal { logged, deadline, answer, ticket };
         let stopped = || ProposeError::Stopped { reason: "it was shut down".to_owned() };
         self.queue.send(waiting).map_err(|_| stopped())?;
         Ok(outcome)
@@ -219,7 +219,7 @@ impl Cluster {
     /// Proposes what another node has forwarded, here or not at all.
     pub(crate) async fn propose_forwarded(
         &self,
-        entries: Vec<Logged>,
+        entries: Vec<EncodedCommand>,
     ) -> Vec<Result<Proposed, ProposeError>> {
         let count = entries.len();
         let refuse_all = |error: ProposeError| vec![Err(error); count];
@@ -242,7 +242,7 @@ impl Cluster {
             Err(error) => return refuse_all(error),
         };
         let (answer, outcomes) = oneshot::channel();
-        let forwarded = Forwarded { entries: stamped, answer, ticket };
+        let forwarded = ForwardedProposal { entries: stamped, answer, ticket };
         if self.inner.proposer.forwarded.send(forwarded).is_err() {
             return refuse_all(ProposeError::NoLeader);
         }
@@ -250,8 +250,8 @@ impl Cluster {
         outcomes.await.unwrap_or_else(|_| refuse_all(ProposeError::OutcomeUnknown))
     }
 
-    fn stamp(&self, command: Command) -> Result<Logged, ProposeError> {
-        checked(Logged::new(Entry { time: (self.inner.clock)(), command }))
+    fn stamp(&self, command: Command) -> Result<EncodedCommand, ProposeError> {
+        checked(EncodedCommand::new(Entry { time: (self.inner.clock)(), command }))
     }
 
     /// Whether the sender's time agrees with this node's: no further away than clocks may be apart,
@@ -269,7 +269,9 @@ impl Cluster {
         }
         match self.inner.survey.time() {
             // A node that has just started waits until it knows the time.
-            Err(reason) if self.inner.survey.time.is_told() => Err(ProposeError::Unfit { reason }),
+            Err(reason) if self.inner.survey.time.has_agreed_time() => {
+                Err(ProposeError::Unfit { reason })
+            }
             Ok(_) | Err(_) => Ok(()),
         }
     }
@@ -286,14 +288,14 @@ fn stop_reason(medium: &Medium, fatal: &Fatal<TypeConfig>) -> String {
 }
 
 /// Returns the encoded command, or an error if the log cannot take it.
-fn checked(encoded: Result<Logged, EncodeError>) -> Result<Logged, ProposeError> {
+fn checked(encoded: Result<EncodedCommand, EncodeError>) -> Result<EncodedCommand, ProposeError> {
     let malformed = |error: EncodeError| ProposeError::Malformed { reason: error.to_string() };
     let logged = encoded.map_err(malformed)?;
     let bytes = logged.bytes().len();
     if bytes > ENTRY_BYTES_MAX { Err(ProposeError::TooLong { bytes }) } else { Ok(logged) }
 }
 
-fn weight(logged: &Logged) -> usize {
+fn weight(logged: &EncodedCommand) -> usize {
     logged.bytes().len() + PROPOSAL_OVERHEAD
 }
 

@@ -12,16 +12,17 @@ use watchword_core::mutant::Mutant;
 use watchword_core::time::Timestamp;
 
 use super::{
-    BatchResult, Forwarded, ProposeError, Proposed, Waiting, checked, outcome, stop_reason,
+    BatchResult, ForwardedProposal, ProposeError, Proposed, QueuedProposal, checked, outcome,
+    stop_reason,
 };
-use crate::log::encoded_command::Logged;
+use crate::log::encoded_command::EncodedCommand;
 use crate::log::medium::Medium;
-use crate::member::health_poll::Survey;
-use crate::member::leader_contact::Contact;
-use crate::member::leader_transfer::Halt;
+use crate::member::health_poll::HealthPoll;
+use crate::member::leader_contact::LeaderContact;
+use crate::member::leader_transfer::ProposalGate;
 use crate::peer::client::{self, Network};
 use crate::raft_types::{Instant, NodeId, Raft, TypeConfig};
-use crate::state_machine::View;
+use crate::state_machine::AppliedState;
 use crate::status;
 
 /// The next batch is sent while fewer proposals than this are under way. With few callers, nobody
@@ -50,10 +51,10 @@ pub(crate) struct Route {
     pub(crate) raft: Raft,
     pub(crate) medium: Medium,
     pub(crate) network: Network,
-    pub(crate) view: Arc<View>,
-    pub(crate) contact: Arc<Contact>,
-    pub(crate) survey: Arc<Survey>,
-    pub(crate) halt: Halt,
+    pub(crate) view: Arc<AppliedState>,
+    pub(crate) contact: Arc<LeaderContact>,
+    pub(crate) survey: Arc<HealthPoll>,
+    pub(crate) halt: ProposalGate,
     pub(crate) node_id: NodeId,
 }
 
@@ -67,14 +68,14 @@ impl Route {
     /// Takes what waits, batch by batch.
     pub(super) async fn hand_over(
         self,
-        queue: mpsc::WeakUnboundedSender<Waiting>,
-        mut waiting: mpsc::UnboundedReceiver<Waiting>,
+        queue: mpsc::WeakUnboundedSender<QueuedProposal>,
+        mut waiting: mpsc::UnboundedReceiver<QueuedProposal>,
     ) {
         let permits = Arc::new(Semaphore::new(FEW));
-        let size = |one: &Waiting| (1, one.ticket.weight);
+        let size = |one: &QueuedProposal| (1, one.ticket.weight);
         while let Some((proposals, permit)) = next_batch(&mut waiting, &permits, size).await {
-            let batch = Batch { proposals, permit, queue: queue.clone() };
-            let Some(batch) = batch.without_late(TypeConfig::now()) else { continue };
+            let batch = ProposalBatch { proposals, permit, queue: queue.clone() };
+            let Some(batch) = batch.drop_expired(TypeConfig::now()) else { continue };
             let leader = self.leader_until(batch.deadline()).await;
             let stamped = leader.and_then(|(leader, now)| Ok((leader, batch.stamped(now)?)));
             match stamped {
@@ -90,9 +91,9 @@ impl Route {
     }
 
     /// Takes what peers have forwarded, batch by batch, and proposes it here or not at all.
-    pub(super) async fn take_in(self, mut forwarded: mpsc::UnboundedReceiver<Forwarded>) {
+    pub(super) async fn take_in(self, mut forwarded: mpsc::UnboundedReceiver<ForwardedProposal>) {
         let permits = Arc::new(Semaphore::new(FEW));
-        let size = |one: &Forwarded| (one.entries.len(), one.ticket.weight);
+        let size = |one: &ForwardedProposal| (one.entries.len(), one.ticket.weight);
         while let Some((mut batch, permit)) = next_batch(&mut forwarded, &permits, size).await {
             // Peers that do not wait any more ask again, if they still need it.
             batch.retain(|one| !one.answer.is_closed());
@@ -149,7 +150,7 @@ impl Route {
     }
 
     /// Proposes a batch here, as `entries`.
-    async fn write(&self, batch: Batch, entries: Vec<Logged>) {
+    async fn write(&self, batch: ProposalBatch, entries: Vec<EncodedCommand>) {
         match self.raft.client_write_many(entries).await {
             Ok(results) => drop(TypeConfig::spawn(async move {
                 let outcomes = outcomes(results, batch.proposals.len()).await;
@@ -162,11 +163,17 @@ impl Route {
     }
 
     /// Asks the leader to propose a batch, as `entries`.
-    async fn forward(self, batch: Batch, entries: Vec<Logged>, leader: NodeId, address: String) {
+    async fn forward(
+        self,
+        batch: ProposalBatch,
+        entries: Vec<EncodedCommand>,
+        leader: NodeId,
+        address: String,
+    ) {
         let mut outcomes = match self.ask(&entries, leader, &address).await {
             Ok(outcomes) => outcomes,
-            Err(Unanswered::Unsent) => vec![Err(ProposeError::NoLeader); batch.proposals.len()],
-            Err(Unanswered::Unknown) => Vec::new(),
+            Err(ForwardError::Unsent) => vec![Err(ProposeError::NoLeader); batch.proposals.len()],
+            Err(ForwardError::Unknown) => Vec::new(),
         };
         let reached = outcomes.iter().flatten().map(|proposed| proposed.index).max();
         let mut changes = self.view.changes();
@@ -182,45 +189,45 @@ impl Route {
 
     async fn ask(
         &self,
-        entries: &[Logged],
+        entries: &[EncodedCommand],
         leader: NodeId,
         address: &str,
-    ) -> Result<Vec<Result<Proposed, ProposeError>>, Unanswered> {
-        let mut peer = self.network.peer(leader, address).ok_or(Unanswered::Unsent)?;
-        let request = client::frame(&entries).map_err(|_| Unanswered::Unsent)?;
+    ) -> Result<Vec<Result<Proposed, ProposeError>>, ForwardError> {
+        let mut peer = self.network.peer(leader, address).ok_or(ForwardError::Unsent)?;
+        let request = client::frame(&entries).map_err(|_| ForwardError::Unsent)?;
         let answer = TypeConfig::timeout(ANSWER_TIMEOUT, peer.propose(request)).await;
-        let answer = answer.map_err(|_| Unanswered::Unknown)?;
+        let answer = answer.map_err(|_| ForwardError::Unknown)?;
         let answer = answer.map_err(|status| unanswered(&status))?;
-        client::open(&answer.into_inner()).map_err(|_| Unanswered::Unknown)
+        client::open(&answer.into_inner()).map_err(|_| ForwardError::Unknown)
     }
 }
 
 /// Why the leader gave no answer.
-enum Unanswered {
+enum ForwardError {
     /// It was not asked.
     Unsent,
     /// It may have been.
     Unknown,
 }
 
-fn unanswered(status: &Status) -> Unanswered {
+fn unanswered(status: &Status) -> ForwardError {
     // If the leader refuses a call, it proposes nothing of it.
     let refused = matches!(
         status.code(),
         Code::PermissionDenied | Code::InvalidArgument | Code::FailedPrecondition
     );
-    if refused || client::is_unsent(status) { Unanswered::Unsent } else { Unanswered::Unknown }
+    if refused || client::is_unsent(status) { ForwardError::Unsent } else { ForwardError::Unknown }
 }
 
 /// Proposals that travel together. They hold the permit until they are answered.
-struct Batch {
+struct ProposalBatch {
     /// Never empty.
-    proposals: Vec<Waiting>,
+    proposals: Vec<QueuedProposal>,
     permit: OwnedSemaphorePermit,
-    queue: mpsc::WeakUnboundedSender<Waiting>,
+    queue: mpsc::WeakUnboundedSender<QueuedProposal>,
 }
 
-impl Batch {
+impl ProposalBatch {
     /// Returns the earliest deadline: that of the proposal that has waited longest.
     fn deadline(&self) -> Instant {
         self.proposals.iter().map(|one| one.deadline).min().unwrap_or_else(TypeConfig::now)
@@ -228,7 +235,7 @@ impl Batch {
 
     /// Refuses proposals whose time is over, and drops those whose callers do not wait any more.
     /// None of them was proposed. Returns `None` if no others are left.
-    fn without_late(mut self, now: Instant) -> Option<Self> {
+    fn drop_expired(mut self, now: Instant) -> Option<Self> {
         let wanted = self.proposals.into_iter().filter(|one| !one.answer.is_closed());
         let (in_time, late): (Vec<_>, Vec<_>) = wanted.partition(|one| one.deadline > now);
         late.into_iter().for_each(|one| tell(one, Err(ProposeError::NoLeader)));
@@ -237,7 +244,7 @@ impl Batch {
     }
 
     /// Returns the commands with the time stamp `now`.
-    fn stamped(&self, now: Timestamp) -> Result<Vec<Logged>, ProposeError> {
+    fn stamped(&self, now: Timestamp) -> Result<Vec<EncodedCommand>, ProposeError> {
         stamped(self.proposals.iter().map(|one| &one.logged), now)
     }
 
@@ -316,10 +323,10 @@ async fn next_batch<T>(
 
 /// Returns the commands with the time stamp `now`.
 fn stamped<'a>(
-    entries: impl Iterator<Item = &'a Logged>,
+    entries: impl Iterator<Item = &'a EncodedCommand>,
     now: Timestamp,
-) -> Result<Vec<Logged>, ProposeError> {
-    let stamped = |logged: &Logged| {
+) -> Result<Vec<EncodedCommand>, ProposeError> {
+    let stamped = |logged: &EncodedCommand| {
         let time = logged.entry().time;
         let is_fresh = time.ms_since(now).max(now.ms_since(time)) <= STAMP_AGE_MS_MAX;
         if is_fresh || Mutant::StampAtArrival.is_active() {
@@ -352,7 +359,7 @@ async fn outcomes(
 
 /// Passes the results of a batch on to each peer.
 async fn answer_peers(
-    batch: Vec<Forwarded>,
+    batch: Vec<ForwardedProposal>,
     results: impl futures::Stream<Item = BatchResult> + Unpin + Send,
     permit: OwnedSemaphorePermit,
 ) {
@@ -366,7 +373,7 @@ async fn answer_peers(
 }
 
 /// Answers. The caller may not wait any more, but the entry is still in the log.
-fn tell(one: Waiting, result: Result<Proposed, ProposeError>) {
+fn tell(one: QueuedProposal, result: Result<Proposed, ProposeError>) {
     drop(one.answer.send(result));
 }
 

@@ -10,12 +10,12 @@ use super::OpenError;
 use super::error::damaged;
 use super::records::Records;
 use crate::log::block::{self, Frame};
-use crate::log::medium::{Recovered, up_to_end};
+use crate::log::medium::{RecoveredStore, up_to_end};
 use crate::log::sidecar::Marks;
 use crate::raft_types::Vote;
 
 /// Walks over the whole log: every block whole, no gap, terms that never go back.
-pub(super) fn scan_log(records: &Records, recovered: &mut Recovered) -> Result<(), OpenError> {
+pub(super) fn scan_log(records: &Records, recovered: &mut RecoveredStore) -> Result<(), OpenError> {
     recovered.last = recovered.purged;
     for pair in records.blocks() {
         let (key, value) = pair.map_err(|error| damaged("a block of the log", error))?;
@@ -24,7 +24,7 @@ pub(super) fn scan_log(records: &Records, recovered: &mut Recovered) -> Result<(
         let name = || format!("the block of the log from entry {first}");
         let frames = block::frames(&value).map_err(|error| damaged(&name(), error))?;
         if frames.first().map(|frame| frame.id.index) != Some(first) {
-            return Err(damaged(&name(), "it is filed under another index"));
+            return Err(damaged(&name(), "it is stored under another index"));
         }
         for frame in &frames {
             scan_entry(frame, recovered).map_err(|error| match error {
@@ -53,7 +53,7 @@ enum Scan {
     Damaged(String),
 }
 
-fn scan_entry(frame: &Frame<'_>, recovered: &mut Recovered) -> Result<(), Scan> {
+fn scan_entry(frame: &Frame<'_>, recovered: &mut RecoveredStore) -> Result<(), Scan> {
     // A purge leaves whole blocks for some time, and the rest of a block for ever.
     if recovered.purged.is_some_and(|purged| frame.id.index <= purged.index) {
         return Ok(());
@@ -74,11 +74,14 @@ fn scan_entry(frame: &Frame<'_>, recovered: &mut Recovered) -> Result<(), Scan> 
 }
 
 /// Checks every piece of the current snapshot.
-pub(super) fn scan_snapshot(records: &Records, recovered: &Recovered) -> Result<(), OpenError> {
+pub(super) fn scan_snapshot(
+    records: &Records,
+    recovered: &RecoveredStore,
+) -> Result<(), OpenError> {
     let Some(snapshot) = &recovered.snapshot else { return Ok(()) };
     let (mut crc, mut length) = (crc32fast::Hasher::new(), 0);
     for number in 0..snapshot.chunks {
-        let name = || format!("piece {number} of snapshot {}", snapshot.generation);
+        let name = || format!("chunk {number} of snapshot {}", snapshot.generation);
         let chunk = records.read_chunk(snapshot.generation, number);
         let chunk = chunk.map_err(|error| damaged(&name(), error))?;
         crc.update(&chunk);
@@ -88,7 +91,7 @@ pub(super) fn scan_snapshot(records: &Records, recovered: &Recovered) -> Result<
         Ok(())
     } else {
         let name = format!("snapshot {}", snapshot.generation);
-        Err(damaged(&name, "its pieces do not add up"))
+        Err(damaged(&name, "its chunks are inconsistent"))
     }
 }
 

@@ -11,9 +11,9 @@ use super::database::Database;
 use super::drive::Drive;
 use super::records::Records;
 use super::trees::Trees;
-use super::{DATABASE, Identity, OpenError, SIDECAR, STORE, lock};
+use super::{DATABASE, OpenError, SIDECAR, STORE, StoreOwner, lock};
 use crate::log::block::BlockWriter;
-use crate::log::catch_panic::contain;
+use crate::log::catch_panic::catch_panic;
 use crate::log::sidecar::{Marks, Sidecar};
 use crate::raft_types::{NodeId, RaftEntry};
 
@@ -40,7 +40,7 @@ pub(crate) fn create(
     }
     // The secrets in it are sealed, but other users must not see who belongs to the cluster.
     fs::DirBuilder::new().mode(0o700).create(&unfinished).map_err(failed)?;
-    contain(|| fill(&unfinished, node_id, first))
+    catch_panic(|| fill(&unfinished, node_id, first))
         .unwrap_or_else(|panic| Err(io::Error::other(panic)))
         .map_err(failed)?;
     fs::rename(&unfinished, &store).map_err(failed)?;
@@ -50,7 +50,7 @@ pub(crate) fn create(
 }
 
 /// An empty directory beside the store, for a store that is filled before it is moved to its place.
-pub(crate) fn clear_aside(data_dir: &Path) -> Result<PathBuf, OpenError> {
+pub(crate) fn staging_directory(data_dir: &Path) -> Result<PathBuf, OpenError> {
     let (store, aside) = (data_dir.join(STORE), data_dir.join(ASIDE));
     let failed = |source| OpenError::Io { dir: store.clone(), source };
     if store.try_exists().map_err(failed)? {
@@ -102,7 +102,7 @@ pub(crate) fn create_on(
 
 /// Writes what every store holds from its beginning.
 fn begin(records: &Records, node_id: NodeId, first: Option<&RaftEntry>) -> io::Result<()> {
-    records.put_record("identity", &Identity { node_id })?;
+    records.put_record("identity", &StoreOwner { node_id })?;
     if let Some(first) = first {
         records.put_block(BlockWriter::start(first).map_err(io::Error::other)?)?;
     }

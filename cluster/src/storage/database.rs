@@ -52,7 +52,7 @@ impl Database {
         file: File,
         failed: impl Fn(io::Error) -> OpenError,
     ) -> Result<Self, OpenError> {
-        remove_begun_notes(path).map_err(&failed)?;
+        remove_partial_files(path).map_err(&failed)?;
         let db = open_database(path).map_err(|error| match error {
             sled::Error::Io(source) => failed(source),
             other => damaged("the database", other),
@@ -133,7 +133,7 @@ impl Database {
 /// an unfinished note. sled would take it for the newest one, and report damage at every later
 /// opening. Nothing depends on the unfinished note: the earlier one is there until the rename, and
 /// without any note sled reads the whole log.
-fn remove_begun_notes(path: &Path) -> io::Result<()> {
+fn remove_partial_files(path: &Path) -> io::Result<()> {
     for entry in fs::read_dir(path)? {
         let entry = entry?;
         let name = entry.file_name();

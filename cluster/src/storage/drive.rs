@@ -19,10 +19,10 @@ type Image = BTreeMap<(Tree, Vec<u8>), Octets>;
 
 /// A drive. Clones share it.
 #[derive(Clone, Default)]
-pub(crate) struct Drive(Arc<Mutex<Content>>);
+pub(crate) struct Drive(Arc<Mutex<DriveContent>>);
 
 #[derive(Default)]
-struct Content {
+struct DriveContent {
     /// The content for readers.
     live: Image,
     /// The durable content.
@@ -47,12 +47,12 @@ impl Drive {
             write(&mut left, *tree, batch);
         }
         let vote = left.get(&(Tree::Meta, VOTE.to_vec()));
-        let left = Content {
+        let left = DriveContent {
             votes: vote.map(|vote| vote.to_vec()).into_iter().collect(),
             live: left.clone(),
             synced: left,
             sidecar: content.sidecar.clone(),
-            ..Content::default()
+            ..DriveContent::default()
         };
         Self(Arc::new(Mutex::new(left)))
     }
@@ -142,12 +142,12 @@ impl Drive {
         Ok(length)
     }
 
-    fn powered(&self) -> io::Result<MutexGuard<'_, Content>> {
+    fn powered(&self) -> io::Result<MutexGuard<'_, DriveContent>> {
         let content = self.content();
-        if content.is_dead { Err(io::Error::other("the power is gone")) } else { Ok(content) }
+        if content.is_dead { Err(io::Error::other("simulated power cut")) } else { Ok(content) }
     }
 
-    fn content(&self) -> MutexGuard<'_, Content> {
+    fn content(&self) -> MutexGuard<'_, DriveContent> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

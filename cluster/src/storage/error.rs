@@ -75,10 +75,10 @@ pub enum OpenError {
         source: io::Error,
     },
     /// The replication could not be started on what was read.
-    #[error("the replication cannot be started: {0}")]
+    #[error("cannot start Raft: {0}")]
     Raft(String),
     /// The timing contradicts itself.
-    #[error("the replication's timing is unusable: {0}")]
+    #[error("invalid Raft timing: {0}")]
     Timing(String),
 }
 

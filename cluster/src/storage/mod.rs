@@ -49,7 +49,7 @@ mod records;
 mod store;
 mod trees;
 
-pub(crate) use create::{clear_aside, create, create_on, place};
+pub(crate) use create::{create, create_on, place, staging_directory};
 pub(crate) use drive::Drive;
 pub use error::OpenError;
 pub(crate) use open::{open, open_on};
@@ -92,7 +92,7 @@ pub(crate) fn take_votes(drive: &Drive) -> Vec<Vote> {
 
 /// The node that the store belongs to.
 #[derive(Serialize, Deserialize)]
-struct Identity {
+struct StoreOwner {
     node_id: NodeId,
 }
 

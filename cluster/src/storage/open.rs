@@ -13,20 +13,20 @@ use super::error::damaged;
 use super::records::Records;
 use super::trees::Trees;
 use super::{
-    DATABASE, Identity, OpenError, SIDECAR, STORE, Storage, check, lock, outdated_marker,
+    DATABASE, OpenError, SIDECAR, STORE, Storage, StoreOwner, check, lock, outdated_marker,
     removed_marker,
 };
-use crate::log::catch_panic::contain;
-use crate::log::medium::Recovered;
+use crate::log::catch_panic::catch_panic;
+use crate::log::medium::RecoveredStore;
 use crate::log::sidecar::{Marks, Sidecar, SidecarError};
-use crate::log::write_hook::Probe;
+use crate::log::write_hook::WriteHook;
 use crate::raft_types::NodeId;
 
 /// Opens the store and checks every record in it.
 pub(crate) fn open(
     data_dir: &Path,
     node_id: Option<NodeId>,
-) -> Result<(Storage, Recovered), OpenError> {
+) -> Result<(Storage, RecoveredStore), OpenError> {
     let dir = data_dir.join(STORE);
     let failed = |source| OpenError::Io { dir: dir.clone(), source };
     if !dir.try_exists().map_err(failed)? {
@@ -46,10 +46,10 @@ pub(crate) fn open(
     if !file.try_exists().map_err(failed)? {
         return Err(damaged("the database", "its file is missing"));
     }
-    let checked = contain(|| {
+    let checked = catch_panic(|| {
         let records = Records::new(Trees::Database(open_database(&dir)?));
         let sidecar = |node| Sidecar::open(&dir.join(SIDECAR), node);
-        check_all(&dir, records, sidecar, node_id, Some(lock), Probe::Nothing)
+        check_all(&dir, records, sidecar, node_id, Some(lock), WriteHook::Nothing)
     });
     checked.unwrap_or_else(|panic| Err(damaged("the database", panic)))
 }
@@ -59,8 +59,8 @@ pub(crate) fn open(
 pub(crate) fn open_on(
     drive: &Drive,
     node_id: NodeId,
-    probe: Probe,
-) -> Result<(Storage, Recovered), OpenError> {
+    probe: WriteHook,
+) -> Result<(Storage, RecoveredStore), OpenError> {
     let records = Records::new(Trees::Drive(drive.clone()));
     let sidecar = |node| Sidecar::open_on(drive, node);
     check_all(Path::new("memory"), records, sidecar, Some(node_id), None, probe)
@@ -95,9 +95,9 @@ fn check_all(
     sidecar: impl FnOnce(NodeId) -> Result<Sidecar, SidecarError>,
     node_id: Option<NodeId>,
     lock: Option<File>,
-    probe: Probe,
-) -> Result<(Storage, Recovered), OpenError> {
-    let identity: Identity = records
+    probe: WriteHook,
+) -> Result<(Storage, RecoveredStore), OpenError> {
+    let identity: StoreOwner = records
         .read_record("identity")?
         .ok_or_else(|| damaged("record \"identity\"", "missing"))?;
     let expected = node_id.unwrap_or(identity.node_id);
@@ -108,13 +108,13 @@ fn check_all(
         SidecarError::Io(source) => OpenError::Io { dir: dir.to_owned(), source },
         other => damaged("the sidecar", other),
     })?;
-    let mut recovered = Recovered {
+    let mut recovered = RecoveredStore {
         vote: records.read_record("vote")?,
         purged: records.read_record("purged")?,
         committed: records.read_record("committed")?,
         snapshot: records.read_record("snapshot")?,
         promises: records.read_record("promises")?.unwrap_or_default(),
-        ..Recovered::default()
+        ..RecoveredStore::default()
     };
     check::scan_log(&records, &mut recovered)?;
     check::scan_snapshot(&records, &recovered)?;

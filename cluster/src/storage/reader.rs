@@ -4,7 +4,7 @@ use std::io;
 use std::sync::{Arc, PoisonError, RwLock};
 
 use super::records::Records;
-use crate::log::catch_panic::contain;
+use crate::log::catch_panic::catch_panic;
 use crate::log::medium::SnapshotRecord;
 use crate::raft_types::RaftEntry;
 
@@ -36,6 +36,6 @@ impl Reader {
     fn read<T>(&self, read: impl FnOnce(&Records) -> io::Result<T>) -> io::Result<T> {
         let records = self.0.read().unwrap_or_else(PoisonError::into_inner);
         let records = records.as_ref().ok_or_else(|| io::Error::other("the store is closed"))?;
-        contain(|| read(records)).unwrap_or_else(|panic| Err(io::Error::other(panic)))
+        catch_panic(|| read(records)).unwrap_or_else(|panic| Err(io::Error::other(panic)))
     }
 }

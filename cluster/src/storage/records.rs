@@ -156,14 +156,14 @@ impl Records {
         let mut bytes = Vec::with_capacity(usize::try_from(snapshot.bytes).unwrap_or(0));
         for number in 0..snapshot.chunks {
             let chunk = self.read_chunk(generation, number).map_err(|error| {
-                io::Error::other(format!("piece {number} of snapshot {generation}: {error}"))
+                io::Error::other(format!("chunk {number} of snapshot {generation}: {error}"))
             })?;
             bytes.extend_from_slice(&chunk);
         }
         if (bytes.len() as u64, crc32fast::hash(&bytes)) == (snapshot.bytes, snapshot.crc) {
             Ok(bytes)
         } else {
-            Err(io::Error::other(format!("the pieces of snapshot {generation} do not add up")))
+            Err(io::Error::other(format!("the chunks of snapshot {generation} are inconsistent")))
         }
     }
 

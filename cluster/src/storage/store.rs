@@ -14,7 +14,7 @@ use super::records::Records;
 use crate::log::block::{self, BlockWriter};
 use crate::log::medium::{SnapshotRecord, up_to_end};
 use crate::log::sidecar::{Marks, Sidecar};
-use crate::log::write_hook::{Probe, Step};
+use crate::log::write_hook::{WriteHook, WriteStep};
 use crate::raft_types::{LogId, NodeId, RaftEntry, Vote};
 
 /// The open store.
@@ -34,7 +34,7 @@ pub(crate) struct Storage {
     pub(super) known_committed: Option<LogId>,
     /// The block that is being filled for the next commit.
     pub(super) filling: Option<BlockWriter>,
-    pub(super) probe: Probe,
+    pub(super) probe: WriteHook,
     /// Dropped last: nobody may open the store before the database is closed.
     pub(super) _lock: Option<File>,
 }
@@ -115,7 +115,7 @@ impl Storage {
         }
         self.marks.last = last;
         self.sidecar.write(self.promises())?;
-        self.reached(Step::Lowered).await?;
+        self.reached(WriteStep::Lowered).await?;
         let from = last.map_or(0, |last| last.index + 1);
         let rest = match self.records.block_of(from)? {
             Some(block) => shortened(&block, from)?,
@@ -155,13 +155,13 @@ impl Storage {
             self.records.put_block(block)?;
         }
         self.mark_committed()?;
-        self.reached(Step::Written).await?;
+        self.reached(WriteStep::Written).await?;
         self.records.flush()?;
-        self.reached(Step::Flushed).await?;
+        self.reached(WriteStep::Flushed).await?;
         self.records.sync()?;
-        self.reached(Step::Synced).await?;
+        self.reached(WriteStep::Synced).await?;
         self.sidecar.write(self.promises())?;
-        self.reached(Step::Marked).await
+        self.reached(WriteStep::Marked).await
     }
 
     /// Returns the promises of this node. A node that gets a snapshot has acknowledged all entries
@@ -171,7 +171,7 @@ impl Storage {
     }
 
     /// Lets a test look, and a simulation's time pass. On a real disk nothing happens here.
-    pub(crate) async fn reached(&self, step: Step) -> io::Result<()> {
+    pub(crate) async fn reached(&self, step: WriteStep) -> io::Result<()> {
         self.probe.after(step).await
     }
 
@@ -187,7 +187,7 @@ impl Storage {
 
     /// Lets a test look at every step.
     #[cfg(test)]
-    pub(crate) fn set_probe(&mut self, probe: Probe) {
+    pub(crate) fn set_probe(&mut self, probe: WriteHook) {
         self.probe = probe;
     }
 

@@ -14,13 +14,13 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
-use watchword_base::port_reservation::Reserved;
+use watchword_base::port_reservation::ReservedPort;
 use watchword_core::Applied;
 
 use super::members::{CLUSTER, admission, founding, token};
 use super::pki::Pki;
 use super::*;
-use crate::log::write_hook::Step;
+use crate::log::write_hook::WriteStep;
 
 const KILLS: &str = "WATCHWORD_KILLS";
 const DIR: &str = "WATCHWORD_FOLLOWER_DIR";
@@ -108,8 +108,8 @@ fn replica(dir: &Path, node: u64, transport: Transport, began: Instant) -> Optio
 async fn run(options: Options, listener: TcpListener, sync: Duration) -> Cluster {
     // Nothing sends a message, so this waits as long as a disk would.
     let silence = Mutex::new(mpsc::channel::<()>());
-    let slow = Probe::new(move |step| {
-        if step == Step::Flushed && !sync.is_zero() {
+    let slow = WriteHook::new(move |step| {
+        if step == WriteStep::Flushed && !sync.is_zero() {
             let silence = silence.lock().expect("sound");
             assert_eq!(silence.1.recv_timeout(sync), Err(mpsc::RecvTimeoutError::Timeout));
         }
@@ -152,7 +152,7 @@ struct Home {
     dir: TempDir,
     address: String,
     /// Keeps the address free while the follower is dead.
-    _port: Reserved,
+    _port: ReservedPort,
     sync: Duration,
     began: Instant,
 }
@@ -171,7 +171,7 @@ impl Home {
         }
         let options = replica(dir.path(), NODE, pki.transport(NODE), began);
         Cluster::create_empty(&options).await.expect("created");
-        let port = Reserved::any().expect("a port");
+        let port = ReservedPort::any().expect("a port");
         let address = port.address().to_string();
         fs::write(dir.path().join("address"), &address).expect("written");
         Self { dir, address, _port: port, sync, began }

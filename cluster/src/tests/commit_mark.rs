@@ -5,7 +5,7 @@
 //! store again.
 
 use super::*;
-use crate::log::medium::Recovered;
+use crate::log::medium::RecoveredStore;
 
 /// A store whose node was killed after one group of entries was written, while it knew `committed`
 /// to be committed.
@@ -20,7 +20,7 @@ async fn killed(dir: &Path, entries: u64, committed: u64) -> PathBuf {
     left
 }
 
-fn recovered(dir: &Path) -> Recovered {
+fn recovered(dir: &Path) -> RecoveredStore {
     storage::open(dir, Some(1)).expect("opens").1
 }
 

@@ -10,14 +10,14 @@ use std::sync::{Arc, Mutex};
 use openraft::entry::RaftEntry as _;
 
 use super::*;
-use crate::log::medium::{Recovered, SnapshotRecord};
-use crate::log::write_hook::Step;
+use crate::log::medium::{RecoveredStore, SnapshotRecord};
+use crate::log::write_hook::WriteStep;
 use crate::raft_types::{LogId, SnapshotMeta, StoredMembership, Vote};
 use crate::storage::Storage;
 
 /// A copy of the store, with what was acknowledged at that moment.
 struct Wreck {
-    step: Step,
+    step: WriteStep,
     dir: PathBuf,
     acknowledged: u64,
 }
@@ -40,9 +40,9 @@ impl Wrecker {
         })
     }
 
-    fn probe(self: &Arc<Self>) -> Probe {
+    fn probe(self: &Arc<Self>) -> WriteHook {
         let wrecker = self.clone();
-        Probe::new(move |step| {
+        WriteHook::new(move |step| {
             let mut wrecks = wrecker.wrecks.lock().expect("not poisoned");
             let dir = wrecker.to.join(wrecks.len().to_string());
             copy_dir(&wrecker.from, &dir);
@@ -96,7 +96,7 @@ struct Content {
     snapshot: Option<u64>,
 }
 
-fn content(storage: &Storage, recovered: &Recovered) -> Content {
+fn content(storage: &Storage, recovered: &RecoveredStore) -> Content {
     let from = recovered.purged.map_or(0, |purged| purged.index + 1);
     let log = storage.reader().entries(from, u64::MAX).expect("readable");
     Content {
@@ -178,7 +178,7 @@ fn a_crash_leaves_the_store_before_the_change_or_after_it() {
         for wreck in wrecks {
             let found = reopened(&wreck.dir);
             assert!(found == before || found == after, "{name}, {:?}: {found:?}", wreck.step);
-            if wreck.step >= Step::Flushed && name.starts_with("append") {
+            if wreck.step >= WriteStep::Flushed && name.starts_with("append") {
                 assert_eq!(found, after, "{name}, {:?}", wreck.step);
             }
             std::fs::remove_dir_all(wreck.dir).expect("removed");

@@ -249,7 +249,7 @@ fn the_longest_records_stay_in_the_database_file() {
             by: "test".into(),
             for_ms: None,
         };
-        let logged = Logged::new(Entry { time: Timestamp(1), command }).expect("encodes");
+        let logged = EncodedCommand::new(Entry { time: Timestamp(1), command }).expect("encodes");
         assert!(logged.bytes().len() > watchword_core::limits::ENTRY_BYTES_MAX - 64);
         let entry = RaftEntry::new(log_id(1, 1, index), EntryPayload::Normal(logged));
         storage.append(&entry).expect("appended");

@@ -4,17 +4,17 @@ use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::*;
-use crate::log::write_hook::Step;
+use crate::log::write_hook::WriteStep;
 use crate::{ProposeError, Role};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_whose_disk_fails_stops_and_says_why() {
     for (step, panics) in [
-        (Step::Written, false),
-        (Step::Flushed, false),
-        (Step::Synced, false),
-        (Step::Marked, false),
-        (Step::Flushed, true),
+        (WriteStep::Written, false),
+        (WriteStep::Flushed, false),
+        (WriteStep::Synced, false),
+        (WriteStep::Marked, false),
+        (WriteStep::Flushed, true),
     ] {
         let dir = tempfile::tempdir().expect("a directory");
         let cluster = Cluster::create(options(dir.path()), "a:1".into()).await.expect("created");
@@ -22,7 +22,7 @@ async fn a_node_whose_disk_fails_stops_and_says_why() {
 
         let broken = Arc::new(AtomicBool::new(false));
         let now = broken.clone();
-        let probe = Probe::new(move |at| {
+        let probe = WriteHook::new(move |at| {
             if at == step && now.load(Ordering::SeqCst) {
                 assert!(!panics, "the page is gone");
                 return Err(io::Error::other("no space left on device"));

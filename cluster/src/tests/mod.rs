@@ -31,9 +31,9 @@ use watchword_core::{Command, Entry};
 use common::add_user;
 
 use crate::log::block::log_id;
-use crate::log::encoded_command::Logged;
+use crate::log::encoded_command::EncodedCommand;
 use crate::log::group_commit;
-use crate::log::write_hook::Probe;
+use crate::log::write_hook::WriteHook;
 use crate::raft_types::RaftEntry;
 use crate::storage::{self, OpenError};
 use crate::{Cluster, Credentials, Options, Transport, node_name};
@@ -43,7 +43,7 @@ fn entry(term: u64, index: u64) -> RaftEntry {
     let entry = Entry { time: Timestamp(index), command: add_user(index) };
     RaftEntry::new(
         log_id(term, 1, index),
-        EntryPayload::Normal(Logged::new(entry).expect("encodes")),
+        EntryPayload::Normal(EncodedCommand::new(entry).expect("encodes")),
     )
 }
 
@@ -52,7 +52,7 @@ fn options(dir: &Path) -> Options {
 }
 
 /// Opens a store in which `probe` observes, or breaks, every step.
-async fn open_probed(options: Options, probe: Probe) -> Result<Cluster, OpenError> {
+async fn open_probed(options: Options, probe: WriteHook) -> Result<Cluster, OpenError> {
     let (mut storage, recovered) = storage::open(&options.data_dir, Some(options.node_id))?;
     storage.set_probe(probe);
     let medium = group_commit::start(storage, &recovered).expect("a thread");

@@ -11,8 +11,8 @@ use watchword_core::State;
 use super::*;
 use crate::history;
 use crate::log::memory_disk::MemoryDisk;
-use crate::log::snapshot::{Shelf, SnapshotData};
-use crate::log::write_hook::Step;
+use crate::log::snapshot::{SnapshotData, SnapshotSlot};
+use crate::log::write_hook::WriteStep;
 use crate::raft_types::{SnapshotMeta, StoredMembership};
 use crate::state_machine::StateMachine;
 
@@ -27,8 +27,8 @@ async fn nobody_who_reads_waits_for_a_sync() {
     let (goes_on, gate) = mpsc::channel::<()>();
     let (to, synced) = mpsc::channel();
     let (is_hanging, gate) = (hangs.clone(), Mutex::new(gate));
-    storage.set_probe(Probe::new(move |step| {
-        if step == Step::Flushed {
+    storage.set_probe(WriteHook::new(move |step| {
+        if step == WriteStep::Flushed {
             to.send(()).expect("somebody listens");
             if is_hanging.load(Ordering::Relaxed) {
                 let gate = gate.lock().expect("sound");
@@ -44,7 +44,7 @@ async fn nobody_who_reads_waits_for_a_sync() {
         last_log_id: Some(log_id(1, 1, 19)),
         last_membership: StoredMembership::default(),
     };
-    let kept = Shelf::new(medium.clone(), None).put(meta, &bytes).await.expect("written");
+    let kept = SnapshotSlot::new(medium.clone(), None).put(meta, &bytes).await.expect("written");
     while synced.try_recv().is_ok() {}
 
     hangs.store(true, Ordering::Relaxed);
@@ -66,21 +66,22 @@ async fn no_snapshot_is_taken_while_a_peer_is_sent_the_last_one() {
     let disk = MemoryDisk::new(Duration::from_millis(1));
     disk.create(1, None).expect("made");
     let (medium, _) = disk.open(1).expect("opened");
-    let shelf = Shelf::new(medium, None);
-    let mut state_machine = StateMachine::new(shelf, history::in_memory(), Arc::default(), 10);
+    let snapshot_slot = SnapshotSlot::new(medium, None);
+    let mut state_machine =
+        StateMachine::new(snapshot_slot, history::in_memory(), Arc::default(), 10);
     state_machine.replay(&[entry(1, 0)]).expect("applied");
     let first = state_machine.get_snapshot_builder().await.build_snapshot().await.expect("taken");
     state_machine.replay(&[entry(1, 1)]).expect("applied");
     let mut builder = state_machine.get_snapshot_builder().await;
-    let lent = first.snapshot.lend();
+    let senders = first.snapshot.begin_send();
     let early = tokio::time::timeout(Duration::from_secs(60), builder.build_snapshot()).await;
     assert!(early.is_err(), "it waits");
-    drop(lent);
+    drop(senders);
     let second = builder.build_snapshot().await.expect("taken");
     assert_eq!(second.meta.last_log_id, Some(log_id(1, 1, 1)));
 
     // Not for ever: the log grows meanwhile.
-    let _lent = second.snapshot.lend();
+    let _lent = second.snapshot.begin_send();
     let mut builder = state_machine.get_snapshot_builder().await;
     state_machine
         .replay(&(2..=11).map(|index| entry(1, index)).collect::<Vec<_>>())
@@ -94,7 +95,7 @@ async fn a_received_snapshot_is_kept_and_only_if_it_can_be_decoded() {
     disk.create(1, None).expect("made");
     let (medium, _) = disk.open(1).expect("opened");
     let mut state_machine =
-        StateMachine::new(Shelf::new(medium, None), history::in_memory(), Arc::default(), 0);
+        StateMachine::new(SnapshotSlot::new(medium, None), history::in_memory(), Arc::default(), 0);
     let mut state = State::default();
     // Long enough for several pieces.
     for index in 0..5000 {
@@ -119,8 +120,9 @@ async fn a_received_snapshot_is_kept_and_only_if_it_can_be_decoded() {
 
     // It is on the disk: another state machine finds it after a crash.
     let (medium, recovered) = disk.crash(0).open(1).expect("opened");
-    let shelf = Shelf::new(medium, recovered.snapshot);
-    let mut state_machine = StateMachine::new(shelf, history::in_memory(), Arc::default(), 0);
+    let snapshot_slot = SnapshotSlot::new(medium, recovered.snapshot);
+    let mut state_machine =
+        StateMachine::new(snapshot_slot, history::in_memory(), Arc::default(), 0);
     state_machine.restore().await.expect("restored");
     assert_eq!(state_machine.applied(), meta.last_log_id);
     assert_eq!(digest(&state_machine), state.digest().expect("encodes"));

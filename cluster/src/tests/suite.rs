@@ -12,10 +12,10 @@ use tempfile::TempDir;
 use super::entry;
 use crate::log::block::log_id;
 use crate::log::group_commit;
-use crate::log::medium::{Medium, Recovered};
+use crate::log::medium::{Medium, RecoveredStore};
 use crate::log::memory_disk::MemoryDisk;
 use crate::log::raft_log::LogStore;
-use crate::log::snapshot::Shelf;
+use crate::log::snapshot::SnapshotSlot;
 use crate::raft_types::TypeConfig;
 use crate::state_machine::StateMachine;
 use crate::storage;
@@ -23,12 +23,12 @@ use crate::storage;
 struct OnDisk;
 struct InMemory;
 
-fn stores(medium: Medium, recovered: &Recovered) -> (LogStore, StateMachine) {
+fn stores(medium: Medium, recovered: &RecoveredStore) -> (LogStore, StateMachine) {
     let log = LogStore::new(medium.clone(), recovered);
     (
         log,
         StateMachine::new(
-            Shelf::new(medium, recovered.snapshot.clone()),
+            SnapshotSlot::new(medium, recovered.snapshot.clone()),
             crate::history::in_memory(),
             std::sync::Arc::default(),
             0,

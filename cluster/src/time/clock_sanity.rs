@@ -17,19 +17,19 @@ const NONE: i64 = i64::MIN;
 
 /// The time that this process has used last, as a distance from its steady clock.
 #[derive(Debug)]
-pub(crate) struct Belief(AtomicI64);
+pub(crate) struct TrustedTime(AtomicI64);
 
-impl Default for Belief {
+impl Default for TrustedTime {
     fn default() -> Self {
         Self(AtomicI64::new(NONE))
     }
 }
 
-impl Belief {
+impl TrustedTime {
     /// Accepts the time at `told_ms` if it fits what was known before. The latest entry is
     /// `since_entry_ms` older, if there is one. If the time does not fit, returns by how much it is
     /// later than that entry.
-    pub(crate) fn weigh(&self, told_ms: i64, since_entry_ms: Option<i64>) -> Option<i64> {
+    pub(crate) fn check_plausible(&self, told_ms: i64, since_entry_ms: Option<i64>) -> Option<i64> {
         let is_near = |difference: i64| difference.unsigned_abs() <= LEAP_MS;
         let before = self.0.load(Ordering::Relaxed);
         let continues = before != NONE && is_near(told_ms.saturating_sub(before));
@@ -56,8 +56,7 @@ pub(crate) fn advice(leap_ms: i64) -> String {
     };
     let direction = if leap_ms > 0 { "later" } else { "earlier" };
     format!(
-        "the clocks show a time that is {days} {direction} than that of the latest entry in the log; set them \
-         right, or, if they are right, run: watchword clock --accept"
+        "the clocks show a time that is {days} {direction} than that of the latest entry in the log; correct them, or, if they are right, run: watchword clock --accept"
     )
 }
 
@@ -70,26 +69,38 @@ mod tests {
     #[test]
     fn a_time_is_doubted_for_which_nothing_speaks() {
         for leap in [40 * DAY, -40 * DAY, DAY + 1, -DAY - 1] {
-            let belief = Belief::default();
-            assert_eq!(belief.weigh(7, Some(leap)), Some(leap));
-            assert_eq!(belief.weigh(7, Some(leap)), Some(leap), "nor when it is told again");
+            let trusted = TrustedTime::default();
+            assert_eq!(trusted.check_plausible(7, Some(leap)), Some(leap));
+            assert_eq!(
+                trusted.check_plausible(7, Some(leap)),
+                Some(leap),
+                "nor when it is told again"
+            );
             // The clocks were put right, or the leader has written an entry.
-            assert_eq!(belief.weigh(7, Some(leap.signum() * DAY)), None);
+            assert_eq!(trusted.check_plausible(7, Some(leap.signum() * DAY)), None);
         }
-        assert_eq!(Belief::default().weigh(7, None), None, "there is nothing to hold it against");
+        assert_eq!(
+            TrustedTime::default().check_plausible(7, None),
+            None,
+            "there is nothing to hold it against"
+        );
     }
 
     #[test]
     fn a_node_goes_on_by_its_time_until_the_clocks_leap() {
-        let belief = Belief::default();
-        assert_eq!(belief.weigh(0, None), None);
+        let trusted = TrustedTime::default();
+        assert_eq!(trusted.check_plausible(0, None), None);
         for (told, since_entry) in [(0, 40 * DAY), (DAY, -40 * DAY), (2 * DAY, 40 * DAY)] {
-            assert_eq!(belief.weigh(told, Some(since_entry)), None);
+            assert_eq!(trusted.check_plausible(told, Some(since_entry)), None);
         }
-        assert_eq!(belief.weigh(4 * DAY, Some(40 * DAY)), Some(40 * DAY));
-        belief.adopt(4 * DAY);
-        assert_eq!(belief.weigh(4 * DAY, Some(40 * DAY)), None, "somebody says that it is right");
-        assert_eq!(belief.weigh(0, Some(36 * DAY)), Some(36 * DAY));
+        assert_eq!(trusted.check_plausible(4 * DAY, Some(40 * DAY)), Some(40 * DAY));
+        trusted.adopt(4 * DAY);
+        assert_eq!(
+            trusted.check_plausible(4 * DAY, Some(40 * DAY)),
+            None,
+            "somebody says that it is right"
+        );
+        assert_eq!(trusted.check_plausible(0, Some(36 * DAY)), Some(36 * DAY));
     }
 
     #[test]

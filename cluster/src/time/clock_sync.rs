@@ -15,23 +15,23 @@ use watchword_core::time::Timestamp;
 
 use crate::options::Clock;
 use crate::raft_types::{Instant, TypeConfig};
-use crate::time::clock_sanity::{Belief, advice};
+use crate::time::clock_sanity::{TrustedTime, advice};
 
 /// Uses this node's clock as long as the clocks of a majority confirm it, and the time that was
 /// known before.
-pub(crate) struct Timekeeper {
+pub(crate) struct ClockSync {
     clock: Clock,
     since: Instant,
     /// The time that a quorum has told it last. Nothing before the first time.
-    told: ArcSwapOption<Told>,
+    told: ArcSwapOption<AgreedTime>,
     /// Whether a quorum has told it times on which no majority agrees.
     is_disputed: AtomicBool,
-    belief: Belief,
+    trusted: TrustedTime,
 }
 
 /// The facts from the state with which clocks are compared.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Recorded {
+pub(crate) struct RecordedTime {
     /// Greatest error of a clock, in milliseconds.
     pub(crate) limit_ms: i64,
     /// The time stamp of the latest entry, if there is one.
@@ -41,7 +41,7 @@ pub(crate) struct Recorded {
     pub(crate) can_go_back: bool,
 }
 
-impl Recorded {
+impl RecordedTime {
     /// Reads them from `state`.
     pub(crate) fn of(state: &State) -> Self {
         let limit_ms = state.settings().clock_error_seconds_max() * 1000;
@@ -55,7 +55,7 @@ impl Recorded {
 
 /// The time as a majority has told it.
 #[derive(Clone, Copy)]
-struct Told {
+struct AgreedTime {
     /// How far the voters' median is from this node's steady clock, in milliseconds.
     distance_ms: i64,
     /// Greatest error of a clock, in milliseconds.
@@ -64,7 +64,7 @@ struct Told {
     leap_ms: Option<i64>,
 }
 
-impl Timekeeper {
+impl ClockSync {
     /// Makes a timekeeper that does not know the time yet.
     pub(crate) fn new(clock: Clock) -> Self {
         Self {
@@ -72,7 +72,7 @@ impl Timekeeper {
             since: TypeConfig::now(),
             told: ArcSwapOption::empty(),
             is_disputed: AtomicBool::new(false),
-            belief: Belief::default(),
+            trusted: TrustedTime::default(),
         }
     }
 
@@ -95,12 +95,12 @@ impl Timekeeper {
 
     /// Returns the time of this node's clock, if a majority agrees with it, and the time that the
     /// majority has told.
-    fn compared(&self) -> Result<(Timestamp, Told), String> {
+    fn compared(&self) -> Result<(Timestamp, AgreedTime), String> {
         let now = self.shown();
         let Some(told) = self.told() else {
             return Err(match self.is_disputed.load(Ordering::Relaxed) {
                 true => {
-                    "the nodes' clocks show different times, as `watchword clock` tells; set them right"
+                    "the nodes' clocks show different times, see `watchword clock`; correct them"
                 }
                 false => "no majority has agreed on the time yet",
             }
@@ -111,14 +111,14 @@ impl Timekeeper {
             let seconds = error_ms.unsigned_abs().div_ceil(1000);
             let direction = if error_ms > 0 { "ahead of" } else { "behind" };
             return Err(format!(
-                "its clock is {seconds} s {direction} the other nodes'; set it right"
+                "its clock is {seconds} s {direction} the other nodes'; correct it"
             ));
         }
         Ok((now, told))
     }
 
     /// Whether a majority has told this node the time.
-    pub(crate) fn is_told(&self) -> bool {
+    pub(crate) fn has_agreed_time(&self) -> bool {
         self.told().is_some()
     }
 
@@ -152,14 +152,14 @@ impl Timekeeper {
     }
 
     /// Takes the time from a majority, and compares it with what the state says.
-    pub(crate) fn tell(&self, distance_ms: i64, recorded: Recorded) {
-        let Recorded { limit_ms, latest, can_go_back } = recorded;
+    pub(crate) fn tell(&self, distance_ms: i64, recorded: RecordedTime) {
+        let RecordedTime { limit_ms, latest, can_go_back } = recorded;
         let since_latest = |latest| {
             let since = distance_ms.saturating_sub(self.distance(latest));
             if can_go_back { since } else { since.max(0) }
         };
-        let leap_ms = self.belief.weigh(distance_ms, latest.map(since_latest));
-        self.store(Told { distance_ms, limit_ms, leap_ms });
+        let leap_ms = self.trusted.check_plausible(distance_ms, latest.map(since_latest));
+        self.store(AgreedTime { distance_ms, limit_ms, leap_ms });
     }
 
     /// Notes that the clocks of a quorum disagree. The time that a majority has told before still
@@ -172,18 +172,18 @@ impl Timekeeper {
     ///
     /// # Errors
     /// When nobody has told it the time, or its own clock shows another.
-    pub(crate) fn believe(&self) -> Result<(), String> {
+    pub(crate) fn trust(&self) -> Result<(), String> {
         let (_, told) = self.compared()?;
-        self.belief.adopt(told.distance_ms);
-        self.store(Told { leap_ms: None, ..told });
+        self.trusted.adopt(told.distance_ms);
+        self.store(AgreedTime { leap_ms: None, ..told });
         Ok(())
     }
 
-    fn told(&self) -> Option<Told> {
+    fn told(&self) -> Option<AgreedTime> {
         self.told.load().as_deref().copied()
     }
 
-    fn store(&self, told: Told) {
+    fn store(&self, told: AgreedTime) {
         self.told.store(Some(std::sync::Arc::new(told)));
     }
 }

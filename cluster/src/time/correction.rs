@@ -32,13 +32,13 @@ const TELLING: Duration = Duration::from_secs(3);
 
 /// Asks the system to confirm a time that has leapt.
 #[derive(Default)]
-pub(crate) struct Witness {
+pub(crate) struct TimeConfirmation {
     asked: Option<Instant>,
     /// The problem that was logged last.
     said: Option<String>,
 }
 
-impl Witness {
+impl TimeConfirmation {
     /// Checks whether this node uses the time that the others have told it, and asks the system if
     /// it does not.
     pub(crate) async fn look(&mut self, cluster: &Cluster) {
@@ -48,7 +48,7 @@ impl Witness {
         let problem = advice.or_else(|| cluster.time_problem());
         match &problem {
             Some(problem) if self.said.as_ref() != Some(problem) => tracing::error!("{problem}"),
-            None if self.said.is_some() => tracing::info!("the time is right again"),
+            None if self.said.is_some() => tracing::info!("the time is valid again"),
             _ => {}
         }
         self.said = problem;
@@ -61,8 +61,8 @@ impl Witness {
         self.asked = Some(TypeConfig::now());
         let is_synchronised = cluster.inner.is_synchronised.clone();
         let answer = TypeConfig::timeout(ANSWER, off_thread(move || is_synchronised())).await;
-        if matches!(answer, Ok(Ok(true))) && time.believe().is_ok() {
-            tracing::info!("the system's clock is synchronised, so the time is taken for right");
+        if matches!(answer, Ok(Ok(true))) && time.trust().is_ok() {
+            tracing::info!("accepting the time because the system clock is synchronised");
         }
     }
 }
@@ -78,10 +78,10 @@ impl Cluster {
     pub async fn accept_time(&self) -> Result<Timestamp, ProposeError> {
         let begun = TypeConfig::now();
         let time = &self.inner.survey.time;
-        while !time.is_told() && begun.elapsed() < TELLING {
+        while !time.has_agreed_time() && begun.elapsed() < TELLING {
             TypeConfig::sleep(RETRY).await;
         }
-        time.believe().map_err(|reason| ProposeError::Unfit { reason })?;
+        time.trust().map_err(|reason| ProposeError::Unfit { reason })?;
         self.note_fitness();
         loop {
             let command = self.correction().unwrap_or(Command::Checkpoint);
@@ -108,8 +108,7 @@ impl Cluster {
     pub fn time_problem(&self) -> Option<String> {
         let days = self.time_ahead_ms().filter(|_| !self.look(State::is_exact))?.div_ceil(LEAP_MS);
         Some(format!(
-            "entries were stamped by a clock that was ahead, by up to {days} days, and until then no lock, block or bypass \
-             ends by itself; to put that right, run: watchword upgrade --finish"
+            "entries were stamped by a clock that was ahead, by up to {days} days, and until then no lock, block or bypass expires; to fix that, run: watchword upgrade --finish"
         ))
     }
 
@@ -119,14 +118,14 @@ impl Cluster {
     }
 
     /// Puts the state's time right if it is ahead. For the leader.
-    pub(crate) async fn put_time_back(&self) {
+    pub(crate) async fn set_time_back(&self) {
         let Some(command) = self.correction() else { return };
         tracing::warn!(
             ahead_ms = self.time_ahead_ms(),
-            "a clock was ahead by which entries were stamped; the state's time is put back"
+            "entries were stamped by a clock that was ahead; setting the state's time back"
         );
         if let Err(error) = self.propose(command).await {
-            tracing::warn!(%error, "the state's time is not put back now");
+            tracing::warn!(%error, "cannot set the state's time back");
         }
     }
 }

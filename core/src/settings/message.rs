@@ -47,11 +47,11 @@ macro_rules! messages {
 
 messages! {
     text_message, "text.message", "{passcode}",
-        "Text message with a passcode. {passcode} stands for the passcode, {application} for what the user logs in to.",
+        "SMS with a passcode. {passcode} stands for the passcode, {application} for what the user logs in to.",
         "{passcode} is your passcode for {application}. Give it to nobody.",
         "{passcode} ist Ihr Passcode für {application}. Geben Sie ihn niemandem.";
     text_reply_message, "text.reply_message", "{passcode}",
-        "Text message to users who approve by answering it. Placeholders as in text.message.",
+        "SMS to users who approve by replying to it. Placeholders as in text.message.",
         "Answer this text with {passcode} to log in to {application}. If that is not you, do not answer.",
         "Antworten Sie mit {passcode}, um sich bei {application} anzumelden. Sind Sie es nicht, antworten Sie nicht.";
     app_invitation_message, "app.invitation_message", "{url}",
@@ -67,7 +67,7 @@ messages! {
         "Add this phone to your sign-in methods?",
         "Dieses Telefon zu Ihren Anmeldemethoden hinzufügen?";
     notify_change_message, "notify.change_message", "{change}",
-        "Mail and text to somebody whose sign-in methods were changed in the portal. {change} stands for the change, {url} for a link by which that person can object.",
+        "Mail and SMS to a user whose sign-in methods were changed in the portal. {change} stands for the change, {url} for a link by which that person can object.",
         "{change} Was this not you? Then open {url}",
         "{change} Waren Sie das nicht? Dann öffnen Sie {url}";
     notify_added, "notify.added", "{name}",
@@ -96,16 +96,16 @@ messages! {
         "Geben Sie Ihren Passcode ein:";
     prompt_passcode_pin, "prompt.passcode_pin", "",
         "Prompt for a token's passcode from a user with a PIN.",
-        "Enter your passcode, and your PIN behind it:",
-        "Geben Sie Ihren Passcode ein, und Ihre PIN dahinter:";
+        "Enter your passcode followed by your PIN:",
+        "Geben Sie Ihren Passcode ein, gefolgt von Ihrer PIN:";
     prompt_text, "prompt.text", "",
-        "Prompt for a texted passcode. {to} stands for the last digits of the phone number.",
+        "Prompt for an SMS passcode. {to} stands for the last digits of the phone number.",
         "Enter the passcode that was sent to {to}:",
         "Geben Sie den Passcode ein, der an {to} ging:";
     prompt_text_pin, "prompt.text_pin", "",
-        "Prompt for a texted passcode from a user with a PIN.",
-        "Enter the passcode that was sent to {to}, and your PIN behind it:",
-        "Geben Sie den Passcode ein, der an {to} ging, und Ihre PIN dahinter:";
+        "Prompt for an SMS passcode from a user with a PIN.",
+        "Enter the passcode that was sent to {to}, followed by your PIN:",
+        "Geben Sie den Passcode ein, der an {to} ging, gefolgt von Ihrer PIN:";
     prompt_app, "prompt.app", "{number}",
         "Prompt with the number that the app asks for, which {number} stands for.",
         "Approve in your app with {number}, then press Enter. Or type a passcode:",
@@ -120,16 +120,16 @@ messages! {
         "Geben Sie die neue PIN noch einmal ein:";
     prompt_pin_differs, "prompt.pin_differs", "",
         "Prompt after the user has typed two different new PINs.",
-        "These were two. Choose a new PIN:",
-        "Das waren zwei verschiedene. Wählen Sie eine neue PIN:";
+        "The PINs do not match. Choose a new PIN:",
+        "Die PINs stimmen nicht überein. Wählen Sie eine neue PIN:";
     prompt_pin_length, "prompt.pin_length", "{min}",
         "Prompt after a new PIN of the wrong length. {min} and {max} stand for the fewest and most digits.",
         "A PIN has {min} to {max} digits. Choose a new one:",
         "Eine PIN hat {min} bis {max} Ziffern. Wählen Sie eine neue:";
     prompt_pin_weak, "prompt.pin_weak", "",
         "Prompt after a new PIN that is easy to guess.",
-        "No three digits in a row or alike, please, and no four of your telephone number. Choose another PIN:",
-        "Bitte keine drei Ziffern in Folge oder gleiche, und keine vier aus Ihrer Telefonnummer. Wählen Sie eine andere PIN:";
+        "Avoid three equal or consecutive digits, and four digits of your phone number. Choose another PIN:",
+        "Vermeiden Sie drei gleiche oder aufeinanderfolgende Ziffern und vier Ziffern Ihrer Telefonnummer. Wählen Sie eine andere PIN:";
     prompt_pin_used, "prompt.pin_used", "",
         "Prompt after a new PIN that the user has had before.",
         "You have had this PIN before. Choose another:",

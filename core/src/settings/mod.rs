@@ -129,7 +129,7 @@ integer_settings! {
     passcode_failures, "lockout.passcode_failures", 0, 10, 100,
         "Wrong passcodes after which a user is locked; 0: never.";
     password_remembered_seconds, "password.remembered_seconds", 0, 300, 3_600,
-        "Seconds for which a node remembers a right password, so that it need not hash it again; 0: not at all.";
+        "Seconds for which a node caches a correct password, so that it need not hash it again; 0: not at all.";
     lockout_minutes, "lockout.minutes", 1, 15, 10_080,
         "Minutes until a locked user is unlocked.";
     lockout_reset_minutes, "lockout.reset_minutes", 1, 15, 10_080,
@@ -147,17 +147,17 @@ integer_settings! {
     challenge_seconds, "challenge.seconds", 10, 120, CHALLENGE_MS_MAX / 1000,
         "Seconds within which a challenge must be answered.";
     app_seconds, "app.seconds", 10, 60, CHALLENGE_MS_MAX / 1000,
-        "Seconds within which a login must be approved in an app, or by answering a text.";
+        "Seconds within which a login must be approved in an app, or by replying to an SMS.";
     call_seconds, "call.seconds", 20, 120, CHALLENGE_MS_MAX / 1000,
         "Seconds within which a login must be approved in a call, counted from the first ring.";
     text_seconds, "text.seconds", 30, 300, CHALLENGE_MS_MAX / 1000,
-        "Seconds for which a texted passcode is valid.";
+        "Seconds for which an SMS passcode is valid.";
     fraud_block_days, "fraud.block_days", 0, 0, 3_650,
         "Days for which users are blocked after they report a fraud; 0: not blocked.";
     pin_digits_min, "pin.digits_min", 4, 4, 16,
         "Fewest digits of a PIN.";
     pin_weak, "pin.weak", 0, 0, 1,
-        "1 allows PINs that are easy to guess: three digits in a row or alike, or four of the user's telephone number.";
+        "1 allows PINs that are easy to guess: three equal or consecutive digits, or four digits of the user's phone number.";
     pin_days, "pin.days", 0, 0, 3_650,
         "Days after which a PIN must be changed; 0: never.";
     pin_history, "pin.history", 0, 5, 10,

@@ -30,7 +30,7 @@ pub(super) const LOOK: &[Setting] = &[
     Setting {
         key: "portal.help",
         kind: Kind::Text { default: "" },
-        doc: "Whom people turn to if they cannot sign in to the portal, such as: the help desk, +44 20 7946 0123.",
+        doc: "Whom users should contact if they cannot sign in to the portal, such as: the help desk, +44 20 7946 0123.",
     },
 ];
 
@@ -65,7 +65,7 @@ const SUGGESTS: Setting = Setting {
 const APPS_MAX: Setting = Setting {
     key: "portal.apps_max",
     kind: Kind::Integer { min: 1, max: USER_DEVICES_MAX as u64, default: 5 },
-    doc: "Smartphones that people can have; with so many, they can only replace one in the portal.",
+    doc: "Most smartphones that a user can have; at this limit, the portal only lets the user replace one.",
 };
 
 const BYPASS_MINUTES_MAX: Setting = Setting {
@@ -87,7 +87,7 @@ const SESSION_MINUTES: Setting = Setting {
 const COUNTRY: Setting = Setting {
     key: "portal.country",
     kind: Kind::Text { default: "" },
-    doc: "Country of telephone numbers that people type without its code, such as GB; empty: they must type the code.",
+    doc: "Country of phone numbers that users type without a country code, such as GB; empty: they must type the code.",
 };
 
 impl Setting {

@@ -47,11 +47,11 @@ const DISK_ERRORS: [&str; 10] = [
     "StorageError",
     "the store failed",
     "the node cannot go on",
-    "there is no room for the node's data",
+    "the disk with the node's data is full",
     "could not be closed",
-    "did not close",
-    "cannot be written down",
-    "is not renewed",
+    "cannot close the Raft log",
+    "cannot write marker file",
+    "cannot renew the node's certificate",
 ];
 /// The faults that cause these messages. A slow disk causes no failure, and a node without power
 /// writes nothing.

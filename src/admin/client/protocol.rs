@@ -19,7 +19,7 @@ use crate::{Admin, AdminError, rfc3339};
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_keys::Owner;
-use watchword_keys::certificate::KnownCertificate;
+use watchword_keys::certificate::ClientVerifier;
 
 impl Admin {
     /// How nodes recognise a new client.
@@ -174,7 +174,7 @@ fn changed_certificate(
         }
     };
     if is_whole {
-        let usable = KnownCertificate::new(&certificate);
+        let usable = ClientVerifier::new(&certificate);
         usable.map_err(|error| AdminError::Invalid(chain(&error)))?;
     }
     Ok(certificate)

@@ -9,7 +9,9 @@ use watchword_core::client::ClientPolicy;
 use watchword_core::client::reply_rule::{AttributeId, ReplyFilter, ReplyRule};
 
 use crate::AdminError;
-use watchword_radius::dictionary::{Dictionary, Number, PairError, Shown, VendorFormat};
+use watchword_radius::dictionary::{
+    Dictionary, FormattedAttribute, Number, PairError, VendorFormat,
+};
 
 /// Stands between a group and its attribute.
 const GROUP_END: &str = ": ";
@@ -57,7 +59,7 @@ pub(crate) fn rules_text(names: &Dictionary, policy: &ClientPolicy) -> Vec<Strin
     let text = |rule: &ReplyRule| {
         let group = rule.group.as_ref().map(|group| format!("{group}{GROUP_END}"));
         let group = group.unwrap_or_default();
-        let show = |shown: Shown| match shown.is_secret {
+        let show = |shown: FormattedAttribute| match shown.is_secret {
             true => format!("{group}{} = {SECRET}", shown.name),
             false => format!("{group}{shown}"),
         };

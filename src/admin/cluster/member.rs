@@ -8,7 +8,7 @@ use watchword_api::{
     TokenSpec, TokenView,
 };
 use watchword_cluster::{
-    AddressError, Bearer, Caller, Member, Status, TransferError, Without, node_name,
+    AddressError, Bearer, Caller, Member, QuorumCheck, Status, TransferError, node_name,
 };
 use watchword_core::access::permission::Permission;
 use watchword_core::command::{Admit, Found, NodeChange};
@@ -123,7 +123,7 @@ impl Admin {
                 }
                 None => (MemberState::Up, None),
             },
-            _ => (MemberState::Down, self.cluster.trouble(id)),
+            _ => (MemberState::Down, self.cluster.connection_error(id)),
         };
         let mut member = MemberView {
             node: id,
@@ -361,7 +361,7 @@ impl Admin {
         self.cluster.ask_members().await;
         let status = self.cluster.status();
         let is_left = status.peers.iter().any(|peer| peer.is_up() && !peer.drained);
-        let Without { can_stop, others_serve, .. } = without;
+        let QuorumCheck { can_stop, others_serve, .. } = without;
         let others_serve = others_serve && is_left;
         let view = DrainView { leader: status.leader, can_stop, others_serve };
         handed_over.map(|()| view).map_err(|error| {

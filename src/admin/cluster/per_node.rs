@@ -9,7 +9,7 @@ use serde_json::Value;
 use watchword_api::{DrainView, LeaderView, StatusView};
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
-use watchword_cluster::AskError;
+use watchword_cluster::ManagementError;
 use watchword_core::access::permission::Permission;
 use watchword_core::node::NodeId;
 
@@ -83,10 +83,12 @@ impl Admin {
         let request = request.map_err(|_| AdminError::UnexpectedResult)?;
         let answer = self.cluster.ask_member(node, request).await;
         let answer = answer.map_err(|error| match error {
-            AskError::Unknown(node) => {
+            ManagementError::Unknown(node) => {
                 AdminError::NotFound { what: "node", name: node.to_string() }
             }
-            AskError::Silent { .. } | AskError::Old(_) => AdminError::Conflict(error.to_string()),
+            ManagementError::Silent { .. } | ManagementError::Old(_) => {
+                AdminError::Conflict(error.to_string())
+            }
         })?;
         match serde_json::from_slice(&answer).map_err(|_| AdminError::UnexpectedResult)? {
             Outcome::Done(value) => {

@@ -4,7 +4,7 @@
 //! The state says how far the replacement is, so any node can continue what another has begun.
 
 use watchword_api::{RekeySpec, RekeyView};
-use watchword_cluster::HandOutError;
+use watchword_cluster::KeyDistributionError;
 use watchword_core::access::permission::Permission;
 use watchword_core::command::Resealed;
 use watchword_core::data_key::{DataKeys, Secret};
@@ -75,7 +75,7 @@ impl Admin {
     }
 
     async fn hand_out_and_use(&self, in_force: &DataKeys) -> Result<(), AdminError> {
-        self.cluster.ask_everybody().await?;
+        self.cluster.poll_all().await?;
         let generation = in_force.generation + 1;
         let new = DataKey::generate(generation)?;
         let (key, encoded) = (new.id(), new.encode());
@@ -189,8 +189,8 @@ fn commands(resealed: Vec<Resealed>) -> Vec<Command> {
     commands
 }
 
-impl From<HandOutError> for AdminError {
-    fn from(error: HandOutError) -> Self {
+impl From<KeyDistributionError> for AdminError {
+    fn from(error: KeyDistributionError) -> Self {
         Self::Conflict(error.to_string())
     }
 }

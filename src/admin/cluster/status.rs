@@ -8,7 +8,7 @@ use watchword_core::time::Timestamp;
 
 use crate::{Admin, AdminError, rfc3339};
 use watchword_base::clock;
-use watchword_keys::certificate::{Lapse, end};
+use watchword_keys::certificate::{ExpiryWarning, end};
 
 impl Admin {
     /// Refuses a caller who may not see how the nodes are.
@@ -76,7 +76,7 @@ impl Admin {
                 name: name.to_owned(),
                 expires: rfc3339(end),
                 expires_ms: end.0,
-                warning: Lapse::of(end, clock::now()).map(|lapse| lapse.to_string()),
+                warning: ExpiryWarning::of(end, clock::now()).map(|lapse| lapse.to_string()),
             })
         };
         [of_peers].into_iter().chain(others).filter_map(view).collect()

@@ -6,7 +6,7 @@ use std::ops::{ControlFlow, Range};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use watchword_api::{ActorKind, AuditQuery, AuditView, FieldView, IntegrityView, PAGE_MAX};
-use watchword_cluster::{Cluster, Flaw, FlawKind, HistoryError, Key, Order, statement};
+use watchword_cluster::{Cluster, Defect, DefectKind, HistoryError, HistoryKey, Order, statement};
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::Reach;
@@ -183,7 +183,7 @@ pub(crate) fn visit_places(
     cluster: &Cluster,
     places: Vec<Range<u64>>,
     order: Order,
-    key: Option<Key>,
+    key: Option<HistoryKey>,
     wanted: impl Fn(&Glance<'_>) -> bool,
     mut see: impl FnMut(u64, Record) -> ControlFlow<()>,
 ) -> Result<(), HistoryError> {
@@ -237,13 +237,13 @@ pub(crate) fn first_since(history: &History, since: Option<u64>) -> u64 {
     before.last().map_or(0, |(first, _)| first)
 }
 
-fn described(flaw: &Flaw) -> String {
+fn described(flaw: &Defect) -> String {
     let problem = match flaw.kind {
-        FlawKind::Missing => "is missing",
-        FlawKind::WrongLength => "has lost records, or has got others",
-        FlawKind::Changed => "was changed",
-        FlawKind::Unreadable => "cannot be read",
-        FlawKind::Unexpected => "does not belong there",
+        DefectKind::Missing => "is missing",
+        DefectKind::WrongLength => "has lost records, or has got others",
+        DefectKind::Changed => "was changed",
+        DefectKind::Unreadable => "cannot be read",
+        DefectKind::Unexpected => "does not belong there",
     };
     format!("{} {problem}", flaw.file.display())
 }

@@ -1,7 +1,7 @@
 //! Finds the records of one user, or of a name that no user has any more. The records of a deleted
 //! user stay, and so do logins with names that nobody ever had.
 
-use watchword_cluster::Key;
+use watchword_cluster::HistoryKey;
 use watchword_core::access::permission::Permission;
 use watchword_core::id::UserId;
 use watchword_core::state::State;
@@ -55,8 +55,8 @@ impl Whose {
 
     /// By what the archive finds the records. `None`: only by reading all of them, because those of
     /// a deleted user have an id that nobody knows.
-    pub(crate) fn key(&self) -> Option<Key> {
-        self.user.map(|user| Key::id(user.0))
+    pub(crate) fn key(&self) -> Option<HistoryKey> {
+        self.user.map(|user| HistoryKey::id(user.0))
     }
 
     /// Refuses a name that neither a user nor any of the records has: most likely it is misspelt.

@@ -19,7 +19,7 @@ use watchword_core::settings::Settings;
 use watchword_core::state::State;
 use watchword_core::user::notice::{News, Notice};
 use watchword_core::{Command, Refusal};
-use watchword_delivery::{Message, Text};
+use watchword_delivery::{Message, Sms};
 use zeroize::Zeroizing;
 
 use crate::{Admin, AdminError};
@@ -144,7 +144,7 @@ fn messages(state: &State, notice: &Notice, link: &str) -> Vec<Message> {
         text: text.clone(),
     });
     let texts = notice.phones.iter().take(PHONES_MAX).map(|number| {
-        Message::Text(Text {
+        Message::Text(Sms {
             number: number.clone(),
             text: Zeroizing::new(text.clone()),
             lost: String::new(),

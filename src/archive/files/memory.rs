@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 pub struct Memory(Arc<Mutex<Content>>);
 
 /// An open file. It can be read when its name is gone.
-pub(super) struct Open {
+pub(super) struct OpenFile {
     memory: Memory,
     id: u64,
 }
@@ -33,7 +33,7 @@ struct Content {
     room: Option<usize>,
     fails_syncs: bool,
     /// How many further changes and syncs there are before the power goes, if it does.
-    lasts: Option<usize>,
+    operations_left: Option<usize>,
     is_dead: bool,
 }
 
@@ -96,7 +96,7 @@ impl Memory {
             left.apply(change, steps);
             steps = steps.saturating_sub(change.steps());
         }
-        left.forget_nameless();
+        left.drop_unlinked();
         let (live, made) = (left.clone(), content.made);
         Self(Arc::new(Mutex::new(Content { live, durable: left, made, ..Content::default() })))
     }
@@ -108,7 +108,7 @@ impl Memory {
     }
 
     /// Lets only so many further bytes be written, as a disk that fills; `None` ends that.
-    pub fn set_room(&self, room: Option<usize>) {
+    pub fn set_free_bytes(&self, room: Option<usize>) {
         self.content().room = room;
     }
 
@@ -118,25 +118,25 @@ impl Memory {
     }
 
     /// Lets everything fail after so many further changes and syncs, as if the power went then.
-    pub fn set_lasts(&self, changes: usize) {
-        self.content().lasts = Some(changes);
+    pub fn fail_after(&self, changes: usize) {
+        self.content().operations_left = Some(changes);
     }
 
     pub(super) fn names(&self) -> io::Result<Vec<String>> {
         Ok(self.powered()?.live.names.keys().cloned().collect())
     }
 
-    pub(super) fn create(&self, name: &str) -> io::Result<Open> {
+    pub(super) fn create(&self, name: &str) -> io::Result<OpenFile> {
         let mut content = self.changing()?;
         content.made += 1;
         let id = content.made;
         content.change(Change::Name { id, from: None, to: Some(name.to_owned()) });
-        Ok(Open { memory: self.clone(), id })
+        Ok(OpenFile { memory: self.clone(), id })
     }
 
-    pub(super) fn open(&self, name: &str) -> io::Result<Open> {
+    pub(super) fn open(&self, name: &str) -> io::Result<OpenFile> {
         let id = self.powered()?.live.id(name)?;
-        Ok(Open { memory: self.clone(), id })
+        Ok(OpenFile { memory: self.clone(), id })
     }
 
     /// Gives a file another name, or none.
@@ -152,21 +152,21 @@ impl Memory {
         let mut content = self.changing()?;
         content.make_durable(None);
         let Content { live, durable, .. } = &mut *content;
-        live.forget_nameless();
-        durable.forget_nameless();
+        live.drop_unlinked();
+        durable.drop_unlinked();
         Ok(())
     }
 
     fn powered(&self) -> io::Result<MutexGuard<'_, Content>> {
         let content = self.content();
-        if content.is_dead { Err(io::Error::other("the power is gone")) } else { Ok(content) }
+        if content.is_dead { Err(io::Error::other("simulated power cut")) } else { Ok(content) }
     }
 
     /// The content, for a change or a sync.
     fn changing(&self) -> io::Result<MutexGuard<'_, Content>> {
         let mut content = self.powered()?;
-        content.is_dead = content.lasts == Some(0);
-        content.lasts = content.lasts.map(|changes| changes.saturating_sub(1));
+        content.is_dead = content.operations_left == Some(0);
+        content.operations_left = content.operations_left.map(|changes| changes.saturating_sub(1));
         drop(content);
         self.powered()
     }
@@ -182,7 +182,7 @@ impl fmt::Debug for Memory {
     }
 }
 
-impl Open {
+impl OpenFile {
     pub(super) fn read(&self, bytes: &mut [u8], at: u64) -> io::Result<usize> {
         let at = usize::try_from(at).map_err(io::Error::other)?;
         let content = self.memory.powered()?;
@@ -290,7 +290,7 @@ impl Image {
     }
 
     /// Removes the content of files that have no name any more.
-    fn forget_nameless(&mut self) {
+    fn drop_unlinked(&mut self) {
         let Self { names, files } = self;
         let named: std::collections::BTreeSet<u64> = names.values().copied().collect();
         files.retain(|id, _| named.contains(id));

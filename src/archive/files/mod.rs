@@ -143,7 +143,7 @@ pub(crate) struct File {
 
 enum Backing {
     Disk(fs::File),
-    Memory(memory::Open),
+    Memory(memory::OpenFile),
 }
 
 impl File {

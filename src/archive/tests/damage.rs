@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use proptest::prelude::*;
 use proptest::sample::Index;
-use watchword_archive::{Archive, Error, Files, Flaw, FlawKind, Mark, Order, Record};
+use watchword_archive::{Archive, Defect, DefectKind, Error, Files, Mark, Order, Record};
 
 use crate::common::{SEGMENT, append, keys, mark, numbers, open, record, records};
 
@@ -22,7 +22,7 @@ fn written(folder: &Path) -> Archive {
     archive
 }
 
-fn verify(archive: &Archive) -> Vec<Flaw> {
+fn verify(archive: &Archive) -> Vec<Defect> {
     let segments: Vec<Mark> = (0..END).step_by(SEGMENT as usize).map(mark).collect();
     archive.verify(&segments, mark(END), 0)
 }
@@ -126,7 +126,7 @@ fn a_missing_segment_is_named() {
         let archive = written(folder.path());
         fs::remove_file(file(folder.path(), first)).expect("removed");
         let expected =
-            Flaw { segment: first, file: file(folder.path(), first), kind: FlawKind::Missing };
+            Defect { segment: first, file: file(folder.path(), first), kind: DefectKind::Missing };
         assert_eq!(verify(&archive), std::slice::from_ref(&expected));
         drop(archive);
         assert_eq!(verify(&open(&Files::Folder(folder.path().to_owned()))), [expected]);
@@ -138,7 +138,8 @@ fn a_segment_that_should_not_be_there_is_named() {
     let folder = tempfile::tempdir().expect("a folder");
     let archive = written(folder.path());
     let flaws = archive.verify(&[mark(20), mark(40)], mark(END), 0);
-    let expected = Flaw { segment: 0, file: file(folder.path(), 0), kind: FlawKind::Unexpected };
+    let expected =
+        Defect { segment: 0, file: file(folder.path(), 0), kind: DefectKind::Unexpected };
     assert_eq!(flaws, [expected]);
 }
 

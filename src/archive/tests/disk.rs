@@ -73,14 +73,14 @@ fn the_files_are_the_same_on_all_nodes() {
 fn a_full_disk_is_an_error_and_loses_nothing() {
     let memory = Memory::default();
     let archive = open(&Files::Memory(memory.clone()));
-    memory.set_room(Some(100_000));
+    memory.set_free_bytes(Some(100_000));
     let error = archive.append(0, records(0..5000)).expect_err("full");
     assert!(
         matches!(&error, Error::Io { source, .. } if source.kind() == io::ErrorKind::StorageFull),
         "{error}"
     );
     archive.sync().expect_err("full");
-    memory.set_room(None);
+    memory.set_free_bytes(None);
     append(&archive, 0..5000);
     archive.sync().expect("synced");
     let archive = open(&Files::Memory(memory.crash(0)));

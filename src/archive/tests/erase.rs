@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::ops::ControlFlow;
 
-use watchword_archive::{Archive, Erased, Files, FlawKind, Mark, Order};
+use watchword_archive::{Archive, DefectKind, EraseOutcome, Files, Mark, Order};
 
 use crate::common::{SEGMENT, append, mark, open, record};
 
@@ -16,11 +16,11 @@ fn segments() -> Vec<Mark> {
     (0..END).step_by(SEGMENT as usize).map(mark).collect()
 }
 
-fn erase(archive: &Archive, until: u64) -> Erased {
+fn erase(archive: &Archive, until: u64) -> EraseOutcome {
     let long = |bytes: &[u8]| bytes.len() >= 60;
     loop {
         match archive.erase(KEY, until, &segments(), long).expect("erased") {
-            Erased::Some => {}
+            EraseOutcome::Some => {}
             end => return end,
         }
     }
@@ -51,7 +51,7 @@ fn what_was_erased_is_gone_and_the_rest_is_proved_whole() {
     append(&archive, 0..END);
     archive.sync().expect("synced");
     while archive.tidy().expect("tidy") {}
-    assert_eq!(erase(&archive, 70), Erased::All);
+    assert_eq!(erase(&archive, 70), EraseOutcome::All);
     let (whole, gone) = look(&archive);
     assert!(gone.len() > 3 && whole.len() > 60, "{gone:?}");
     let is_meant = |number: &u64| number % 3 == KEY && !number.is_multiple_of(7) && *number < 70;
@@ -67,7 +67,7 @@ fn what_was_erased_is_gone_and_the_rest_is_proved_whole() {
     assert!(found.iter().all(|number| !gone.contains(number)), "{found:?}");
     // Nobody has asked for that after record 40.
     let flaws = archive.verify(&segments(), mark(END), 40);
-    assert!(flaws.iter().all(|flaw| flaw.kind == FlawKind::Changed && flaw.segment >= 40));
+    assert!(flaws.iter().all(|flaw| flaw.kind == DefectKind::Changed && flaw.segment >= 40));
     assert!(!flaws.is_empty());
     drop(archive);
     fs::write(folder.path().join("00000000000000000020.segment.unfinished"), "half")
@@ -82,11 +82,11 @@ fn what_was_erased_is_gone_and_the_rest_is_proved_whole() {
 fn a_file_that_grows_is_left_until_it_is_complete() {
     let archive = open(&Files::Memory(Default::default()));
     append(&archive, 0..END);
-    assert_eq!(erase(&archive, END), Erased::Waiting);
+    assert_eq!(erase(&archive, END), EraseOutcome::Waiting);
     append(&archive, END..110);
     let segments: Vec<_> = (0..110).step_by(SEGMENT as usize).map(mark).collect();
     let long = |bytes: &[u8]| bytes.len() >= 60;
     let erased = archive.erase(KEY, END, &segments, long).expect("erased");
-    assert_eq!(erased, Erased::Some);
+    assert_eq!(erased, EraseOutcome::Some);
     assert_eq!(archive.verify(&segments, mark(110), END), []);
 }

@@ -242,7 +242,7 @@ fn run(steps: Vec<Step>) {
                 model.learn(&archive);
             }
             Step::Die { call, changes, survivors } => {
-                memory.set_lasts(changes);
+                memory.fail_after(changes);
                 let _ = make(&call, &archive, &mut model);
                 model.forget_removed();
                 memory = memory.crash(survivors.index(memory.pending() + 1));
@@ -251,10 +251,10 @@ fn run(steps: Vec<Step>) {
             }
             Step::Full { room, new } => {
                 let numbers = model.end()..model.end() + new;
-                memory.set_room(Some(room));
+                memory.set_free_bytes(Some(room));
                 let _ = archive.append(numbers.start, records(numbers.clone()));
                 let _ = archive.sync();
-                memory.set_room(None);
+                memory.set_free_bytes(None);
                 append(&archive, numbers.clone());
                 model.append(numbers);
                 archive.sync().expect("there is room");

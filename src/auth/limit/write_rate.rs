@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use tokio::sync::MutexGuard;
 use watchword_base::clock;
-use watchword_base::rate_limit::Rates;
+use watchword_base::rate_limit::RateLimiter;
 use watchword_core::command::{Entry, Report, Unreached};
 use watchword_core::id::{ClientId, DeviceId, UserId};
 use watchword_core::login::open_challenge::OpenChallenge;
@@ -24,16 +24,16 @@ const PREFIX_LETTERS: usize = 4;
 /// How often outsiders may do something.
 pub(crate) struct WriteLimits {
     /// How often an app may change its push address. Browsers do it every few weeks.
-    push_changes: Rates<DeviceId>,
+    push_changes: RateLimiter<DeviceId>,
     /// How often PINs are compared for one phone or app. If the settings lock users after wrong
     /// PINs, that stops guesses long before this limit.
-    pins: Rates<DeviceId>,
+    pins: RateLimiter<DeviceId>,
     /// How often activation codes may be wrong, by their first letters.
-    codes: Rates<String>,
+    codes: RateLimiter<String>,
     /// How often programs may ask.
-    programs: Rates<ClientId>,
+    programs: RateLimiter<ClientId>,
     /// How often people may try a new phone or token.
-    trials: Rates<UserId>,
+    trials: RateLimiter<UserId>,
     /// Answers to one challenge are handled one after the other, so that each sees what the one
     /// before has changed.
     answers: UserLocks,
@@ -42,11 +42,11 @@ pub(crate) struct WriteLimits {
 impl Default for WriteLimits {
     fn default() -> Self {
         Self {
-            push_changes: Rates::new(10, Duration::from_secs(60)),
-            pins: Rates::new(30, Duration::from_secs(2)),
-            codes: Rates::new(16, Duration::from_millis(60)),
-            programs: Rates::new(1, Duration::from_secs(1)),
-            trials: Rates::new(10, Duration::from_secs(3_600)),
+            push_changes: RateLimiter::new(10, Duration::from_secs(60)),
+            pins: RateLimiter::new(30, Duration::from_secs(2)),
+            codes: RateLimiter::new(16, Duration::from_millis(60)),
+            programs: RateLimiter::new(1, Duration::from_secs(1)),
+            trials: RateLimiter::new(10, Duration::from_secs(3_600)),
             answers: UserLocks::default(),
         }
     }

@@ -25,7 +25,7 @@ use watchword_core::recording::Prompt;
 use watchword_core::state::State;
 use watchword_core::user::Pin;
 use watchword_core::user::device::{Contact, Device, Phone};
-use watchword_delivery::{Call, CallError, Called, Heard, Sound};
+use watchword_delivery::{Call, CallError, CallOutcome, CallEvent, Sound};
 
 use crate::Logins;
 use crate::out_of_band::call_dialogue::{Dialogue, DialogueState, DialogueStep, NextPrompt};
@@ -126,12 +126,12 @@ impl Logins {
             let left = Duration::from_millis(callee.open.expires.ms_since(clock::now()));
             let called = self.backends.deliveries.call(&carriers, phone, &url, left).await;
             why = match called {
-                Ok(Called::Answered(call)) => match self.run_dialogue(call, &callee, *device).await
+                Ok(CallOutcome::Answered(call)) => match self.run_dialogue(call, &callee, *device).await
                 {
                     Some(why) => why,
                     None => return CallResult::Over,
                 },
-                Ok(Called::Placed) => return CallResult::Placed,
+                Ok(CallOutcome::Placed) => return CallResult::Placed,
                 Err(error) => unanswered(&error, why),
             };
             // The login may be over, or another node has got the same report from a provider and
@@ -241,17 +241,17 @@ impl Logins {
                 }
             };
             let keys = match heard {
-                Heard::End if ended_by == Unreached::Machine => return Some(ended_by),
-                Heard::End => {
+                CallEvent::End if ended_by == Unreached::Machine => return Some(ended_by),
+                CallEvent::End => {
                     self.unreached(callee.open.id, ended_by).await;
                     return None;
                 }
-                Heard::Nothing => Err(Unreached::Silent),
-                Heard::Speech => {
+                CallEvent::Nothing => Err(Unreached::Silent),
+                CallEvent::Speech => {
                     ended_by = Unreached::Machine;
                     Err(ended_by)
                 }
-                Heard::Keys(keys) => {
+                CallEvent::Keys(keys) => {
                     ended_by = Unreached::HungUp;
                     Ok(keys)
                 }

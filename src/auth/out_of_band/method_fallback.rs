@@ -20,7 +20,7 @@ use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::device::{Contact, Phone};
-use watchword_delivery::{Message, Text};
+use watchword_delivery::{Message, Sms};
 use zeroize::Zeroizing;
 
 use crate::factor::method_order::Channel;
@@ -276,11 +276,11 @@ impl Logins {
             let text = text.replace("{application}", &application(state, asker));
             let (number, text) = (number.clone(), Zeroizing::new(text));
             let (lost, reports) = (plan.lost.clone(), report_url(settings));
-            Some((state.carriers(Medium::Text), Text { number, text, lost, reports }))
+            Some((state.carriers(Medium::Text), Sms { number, text, lost, reports }))
         });
         let Some((carriers, text)) = found else { return Ok(()) };
         if fallback.lost.contains(&phone) {
-            self.backends.deliveries.lose_text(&text.number);
+            self.backends.deliveries.note_lost_sms(&text.number);
         }
         let timeout = Duration::from_millis(until.ms_since(clock::now()));
         let sent = self.backends.deliveries.send(&carriers, &Message::Text(text), timeout).await;

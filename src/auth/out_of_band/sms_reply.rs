@@ -22,7 +22,7 @@ use watchword_core::login::open_challenge::{Approval, Asked, OpenChallenge, Text
 use watchword_core::provider::Medium;
 use watchword_core::settings::Settings;
 use watchword_core::state::State;
-use watchword_delivery::{TextEvent, TextNews};
+use watchword_delivery::{SmsEvent, SmsReport};
 use watchword_keys::KeyError;
 
 use crate::{APP_PAGE, AppError, Error, Logins, ProviderCallback};
@@ -68,7 +68,7 @@ impl Logins {
     /// Processes providers' reports about texts, until `stop`.
     #[compiled_here]
     pub async fn process_sms_reports(self, stop: CancellationToken) {
-        let Some(mut news) = self.backends.deliveries.text_news() else { return };
+        let Some(mut news) = self.backends.deliveries.sms_reports() else { return };
         let mut look = tokio::time::interval(LISTEN_INTERVAL);
         loop {
             let one = self.clone();
@@ -115,8 +115,8 @@ impl Logins {
         self.verified(Medium::Text, callback)?;
         let field = |name| callback.field(name).unwrap_or_default();
         let report = match callback.field("MessageStatus") {
-            None => TextNews::answered(field("From"), field("Body")),
-            Some("failed" | "undelivered") => Some(TextNews::lost(field("To"))),
+            None => SmsReport::answered(field("From"), field("Body")),
+            Some("failed" | "undelivered") => Some(SmsReport::lost(field("To"))),
             Some(_) => None,
         };
         let Some(report) = report else { return Ok(()) };
@@ -145,7 +145,7 @@ impl Logins {
     /// # Errors
     /// When `proof` is wrong, or the report cannot be processed.
     #[compiled_here]
-    pub async fn lose_text(&self, login: ChallengeId, proof: &str) -> Result<(), AppError> {
+    pub async fn note_lost_sms(&self, login: ChallengeId, proof: &str) -> Result<(), AppError> {
         let proof = HEXLOWER.decode(proof.as_bytes()).map_err(|_| AppError::Unknown)?;
         verify_slices_are_equal(&self.loss_proof(login)?, &proof).map_err(|_| AppError::Unknown)?;
         let open = self.find(|state| state.open_challenges().get(login).cloned()).await?;
@@ -163,7 +163,7 @@ impl Logins {
             Some(phone.phone()?.number.clone())
         });
         if let Some(number) = number {
-            self.backends.deliveries.lose_text(&number);
+            self.backends.deliveries.note_lost_sms(&number);
         }
         self.answer_challenge(open, Report::Unreached(Unreached::TextLost)).await.map(drop)
     }
@@ -195,13 +195,13 @@ impl Logins {
         Ok((digest, texted.is_some()))
     }
 
-    async fn process_report(&self, news: &TextNews) -> Result<(), Error> {
+    async fn process_report(&self, news: &SmsReport) -> Result<(), Error> {
         // A report comes only once, and perhaps to a node that does not know the login yet.
         self.cluster.catch_up().await?;
         let texted = self.cluster.look(|state| texted(state, news));
         let digits = match &news.event {
-            TextEvent::Answered(digits) => digits,
-            TextEvent::Lost => return self.report_oldest_lost(&texted).await,
+            SmsEvent::Answered(digits) => digits,
+            SmsEvent::Lost => return self.report_oldest_lost(&texted).await,
         };
         let parts = [news.number.as_bytes(), digits.as_bytes()];
         let answer = self.keys.short_digest("answer", &parts).map_err(Error::Challenge)?;
@@ -299,7 +299,7 @@ pub(crate) fn lost_texts(state: &State, user: UserId) -> Vec<DeviceId> {
 }
 
 /// The waiting logins whose users got a text at the number in `news`, the oldest first.
-fn texted(state: &State, news: &TextNews) -> Vec<SmsLogin> {
+fn texted(state: &State, news: &SmsReport) -> Vec<SmsLogin> {
     let waiting = state.open_challenges().iter().filter_map(|open| {
         let phone = open.asked.texted()?;
         let device = state.device_for(open.unanswered.asker, phone)?;

@@ -21,7 +21,7 @@ const MEANINGLESS: usize = 4;
 pub struct CodePages {
     pages: Vec<Page>,
     /// The user has named the only code page.
-    is_told: bool,
+    is_explicit: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -60,10 +60,10 @@ impl CodePages {
             "zh" => &[GBK],
             _ => {
                 let pages = vec![Page::Web(WINDOWS_1252), Page::Web(MACINTOSH), Page::Ibm850];
-                return Self { pages, is_told: false };
+                return Self { pages, is_explicit: false };
             }
         };
-        Self { pages: pages.iter().copied().map(Page::Web).collect(), is_told: false }
+        Self { pages: pages.iter().copied().map(Page::Web).collect(), is_explicit: false }
     }
 
     /// The code page with the name `label`; `None` if there is none.
@@ -72,7 +72,7 @@ impl CodePages {
             "ibm850" | "cp850" | "850" => Page::Ibm850,
             label => Page::Web(Encoding::for_label(label.as_bytes())?),
         };
-        Some(Self { pages: vec![page], is_told: true })
+        Some(Self { pages: vec![page], is_explicit: true })
     }
 
     /// Prefers the code page that the document declares. The declaration may be wrong: some editors
@@ -82,14 +82,14 @@ impl CodePages {
             Page::Web(encoding) => ![UTF_8, UTF_16LE, UTF_16BE].contains(encoding),
             Page::Ibm850 => true,
         };
-        if !self.is_told && declared.pages.iter().all(is_page) {
+        if !self.is_explicit && declared.pages.iter().all(is_page) {
             self.pages = declared.pages;
         }
     }
 
     /// Whether `bytes` are UTF-8, perhaps with some damaged letters.
     pub(super) fn is_utf_8(&self, bytes: &[u8]) -> bool {
-        if self.is_told {
+        if self.is_explicit {
             return false;
         }
         let (mut whole, mut damaged) = (0_usize, 0_usize);

@@ -28,7 +28,7 @@ pub(super) fn fault(body: &[u8], taken: &[Arc<str>]) -> Option<Fault> {
 /// Whether `text` contains `words`, but not as part of a longer word or number. Blanks next to
 /// punctuation do not matter.
 fn says(text: &str, words: &str) -> bool {
-    let (text, words) = (dense(text), dense(words));
+    let (text, words) = (without_blanks(text), without_blanks(words));
     text.match_indices(&words).any(|(at, found)| {
         let (before, rest) = text.split_at(at);
         let behind = rest.strip_prefix(found).unwrap_or_default();
@@ -37,7 +37,7 @@ fn says(text: &str, words: &str) -> bool {
 }
 
 /// Removes all blanks that do not separate two words.
-fn dense(text: &str) -> String {
+fn without_blanks(text: &str) -> String {
     text.split_whitespace().fold(String::new(), |mut text, word| {
         if are_joined(&text, word) {
             text.push(' ');
@@ -76,7 +76,7 @@ fn of_value(value: &Value) -> Option<Fault> {
 fn of_field(name: &str, value: &Value) -> Option<Fault> {
     let name: String = name.chars().filter(char::is_ascii_alphabetic).collect();
     let is_refused = match (&*name.to_ascii_lowercase(), value) {
-        ("error" | "errors" | "errorcode", value) => says_something(value),
+        ("error" | "errors" | "errorcode", value) => holds_error(value),
         ("success", Value::Bool(is_taken)) => !is_taken,
         ("status" | "state" | "result" | "groupname", Value::String(word)) => has_failed(word),
         _ => false,
@@ -106,7 +106,7 @@ fn has_failed(word: &str) -> bool {
 }
 
 /// Whether an error field contains an error. Some gateways always send the field.
-fn says_something(value: &Value) -> bool {
+fn holds_error(value: &Value) -> bool {
     match value {
         Value::Null | Value::Bool(false) => false,
         Value::Bool(true) => true,

@@ -1,4 +1,4 @@
-//! Texts over HTTP: one request for each, made from a template that follows the provider's
+//! SMS over HTTP: one request for each, made from a template that follows the provider's
 //! documentation.
 
 mod body;
@@ -15,8 +15,8 @@ use watchword_core::factor::DIGITS_MIN;
 use watchword_core::provider::{Body, PLACEHOLDERS};
 use zeroize::Zeroizing;
 
-use super::http_client::Exchange;
-use super::message::{Account, Text};
+use super::http_client::HttpClient;
+use super::message::{Account, Sms};
 use super::{ProviderError, malformed};
 
 /// Replaces hidden text in the log.
@@ -26,7 +26,7 @@ const HIDDEN: &str = "…";
 pub(super) struct HttpCarrier {
     url: Arc<str>,
     body: Body,
-    exchange: Exchange,
+    exchange: HttpClient,
     account: Option<Account>,
     sender: Arc<str>,
     taken: Arc<[Arc<str>]>,
@@ -34,9 +34,9 @@ pub(super) struct HttpCarrier {
 
 impl HttpCarrier {
     /// Creates a client that opens a connection for each text. If `taken` is not empty, the gateway
-    /// has accepted a text only if its answer contains one of these.
+    /// has accepted an SMS only if its answer contains one of these.
     pub(super) fn new(
-        exchange: Exchange,
+        exchange: HttpClient,
         (url, body): (Arc<str>, Body),
         account: Option<Account>,
         sender: Arc<str>,
@@ -47,15 +47,15 @@ impl HttpCarrier {
             serde_json::from_str::<serde_json::Value>(&text.replace("{coding}", "0")).is_ok()
         };
         if matches!(&body, Body::Json(text) if !is_json(text)) {
-            return Err(ProviderError::Malformed("its JSON text is none".to_owned()));
+            return Err(ProviderError::Malformed("its JSON template is invalid".to_owned()));
         }
         Ok(Self { url, body, exchange, account, sender, taken })
     }
 
-    /// Sends a text.
-    pub(super) async fn text(&self, text: &Text) -> Result<(), ProviderError> {
+    /// Sends an SMS.
+    pub(super) async fn text(&self, text: &Sms) -> Result<(), ProviderError> {
         let url = self.filled(&self.url, text, percent_encoded);
-        let url: Uri = url.parse().map_err(|_| malformed("its address is no URL"))?;
+        let url: Uri = url.parse().map_err(|_| malformed("its URL is invalid"))?;
         let request = self.request(url, text).map_err(|_| malformed("no request"))?;
         let answer = self.exchange.ask(request).await?;
         let said = self.masked(&answer.body, &text.text);
@@ -68,7 +68,7 @@ impl HttpCarrier {
         }
     }
 
-    fn request(&self, url: Uri, text: &Text) -> Result<Request<Full<Bytes>>, hyper::http::Error> {
+    fn request(&self, url: Uri, text: &Sms) -> Result<Request<Full<Bytes>>, hyper::http::Error> {
         let (method, kind, body) = match &self.body {
             Body::None => (Method::GET, None, String::new()),
             Body::Form(form) => {
@@ -94,9 +94,9 @@ impl HttpCarrier {
     }
 
     /// The form field that asks Twilio, and gateways with the same API, to report what happened to
-    /// a text. They need it with each text: the address in the settings of a messaging service
-    /// applies only to texts that this service sends.
-    fn status_callback(&self, form: &str, Text { reports, .. }: &Text) -> String {
+    /// an SMS. They need it with each text: the address in the settings of a messaging service
+    /// applies only to SMS that this service sends.
+    fn status_callback(&self, form: &str, Sms { reports, .. }: &Sms) -> String {
         let is_twilio = self.url.ends_with("/Messages.json") && !form.contains("StatusCallback=");
         match is_twilio && !reports.is_empty() {
             true => format!("&StatusCallback={}", percent_encoded(reports)),
@@ -138,8 +138,8 @@ impl HttpCarrier {
 
     /// Replaces the placeholders in `template` by their values, each escaped by `escaped`. Braces
     /// in a value have no meaning.
-    fn filled(&self, template: &str, text: &Text, escaped: fn(&str) -> String) -> String {
-        let Text { number, text, lost, .. } = text;
+    fn filled(&self, template: &str, text: &Sms, escaped: fn(&str) -> String) -> String {
+        let Sms { number, text, lost, .. } = text;
         let (name, password) = match &self.account {
             Some((name, password)) => (&**name, password.as_str()),
             None => ("", ""),
@@ -176,7 +176,7 @@ pub fn percent_encoded(text: &str) -> String {
         .collect()
 }
 
-/// Escapes a text for use between the quotes of a JSON string (RFC 8259 section 7).
+/// Escapes an SMS for use between the quotes of a JSON string (RFC 8259 section 7).
 fn json_escaped(text: &str) -> String {
     let quoted = serde_json::Value::from(text).to_string();
     quoted.get(1..quoted.len().saturating_sub(1)).unwrap_or_default().to_owned()
@@ -194,14 +194,15 @@ mod tests {
     fn client(url: &str, body: Body) -> HttpCarrier {
         let account = Some(("mfa".into(), Zeroizing::new("se cret".to_owned())));
         let pinned = Trust::Fingerprints([[0; 32]].into());
-        let exchange = Exchange::new(&over_tcp(), &pinned, Duration::ZERO).expect("no connection");
+        let exchange =
+            HttpClient::new(&over_tcp(), &pinned, Duration::ZERO).expect("no connection");
         HttpCarrier::new(exchange, (url.into(), body), account, "A&B".into(), Arc::default())
             .expect("a client")
     }
 
-    fn text(text: &str) -> Text {
+    fn text(text: &str) -> Sms {
         let (number, text) = ("+49".into(), Zeroizing::new(text.to_owned()));
-        Text { number, text, lost: "https://mfa/".to_owned(), reports: String::new() }
+        Sms { number, text, lost: "https://mfa/".to_owned(), reports: String::new() }
     }
 
     #[test]
@@ -226,7 +227,7 @@ mod tests {
     #[test]
     fn twilio_is_told_with_each_text_where_to_report() {
         let reported = |url: &str, form: &str, reports: &str| {
-            let text = Text { reports: reports.to_owned(), ..text("hello") };
+            let text = Sms { reports: reports.to_owned(), ..text("hello") };
             client(url, Body::Form(form.into())).status_callback(form, &text)
         };
         let (twilio, page) = ("https://api.example.com/AC0/Messages.json", "https://mfa/text");

@@ -11,10 +11,10 @@ use tokio_util::task::TaskTracker;
 use watchword_base::compiled_here;
 use watchword_core::id::ProviderId;
 
-use super::{Frame, FromHost, NoCall, Order, Outgoing, PROTOCOL, RelayError, read};
-use crate::message::{Access, AnyCarrier, Ways};
-use crate::sms_report::TextNews;
-use crate::{Call, Called, ProviderError, Sound, connect};
+use super::{Frame, FrameQueue, HostMessage, NoCall, Order, PROTOCOL, RelayError, read};
+use crate::message::{AnyCarrier, Connectors, ProviderAccess};
+use crate::sms_report::SmsReport;
+use crate::{Call, CallOutcome, ProviderError, Sound, connect};
 use watchword_base::connect::over_tcp;
 use watchword_base::error_chain::chain;
 
@@ -24,17 +24,17 @@ const PING: Duration = Duration::from_secs(5);
 const SILENCE: Duration = Duration::from_secs(15);
 /// How long the host waits before it connects to a node again.
 const PAUSE: Duration = Duration::from_secs(1);
-/// How many events about texts may wait.
+/// How many events about SMS may wait.
 const NEWS_MAX: usize = 1_024;
 /// How long a connection to a provider is kept without new orders. The provider may have been
-/// removed, or moved to another host. Reports about texts arrive on this connection, so it must not
+/// removed, or moved to another host. Reports about SMS arrive on this connection, so it must not
 /// end at once.
 const UNUSED: Duration = Duration::from_secs(600);
 /// How long running orders may take after the host was told to stop.
 const GRACE: Duration = Duration::from_secs(20);
 
 /// The nodes that a host serves.
-pub struct Relayed {
+pub struct RelayConfig {
     /// The nodes, each as host and port.
     pub nodes: Vec<(Arc<str>, u16)>,
     /// The trusted authorities and the host's own certificate.
@@ -42,27 +42,27 @@ pub struct Relayed {
 }
 
 struct Host {
-    asked: Mutex<HashMap<ProviderId, Asked>>,
-    ways: Ways,
+    asked: Mutex<HashMap<ProviderId, CachedCarrier>>,
+    connectors: Connectors,
     /// The connected nodes. The one with the latest order comes first.
-    nodes: Mutex<Vec<Outgoing>>,
+    nodes: Mutex<Vec<FrameQueue>>,
     tasks: TaskTracker,
 }
 
 /// The client of a provider, for its latest revision.
-struct Asked {
+struct CachedCarrier {
     revision: u64,
     client: Arc<AnyCarrier>,
     last: tokio::time::Instant,
 }
 
 /// Removes a node from the list when its connection has ended.
-struct Listening<'a> {
+struct ListenerGuard<'a> {
     host: &'a Host,
-    node: Outgoing,
+    node: FrameQueue,
 }
 
-impl Drop for Listening<'_> {
+impl Drop for ListenerGuard<'_> {
     fn drop(&mut self) {
         self.host.nodes().retain(|node| !node.0.same_channel(&self.node.0));
     }
@@ -70,15 +70,15 @@ impl Drop for Listening<'_> {
 
 /// Serves all nodes until `stop`.
 #[compiled_here]
-pub async fn serve(relayed: Relayed, stop: CancellationToken) {
-    let Relayed { nodes, mut tls } = relayed;
+pub async fn serve(relayed: RelayConfig, stop: CancellationToken) {
+    let RelayConfig { nodes, mut tls } = relayed;
     tls.alpn_protocols = vec![PROTOCOL.to_vec()];
     let tls = Arc::new(tls);
     let (news, mut incoming) = mpsc::channel(NEWS_MAX);
-    let ways = Ways { dial: over_tcp(), news };
+    let connectors = Connectors { dial: over_tcp(), news };
     let host = Arc::new(Host {
         asked: Mutex::default(),
-        ways,
+        connectors,
         nodes: Mutex::default(),
         tasks: TaskTracker::new(),
     });
@@ -110,7 +110,7 @@ impl Host {
             let error = chain(&error);
             // The same error is logged only once.
             if error != said {
-                tracing::warn!(node = %name, port, error, "not attached");
+                tracing::warn!(node = %name, port, error, "cannot connect to the node");
                 said = error;
             }
             tokio::time::sleep(PAUSE).await;
@@ -125,12 +125,12 @@ impl Host {
         tls: &Arc<ClientConfig>,
     ) -> Result<std::convert::Infallible, RelayError> {
         let connecting =
-            tokio::time::timeout(SILENCE, connect(&self.ways.dial, name, port, Some(tls)));
+            tokio::time::timeout(SILENCE, connect(&self.connectors.dial, name, port, Some(tls)));
         let stream = connecting.await.map_err(|_| RelayError::Silent)??;
         let (mut reader, writer) = tokio::io::split(stream);
-        let answers = Outgoing::new(writer);
+        let answers = FrameQueue::new(writer);
         self.nodes().push(answers.clone());
-        let _listening = Listening { host: self, node: answers.clone() };
+        let _listening = ListenerGuard { host: self, node: answers.clone() };
         let mut calls: HashMap<u64, mpsc::UnboundedSender<Order>> = HashMap::new();
         let mut ping = tokio::time::interval(PING);
         let mut heard = tokio::time::Instant::now();
@@ -154,7 +154,7 @@ impl Host {
                     if heard.elapsed() > SILENCE {
                         return Err(RelayError::Silent);
                     }
-                    answers.say(0, FromHost::Ping);
+                    answers.say(0, HostMessage::Ping);
                     continue;
                 }
             };
@@ -162,7 +162,7 @@ impl Host {
             match said {
                 Order::Stranger(digest) => return Err(RelayError::Stranger(digest)),
                 Order::Pong if !is_attached => {
-                    tracing::info!(node = %name, port, "attached");
+                    tracing::info!(node = %name, port, "connected to the node");
                     is_attached = true;
                 }
                 Order::Pong => {}
@@ -174,7 +174,7 @@ impl Host {
                             Err(error) => Err(error),
                         };
                         if let Err(error) = listening {
-                            tracing::warn!(error = chain(&error), "texts are not heard");
+                            tracing::warn!(error = chain(&error), "cannot receive SMS");
                         }
                     });
                 }
@@ -186,7 +186,7 @@ impl Host {
                             Ok(client) => client.send(&message).await,
                             Err(error) => Err(error),
                         };
-                        answers.answer(order, FromHost::Sent(sent.map_err(Into::into)));
+                        answers.answer(order, HostMessage::Sent(sent.map_err(Into::into)));
                     });
                 }
                 Order::Call { access, phone, page } => {
@@ -200,12 +200,14 @@ impl Host {
                             Err(error) => Err(NoCall::Provider(error.into())),
                         };
                         match called {
-                            Ok(Called::Placed) => drop(answers.say(order, FromHost::Placed)),
-                            Ok(Called::Answered(call)) => {
-                                answers.say(order, FromHost::Called(Ok(())));
+                            Ok(CallOutcome::Placed) => {
+                                answers.say(order, HostMessage::Placed);
+                            }
+                            Ok(CallOutcome::Answered(call)) => {
+                                answers.say(order, HostMessage::Called(Ok(())));
                                 speak(call, taken, order, &answers).await;
                             }
-                            Err(why) => drop(answers.answer(order, FromHost::Called(Err(why)))),
+                            Err(why) => drop(answers.answer(order, HostMessage::Called(Err(why)))),
                         }
                     });
                 }
@@ -221,7 +223,7 @@ impl Host {
     }
 
     /// Returns the client for this revision of a provider, a new one if necessary.
-    fn client(&self, access: &Access) -> Result<Arc<AnyCarrier>, ProviderError> {
+    fn client(&self, access: &ProviderAccess) -> Result<Arc<AnyCarrier>, ProviderError> {
         let (mut asked, last) = (self.asked(), tokio::time::Instant::now());
         if let Some(one) = asked.get_mut(&access.id)
             && one.revision == access.revision
@@ -229,27 +231,27 @@ impl Host {
             one.last = last;
             return Ok(one.client.clone());
         }
-        let client = Arc::new(AnyCarrier::new(access, &self.ways)?);
-        let one = Asked { revision: access.revision, client: client.clone(), last };
+        let client = Arc::new(AnyCarrier::new(access, &self.connectors)?);
+        let one = CachedCarrier { revision: access.revision, client: client.clone(), last };
         asked.insert(access.id, one);
         Ok(client)
     }
 
-    fn asked(&self) -> MutexGuard<'_, HashMap<ProviderId, Asked>> {
+    fn asked(&self) -> MutexGuard<'_, HashMap<ProviderId, CachedCarrier>> {
         self.asked.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Sends a provider's report about a text to one node only: two would count it twice. The node
+    /// Sends a provider's report about an SMS to one node only: two would count it twice. The node
     /// that has sent the latest order comes first, because it probably knows the text.
-    fn tell(&self, news: &TextNews) {
-        self.nodes().iter().any(|node| node.say(0, FromHost::Text(news.clone())));
+    fn tell(&self, news: &SmsReport) {
+        self.nodes().iter().any(|node| node.say(0, HostMessage::Text(news.clone())));
     }
 
-    fn prefer(&self, node: &Outgoing) {
+    fn prefer(&self, node: &FrameQueue) {
         self.nodes().sort_by_key(|one| !one.0.same_channel(&node.0));
     }
 
-    fn nodes(&self) -> MutexGuard<'_, Vec<Outgoing>> {
+    fn nodes(&self) -> MutexGuard<'_, Vec<FrameQueue>> {
         self.nodes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -259,7 +261,7 @@ async fn speak(
     mut call: Call,
     mut steps: mpsc::UnboundedReceiver<Order>,
     order: u64,
-    answers: &Outgoing,
+    answers: &FrameQueue,
 ) {
     let mut next = steps.recv().await;
     while let Some(step) = next {
@@ -268,7 +270,7 @@ async fn speak(
                 let asking = call.ask(sound, Duration::from_millis(patience_ms));
                 tokio::select! {
                     heard = asking => {
-                        answers.say(order, FromHost::Heard(heard));
+                        answers.say(order, HostMessage::Heard(heard));
                         steps.recv().await
                     }
                     // The login is over.
@@ -277,7 +279,7 @@ async fn speak(
             }
             Order::Finish { sound } => {
                 call.finish(sound).await;
-                answers.say(order, FromHost::Finished);
+                answers.say(order, HostMessage::Finished);
                 return;
             }
             _ => steps.recv().await,

@@ -17,18 +17,18 @@ mod node;
 
 use std::io;
 
-pub use host::{Relayed, serve};
+pub use host::{RelayConfig, serve};
 pub(super) use node::RemoteCall;
-pub(super) use node::{Hosts, Remote};
+pub(super) use node::{Hosts, RemoteProvider};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::sync::mpsc;
 use watchword_core::user::device::Phone;
 
-use super::message::{Access, Message};
-use super::sms_report::TextNews;
-use super::{CallError, Fault, Heard, ProviderError, Sound};
+use super::message::{Message, ProviderAccess};
+use super::sms_report::SmsReport;
+use super::{CallError, CallEvent, Fault, ProviderError, Sound};
 use watchword_base::error_chain::chain;
 
 /// The name of this protocol in TLS (RFC 7301).
@@ -45,13 +45,13 @@ pub enum RelayError {
     #[error("the connection has broken")]
     Io(#[from] io::Error),
     /// No provider names the host with this key.
-    #[error("no provider is asked through the host whose key has the SHA-256 digest {0}")]
+    #[error("no provider uses the delivery host whose key has the SHA-256 digest {0}")]
     Stranger(String),
     /// The other side was silent for too long.
-    #[error("the other side is silent")]
+    #[error("the peer does not answer")]
     Silent,
     /// The other side has closed the connection.
-    #[error("the other side has left")]
+    #[error("the peer closed the connection")]
     Left,
 }
 
@@ -59,18 +59,18 @@ pub enum RelayError {
 #[derive(Serialize, Deserialize)]
 enum Order {
     /// Send this message.
-    Send { access: Access, message: Message },
+    Send { access: ProviderAccess, message: Message },
     /// Call this phone.
-    Call { access: Access, phone: Phone, page: String },
+    Call { access: ProviderAccess, phone: Phone, page: String },
     /// In that call: play this, and wait for keys.
     Ask { sound: Sound, patience_ms: u64 },
     /// In that call: play this, and hang up.
     Finish { sound: Sound },
-    /// Connect to the provider, and report the texts of users. The host does not answer this.
-    Listen { access: Access },
+    /// Connect to the provider, and report the SMS of users. The host does not answer this.
+    Listen { access: ProviderAccess },
     /// The node does not need the result any more.
     Drop,
-    /// The answer to [`FromHost::Ping`].
+    /// The answer to [`HostMessage::Ping`].
     Pong,
     /// No provider names the host with this key.
     Stranger(String),
@@ -78,7 +78,7 @@ enum Order {
 
 /// A message from a host to a node.
 #[derive(Serialize, Deserialize)]
-enum FromHost {
+enum HostMessage {
     /// Whether the provider has accepted the message.
     Sent(Result<(), Failure>),
     /// Whether the user has answered the call.
@@ -86,11 +86,11 @@ enum FromHost {
     /// The provider calls by itself.
     Placed,
     /// The keys that the user has pressed.
-    Heard(Heard),
+    Heard(CallEvent),
     /// The call is over.
     Finished,
-    /// A provider's report about a text. It answers no order.
-    Text(TextNews),
+    /// A provider's report about an SMS. It answers no order.
+    Text(SmsReport),
     /// The host is still there. This answers no order either.
     Ping,
 }
@@ -126,7 +126,7 @@ impl From<Refusal> for String {
     }
 }
 
-impl FromHost {
+impl HostMessage {
     /// The provider's refusal, if this is one.
     fn refusal(&mut self) -> Option<&mut Refusal> {
         match self {
@@ -209,9 +209,9 @@ struct Frame<T> {
     fault: Option<Fault>,
 }
 
-impl Frame<FromHost> {
+impl Frame<HostMessage> {
     /// The message, with the cause of a refusal.
-    fn answer(mut self) -> FromHost {
+    fn answer(mut self) -> HostMessage {
         if let (Some(refusal), Some(fault)) = (self.said.refusal(), self.fault) {
             refusal.fault = fault;
         }
@@ -221,9 +221,9 @@ impl Frame<FromHost> {
 
 /// The queue of frames to write.
 #[derive(Clone)]
-struct Outgoing(mpsc::Sender<Vec<u8>>);
+struct FrameQueue(mpsc::Sender<Vec<u8>>);
 
-impl Outgoing {
+impl FrameQueue {
     /// Writes the queued frames to `stream`, until the last sender is dropped or the connection
     /// breaks.
     fn new(mut stream: impl AsyncWrite + Unpin + Send + 'static) -> Self {
@@ -241,16 +241,16 @@ impl Outgoing {
 
     /// Queues a message. Returns false if it cannot be sent.
     fn say<T: Serialize>(&self, order: u64, said: T) -> bool {
-        self.hand_in(&Frame { order, said, fault: None })
+        self.enqueue(&Frame { order, said, fault: None })
     }
 
     /// The same for an answer that may be a provider's refusal.
-    fn answer(&self, order: u64, mut said: FromHost) -> bool {
+    fn answer(&self, order: u64, mut said: HostMessage) -> bool {
         let fault = said.refusal().map(|refusal| refusal.fault);
-        self.hand_in(&Frame { order, said, fault })
+        self.enqueue(&Frame { order, said, fault })
     }
 
-    fn hand_in(&self, frame: &Frame<impl Serialize>) -> bool {
+    fn enqueue(&self, frame: &Frame<impl Serialize>) -> bool {
         let Ok(text) = serde_json::to_vec(frame) else { return false };
         let Some(length) = u32::try_from(text.len()).ok().filter(|one| *one <= FRAME_BYTES_MAX)
         else {
@@ -291,13 +291,14 @@ mod tests {
         }
         let fault = Fault::Moment { after_ms: Some(3_000) };
         let refusal = Failure::Refused(Refusal { said: "429".to_owned(), fault });
-        let frame = Frame { order: 1, said: FromHost::Sent(Err(refusal)), fault: Some(fault) };
+        let frame = Frame { order: 1, said: HostMessage::Sent(Err(refusal)), fault: Some(fault) };
         let text = serde_json::to_string(&frame).expect("a frame");
-        let error =
-            |text: &str| match serde_json::from_str::<Frame<FromHost>>(text).map(Frame::answer) {
-                Ok(FromHost::Sent(Err(failure))) => ProviderError::from(failure),
-                _ => panic!("{text}"),
-            };
+        let error = |text: &str| match serde_json::from_str::<Frame<HostMessage>>(text)
+            .map(Frame::answer)
+        {
+            Ok(HostMessage::Sent(Err(failure))) => ProviderError::from(failure),
+            _ => panic!("{text}"),
+        };
         assert_eq!(error(&text).fault(), fault);
         let first: First = serde_json::from_str(&text).expect("it is read");
         assert_eq!(first.said.to_string(), r#"{"Sent":{"Err":{"Refused":"429"}}}"#);

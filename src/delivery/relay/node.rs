@@ -13,10 +13,10 @@ use tokio_rustls::server::TlsStream;
 use watchword_core::provider::Gateway;
 use watchword_core::user::device::Phone;
 
-use super::{FromHost, Order, Outgoing, RelayError, read};
-use crate::message::{Access, Message};
-use crate::sms_report::TextNews;
-use crate::{Call, CallError, Called, Heard, ProviderError, Sound};
+use super::{FrameQueue, HostMessage, Order, RelayError, read};
+use crate::message::{Message, ProviderAccess};
+use crate::sms_report::SmsReport;
+use crate::{Call, CallError, CallEvent, CallOutcome, ProviderError, Sound};
 use watchword_keys::certificate::{fingerprint, key_fingerprint};
 
 /// After this much silence, a host counts as down. It sends a ping every few seconds.
@@ -30,30 +30,30 @@ type Digest = [u8; 32];
 /// The connected hosts, by certificate and by key. If two have the same one, the latest counts.
 #[derive(Default)]
 pub(crate) struct Hosts {
-    links: Mutex<HashMap<Digest, Arc<Link>>>,
+    links: Mutex<HashMap<Digest, Arc<HostLink>>>,
     attached: Notify,
 }
 
 /// The orders that wait for answers, by number.
-type Waiting = HashMap<u64, mpsc::UnboundedSender<FromHost>>;
+type PendingOrders = HashMap<u64, mpsc::UnboundedSender<HostMessage>>;
 
 /// A connection to a host.
-struct Link {
-    orders: Outgoing,
+struct HostLink {
+    orders: FrameQueue,
     next: AtomicU64,
     /// `None`: the host has disconnected.
-    waiting: Mutex<Option<Waiting>>,
+    waiting: Mutex<Option<PendingOrders>>,
 }
 
 /// Removes a host when its connection ends, for whatever reason. The waiting orders then get no
 /// answer.
-struct Attachment<'a> {
+struct HostGuard<'a> {
     hosts: &'a Hosts,
     digests: [Digest; 2],
-    link: Arc<Link>,
+    link: Arc<HostLink>,
 }
 
-impl Drop for Attachment<'_> {
+impl Drop for HostGuard<'_> {
     fn drop(&mut self) {
         let mut links = self.hosts.links();
         for digest in &self.digests {
@@ -66,21 +66,21 @@ impl Drop for Attachment<'_> {
 }
 
 /// A provider that is asked through one of several hosts.
-pub(crate) struct Remote {
+pub(crate) struct RemoteProvider {
     hosts: Arc<Hosts>,
     through: Arc<[Digest]>,
-    access: Access,
+    access: ProviderAccess,
 }
 
 /// One order, and its answers.
-struct Talk {
-    link: Arc<Link>,
+struct OrderStream {
+    link: Arc<HostLink>,
     order: u64,
-    answers: mpsc::UnboundedReceiver<FromHost>,
+    answers: mpsc::UnboundedReceiver<HostMessage>,
 }
 
 /// A call that a host makes.
-pub struct RemoteCall(Talk);
+pub struct RemoteCall(OrderStream);
 
 impl Hosts {
     /// Serves the connection of a host until it ends.
@@ -88,7 +88,7 @@ impl Hosts {
         &self,
         stream: TlsStream<TcpStream>,
         is_named: impl Fn(&Digest) -> bool,
-        texts: &mpsc::Sender<TextNews>,
+        texts: &mpsc::Sender<SmsReport>,
     ) -> Result<(), RelayError> {
         let shown = stream.get_ref().1.peer_certificates().and_then(<[_]>::first);
         let certificate = shown.map(fingerprint).unwrap_or_default();
@@ -96,21 +96,21 @@ impl Hosts {
         let is_known = || is_named(&key) || is_named(&certificate);
         let host = HEXLOWER.encode(&key);
         let (mut reader, writer) = tokio::io::split(stream);
-        let orders = Outgoing::new(writer);
+        let orders = FrameQueue::new(writer);
         if !is_known() {
             orders.say(0, Order::Stranger(host.clone()));
             return Err(RelayError::Stranger(host));
         }
-        let link = Arc::new(Link {
+        let link = Arc::new(HostLink {
             orders,
             next: AtomicU64::new(1),
-            waiting: Mutex::new(Some(Waiting::new())),
+            waiting: Mutex::new(Some(PendingOrders::new())),
         });
         let digests = [certificate, key];
         self.links().extend(digests.map(|digest| (digest, link.clone())));
-        let _attachment = Attachment { hosts: self, digests, link: link.clone() };
+        let _attachment = HostGuard { hosts: self, digests, link: link.clone() };
         self.attached.notify_waiters();
-        tracing::info!(host, "a host that delivers is attached");
+        tracing::info!(host, "delivery host connected");
         if !is_named(&key) {
             tracing::warn!(
                 host,
@@ -119,55 +119,59 @@ impl Hosts {
             );
         }
         loop {
-            let frame = timeout(SILENCE, read::<FromHost>(&mut reader)).await;
+            let frame = timeout(SILENCE, read::<HostMessage>(&mut reader)).await;
             let frame = frame.map_err(|_| RelayError::Silent)??;
             let order = frame.order;
             match frame.answer() {
-                FromHost::Ping => drop(link.orders.say(0, Order::Pong)),
+                HostMessage::Ping => drop(link.orders.say(0, Order::Pong)),
                 // If the queue is full, nobody has read it for a long time.
-                FromHost::Text(news) if is_known() => drop(texts.try_send(news)),
-                FromHost::Text(_) => return Err(RelayError::Stranger(host)),
+                HostMessage::Text(news) if is_known() => drop(texts.try_send(news)),
+                HostMessage::Text(_) => return Err(RelayError::Stranger(host)),
                 answer => link.hear(order, answer),
             }
         }
     }
 
     /// Creates the client of a provider that is asked through one of these hosts.
-    pub(crate) fn remote(self: &Arc<Self>, access: Access, through: Arc<[Digest]>) -> Remote {
-        Remote { hosts: self.clone(), through, access }
+    pub(crate) fn remote(
+        self: &Arc<Self>,
+        access: ProviderAccess,
+        through: Arc<[Digest]>,
+    ) -> RemoteProvider {
+        RemoteProvider { hosts: self.clone(), through, access }
     }
 
-    fn links(&self) -> MutexGuard<'_, HashMap<Digest, Arc<Link>>> {
+    fn links(&self) -> MutexGuard<'_, HashMap<Digest, Arc<HostLink>>> {
         self.links.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Link {
+impl HostLink {
     /// Sends an order. `None`: the host has disconnected, or its queue is full.
-    fn give(self: Arc<Self>, order: Order) -> Option<Talk> {
+    fn give(self: Arc<Self>, order: Order) -> Option<OrderStream> {
         let number = self.next.fetch_add(1, Ordering::Relaxed);
         let (waiter, answers) = mpsc::unbounded_channel();
         self.waiting().as_mut()?.insert(number, waiter);
-        let talk = Talk { link: self, order: number, answers };
+        let talk = OrderStream { link: self, order: number, answers };
         talk.link.orders.say(number, order).then_some(talk)
     }
 
-    fn hear(&self, order: u64, answer: FromHost) {
+    fn hear(&self, order: u64, answer: HostMessage) {
         if let Some(waiter) = self.waiting().as_ref().and_then(|waiting| waiting.get(&order)) {
             // The waiting task may just have given up.
             drop(waiter.send(answer));
         }
     }
 
-    fn waiting(&self) -> MutexGuard<'_, Option<Waiting>> {
+    fn waiting(&self) -> MutexGuard<'_, Option<PendingOrders>> {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Remote {
+impl RemoteProvider {
     /// Sends an order to the first connected host. If none is connected, waits for one, for up to
     /// the provider's time-out.
-    async fn ask(&self, order: impl Fn() -> Order) -> Result<Talk, ProviderError> {
+    async fn ask(&self, order: impl Fn() -> Order) -> Result<OrderStream, ProviderError> {
         let asked = async {
             loop {
                 // This must exist before the search. Otherwise a host that connects in between
@@ -180,13 +184,14 @@ impl Remote {
             }
         };
         timeout(self.access.timeout(), asked).await.map_err(|_| {
-            let none = std::io::Error::other("no host that may ask it is attached to this node");
+            let none =
+                std::io::Error::other("none of its delivery hosts is connected to this node");
             ProviderError::Connect(none)
         })
     }
 
     /// The connected hosts that may ask the provider, in the order in which its settings name them.
-    fn attached(&self) -> impl Iterator<Item = Arc<Link>> {
+    fn attached(&self) -> impl Iterator<Item = Arc<HostLink>> {
         let links = self.hosts.links();
         let links = self.through.iter().filter_map(|digest| links.get(digest).cloned());
         links.collect::<Vec<_>>().into_iter()
@@ -198,13 +203,13 @@ impl Remote {
         // The host may need the time-out three times: to connect, to send and to wait for the
         // answer.
         match timeout(3 * self.access.timeout(), talk.answers.recv()).await {
-            Ok(Some(FromHost::Sent(sent))) => sent.map_err(ProviderError::from),
-            Ok(_) => Err(ProviderError::Unknown("the host that asks it has gone".to_owned())),
+            Ok(Some(HostMessage::Sent(sent))) => sent.map_err(ProviderError::from),
+            Ok(_) => Err(ProviderError::Unknown("its delivery host has disconnected".to_owned())),
             Err(late) => Err(ProviderError::Unknown(late.to_string())),
         }
     }
 
-    pub(crate) async fn call(&self, phone: &Phone, page: &str) -> Result<Called, CallError> {
+    pub(crate) async fn call(&self, phone: &Phone, page: &str) -> Result<CallOutcome, CallError> {
         let order = || Order::Call {
             access: self.access.clone(),
             phone: phone.clone(),
@@ -212,21 +217,21 @@ impl Remote {
         };
         let mut talk = self.ask(order).await.map_err(CallError::Provider)?;
         match timeout(CALLING, talk.answers.recv()).await {
-            Ok(Some(FromHost::Called(Ok(())))) => {
-                Ok(Called::Answered(Call::There(RemoteCall(talk))))
+            Ok(Some(HostMessage::Called(Ok(())))) => {
+                Ok(CallOutcome::Answered(Call::There(RemoteCall(talk))))
             }
-            Ok(Some(FromHost::Placed)) => Ok(Called::Placed),
-            Ok(Some(FromHost::Called(Err(why)))) => Err(why.into()),
+            Ok(Some(HostMessage::Placed)) => Ok(CallOutcome::Placed),
+            Ok(Some(HostMessage::Called(Err(why)))) => Err(why.into()),
             // The phone may be ringing, and the provider then asks the nodes what to say.
-            _ if matches!(self.access.gateway, Gateway::Voice { .. }) => Ok(Called::Placed),
+            _ if matches!(self.access.gateway, Gateway::Voice { .. }) => Ok(CallOutcome::Placed),
             _ => {
-                let gone = "the host that calls has gone".to_owned();
+                let gone = "the call's delivery host has disconnected".to_owned();
                 Err(CallError::Provider(ProviderError::Unknown(gone)))
             }
         }
     }
 
-    /// Asks the first connected host to report the texts of users.
+    /// Asks the first connected host to report the SMS of users.
     pub(crate) fn listen(&self) {
         for link in self.attached() {
             if link.orders.say(0, Order::Listen { access: self.access.clone() }) {
@@ -236,7 +241,7 @@ impl Remote {
     }
 }
 
-impl Drop for Talk {
+impl Drop for OrderStream {
     fn drop(&mut self) {
         if let Some(waiting) = self.link.waiting().as_mut() {
             waiting.remove(&self.order);
@@ -247,13 +252,13 @@ impl Drop for Talk {
 
 impl RemoteCall {
     /// As [`Call::ask`].
-    pub async fn ask(&mut self, sound: Sound, timeout: Duration) -> Heard {
+    pub async fn ask(&mut self, sound: Sound, timeout: Duration) -> CallEvent {
         let patience_ms = u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX);
         let Self(talk) = self;
         talk.link.orders.say(talk.order, Order::Ask { sound, patience_ms });
         match talk.answers.recv().await {
-            Some(FromHost::Heard(heard)) => heard,
-            _ => Heard::End,
+            Some(HostMessage::Heard(heard)) => heard,
+            _ => CallEvent::End,
         }
     }
 

@@ -1,6 +1,6 @@
 //! The SIP user agent of this node: one port and one registration for all present calls.
 //!
-//! Some exchanges allow only one registration for each account. So all calls share one, and the
+//! Some PBXes allow only one registration for each account. So all calls share one, and the
 //! node removes it after the last call.
 
 use std::io;
@@ -24,7 +24,7 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use super::{CallError, unreached};
-use crate::redact::discreet;
+use crate::redact::redact;
 use crate::{Fault, ProviderError};
 use watchword_base::error_chain::chain;
 
@@ -39,23 +39,23 @@ const REGISTRATION_SECONDS: u32 = 120;
 pub(super) struct Agent {
     /// The local address.
     pub(super) local: IpAddr,
-    /// The URI where the exchange reaches it.
+    /// The URI where the PBX reaches it.
     pub(super) contact: Uri,
     pub(super) layer: Arc<DialogLayer>,
     calls: AtomicUsize,
-    registered: Mutex<Option<Registered>>,
+    registered: Mutex<Option<ActiveRegistration>>,
     stop: CancellationToken,
 }
 
-/// A registration at an exchange.
-struct Registered {
+/// A registration at a PBX.
+struct ActiveRegistration {
     registration: Registration,
     registrar: Uri,
-    /// How long the exchange may take to answer.
+    /// How long the PBX may take to answer.
     within: Duration,
 }
 
-impl Registered {
+impl ActiveRegistration {
     /// Registers for this many seconds; 0 removes the registration.
     async fn say(&mut self, seconds: u32) -> Result<Response, Error> {
         let registering = self.registration.register(self.registrar.clone(), Some(seconds));
@@ -104,7 +104,7 @@ impl Agent {
         self.stop.is_cancelled()
     }
 
-    /// Registers at `registrar`, so that the exchange accepts calls from here.
+    /// Registers at `registrar`, so that the PBX accepts calls from here.
     pub(super) async fn register(
         &self,
         credential: Option<Credential>,
@@ -116,8 +116,8 @@ impl Agent {
         let held = registered.take().filter(|held| {
             held.registrar == registrar && held.registration.outbound_proxy == Some(exchange)
         });
-        // Keep the registration even if the answer is lost: the exchange may hold it.
-        let held = registered.insert(held.unwrap_or_else(|| Registered {
+        // Keep the registration even if the answer is lost: the PBX may hold it.
+        let held = registered.insert(held.unwrap_or_else(|| ActiveRegistration {
             registration: self.registration(credential, exchange),
             registrar,
             within,
@@ -143,7 +143,7 @@ impl Agent {
         uri.auth = user.map(|user| Auth { user, password: None }).or(uri.auth);
         let mut registration = Registration::new(self.layer.endpoint.clone(), credential);
         registration.outbound_proxy = Some(exchange);
-        // This must be the same each time. Otherwise the exchange would not find the registration
+        // This must be the same each time. Otherwise the PBX would not find the registration
         // to remove.
         registration.contact = Some(typed::Contact { display_name: None, uri, params: Vec::new() });
         registration
@@ -160,11 +160,11 @@ impl Agent {
             Ok(answer) if answer.status_code.kind() == StatusCodeKind::Successful => {}
             Ok(answer) => {
                 let status = answer.status_code.to_string();
-                tracing::debug!(status, "an exchange does not take a registration back");
+                tracing::debug!(status, "the PBX refused to unregister");
             }
             Err(error) => {
-                let error = discreet(&chain(&error));
-                tracing::debug!(error, "an exchange was not told that a registration is over");
+                let error = redact(&chain(&error));
+                tracing::debug!(error, "cannot unregister from the PBX");
             }
         }
     }
@@ -210,12 +210,12 @@ impl Drop for Line {
 /// Runs a user agent until `stop`.
 async fn serve(endpoint: EndpointInnerRef, stop: CancellationToken) {
     if let Err(error) = endpoint.serve().await {
-        tracing::debug!(error = discreet(&chain(&error)), "a user agent for calls has ended");
+        tracing::debug!(error = redact(&chain(&error)), "the SIP user agent has ended");
     }
     stop.cancel();
 }
 
-/// Answers requests of the exchange. Most of them end a call.
+/// Answers requests of the PBX. Most of them end a call.
 async fn answer(
     mut incoming: TransactionReceiver,
     layer: Arc<DialogLayer>,
@@ -236,8 +236,8 @@ async fn answer(
             };
             if let Err(error) = answered {
                 tracing::debug!(
-                    error = discreet(&chain(&error)),
-                    "a request of an exchange was not answered"
+                    error = redact(&chain(&error)),
+                    "cannot answer a request of the PBX"
                 );
             }
         });

@@ -1,4 +1,4 @@
-//! Explains why a call has failed: because of the phone, the user or the exchange (RFC 3261 section
+//! Explains why a call has failed: because of the phone, the user or the PBX (RFC 3261 section
 //! 21).
 
 use rsipstack::sip::{HasHeaders, HeadersExt, Response, StatusCode};
@@ -6,7 +6,7 @@ use rsipstack::sip::{HasHeaders, HeadersExt, Response, StatusCode};
 use super::CallError;
 use crate::{Fault, ProviderError};
 
-/// Returns why the exchange has refused the call.
+/// Returns why the PBX has refused the call.
 pub(super) fn refused(answer: &Response, has_rung: bool) -> CallError {
     let after = answer.header_value("Retry-After");
     let after = after.and_then(|value| value.split([' ', ';', '(']).next()?.parse::<u64>().ok());
@@ -31,7 +31,7 @@ fn why(
         486 | 600 => CallError::Busy,
         // Temporarily unavailable; cancelled.
         480 | 487 => CallError::Unanswered,
-        // The phone has rung for too long. If it has not rung, the exchange has found no route to
+        // The phone has rung for too long. If it has not rung, the PBX has found no route to
         // it.
         408 if has_rung => CallError::Unanswered,
         // Whatever the code means, the phone has rung and the user has not accepted the call.
@@ -42,7 +42,7 @@ fn why(
                 500..600 => Fault::Moment {
                     after_ms: after_seconds.map(|after| after.saturating_mul(1_000)),
                 },
-                // This includes 603, which some exchanges send if they have no better reason.
+                // This includes 603, which some PBXes send if they have no better reason.
                 _ => Fault::Recipient,
             };
             CallError::Provider(ProviderError::Refused { fault, said: status.to_string() })
@@ -50,7 +50,7 @@ fn why(
     }
 }
 
-/// Reads the reason of the network behind the exchange, as in `Reason: Q.850;cause=34` (RFC 3326).
+/// Reads the reason of the network behind the PBX, as in `Reason: Q.850;cause=34` (RFC 3326).
 fn cause(answer: &Response) -> Option<u8> {
     let reasons = answer.headers().iter().filter(|one| one.name().eq_ignore_ascii_case("Reason"));
     let texts: Vec<String> = reasons.map(|one| one.value().replace(' ', "")).collect();

@@ -1,4 +1,4 @@
-//! Speech as telephone exchanges carry it (ITU-T G.711).
+//! Speech as PBXs carry it (ITU-T G.711).
 
 /// G.711 µ-law to 16 bits (ITU-T G.711 table 2).
 pub(super) fn linear(mu: u8) -> i32 {

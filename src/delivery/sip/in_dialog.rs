@@ -1,7 +1,7 @@
-//! Answers the exchange's requests during a call: to send speech to another address, to confirm
+//! Answers the PBX's requests during a call: to send speech to another address, to confirm
 //! that the call still stands, and to end it.
 //!
-//! It must always answer, whatever else happens in the call. An exchange that gets no answer treats
+//! It must always answer, whatever else happens in the call. A PBX that gets no answer treats
 //! the call as dead, and one that may not connect both ends does not pass on the pressed keys.
 
 use std::net::SocketAddr;
@@ -12,24 +12,24 @@ use rsipstack::sip::{Header, Method, Request, StatusCode};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use super::sdp::{self, Session};
+use super::sdp::{self, SessionDescription};
 
 /// Answers the requests about one call.
-pub(super) struct Attendant {
+pub(super) struct DialogHandler {
     pub(super) dialog: InviteDialog,
     /// The address where this side receives speech.
     pub(super) heard_at: SocketAddr,
     /// The other side's address and coding.
-    pub(super) session: watch::Sender<Session>,
+    pub(super) session: watch::Sender<SessionDescription>,
     /// How many session descriptions this side has sent.
     pub(super) said: u32,
 }
 
-impl Attendant {
+impl DialogHandler {
     /// Answers until the call ends, and then cancels `over`.
     pub(super) async fn attend(mut self, mut states: DialogStateReceiver, over: CancellationToken) {
         let _over = over.drop_guard();
-        // Whether this side has made the last offer. The exchange answers it in its ACK.
+        // Whether this side has made the last offer. The PBX answers it in its ACK.
         let mut has_offered = false;
         while let Some(state) = states.recv().await {
             let (handle, answer) = match state {
@@ -39,7 +39,7 @@ impl Attendant {
                     (handle, self.updated(&request))
                 }
                 DialogState::Options(_, _, handle) => (handle, (StatusCode::OK, None)),
-                // Some exchanges ask in this way whether the call still stands. Keys arrive with
+                // Some PBXes ask in this way whether the call still stands. Keys arrive with
                 // the speech, not here.
                 DialogState::Info(_, request, handle) => {
                     let is_known = request.body.is_empty();
@@ -51,7 +51,7 @@ impl Attendant {
                     has_offered = false;
                     let confirmed = self.dialog.last_remote_ack();
                     if let Some(session) = confirmed.and_then(|one| sdp::answer(&one.body)) {
-                        self.turn_to(session);
+                        self.redirect_to(session);
                     }
                     continue;
                 }
@@ -67,7 +67,7 @@ impl Attendant {
         let said = match (request.body.is_empty(), request.method == Method::Invite) {
             (false, _) => match sdp::accept(&request.body, self.heard_at, self.said) {
                 Some((session, said)) => {
-                    self.turn_to(session);
+                    self.redirect_to(session);
                     said
                 }
                 // The call goes on as before.
@@ -80,7 +80,7 @@ impl Attendant {
         (StatusCode::OK, Some(said))
     }
 
-    fn turn_to(&self, session: Session) {
+    fn redirect_to(&self, session: SessionDescription) {
         self.session.send_if_modified(|known| std::mem::replace(known, session) != session);
     }
 }

@@ -1,4 +1,4 @@
-//! The speech and the keys of a call: RTP (RFC 3550) with G.711 and telephone events (RFC 4733).
+//! The speech and the keys of a call: RTP (RFC 3550) with G.711 and phone events (RFC 4733).
 
 use std::io;
 use std::net::SocketAddr;
@@ -9,9 +9,9 @@ use tokio::sync::watch;
 use tokio::time::{Interval, MissedTickBehavior, interval};
 use zeroize::Zeroizing;
 
-use super::Heard;
+use super::CallEvent;
 use super::g711::{alaw, linear};
-use super::sdp::{Coding, KEYS_OFFERED, Session};
+use super::sdp::{Codec, KEYS_OFFERED, SessionDescription};
 use watchword_base::clock;
 use watchword_base::random;
 
@@ -43,18 +43,18 @@ const GAP: u16 = 5;
 pub(super) struct Media {
     socket: UdpSocket,
     /// The other side's address and coding, which may change during a call.
-    session: watch::Receiver<Session>,
+    session: watch::Receiver<SessionDescription>,
     source: [u8; 4],
     sequence: u16,
     timestamp: u32,
-    ear: Ear,
+    dtmf: DtmfDetector,
     turn: Interval,
 }
 
 /// Recognises the other side's keys among all received packets.
-struct Ear {
+struct DtmfDetector {
     peer: SocketAddr,
-    coding: Coding,
+    coding: Codec,
     /// Payload types of keys. The other side should use the type that this side has offered, but
     /// some use the one in their own answer (RFC 3264 section 6.1).
     kinds: [u8; 2],
@@ -68,44 +68,47 @@ struct Ear {
     /// may overtake each other.
     heard: [Option<(u32, u8)>; 4],
     /// Whether a warning about keys from another port or source was already logged.
-    has_complained: bool,
+    has_warned: bool,
 }
 
 impl Media {
     /// Sends and receives through `socket`. `session` always holds the present description of the
     /// other side.
-    pub(super) fn new(socket: UdpSocket, session: watch::Receiver<Session>) -> io::Result<Self> {
+    pub(super) fn new(
+        socket: UdpSocket,
+        session: watch::Receiver<SessionDescription>,
+    ) -> io::Result<Self> {
         let seed: [u8; 10] = random::bytes().map_err(io::Error::other)?;
         let [a, b, c, d, e, f, source @ ..] = seed;
         let mut turn = interval(FRAME);
         // After a delay, do not send all missed packets at once.
         turn.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let ear = Ear::of(&session.borrow());
+        let dtmf = DtmfDetector::of(&session.borrow());
         Ok(Self {
             socket,
             session,
             source,
             sequence: u16::from_be_bytes([a, b]),
             timestamp: u32::from_be_bytes([c, d, e, f]),
-            ear,
+            dtmf,
             turn,
         })
     }
 
     /// Plays `voice` until a key is pressed, and returns the keys up to `#`. Gives up when
     /// `timeout` has passed since the last word or key.
-    pub(super) async fn ask(&mut self, voice: &[u8], timeout: Duration) -> Heard {
+    pub(super) async fn ask(&mut self, voice: &[u8], timeout: Duration) -> CallEvent {
         let (mut words, mut quiet) = (frames(voice), Duration::ZERO);
         let mut pressed = Zeroizing::new(String::with_capacity(KEYS_MAX));
-        self.ear.forget_early(&self.socket);
+        self.dtmf.forget_early(&self.socket);
         loop {
             tokio::select! {
                 _ = self.turn.tick() => {
                     if self.session.has_changed().unwrap_or_default() {
-                        self.ear.turn_to(&self.session.borrow_and_update());
+                        self.dtmf.redirect_to(&self.session.borrow_and_update());
                     }
                     let word = words.next().filter(|_| pressed.is_empty());
-                    self.ear.listens = word.is_none();
+                    self.dtmf.listens = word.is_none();
                     match word {
                         Some(word) => self.speak(word).await,
                         None => {
@@ -114,12 +117,12 @@ impl Media {
                         }
                     }
                     if quiet > timeout {
-                        let is_speech = self.ear.speech > SURPRISE;
-                        return if is_speech { Heard::Speech } else { Heard::Nothing };
+                        let is_speech = self.dtmf.speech > SURPRISE;
+                        return if is_speech { CallEvent::Speech } else { CallEvent::Nothing };
                     }
                 }
-                key = self.ear.key(&self.socket) => match key {
-                    Some('#') => return Heard::Keys(pressed),
+                key = self.dtmf.key(&self.socket) => match key {
+                    Some('#') => return CallEvent::Keys(pressed),
                     Some(key) if pressed.len() < KEYS_MAX => {
                         pressed.push(key);
                         quiet = Duration::ZERO;
@@ -171,8 +174,8 @@ impl Media {
     async fn speak(&mut self, word: &[u8]) {
         let coding = self.session.borrow().coding;
         let payload: Vec<u8> = match coding {
-            Coding::Mu => word.to_vec(),
-            Coding::A => word.iter().map(|&byte| alaw(linear(byte))).collect(),
+            Codec::Mu => word.to_vec(),
+            Codec::A => word.iter().map(|&byte| alaw(linear(byte))).collect(),
         };
         self.send(coding.payload(), false, self.timestamp, &payload).await;
         self.timestamp = self.timestamp.wrapping_add(u32::from(FRAME_BYTES));
@@ -187,16 +190,16 @@ impl Media {
         packet.extend(self.source);
         packet.extend(payload);
         self.sequence = self.sequence.wrapping_add(1);
-        let Session { address, direction, .. } = *self.session.borrow();
+        let SessionDescription { address, direction, .. } = *self.session.borrow();
         if direction.listens() {
             let _ = self.socket.send_to(&packet, address).await;
         }
     }
 }
 
-impl Ear {
+impl DtmfDetector {
     /// Creates the receiver for this session.
-    fn of(session: &Session) -> Self {
+    fn of(session: &SessionDescription) -> Self {
         Self {
             peer: session.address,
             coding: session.coding,
@@ -205,13 +208,13 @@ impl Ear {
             listens: false,
             speech: Duration::ZERO,
             heard: [None; 4],
-            has_complained: false,
+            has_warned: false,
         }
     }
 
-    /// Follows the other side to another address, for example when the exchange has connected both
+    /// Follows the other side to another address, for example when the PBX has connected both
     /// ends of the call.
-    fn turn_to(&mut self, session: &Session) {
+    fn redirect_to(&mut self, session: &SessionDescription) {
         let Self { listens, speech, heard, .. } = *self;
         *self = Self { listens, speech, heard, ..Self::of(session) };
     }
@@ -236,7 +239,7 @@ impl Ear {
     }
 
     fn hear(&mut self, packet: &[u8], from: SocketAddr, now: Duration) -> Option<char> {
-        let Content { kind, at, source, payload } = content(packet)?;
+        let RtpPacket { kind, at, source, payload } = content(packet)?;
         if kind == self.coding.payload() && self.listens && is_speech(self.coding, payload) {
             self.speech += FRAME * payload.len() as u32 / u32::from(FRAME_BYTES);
         }
@@ -248,12 +251,12 @@ impl Ear {
             return None;
         }
         if !is_peer {
-            if from.ip() == self.peer.ip() && !self.has_complained {
-                self.has_complained = true;
+            if from.ip() == self.peer.ip() && !self.has_warned {
+                self.has_warned = true;
                 tracing::warn!(
                     from = from.port(),
                     listens = self.peer.port(),
-                    "keys do not count that an exchange tells from another port than it listens at, or as another source than speaks"
+                    "ignoring DTMF keys: the PBX sends them from another port than it listens on, or with another RTP source than its audio"
                 );
             }
             return None;
@@ -280,7 +283,7 @@ impl Ear {
 
 /// The parts of a packet that are used here.
 #[derive(Debug, PartialEq, Eq)]
-struct Content<'a> {
+struct RtpPacket<'a> {
     /// Payload type.
     kind: u8,
     /// The RTP timestamp.
@@ -290,7 +293,7 @@ struct Content<'a> {
     payload: &'a [u8],
 }
 
-fn content(packet: &[u8]) -> Option<Content<'_>> {
+fn content(packet: &[u8]) -> Option<RtpPacket<'_>> {
     let (&[first, second, _, _, at @ .., a, b, c, d], rest) =
         packet.split_first_chunk::<HEADER_BYTES>()?;
     // Optional parts of the header: the list of contributing sources, and an extension.
@@ -301,15 +304,15 @@ fn content(packet: &[u8]) -> Option<Content<'_>> {
         payload = behind.get(usize::from(u16::from_be_bytes([high, low])) * 4..)?;
     }
     let (at, source) = (u32::from_be_bytes(at), u32::from_be_bytes([a, b, c, d]));
-    (first >> 6 == 2).then_some(Content { kind: second & 0x7f, at, source, payload })
+    (first >> 6 == 2).then_some(RtpPacket { kind: second & 0x7f, at, source, payload })
 }
 
 /// Whether the packet is as loud as speech.
-fn is_speech(coding: Coding, payload: &[u8]) -> bool {
+fn is_speech(coding: Codec, payload: &[u8]) -> bool {
     // In both codings, seven bits hold the loudness of a sample, as a logarithm.
     let silence = match coding {
-        Coding::Mu => 0xff,
-        Coding::A => 0x55,
+        Codec::Mu => 0xff,
+        Codec::A => 0x55,
     };
     let loudness = payload.iter().map(|byte| usize::from((byte ^ silence) & 0x7f));
     !payload.is_empty() && loudness.sum::<usize>() / payload.len() >= LOUD
@@ -345,41 +348,50 @@ mod tests {
         for (first, between) in
             [(0x80, &[][..]), (0x81, &[0; 4]), (0x90, &[0, 0, 0, 1, 9, 9, 9, 9])]
         {
-            let read = Content { kind: 101, at: 7, source: 0x0102_0304, payload: &key[..] };
+            let read = RtpPacket { kind: 101, at: 7, source: 0x0102_0304, payload: &key[..] };
             assert_eq!(content(&packet(first, between)), Some(read));
         }
         assert_eq!(content(&packet(0x00, &[])), None);
         assert_eq!((char_of(11), event('#'), char_of(12)), (Some('#'), Some(11), None));
     }
 
-    fn ear(kinds: [u8; 2]) -> Ear {
+    fn dtmf(kinds: [u8; 2]) -> DtmfDetector {
         let peer = SocketAddr::from(([127, 0, 0, 1], 4_000));
         let (heard, speech) = ([None; 4], Duration::ZERO);
-        let (coding, speaker) = (Coding::Mu, None);
-        Ear { peer, coding, kinds, speaker, listens: true, speech, heard, has_complained: false }
+        let (coding, speaker) = (Codec::Mu, None);
+        DtmfDetector {
+            peer,
+            coding,
+            kinds,
+            speaker,
+            listens: true,
+            speech,
+            heard,
+            has_warned: false,
+        }
     }
 
     #[test]
     fn a_key_counts_once_and_from_the_other_side_alone() {
-        let mut ear = ear([101, 101]);
-        let peer = ear.peer;
+        let mut dtmf = dtmf([101, 101]);
+        let peer = dtmf.peer;
         let packet =
             |at: u8, key: u8| [0x80, 101, 0, 1, 0, 0, 0, at, 1, 2, 3, 4, key, 0x0a, 0, 160];
         let now = Duration::from_secs(1);
         for (host, port) in [(1, 4_001), (2, 4_000)] {
             let other = SocketAddr::from(([127, 0, 0, host], port));
-            assert_eq!(ear.hear(&packet(1, 11), other, now), None);
+            assert_eq!(dtmf.hear(&packet(1, 11), other, now), None);
         }
         // The end of the first key arrives after the second key.
         let told = [(1, 4), (1, 4), (9, 7), (1, 4), (9, 7), (17, 7)];
         let heard: String =
-            told.iter().filter_map(|&(at, key)| ear.hear(&packet(at, key), peer, now)).collect();
+            told.iter().filter_map(|&(at, key)| dtmf.hear(&packet(at, key), peer, now)).collect();
         assert_eq!(heard, "477");
         // An attacker forges the address, but does not know the source; or the call was
         // transferred.
         let other = [0x80, 101, 0, 1, 0, 0, 0, 25, 4, 3, 2, 1, 11, 0x0a, 0, 160];
-        assert_eq!(ear.hear(&other, peer, now + SUCCESSION / 2), None);
-        assert_eq!(ear.hear(&other, peer, now + SUCCESSION), Some('#'));
+        assert_eq!(dtmf.hear(&other, peer, now + SUCCESSION / 2), None);
+        assert_eq!(dtmf.hear(&other, peer, now + SUCCESSION), Some('#'));
     }
 
     #[test]
@@ -390,25 +402,25 @@ mod tests {
         };
         // A tenth of the maximum, and a hundredth.
         for (coding, loud, soft) in
-            [(Coding::Mu, mu(3_200), mu(320)), (Coding::A, alaw(-3_200), alaw(-320))]
+            [(Codec::Mu, mu(3_200), mu(320)), (Codec::A, alaw(-3_200), alaw(-320))]
         {
-            let mut ear = Ear { coding, ..ear([101, 101]) };
-            let peer = ear.peer;
+            let mut dtmf = DtmfDetector { coding, ..dtmf([101, 101]) };
+            let peer = dtmf.peer;
             for sample in [loud, soft] {
-                ear.hear(&packet(coding.payload(), sample), peer, Duration::ZERO);
+                dtmf.hear(&packet(coding.payload(), sample), peer, Duration::ZERO);
             }
-            ear.listens = false;
-            ear.hear(&packet(coding.payload(), loud), peer, Duration::ZERO);
-            assert_eq!(ear.speech, FRAME, "{coding:?}");
+            dtmf.listens = false;
+            dtmf.hear(&packet(coding.payload(), loud), peer, Duration::ZERO);
+            assert_eq!(dtmf.speech, FRAME, "{coding:?}");
         }
     }
 
     proptest! {
         #[test]
         fn no_packet_makes_it_panic(packet in any::<Vec<u8>>(), kinds in any::<[u8; 2]>()) {
-            let mut ear = ear(kinds);
-            let peer = ear.peer;
-            let _ = ear.hear(&packet, peer, Duration::ZERO);
+            let mut dtmf = dtmf(kinds);
+            let peer = dtmf.peer;
+            let _ = dtmf.hear(&packet, peer, Duration::ZERO);
         }
     }
 }

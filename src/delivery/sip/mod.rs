@@ -1,6 +1,6 @@
 //! Calls by SIP (RFC 3261).
 //!
-//! `agent` is the user agent that the exchange reaches, `attend` answers the exchange's requests
+//! `agent` is the user agent that the PBX reaches, `attend` answers the PBX's requests
 //! during a call, `refusal` explains why a call has failed, and `media` carries speech and keys.
 //! This module does not judge the pressed keys; its caller does.
 
@@ -35,19 +35,19 @@ use tokio_util::sync::CancellationToken;
 use zeroize::Zeroizing;
 
 use super::message::Account;
-use super::redact::discreet;
+use super::redact::redact;
 use super::{DeliveryError, Fault, ProviderError, SIP_PORT, Sound};
 use agent::{Agent, Line};
 use failure::refused;
-use in_dialog::Attendant;
+use in_dialog::DialogHandler;
 use media::Media;
 use watchword_base::error_chain::chain;
 
 /// How long the phone rings.
 const RINGING: Duration = Duration::from_secs(30);
-/// How long to wait for the exchange's answer at the end of a call.
+/// How long to wait for the PBX's answer at the end of a call.
 const PARTING: Duration = Duration::from_secs(1);
-/// How often an exchange may redirect a call.
+/// How often a PBX may redirect a call.
 const MOVES_MAX: usize = 5;
 
 /// Why nobody has answered a call.
@@ -60,22 +60,22 @@ pub enum CallError {
     #[error(transparent)]
     Provider(ProviderError),
     /// The phone is busy.
-    #[error("the telephone is busy")]
+    #[error("the phone is busy")]
     Busy,
     /// The phone has rung, but nobody has answered.
     #[error("nobody has answered")]
     Unanswered,
     /// The user, or the phone, has declined the call.
-    #[error("the call was turned away")]
+    #[error("the call was declined")]
     Declined,
-    /// The call was answered, but the exchange cannot transmit keys.
-    #[error("the exchange offers no G.711 with keys (RFC 4733)")]
+    /// The call was answered, but the PBX cannot transmit keys.
+    #[error("the PBX offers no G.711 with DTMF (RFC 4733)")]
     Mute,
 }
 
 /// What the other side of a call has done.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Heard {
+pub enum CallEvent {
     /// The user has pressed these keys, and then `#`.
     Keys(Zeroizing<String>),
     /// The user has not pressed `#` in time.
@@ -87,7 +87,7 @@ pub enum Heard {
     End,
 }
 
-impl std::fmt::Debug for Heard {
+impl std::fmt::Debug for CallEvent {
     /// Hides the keys: they may be a PIN.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
@@ -109,7 +109,7 @@ pub(super) struct SipCarrier {
     ringing: Duration,
     /// The latest user agent. As long as it exists, it makes all calls.
     agent: Mutex<Weak<Agent>>,
-    /// The address of the exchange that has answered last.
+    /// The address of the PBX that has answered last.
     answering: std::sync::Mutex<Option<SocketAddr>>,
 }
 
@@ -131,9 +131,9 @@ struct Callee {
 }
 
 /// The result of an invitation that was not refused.
-enum Invited {
+enum InviteOutcome {
     Answered(Box<Call>),
-    /// The exchange redirects the call (RFC 3261 section 21.3).
+    /// The PBX redirects the call (RFC 3261 section 21.3).
     Moved(Box<Response>),
 }
 
@@ -158,7 +158,7 @@ impl SipCarrier {
         }
     }
 
-    /// Calls `number`, and waits until the user answers. Tries the addresses of the exchange in
+    /// Calls `number`, and waits until the user answers. Tries the addresses of the PBX in
     /// turn.
     pub(super) async fn call(&self, number: &str) -> Result<Call, CallError> {
         let (host, port) = &self.address;
@@ -195,7 +195,7 @@ impl SipCarrier {
             realm: None,
             auth_username: None,
         });
-        // Some exchanges identify a customer by the host name in the request.
+        // Some PBXes identify a customer by the host name in the request.
         let domain = match &self.address {
             (host, SIP_PORT) if !host.contains(':') => host.to_string(),
             (host, port) if !host.contains(':') => format!("{host}:{port}"),
@@ -219,12 +219,12 @@ impl SipCarrier {
         let mut callee = Callee { uri: uri(number)?, at: exchange, credential };
         for _ in 0..=MOVES_MAX {
             let answer = match self.invite(&line, &caller, &callee).await? {
-                Invited::Answered(call) => return Ok(*call),
-                Invited::Moved(answer) => answer,
+                InviteOutcome::Answered(call) => return Ok(*call),
+                InviteOutcome::Moved(answer) => answer,
             };
             callee = self.moved(&answer, &callee).await.ok_or_else(|| refused(&answer, false))?;
         }
-        let said = "it sends the call from one place to the next".to_owned();
+        let said = "too many redirects".to_owned();
         Err(CallError::Provider(ProviderError::Refused { fault: Fault::Recipient, said }))
     }
 
@@ -234,7 +234,7 @@ impl SipCarrier {
         line: &Arc<Line>,
         caller: &Uri,
         callee: &Callee,
-    ) -> Result<Invited, CallError> {
+    ) -> Result<InviteOutcome, CallError> {
         let unheard = |error: io::Error| unreached(error.into());
         let socket = UdpSocket::bind(SocketAddr::new(line.local, 0)).await.map_err(unheard)?;
         let heard_at = socket.local_addr().map_err(unheard)?;
@@ -268,14 +268,14 @@ impl SipCarrier {
         let has_rung = progress.iter().filter_map(early).any(|said| *said == StatusCode::Ringing);
         let (dialog, answer) = match invited {
             Ok(Ok((dialog, Some(answer)))) => (dialog, answer),
-            // The exchange has answered, but not every exchange says that the phone rings.
+            // The PBX has answered, but not every exchange says that the phone rings.
             Ok(Ok((_, None))) | Err(_) => return Err(CallError::Unanswered),
             Ok(Err(_)) if has_rung => return Err(CallError::Declined),
             Ok(Err(error)) => return Err(unreached(error)),
         };
         match answer.status_code.kind() {
             StatusCodeKind::Successful => {}
-            StatusCodeKind::Redirection => return Ok(Invited::Moved(Box::new(answer))),
+            StatusCodeKind::Redirection => return Ok(InviteOutcome::Moved(Box::new(answer))),
             _ => return Err(refused(&answer, has_rung)),
         }
         let guard = DialogGuard::new(&line.layer, dialog.id());
@@ -284,10 +284,10 @@ impl SipCarrier {
         let media = Media::new(socket, follows)
             .map_err(|error| CallError::Provider(ProviderError::Malformed(error.to_string())))?;
         let over = CancellationToken::new();
-        let attendant = Attendant { dialog: dialog.clone(), heard_at, session, said: 1 };
+        let attendant = DialogHandler { dialog: dialog.clone(), heard_at, session, said: 1 };
         tokio::spawn(attendant.attend(states, over.clone()));
         let call = Call { dialog, media, over, _guard: guard, _line: line.clone() };
-        Ok(Invited::Answered(Box::new(call)))
+        Ok(InviteOutcome::Answered(Box::new(call)))
     }
 
     /// Returns the new address of a redirected call (RFC 3261 section 8.1.3.4), if it supports SIP
@@ -305,7 +305,7 @@ impl SipCarrier {
         let port = uri.host_with_port.port.map_or(SIP_PORT, u16::from);
         let mut found = lookup_host((host, port)).await.ok()?;
         let at = found.find(|address| address.is_ipv4() == before.at.is_ipv4())?;
-        // Only the exchange itself may get the account's credentials.
+        // Only the PBX itself may get the account's credentials.
         let is_known = at.ip() == before.at.ip() || *host == *self.address.0;
         let credential = before.credential.clone().filter(|_| is_known);
         Some(Callee { uri, at, credential })
@@ -344,9 +344,9 @@ impl Call {
     }
 
     /// Plays `sound` until the user presses a key, and returns the keys up to `#`.
-    pub async fn ask(&mut self, sound: Sound, timeout: Duration) -> Heard {
+    pub async fn ask(&mut self, sound: Sound, timeout: Duration) -> CallEvent {
         tokio::select! {
-            () = self.over.cancelled() => Heard::End,
+            () = self.over.cancelled() => CallEvent::End,
             heard = self.media.ask(sound.bytes(), timeout) => heard,
         }
     }
@@ -357,11 +357,11 @@ impl Call {
             () = self.over.cancelled() => return,
             () = self.media.say(sound.bytes()) => {}
         }
-        // If the exchange does not answer, a background task repeats the request.
+        // If the PBX does not answer, a background task repeats the request.
         let ending = tokio::spawn(async move {
             if let Err(error) = self.dialog.hangup().await {
-                let error = discreet(&chain(&error));
-                tracing::debug!(error, "the end of a call was not heard");
+                let error = redact(&chain(&error));
+                tracing::debug!(error, "cannot hang up a call");
             }
             // Keeps the user agent in use until then.
             drop(self);
@@ -370,7 +370,7 @@ impl Call {
     }
 }
 
-/// Waits for the exchange's first reaction to the call.
+/// Waits for the PBX's first reaction to the call.
 async fn heard(states: &mut DialogStateReceiver) -> Option<DialogState> {
     loop {
         let state = states.recv().await?;

@@ -1,4 +1,4 @@
-//! Session descriptions for calls (SDP, RFC 8866): speech in G.711, and keys as telephone events
+//! Session descriptions for calls (SDP, RFC 8866): speech in G.711, and keys as phone events
 //! (RFC 4733).
 
 use std::net::{IpAddr, SocketAddr};
@@ -10,14 +10,14 @@ const ANSWER_BYTES_MAX: usize = 16 * 1024;
 
 /// The coding of speech (RFC 3551 section 6).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Coding {
+pub enum Codec {
     /// G.711 µ-law.
     Mu,
     /// G.711 A-law.
     A,
 }
 
-impl Coding {
+impl Codec {
     /// Its payload type.
     pub fn payload(self) -> u8 {
         match self {
@@ -36,11 +36,11 @@ impl Coding {
 
 /// The other side's description of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Session {
+pub struct SessionDescription {
     /// The address where it receives speech.
     pub address: SocketAddr,
     /// The coding that it wants.
-    pub coding: Coding,
+    pub coding: Codec,
     /// Payload type of keys.
     pub keys: u8,
     /// The direction of speech.
@@ -90,15 +90,19 @@ impl Direction {
 /// Makes an offer for speech to `address`. `before` is the number of descriptions that this side
 /// has already sent for the call.
 pub fn offer(address: SocketAddr, before: u32) -> String {
-    let codings = [Coding::Mu, Coding::A];
+    let codings = [Codec::Mu, Codec::A];
     described(address, before, &codings, KEYS_OFFERED, Direction::Both)
 }
 
 /// Accepts an offer of the other side. Returns the new session, and the answer for speech to
 /// `address`. `None`: the offer has no supported coding, or no keys.
-pub fn accept(offered: &[u8], address: SocketAddr, before: u32) -> Option<(Session, String)> {
+pub fn accept(
+    offered: &[u8],
+    address: SocketAddr,
+    before: u32,
+) -> Option<(SessionDescription, String)> {
     let session = answer(offered)?;
-    let Session { coding, keys, direction, .. } = session;
+    let SessionDescription { coding, keys, direction, .. } = session;
     let mut said = described(address, before, &[coding], keys, direction);
     // The answer must list all offered media in the same order (RFC 3264 section 6). The first one
     // is the speech; port 0 declines the others.
@@ -114,7 +118,7 @@ pub fn accept(offered: &[u8], address: SocketAddr, before: u32) -> Option<(Sessi
 fn described(
     address: SocketAddr,
     before: u32,
-    codings: &[Coding],
+    codings: &[Codec],
     keys: u8,
     direction: Direction,
 ) -> String {
@@ -137,7 +141,7 @@ fn described(
 }
 
 /// Reads the other side's description. `None`: it has no supported coding, or no keys.
-pub fn answer(text: &[u8]) -> Option<Session> {
+pub fn answer(text: &[u8]) -> Option<SessionDescription> {
     let text = std::str::from_utf8(text).ok().filter(|text| text.len() <= ANSWER_BYTES_MAX)?;
     let (mut ip, mut audio, mut keys, mut direction) = (None, None, None, Direction::Both);
     for line in text.lines() {
@@ -166,8 +170,8 @@ pub fn answer(text: &[u8]) -> Option<Session> {
     words.next().filter(|protocol| !protocol.contains("SAVP"))?;
     let payloads: Vec<u8> = words.filter_map(|word| word.parse().ok()).collect();
     let codings = payloads.iter().filter_map(|payload| match payload {
-        0 => Some(Coding::Mu),
-        8 => Some(Coding::A),
+        0 => Some(Codec::Mu),
+        8 => Some(Codec::A),
         _ => None,
     });
     let coding = codings.into_iter().next()?;
@@ -175,7 +179,7 @@ pub fn answer(text: &[u8]) -> Option<Session> {
     let address = SocketAddr::new(ip?, port);
     // Older exchanges put a call on hold in this way (RFC 3264 section 8.4).
     let direction = if address.ip().is_unspecified() { Direction::Neither } else { direction };
-    Some(Session { address, coding, keys, direction })
+    Some(SessionDescription { address, coding, keys, direction })
 }
 
 #[cfg(test)]
@@ -188,8 +192,8 @@ mod tests {
     fn an_offer_is_answered_by_itself() {
         for address in ["192.0.2.1:4000", "[2001:db8::1]:4000"] {
             let address = address.parse().expect("an address");
-            let (coding, direction) = (Coding::Mu, Direction::Both);
-            let session = Session { address, coding, keys: KEYS_OFFERED, direction };
+            let (coding, direction) = (Codec::Mu, Direction::Both);
+            let session = SessionDescription { address, coding, keys: KEYS_OFFERED, direction };
             assert_eq!(answer(offer(address, 0).as_bytes()), Some(session));
         }
     }
@@ -201,7 +205,7 @@ mod tests {
         };
         let keys = "a=rtpmap:96 Telephone-Event/8000";
         let chosen = answer(text("8 96", keys).as_bytes()).expect("a session");
-        assert_eq!((chosen.coding, chosen.keys), (Coding::A, 96));
+        assert_eq!((chosen.coding, chosen.keys), (Codec::A, 96));
         assert_eq!(chosen.address, "192.0.2.9:5004".parse().expect("an address"));
         for (payloads, map) in [("8", keys), ("8 96", ""), ("9 96", keys)] {
             assert_eq!(answer(text(payloads, map).as_bytes()), None, "{payloads} {map}");
@@ -222,7 +226,7 @@ mod tests {
         let (session, said) = accept(offer("192.0.2.9", video).as_bytes(), here, 1).expect("taken");
         assert_eq!(
             (session.coding, session.keys, session.direction),
-            (Coding::A, 96, Direction::Both)
+            (Codec::A, 96, Direction::Both)
         );
         assert!(
             said.contains("o=- 4000 2 ") && said.contains("m=audio 4000 RTP/AVP 8 96\r\n"),

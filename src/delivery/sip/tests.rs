@@ -1,26 +1,26 @@
-//! Tests calls through an exchange that answers as each test requires.
+//! Tests calls through a PBX that answers as each test requires.
 
 use std::cell::Cell;
 
 use watchword_core::user::device::{Contact, Phone};
 
-use super::sdp::Session;
+use super::sdp::SessionDescription;
 use super::*;
-use crate::failover::{Asked, Carrier};
+use crate::failover::{Carrier, Sender};
 use crate::message::AnyCarrier;
 
 const NUMBER: &str = "+493022730000";
 /// After this time, a test has failed.
 const DEADLINE: Duration = Duration::from_secs(10);
 
-/// An exchange, and the phone behind it.
+/// A PBX, and the phone behind it.
 struct Exchange {
     socket: UdpSocket,
     media: UdpSocket,
     asked: Cell<u32>,
 }
 
-/// A message that the exchange has received.
+/// A message that the PBX has received.
 struct Said {
     text: String,
     from: SocketAddr,
@@ -33,7 +33,7 @@ impl Said {
         value.unwrap_or_else(|| panic!("{name} in {}", self.text))
     }
 
-    fn session(&self) -> Session {
+    fn session(&self) -> SessionDescription {
         let (_, body) = self.text.split_once("\r\n\r\n").expect("a body");
         sdp::answer(body.as_bytes()).unwrap_or_else(|| panic!("a session in {}", self.text))
     }
@@ -52,7 +52,7 @@ impl Exchange {
         self.socket.local_addr().expect("an address")
     }
 
-    /// Creates a client of the exchange.
+    /// Creates a client of the PBX.
     fn carrier(&self, registers: bool) -> SipCarrier {
         let account = Some(("4711".into(), Zeroizing::new("secret".to_owned())));
         let address = ("127.0.0.1".into(), self.address().port());
@@ -153,9 +153,9 @@ async fn keys_are_heard_from_where_the_exchange_moves_the_call() {
     assert_eq!(heard_at, invited.session().address);
     let heard = tokio::select! {
         heard = call.ask(Sound::default(), DEADLINE) => heard,
-        () = presses(&elsewhere, heard_at) => Heard::Nothing,
+        () = presses(&elsewhere, heard_at) => CallEvent::Nothing,
     };
-    assert_eq!(heard, Heard::Keys(Zeroizing::default()));
+    assert_eq!(heard, CallEvent::Keys(Zeroizing::default()));
     let ((), bye) = tokio::join!(call.finish(Sound::default()), async {
         let bye = exchange.hears("BYE").await;
         exchange.answers(&bye, "200 OK", "", "").await;
@@ -223,7 +223,7 @@ async fn an_exchange_need_not_say_that_it_rings() {
     let mut carrier = exchange.carrier(false);
     carrier.ringing = Duration::from_millis(50);
     let timeout = carrier.timeout;
-    let carrier = Carrier::new(Asked::Here(AnyCarrier::Sip(carrier)), timeout);
+    let carrier = Carrier::new(Sender::Here(AnyCarrier::Sip(carrier)), timeout);
     let phone = Phone { number: NUMBER.into(), extension: "".into(), contact: Contact::Call };
     let tries = async {
         let invited = exchange.hears("INVITE").await;

@@ -42,7 +42,7 @@ pub(super) async fn bind(wire: &mut Wire, account: Option<&Account>) -> Result<(
 fn request(account: Option<&Account>) -> Result<Vec<u8>, ProviderError> {
     let (name, password) = account.map_or(("", ""), |(name, password)| (&**name, password));
     if [name, password].iter().any(|text| text.contains('\0')) {
-        return Err(malformed("a zero byte ends names and passwords"));
+        return Err(malformed("names and passwords must not contain a zero byte"));
     }
     // Empty system type, version 3.4, unknown type of number and numbering plan, and no address
     // range.
@@ -58,7 +58,7 @@ async fn answer(wire: &mut Wire) -> io::Result<CommandStatus> {
         let (length, id) = (wire.read_u32().await?, wire.read_u32().await?);
         let (status, _number) = (wire.read_u32().await?, wire.read_u32().await?);
         let body = length.checked_sub(HEADER_BYTES).filter(|_| length <= ANSWER_BYTES_MAX);
-        let body = body.ok_or_else(|| io::Error::other("this is no SMPP"))?;
+        let body = body.ok_or_else(|| io::Error::other("the server does not speak SMPP"))?;
         wire.read_exact(&mut vec![0; body as usize]).await?;
         if ANSWERS.contains(&id) {
             return Ok(status.into());

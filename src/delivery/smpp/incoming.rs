@@ -1,12 +1,12 @@
-//! Reads what a centre sends by itself (`deliver_sm`): receipts for texts, and texts from users.
+//! Reads what a centre sends by itself (`deliver_sm`): receipts for SMS, and SMS from users.
 
 use rusmpp::pdus::DeliverSm;
 use rusmpp::tlvs::TlvValue;
 use rusmpp::values::MessageState;
 
-use crate::sms_report::TextNews;
+use crate::sms_report::SmsReport;
 
-/// The states in a receipt for a text that will not arrive (SMPP 3.4 section 5.2.28).
+/// The states in a receipt for an SMS that will not arrive (SMPP 3.4 section 5.2.28).
 const LOST: [&str; 4] = ["stat:UNDELIV", "stat:EXPIRED", "stat:REJECTD", "stat:DELETED"];
 /// The bits of `esm_class` that mark a receipt, and a header before the text (SMPP 3.4 section
 /// 5.2.12).
@@ -14,7 +14,7 @@ const KIND: u8 = 0x3c;
 const HAS_HEADER: u8 = 0x40;
 
 /// Reads the event in a message, if there is one.
-pub(super) fn news(said: &DeliverSm) -> Option<TextNews> {
+pub(super) fn news(said: &DeliverSm) -> Option<SmsReport> {
     let class = u8::from(said.esm_class);
     let values = || said.tlvs().iter().filter_map(|one| one.value());
     // This replaces the short message (SMPP 3.4 section 5.3.2.32).
@@ -29,16 +29,16 @@ pub(super) fn news(said: &DeliverSm) -> Option<TextNews> {
     };
     let (number, text) = (said.source_addr.to_string(), decoded(text, said.data_coding.into()));
     if class & KIND == 0 {
-        return TextNews::answered(&number, &text);
+        return SmsReport::answered(&number, &text);
     }
     let state = values().find_map(|value| match value {
         TlvValue::MessageState(state) => Some(*state),
         _ => None,
     });
-    is_lost(&text, state).then(|| TextNews::lost(&number))
+    is_lost(&text, state).then(|| SmsReport::lost(&number))
 }
 
-/// Decodes a text in UCS-2, or in an alphabet with the same letters and digits as ASCII (3GPP TS
+/// Decodes an SMS in UCS-2, or in an alphabet with the same letters and digits as ASCII (3GPP TS
 /// 23.038 section 4).
 fn decoded(text: &[u8], coding: u8) -> String {
     if coding & 0xcc != 0x08 {
@@ -51,7 +51,7 @@ fn decoded(text: &[u8], coding: u8) -> String {
     String::from_utf16_lossy(&units.collect::<Vec<_>>())
 }
 
-/// Whether a receipt says that a text did not arrive: in its text, such as `id:… stat:UNDELIV
+/// Whether a receipt says that an SMS did not arrive: in its text, such as `id:… stat:UNDELIV
 /// err:001 text:…` (SMPP 3.4 appendix B), or in its state. Logs that without the text itself, which
 /// is private.
 fn is_lost(text: &str, state: Option<MessageState>) -> bool {
@@ -68,7 +68,7 @@ fn is_lost(text: &str, state: Option<MessageState>) -> bool {
             )
         );
     if is_lost {
-        tracing::warn!(receipt = said.join(" "), ?state, "a text was not delivered");
+        tracing::warn!(receipt = said.join(" "), ?state, "SMS not delivered");
     }
     is_lost
 }
@@ -80,7 +80,7 @@ mod tests {
     use rusmpp::values::{DataCoding, EsmClass, MessagePayload};
 
     use super::*;
-    use crate::sms_report::TextEvent;
+    use crate::sms_report::SmsEvent;
 
     fn said(class: u8, coding: u8, text: &[u8]) -> DeliverSm {
         let coding = if coding == 8 { DataCoding::Ucs2 } else { DataCoding::McSpecific };
@@ -94,8 +94,8 @@ mod tests {
 
     fn answer(said: &DeliverSm) -> Option<String> {
         match news(said)?.event {
-            TextEvent::Answered(digits) => Some(digits.to_string()),
-            TextEvent::Lost => Some("lost".to_owned()),
+            SmsEvent::Answered(digits) => Some(digits.to_string()),
+            SmsEvent::Lost => Some("lost".to_owned()),
         }
     }
 

@@ -1,4 +1,4 @@
-//! Texts over SMPP 3.4. The session with the short message service centre stays open.
+//! SMS over SMPP 3.4. The session with the short message service centre stays open.
 
 mod bind;
 mod incoming;
@@ -24,9 +24,9 @@ use tokio::time::timeout;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use watchword_core::directory::Trust;
 
-use super::message::{Account, Ways};
-use super::redact::discreet;
-use super::sms_report::TextNews;
+use super::message::{Account, Connectors};
+use super::redact::redact;
+use super::sms_report::SmsReport;
 use super::{Fault, ProviderError, connect};
 use watchword_base::random;
 use watchword_keys::tls::tls_client;
@@ -37,11 +37,11 @@ use watchword_keys::tls::tls_client;
 const GSM_BYTES: usize = 160;
 const GSM_PART_BYTES: usize = 159;
 const UCS2_BYTES: usize = 140;
-/// Asks only for a receipt with the final state of a text (SMPP 3.4 section 5.2.17).
+/// Asks only for a receipt with the final state of an SMS (SMPP 3.4 section 5.2.17).
 const FINAL_RECEIPT: u8 = 1;
 
 /// A session. It ends when this is dropped.
-struct Session {
+struct SmppSession {
     client: rusmppc::Client,
     _end: DropGuard,
 }
@@ -53,8 +53,8 @@ pub(super) struct SmppCarrier {
     account: Option<Account>,
     sender: Arc<str>,
     timeout: Duration,
-    ways: Ways,
-    session: Mutex<Option<Session>>,
+    connectors: Connectors,
+    session: Mutex<Option<SmppSession>>,
 }
 
 impl SmppCarrier {
@@ -65,14 +65,14 @@ impl SmppCarrier {
         account: Option<Account>,
         sender: Arc<str>,
         timeout: Duration,
-        ways: &Ways,
+        connectors: &Connectors,
     ) -> Result<Self, ProviderError> {
         let tls = trust.map(tls_client).transpose().map_err(ProviderError::Trust)?.map(Arc::new);
-        let (ways, session) = (ways.clone(), Mutex::default());
-        Ok(Self { address, tls, account, sender, timeout, ways, session })
+        let (connectors, session) = (connectors.clone(), Mutex::default());
+        Ok(Self { address, tls, account, sender, timeout, connectors, session })
     }
 
-    /// Sends a text.
+    /// Sends an SMS.
     pub(super) async fn text(&self, number: &str, text: &str) -> Result<(), ProviderError> {
         let parts = self.message(number, text)?;
         let session = self.session_in_time().await?;
@@ -84,12 +84,12 @@ impl SmppCarrier {
                 Error::Encode(error) => ProviderError::Malformed(error.to_string()),
                 error => ProviderError::Unknown(error.to_string()),
             })?;
-            tracing::debug!(message = ?taken.message_id(), "a text was taken");
+            tracing::debug!(message = ?taken.message_id(), "SMS accepted");
         }
         Ok(())
     }
 
-    /// Opens the session, so that the centre can send the texts of users.
+    /// Opens the session, so that the centre can send the SMS of users.
     pub(super) async fn listen(&self) -> Result<(), ProviderError> {
         self.session_in_time().await.map(drop)
     }
@@ -101,7 +101,7 @@ impl SmppCarrier {
         session.unwrap_or_else(|late| Err(ProviderError::Connect(late.into())))
     }
 
-    /// Splits a text into as many parts as necessary. Uses the GSM alphabet (3GPP TS 23.038) if it
+    /// Splits an SMS into as many parts as necessary. Uses the GSM alphabet (3GPP TS 23.038) if it
     /// has all letters of the text, otherwise UCS-2.
     fn message(&self, number: &str, text: &str) -> Result<Vec<SubmitSm>, ProviderError> {
         let malformed = |what: &str| ProviderError::Malformed(what.to_owned());
@@ -133,7 +133,7 @@ impl SmppCarrier {
         };
         let parts = message.multipart(text).reference_u8(reference).max_short_message_size(size);
         let parts = parts.gsm7bit_unpacked().fallback(Utf16).build();
-        parts.map_err(|_| malformed("the text is too long"))
+        parts.map_err(|_| malformed("the SMS is too long"))
     }
 
     /// Returns the session, a new one if necessary.
@@ -144,20 +144,20 @@ impl SmppCarrier {
             return Ok(open.client.clone());
         }
         let (host, port) = &self.address;
-        let wire = connect(&self.ways.dial, host, *port, self.tls.as_ref()).await;
+        let wire = connect(&self.connectors.dial, host, *port, self.tls.as_ref()).await;
         let mut wire = wire.map_err(ProviderError::Connect)?;
         bind::bind(&mut wire, self.account.as_ref()).await?;
         let (client, events) =
             ConnectionBuilder::new().response_timeout(self.timeout).connected(wire);
         let stop = CancellationToken::new();
         let end = stop.clone().drop_guard();
-        // This task holds the client too. Dropping `Session` stops it.
+        // This task holds the client too. Dropping `SmppSession` stops it.
         tokio::spawn(stop.run_until_cancelled_owned(follow(
             client.clone(),
             events,
-            self.ways.news.clone(),
+            self.connectors.news.clone(),
         )));
-        *session = Some(Session { client: client.clone(), _end: end });
+        *session = Some(SmppSession { client: client.clone(), _end: end });
         Ok(client)
     }
 }
@@ -197,14 +197,14 @@ impl Concatenator for Utf16 {
 async fn follow(
     client: rusmppc::Client,
     mut events: impl Stream<Item = Event> + Unpin,
-    news: mpsc::Sender<TextNews>,
+    news: mpsc::Sender<SmsReport>,
 ) {
     while let Some(event) = events.next().await {
         let command = match event {
             Event::Incoming(command) => command,
             Event::Error(error) => {
-                let error = discreet(&error.to_string());
-                tracing::debug!(error, "the session with a centre has failed");
+                let error = redact(&error.to_string());
+                tracing::debug!(error, "the SMPP session failed");
                 continue;
             }
         };

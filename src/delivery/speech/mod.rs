@@ -77,7 +77,7 @@ impl Sound {
     pub fn of(state: &State, (language, prompt): Spoken) -> Self {
         Self(match state.recording((language, prompt)) {
             Some(recording) => Bytes::from_owner(recording.clone()),
-            None => Bytes::from_static(shipped(language, prompt).sound),
+            None => Bytes::from_static(built_in_prompt(language, prompt).sound),
         })
     }
 
@@ -94,10 +94,10 @@ pub fn twiml(state: &State, (language, prompt): Spoken, url: &str) -> String {
         return format!("<Play>{url}/{language}/{}</Play>", prompt.name());
     }
     let accent = if language == Language::GERMAN { "de-DE" } else { "en-US" };
-    format!("<Say language=\"{accent}\">{}</Say>", shipped(language, prompt).words)
+    format!("<Say language=\"{accent}\">{}</Say>", built_in_prompt(language, prompt).words)
 }
 
-fn shipped(language: Language, prompt: Prompt) -> BuiltIn {
+fn built_in_prompt(language: Language, prompt: Prompt) -> BuiltIn {
     let [english, german] = built_in(prompt);
     if language == Language::GERMAN { german } else { english }
 }

@@ -16,8 +16,8 @@ use watchword_core::mutant::Mutant;
 
 use super::message::{self, MESSAGE_BYTES_MAX, MessageError};
 use crate::certificate_error::CertificateProblem;
-use crate::failover::{Blame, Fault};
-use crate::tls_config::Trusted;
+use crate::failover::{Fault, HasFault};
+use crate::tls_config::DirectoryTls;
 use watchword_base::connect;
 use watchword_keys::tls::{NameError, server_name};
 
@@ -49,7 +49,7 @@ pub enum ConnectError {
     Library(#[from] LdapError),
 }
 
-impl Blame for ConnectError {
+impl HasFault for ConnectError {
     fn fault(&self) -> Fault {
         match self {
             Self::Io(_) | Self::Message(MessageError::Notice) => Fault::Passing,
@@ -62,7 +62,7 @@ impl Blame for ConnectError {
 }
 
 /// Connects. The caller must limit the time.
-pub(super) async fn connect(server: &LdapServer, tls: &Trusted) -> Result<Ldap, ConnectError> {
+pub(super) async fn connect(server: &LdapServer, tls: &DirectoryTls) -> Result<Ldap, ConnectError> {
     let mut tcp = connect::connect(&server.host, server.port).await?;
     match server.security {
         Security::None => hand_over(tcp).await,
@@ -76,7 +76,7 @@ pub(super) async fn connect(server: &LdapServer, tls: &Trusted) -> Result<Ldap, 
 
 async fn secure(
     server: &LdapServer,
-    tls: &Trusted,
+    tls: &DirectoryTls,
     tcp: TcpStream,
 ) -> Result<tokio_rustls::client::TlsStream<TcpStream>, ConnectError> {
     let name = server_name(&server.host)?;
@@ -147,12 +147,12 @@ where
             asked?;
             Ok(to_server.shutdown().await?)
         }
-        answered = let_through(from_server, to_library) => answered,
+        answered = forward_valid(from_server, to_library) => answered,
     }
 }
 
 /// Passes messages on, and ends at the first invalid one.
-async fn let_through(
+async fn forward_valid(
     mut from: impl AsyncRead + Unpin,
     mut to: impl AsyncWrite + Unpin,
 ) -> Result<(), ConnectError> {

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use ldap3::{LdapError, LdapResult};
 
 use super::connection::ConnectError;
-use super::result_code::{self, Told};
+use super::result_code::{self, ResultText};
 use super::server::ENTRIES_MAX;
-use crate::failover::{Blame, Fault};
+use crate::failover::{Fault, HasFault};
 
 /// Why a server has not answered.
 #[derive(Debug, thiserror::Error)]
@@ -31,7 +31,7 @@ pub enum ServerError {
     #[error("{0} has not said in time whether the password is right")]
     Unanswered(String),
     /// The connection has broken.
-    #[error("{server} has ended the connection")]
+    #[error("{server} closed the connection")]
     Broken {
         /// Which.
         server: String,
@@ -43,7 +43,7 @@ pub enum ServerError {
     #[error("{0} lists more than {ENTRIES_MAX} entries; name a smaller part of the directory")]
     Endless(String),
     /// It refuses the account that searches for users.
-    #[error("{server} refuses the account that searches for users: {}", Told(.result))]
+    #[error("{server} refuses the search account: {}", ResultText(.result))]
     Account {
         /// Which.
         server: String,
@@ -51,7 +51,7 @@ pub enum ServerError {
         result: Box<LdapResult>,
     },
     /// It has answered, but the answer does not help.
-    #[error("{server} does not answer this: {}", Told(.result))]
+    #[error("{server} refuses the request: {}", ResultText(.result))]
     Unable {
         /// Which.
         server: String,
@@ -63,7 +63,7 @@ pub enum ServerError {
     Shared(Arc<ServerError>),
 }
 
-impl Blame for ServerError {
+impl HasFault for ServerError {
     fn fault(&self) -> Fault {
         match self {
             Self::Connect { source, .. } => source.fault(),

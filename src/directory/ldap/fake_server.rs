@@ -8,7 +8,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use watchword_core::directory::{LdapServer, Security};
 
-use super::message::{self, Reader, tag};
+use super::message::{self, BerReader, tag};
 
 const BIND_REQUEST: u8 = 0x60;
 const SEARCH_REQUEST: u8 = 0x63;
@@ -16,7 +16,7 @@ const EQUALITY: u8 = 0xa3;
 
 /// A request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Asked {
+pub(super) enum FakeRequest {
     /// A bind with this name.
     Bind(String),
     /// A search for this name.
@@ -26,7 +26,7 @@ pub(super) enum Asked {
 }
 
 /// An answer.
-pub(super) struct Says {
+pub(super) struct FakeAnswer {
     /// The delay.
     pub(super) after: Duration,
     /// Result code.
@@ -38,21 +38,21 @@ pub(super) struct Says {
 }
 
 /// An answer without delay.
-pub(super) fn says(code: u8) -> Option<Says> {
-    Some(Says { after: Duration::ZERO, code, text: "", policy: None })
+pub(super) fn says(code: u8) -> Option<FakeAnswer> {
+    Some(FakeAnswer { after: Duration::ZERO, code, text: "", policy: None })
 }
 
 /// The server. It runs as long as the test's runtime.
-pub(super) struct StandIn {
+pub(super) struct FakeServer {
     pub(super) address: LdapServer,
-    asked: Arc<Mutex<Vec<(usize, Asked)>>>,
+    asked: Arc<Mutex<Vec<(usize, FakeRequest)>>>,
 }
 
-impl StandIn {
+impl FakeServer {
     /// Starts a server. `answer` gets the number of the connection and the request. `None`: no
     /// answer.
     pub(super) async fn start(
-        answer: impl Fn(usize, &Asked) -> Option<Says> + Send + Sync + 'static,
+        answer: impl Fn(usize, &FakeRequest) -> Option<FakeAnswer> + Send + Sync + 'static,
     ) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let port = listener.local_addr().expect("an address").port();
@@ -63,7 +63,7 @@ impl StandIn {
                 let (tcp, _) = listener.accept().await.expect("a connection");
                 let (log, answer) = (log.clone(), answer.clone());
                 tokio::spawn(async move {
-                    let note = |asked: &Asked| {
+                    let note = |asked: &FakeRequest| {
                         log.lock().expect("not poisoned").push((number, asked.clone()));
                         answer(number, asked)
                     };
@@ -78,20 +78,20 @@ impl StandIn {
     /// The names of all binds, in order.
     pub(super) fn binds(&self) -> Vec<String> {
         let asked = self.asked.lock().expect("not poisoned");
-        let name = |asked: &Asked| match asked {
-            Asked::Bind(name) => Some(name.clone()),
-            Asked::Search(_) | Asked::Root => None,
+        let name = |asked: &FakeRequest| match asked {
+            FakeRequest::Bind(name) => Some(name.clone()),
+            FakeRequest::Search(_) | FakeRequest::Root => None,
         };
         asked.iter().filter_map(|(_, asked)| name(asked)).collect()
     }
 
     /// All requests, each with the number of its connection.
-    pub(super) fn asked(&self) -> Vec<(usize, Asked)> {
+    pub(super) fn asked(&self) -> Vec<(usize, FakeRequest)> {
         self.asked.lock().expect("not poisoned").clone()
     }
 }
 
-async fn serve(mut tcp: TcpStream, answer: impl Fn(&Asked) -> Option<Says>) {
+async fn serve(mut tcp: TcpStream, answer: impl Fn(&FakeRequest) -> Option<FakeAnswer>) {
     let mut bytes = Vec::new();
     loop {
         while let Some(length) = message::length(&bytes).expect("LDAP") {
@@ -109,15 +109,15 @@ async fn serve(mut tcp: TcpStream, answer: impl Fn(&Asked) -> Option<Says>) {
     }
 }
 
-fn read(message: &[u8]) -> (Vec<u8>, Asked) {
+fn read(message: &[u8]) -> (Vec<u8>, FakeRequest) {
     let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).expect("text");
-    let mut body = Reader(message).inside(tag::SEQUENCE).expect("a message");
+    let mut body = BerReader(message).inside(tag::SEQUENCE).expect("a message");
     let id = body.take(0x02).expect("an id").to_vec();
     let asked = match body.peek().expect("an operation") {
         BIND_REQUEST => {
             let mut bind = body.inside(BIND_REQUEST).expect("a bind");
             bind.take(0x02).expect("a version");
-            Asked::Bind(text(bind.take(0x04).expect("a name")))
+            FakeRequest::Bind(text(bind.take(0x04).expect("a name")))
         }
         SEARCH_REQUEST => {
             let mut search = body.inside(SEARCH_REQUEST).expect("a search");
@@ -127,18 +127,18 @@ fn read(message: &[u8]) -> (Vec<u8>, Asked) {
             match search.inside(EQUALITY) {
                 Some(mut filter) => {
                     filter.take(0x04).expect("an attribute");
-                    Asked::Search(text(filter.take(0x04).expect("a value")))
+                    FakeRequest::Search(text(filter.take(0x04).expect("a value")))
                 }
-                None => Asked::Root,
+                None => FakeRequest::Root,
             }
         }
         // An unbind, or "Who am I?".
-        _ => Asked::Root,
+        _ => FakeRequest::Root,
     };
     (id, asked)
 }
 
-fn reply(id: &[u8], asked: &Asked, said: &Says) -> Vec<u8> {
+fn reply(id: &[u8], asked: &FakeRequest, said: &FakeAnswer) -> Vec<u8> {
     let message =
         |parts: &[Vec<u8>]| element(tag::SEQUENCE, &[element(0x02, id), parts.concat()].concat());
     let result =
@@ -149,15 +149,17 @@ fn reply(id: &[u8], asked: &Asked, said: &Says) -> Vec<u8> {
         element(0xa0, &element(tag::SEQUENCE, &control.concat()))
     });
     match asked {
-        Asked::Bind(_) => message(&[element(0x61, &result.concat()), policy.unwrap_or_default()]),
-        Asked::Search(name) => {
+        FakeRequest::Bind(_) => {
+            message(&[element(0x61, &result.concat()), policy.unwrap_or_default()])
+        }
+        FakeRequest::Search(name) => {
             let entry = format!("uid={name},dc=example");
             let entry = [element(0x04, entry.as_bytes()), element(tag::SEQUENCE, b"")].concat();
             let done = message(&[element(0x65, &result.concat())]);
             let found = if said.code == 0 { message(&[element(0x64, &entry)]) } else { Vec::new() };
             [found, done].concat()
         }
-        Asked::Root => message(&[element(0x65, &result.concat())]),
+        FakeRequest::Root => message(&[element(0x65, &result.concat())]),
     }
 }
 

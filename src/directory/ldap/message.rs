@@ -19,7 +19,7 @@ pub enum MessageError {
     #[error("the server announces more than {MESSAGE_BYTES_MAX} bytes")]
     TooLong,
     /// It is not an LDAP message.
-    #[error("the server sends no LDAP message")]
+    #[error("the server's answer is not LDAP")]
     Malformed,
     /// The server announces that it closes the connection (RFC 4511 section 4.4.1).
     #[error("the server closes the connection")]
@@ -60,9 +60,9 @@ pub fn length(bytes: &[u8]) -> Result<Option<usize>, MessageError> {
         return Err(MessageError::Malformed);
     }
     let (header, content) = match announced(rest) {
-        Announced::Length { bytes, content } => (1 + bytes, content),
-        Announced::Incomplete => return Ok(None),
-        Announced::Malformed => return Err(MessageError::Malformed),
+        BerLength::Length { bytes, content } => (1 + bytes, content),
+        BerLength::Incomplete => return Ok(None),
+        BerLength::Malformed => return Err(MessageError::Malformed),
     };
     let all = header.saturating_add(content);
     if all > MESSAGE_BYTES_MAX {
@@ -76,7 +76,7 @@ pub fn length(bytes: &[u8]) -> Result<Option<usize>, MessageError> {
 /// # Errors
 /// When it is not.
 pub fn check(message: &[u8]) -> Result<(), MessageError> {
-    let mut outer = Reader(message);
+    let mut outer = BerReader(message);
     let mut body = outer.inside(tag::SEQUENCE).ok_or(MessageError::Malformed)?;
     let id = body.primitive(tag::INTEGER, 1..=4).ok_or(MessageError::Malformed)?;
     // Id 0 answers no request: the server wants to close the connection, or sends something
@@ -92,14 +92,14 @@ pub fn check(message: &[u8]) -> Result<(), MessageError> {
 /// Whether a checked message says that an extended request has succeeded.
 pub(super) fn is_extended_success(message: &[u8]) -> bool {
     let code = || {
-        let mut body = Reader(message).inside(tag::SEQUENCE)?;
+        let mut body = BerReader(message).inside(tag::SEQUENCE)?;
         body.take(tag::INTEGER)?;
         body.inside(tag::EXTENDED_RESPONSE)?.take(tag::ENUMERATED)
     };
     code().is_some_and(|code| code.iter().all(|byte| *byte == 0))
 }
 
-fn operation(body: &mut Reader<'_>) -> Option<()> {
+fn operation(body: &mut BerReader<'_>) -> Option<()> {
     match body.peek()? {
         tag::SEARCH_ENTRY => {
             let mut entry = body.inside(tag::SEARCH_ENTRY)?;
@@ -136,7 +136,7 @@ fn operation(body: &mut Reader<'_>) -> Option<()> {
     }
 }
 
-fn controls(body: &mut Reader<'_>) -> Option<()> {
+fn controls(body: &mut BerReader<'_>) -> Option<()> {
     if body.is_empty() {
         return Some(());
     }
@@ -158,7 +158,7 @@ fn controls(body: &mut Reader<'_>) -> Option<()> {
 
 /// The estimated number of entries, and the cookie for the next page (RFC 2696 section 2).
 fn end_of_page(value: &[u8]) -> Option<()> {
-    let mut outer = Reader(value);
+    let mut outer = BerReader(value);
     let mut page = outer.inside(tag::SEQUENCE)?;
     page.primitive(tag::INTEGER, 1..=4)?;
     page.bytes()?;
@@ -167,7 +167,7 @@ fn end_of_page(value: &[u8]) -> Option<()> {
 }
 
 /// A length field.
-enum Announced {
+enum BerLength {
     /// The field has `bytes` bytes, and announces `content` bytes.
     Length { bytes: usize, content: usize },
     /// The field is not complete yet.
@@ -176,26 +176,26 @@ enum Announced {
     Malformed,
 }
 
-fn announced(bytes: &[u8]) -> Announced {
-    let Some((&first, rest)) = bytes.split_first() else { return Announced::Incomplete };
+fn announced(bytes: &[u8]) -> BerLength {
+    let Some((&first, rest)) = bytes.split_first() else { return BerLength::Incomplete };
     let count = usize::from(first & 0x7f);
     match (first, count) {
-        (0..=0x7f, _) => Announced::Length { bytes: 1, content: usize::from(first) },
+        (0..=0x7f, _) => BerLength::Length { bytes: 1, content: usize::from(first) },
         (_, 1..=4) => match rest.get(..count) {
-            None => Announced::Incomplete,
-            Some(digits) => Announced::Length {
+            None => BerLength::Incomplete,
+            Some(digits) => BerLength::Length {
                 bytes: 1 + count,
                 content: digits.iter().fold(0, |all, digit| all << 8 | usize::from(*digit)),
             },
         },
-        _ => Announced::Malformed,
+        _ => BerLength::Malformed,
     }
 }
 
 /// Reads one BER element after the other.
-pub(super) struct Reader<'a>(pub(super) &'a [u8]);
+pub(super) struct BerReader<'a>(pub(super) &'a [u8]);
 
-impl<'a> Reader<'a> {
+impl<'a> BerReader<'a> {
     fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -208,7 +208,7 @@ impl<'a> Reader<'a> {
     /// Takes the next element, and returns its content if it has this tag.
     pub(super) fn take(&mut self, tag: u8) -> Option<&'a [u8]> {
         let (&first, rest) = self.0.split_first()?;
-        let Announced::Length { bytes, content } = announced(rest) else { return None };
+        let BerLength::Length { bytes, content } = announced(rest) else { return None };
         let (content, rest) = rest.get(bytes..)?.split_at_checked(content)?;
         self.0 = rest;
         (first == tag).then_some(content)

@@ -31,9 +31,9 @@ pub(super) use failure::ServerError;
 pub use lockout::Lockout;
 pub use person::Person;
 
-use super::failover::{Asked, first_answer};
+use super::failover::{FailoverServer, first_answer};
 use super::name::without_domain;
-use super::tls_config::Trusted;
+use super::tls_config::DirectoryTls;
 use super::{Answer, DirectoryError, Reply};
 use server::Server;
 use watchword_base::clock;
@@ -60,7 +60,8 @@ impl LdapDirectory {
         settings: &Ldap,
         password: Option<Zeroizing<Vec<u8>>>,
     ) -> Result<Self, TrustError> {
-        let tls = Trusted::new(&settings.trust, |trust| tls::client(trust, None).map(Arc::new))?;
+        let tls =
+            DirectoryTls::new(&settings.trust, |trust| tls::client(trust, None).map(Arc::new))?;
         let tls = Arc::new(tls);
         let timeout = Duration::from_millis(settings.timeout_ms);
         let server = |address: &_| Server::new(Clone::clone(address), tls.clone(), timeout);

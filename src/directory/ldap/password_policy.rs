@@ -7,7 +7,7 @@
 use ldap3::controls::{Control, RawControl};
 use watchword_core::login::attempt::Reason;
 
-use super::message::{Reader, tag};
+use super::message::{BerReader, tag};
 
 const PASSWORD_POLICY: &str = "1.3.6.1.4.1.42.2.27.8.5.1";
 
@@ -19,7 +19,7 @@ pub(super) fn request() -> RawControl {
 /// Returns why the policy refuses the user, if the controls of an answer say so.
 pub(super) fn refusal(controls: &[Control]) -> Option<Reason> {
     let mut values = controls.iter().filter(|Control(_, raw)| raw.ctype == PASSWORD_POLICY);
-    let mut value = Reader(values.next()?.1.val.as_deref()?).inside(tag::SEQUENCE)?;
+    let mut value = BerReader(values.next()?.1.val.as_deref()?).inside(tag::SEQUENCE)?;
     if value.peek() == Some(tag::POLICY_WARNING) {
         value.take(tag::POLICY_WARNING)?;
     }

@@ -117,19 +117,19 @@ pub(super) fn fault(result: &LdapResult) -> Fault {
 }
 
 /// A result in plain words.
-pub(super) struct Told<'a>(pub(super) &'a LdapResult);
+pub(super) struct ResultText<'a>(pub(super) &'a LdapResult);
 
-impl fmt::Display for Told<'_> {
+impl fmt::Display for ResultText<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let LdapResult { rc, text, .. } = self.0;
         match *rc {
-            code::TIME_LIMIT_EXCEEDED => f.write_str("the search takes longer than it allows"),
+            code::TIME_LIMIT_EXCEEDED => f.write_str("the search exceeds its time limit"),
             code::SIZE_LIMIT_EXCEEDED | code::ADMIN_LIMIT_EXCEEDED => {
-                f.write_str("the search finds more entries than it allows")
+                f.write_str("the search exceeds its size limit")
             }
-            code::AUTH_METHOD_NOT_SUPPORTED => f.write_str("it takes no passwords"),
+            code::AUTH_METHOD_NOT_SUPPORTED => f.write_str("it does not accept passwords"),
             code::STRONGER_AUTH_REQUIRED | code::CONFIDENTIALITY_REQUIRED => {
-                f.write_str("it takes passwords over TLS only")
+                f.write_str("it accepts passwords over TLS only")
             }
             code::INVALID_CREDENTIALS => f.write_str("name or password is wrong"),
             code::INSUFFICIENT_ACCESS_RIGHTS => f.write_str("the account has no right to do this"),
@@ -202,7 +202,7 @@ mod tests {
         for rc in [1, 3, 4, 11, 51, 52, 80] {
             assert_eq!((said(rc, ""), fault(&result(rc, ""))), (None, Fault::Request), "{rc}");
         }
-        assert_eq!(Told(&result(51, "")).to_string(), "it is busy");
-        assert_eq!(Told(&result(80, "no\n")).to_string(), "LDAP result 80 (\"no\")");
+        assert_eq!(ResultText(&result(51, "")).to_string(), "it is busy");
+        assert_eq!(ResultText(&result(80, "no\n")).to_string(), "LDAP result 80 (\"no\")");
     }
 }

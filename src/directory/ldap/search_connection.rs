@@ -11,7 +11,7 @@ use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 use super::failure::ServerError;
-use crate::failover::{Blame, Fault};
+use crate::failover::{Fault, HasFault};
 
 /// How long the node does not retry after a lasting failure, such as a wrong password of the
 /// account that searches: the directory would lock the account.
@@ -19,10 +19,10 @@ const REFUSED_REST: Duration = Duration::from_secs(30);
 
 /// The connection, if there is one.
 #[derive(Default)]
-pub(super) struct Searcher(Mutex<State>);
+pub(super) struct SearchConnection(Mutex<SearchState>);
 
 #[derive(Default)]
-struct State {
+struct SearchState {
     open: Option<Ldap>,
     /// Counts the connections so far. This is the number of `open`.
     number: u64,
@@ -30,16 +30,16 @@ struct State {
 }
 
 /// The connection, as one login uses it.
-pub(super) struct Shared {
+pub(super) struct SearchHandle {
     pub(super) ldap: Ldap,
     /// Whether an earlier login has opened it. It may be dead by now.
     pub(super) is_old: bool,
     number: u64,
 }
 
-impl Searcher {
+impl SearchConnection {
     /// Returns the connection. If there is none, `open` opens one.
-    pub(super) async fn get<F>(&self, open: impl FnOnce() -> F) -> Result<Shared, ServerError>
+    pub(super) async fn get<F>(&self, open: impl FnOnce() -> F) -> Result<SearchHandle, ServerError>
     where
         F: Future<Output = Result<Ldap, ServerError>>,
     {
@@ -49,7 +49,7 @@ impl Searcher {
         if let Some(ldap) = state.open.as_mut()
             && !ldap.is_closed()
         {
-            return Ok(Shared { ldap: ldap.clone(), is_old: true, number });
+            return Ok(SearchHandle { ldap: ldap.clone(), is_old: true, number });
         }
         if let Some((when, error)) = &state.failed {
             let is_refused = error.fault() == Fault::Lasting && when.elapsed() < REFUSED_REST;
@@ -60,8 +60,8 @@ impl Searcher {
         match open().await {
             Ok(ldap) => {
                 let number = number + 1;
-                *state = State { open: Some(ldap.clone()), number, failed: None };
-                Ok(Shared { ldap, is_old: false, number })
+                *state = SearchState { open: Some(ldap.clone()), number, failed: None };
+                Ok(SearchHandle { ldap, is_old: false, number })
             }
             Err(error) => {
                 let error = Arc::new(error);
@@ -72,7 +72,7 @@ impl Searcher {
     }
 
     /// Closes `dead` for all logins, unless another connection has already replaced it.
-    pub(super) async fn forget(&self, dead: &Shared) {
+    pub(super) async fn forget(&self, dead: &SearchHandle) {
         let mut state = self.0.lock().await;
         if state.number == dead.number {
             state.open = None;

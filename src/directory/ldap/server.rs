@@ -17,10 +17,10 @@ use watchword_core::directory::LdapServer;
 
 use super::connection::connect;
 use super::failure::ServerError;
-use super::search_connection::{Searcher, Shared};
+use super::search_connection::{SearchConnection, SearchHandle};
 use super::{password_policy, person};
-use crate::failover::{Asked, Silence, Standing, wait};
-use crate::tls_config::Trusted;
+use crate::failover::{FailoverServer, ServerHealth, TimeoutCause, wait};
+use crate::tls_config::DirectoryTls;
 
 /// The most idle connections that are kept.
 const IDLE_MAX: usize = 64;
@@ -35,16 +35,16 @@ pub(super) const ANYTHING: &str = "(objectClass=*)";
 
 pub(super) struct Server {
     address: LdapServer,
-    tls: Arc<Trusted>,
+    tls: Arc<DirectoryTls>,
     timeout: Duration,
     /// Idle connections for binds. Each serves one bind at a time (RFC 4511 section 4.2.1).
-    idle: Mutex<Vec<Idle>>,
-    searcher: Searcher,
-    standing: Standing,
+    idle: Mutex<Vec<IdleConnection>>,
+    searcher: SearchConnection,
+    health: ServerHealth,
 }
 
 /// An idle connection.
-struct Idle {
+struct IdleConnection {
     ldap: Ldap,
     /// When the last answer came.
     answered: Instant,
@@ -56,21 +56,21 @@ impl fmt::Display for Server {
     }
 }
 
-impl Asked<ServerError> for Server {
+impl FailoverServer<ServerError> for Server {
     fn is_due(&self) -> bool {
-        self.standing.is_due(self.timeout)
+        self.health.is_due(self.timeout)
     }
 
     fn note<T>(&self, asked: Duration, answered: &Result<T, ServerError>) {
-        self.standing.note(self, asked, answered);
+        self.health.note(self, asked, answered);
     }
 }
 
 impl Server {
     /// Creates a server without connections.
-    pub(super) fn new(address: LdapServer, tls: Arc<Trusted>, timeout: Duration) -> Self {
-        let (idle, searcher, standing) = Default::default();
-        Self { address, tls, timeout, idle, searcher, standing }
+    pub(super) fn new(address: LdapServer, tls: Arc<DirectoryTls>, timeout: Duration) -> Self {
+        let (idle, searcher, health) = Default::default();
+        Self { address, tls, timeout, idle, searcher, health }
     }
 
     /// Binds as `name` with `password`, and returns the result. If `asks_name`, also returns the
@@ -96,7 +96,7 @@ impl Server {
     /// Returns an idle connection that is still alive. If the first one is dead, all are dropped:
     /// they have the same route.
     async fn reused(&self) -> Option<Ldap> {
-        let Idle { mut ldap, answered } = self.idle().pop()?;
+        let IdleConnection { mut ldap, answered } = self.idle().pop()?;
         if answered.elapsed() < ALIVE || self.answers(&mut ldap).await {
             return Some(ldap);
         }
@@ -111,7 +111,7 @@ impl Server {
     }
 
     /// Whether the server answers on a new connection within half of the time-out.
-    async fn is_there(&self) -> bool {
+    async fn is_alive(&self) -> bool {
         let asked = async {
             match connect(&self.address, &self.tls).await {
                 Ok(mut ldap) => self.answers(&mut ldap).await,
@@ -127,12 +127,12 @@ impl Server {
         name: &str,
         password: &str,
     ) -> Result<LdapResult, ServerError> {
-        let thought = self.standing.thought(self.timeout);
+        let password_timeout = self.health.password_timeout(self.timeout);
         let bind = ldap.with_controls(password_policy::request()).simple_bind(name, password);
-        match self.answered_within(thought, bind).await {
+        match self.answered_within(password_timeout, bind).await {
             // If the server has lately answered no login, it gets no extra time, and the next
             // server is asked.
-            Err(ServerError::Silent(server)) if thought > self.timeout => {
+            Err(ServerError::Silent(server)) if password_timeout > self.timeout => {
                 Err(ServerError::Unanswered(server))
             }
             answered => answered,
@@ -161,7 +161,7 @@ impl Server {
         }
         let mut idle = self.idle();
         if idle.len() < IDLE_MAX {
-            idle.push(Idle { ldap, answered: tokio::time::Instant::now() });
+            idle.push(IdleConnection { ldap, answered: tokio::time::Instant::now() });
         }
         Ok((bound, names))
     }
@@ -210,7 +210,7 @@ impl Server {
 
     async fn find_on(
         &self,
-        shared: &Shared,
+        shared: &SearchHandle,
         base: &str,
         filter: &str,
         attributes: &[&str],
@@ -304,15 +304,15 @@ impl Server {
         asked: impl Future<Output = Result<T, LdapError>>,
     ) -> Result<T, ServerError> {
         let server = || self.to_string();
-        match wait(asked, self.timeout, timeout, || self.is_there()).await {
+        match wait(asked, self.timeout, timeout, || self.is_alive()).await {
             Ok(answered) => answered
                 .map_err(|source| ServerError::Broken { server: server(), source: source.into() }),
-            Err(Silence::Gone) => Err(ServerError::Gone(server())),
-            Err(Silence::Late) => Err(ServerError::Silent(server())),
+            Err(TimeoutCause::Gone) => Err(ServerError::Gone(server())),
+            Err(TimeoutCause::Late) => Err(ServerError::Silent(server())),
         }
     }
 
-    fn idle(&self) -> MutexGuard<'_, Vec<Idle>> {
+    fn idle(&self) -> MutexGuard<'_, Vec<IdleConnection>> {
         self.idle.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -334,7 +334,7 @@ mod tests {
     use watchword_core::directory::Trust;
     use watchword_keys::tls;
 
-    use super::super::fake_server::{Asked as Question, StandIn, says};
+    use super::super::fake_server::{FakeRequest as Question, FakeServer, says};
     use super::*;
 
     const TIMEOUT: Duration = Duration::from_millis(400);
@@ -342,13 +342,13 @@ mod tests {
     #[tokio::test]
     async fn a_connection_that_a_firewall_has_forgotten_gets_no_password() {
         static FORGOTTEN: AtomicBool = AtomicBool::new(false);
-        let stand_in = StandIn::start(|connection, _| {
+        let stand_in = FakeServer::start(|connection, _| {
             let is_dead = FORGOTTEN.load(Ordering::Relaxed) && connection == 0;
             if is_dead { None } else { says(0) }
         })
         .await;
         let trust = Trust::Fingerprints(Arc::default());
-        let trusted = Trusted::new(&trust, |trust| tls::client(trust, None).map(Arc::new));
+        let trusted = DirectoryTls::new(&trust, |trust| tls::client(trust, None).map(Arc::new));
         let trusted = Arc::new(trusted.expect("is set up"));
         let server = Server::new(stand_in.address.clone(), trusted, TIMEOUT);
         let bind =

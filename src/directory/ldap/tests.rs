@@ -9,14 +9,14 @@ use watchword_core::directory::Trust;
 use watchword_core::login::attempt::Reason;
 use watchword_core::sealed::Sealed;
 
-use super::fake_server::{Asked as Question, Says, StandIn, says};
+use super::fake_server::{FakeAnswer, FakeRequest as Question, FakeServer, says};
 use super::*;
 
 /// The time-out in these tests.
 const TIMEOUT: Duration = Duration::from_millis(400);
 const READER: &str = "cn=reader";
 
-fn directory(servers: &[&StandIn], bind: Bind) -> Arc<LdapDirectory> {
+fn directory(servers: &[&FakeServer], bind: Bind) -> Arc<LdapDirectory> {
     let settings = Ldap {
         servers: servers.iter().map(|server| server.address.clone()).collect(),
         trust: Trust::Fingerprints(Arc::default()),
@@ -53,15 +53,15 @@ fn a_name_stays_a_name_whatever_is_in_it() {
 
 #[tokio::test]
 async fn a_user_who_may_not_log_in_takes_no_server_out_of_service() {
-    let first = StandIn::start(|_, asked| match asked {
+    let first = FakeServer::start(|_, asked| match asked {
         Question::Bind(name) if name.contains("locked") => {
-            Some(Says { text: "Entry permanently locked.\n", ..says(53).expect("an answer") })
+            Some(FakeAnswer { text: "Entry permanently locked.\n", ..says(53).expect("an answer") })
         }
         Question::Bind(name) if name.contains("elsewhere") => says(52),
         _ => says(0),
     })
     .await;
-    let second = StandIn::start(|_, _| says(0)).await;
+    let second = FakeServer::start(|_, _| says(0)).await;
     let directory = directory(&[&first, &second], template());
     let locked = Some(Answer::Refused(Reason::DirectoryLocked));
     assert_eq!(login(&directory, "locked").await, locked);
@@ -76,11 +76,11 @@ async fn a_user_who_may_not_log_in_takes_no_server_out_of_service() {
 async fn a_slow_answer_is_waited_for_and_the_password_is_shown_once() {
     let slow = |code| {
         move |_, asked: &Question| match asked {
-            Question::Bind(_) => Some(Says { after: 3 * TIMEOUT, ..says(code)? }),
+            Question::Bind(_) => Some(FakeAnswer { after: 3 * TIMEOUT, ..says(code)? }),
             _ => says(0),
         }
     };
-    let (first, second) = (StandIn::start(slow(49)).await, StandIn::start(slow(49)).await);
+    let (first, second) = (FakeServer::start(slow(49)).await, FakeServer::start(slow(49)).await);
     let directory = directory(&[&first, &second], search(false));
     assert_eq!(login(&directory, "alice").await, Some(Answer::Wrong));
     assert_eq!((first.binds().len(), second.binds().len()), (1, 0));
@@ -92,7 +92,8 @@ async fn a_password_about_which_a_server_stays_silent_is_shown_to_no_other() {
         Question::Bind(_) => None,
         _ => says(0),
     };
-    let (first, second) = (StandIn::start(silent).await, StandIn::start(|_, _| says(0)).await);
+    let (first, second) =
+        (FakeServer::start(silent).await, FakeServer::start(|_, _| says(0)).await);
     let directory = directory(&[&first, &second], template());
     let asked = directory.check("alice", "a password", false).await;
     assert!(asked.is_err_and(|error| error.is_unanswered()), "it counts as a wrong one");
@@ -103,8 +104,8 @@ async fn a_password_about_which_a_server_stays_silent_is_shown_to_no_other() {
 
 #[tokio::test]
 async fn a_server_that_hangs_or_is_gone_costs_one_login_some_time_and_the_others_none() {
-    let hangs = StandIn::start(|_, _| None).await;
-    let second = StandIn::start(|_, _| says(0)).await;
+    let hangs = FakeServer::start(|_, _| None).await;
+    let second = FakeServer::start(|_, _| says(0)).await;
     for bind in [template(), search(false), search(true)] {
         let directory = directory(&[&hangs, &second], bind);
         let mut logins = JoinSet::new();
@@ -129,7 +130,7 @@ async fn a_server_that_hangs_or_is_gone_costs_one_login_some_time_and_the_others
 #[tokio::test]
 async fn a_search_goes_on_by_a_new_connection_when_a_firewall_has_forgotten_the_old() {
     static FORGOTTEN: AtomicBool = AtomicBool::new(false);
-    let server = StandIn::start(|connection, _| {
+    let server = FakeServer::start(|connection, _| {
         let is_dead = FORGOTTEN.load(Ordering::Relaxed) && connection < 2;
         if is_dead { None } else { says(0) }
     })
@@ -143,7 +144,7 @@ async fn a_search_goes_on_by_a_new_connection_when_a_firewall_has_forgotten_the_
 
 #[tokio::test]
 async fn a_list_that_is_too_long_keeps_nobody_out() {
-    let server = StandIn::start(|_, asked| match asked {
+    let server = FakeServer::start(|_, asked| match asked {
         Question::Root => says(4),
         _ => says(0),
     })
@@ -151,13 +152,13 @@ async fn a_list_that_is_too_long_keeps_nobody_out() {
     let directory = directory(&[&server], search(false));
     let error = directory.people().await.expect_err("too many");
     let error = watchword_base::error_chain::chain(&error);
-    assert!(error.contains("finds more entries than it allows"), "{error}");
+    assert!(error.contains("exceeds its size limit"), "{error}");
     assert!(directory.servers[0].is_due());
 }
 
 #[tokio::test]
 async fn an_account_that_is_refused_is_not_tried_again_at_once() {
-    let server = StandIn::start(|_, asked| match asked {
+    let server = FakeServer::start(|_, asked| match asked {
         Question::Bind(name) if name == READER => says(49),
         _ => says(0),
     })
@@ -171,13 +172,13 @@ async fn an_account_that_is_refused_is_not_tried_again_at_once() {
 
 #[tokio::test]
 async fn the_password_policy_is_asked_and_heeded() {
-    let server = StandIn::start(|_, asked| {
+    let server = FakeServer::start(|_, asked| {
         let (code, policy) = match asked {
             Question::Bind(name) if name.contains("reset") => (0, Some(2)),
             Question::Bind(name) if name.contains("locked") => (49, Some(1)),
             _ => (0, None),
         };
-        Some(Says { policy, ..says(code)? })
+        Some(FakeAnswer { policy, ..says(code)? })
     })
     .await;
     let directory = directory(&[&server], template());
@@ -189,7 +190,7 @@ async fn the_password_policy_is_asked_and_heeded() {
 
 #[tokio::test]
 async fn the_directory_is_asked_for_the_name_that_was_typed() {
-    let server = StandIn::start(|_, _| says(0)).await;
+    let server = FakeServer::start(|_, _| says(0)).await;
     for (bind, search) in [(template(), false), (search(false), true)] {
         let directory = directory(&[&server], bind);
         assert_eq!(login(&directory, "CORP\\Müller").await, Some(Answer::Right));

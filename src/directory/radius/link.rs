@@ -35,22 +35,22 @@ const REQUESTS_MAX: usize = 256;
 
 /// A link to a server.
 pub(super) struct Link {
-    way: Way,
-    shared: Arc<Shared>,
+    way: LinkSocket,
+    shared: Arc<LinkState>,
     receiver: AbortHandle,
 }
 
-enum Way {
+enum LinkSocket {
     Udp(Arc<UdpSocket>),
     Tls(mpsc::Sender<Arc<[u8]>>),
 }
 
 /// The part of a link that its receiving task shares.
-struct Shared {
+struct LinkState {
     /// The secret that encrypts and signs on this link.
     secret: Secret,
     proof: Arc<ForgeryGuard>,
-    waiting: Mutex<Waiting>,
+    waiting: Mutex<PendingRequests>,
     /// Whether the link has ended.
     has_ended: AtomicBool,
     /// Whether a valid reply has arrived on this link.
@@ -65,7 +65,7 @@ pub(super) struct Slot {
 }
 
 /// The waiting requests, by identifier.
-struct Waiting {
+struct PendingRequests {
     free: VecDeque<u8>,
     waiters: Vec<Option<Waiter>>,
 }
@@ -85,7 +85,7 @@ pub(super) struct ForgeryGuard {
     /// When the last valid reply came, in milliseconds of the monotonic clock.
     pub(super) heard: AtomicU64,
     /// When the last invalid reply came, by the same clock.
-    pub(super) disbelieved: AtomicU64,
+    pub(super) last_invalid: AtomicU64,
 }
 
 impl ForgeryGuard {
@@ -116,9 +116,9 @@ impl Link {
         let socket = UdpSocket::bind(any).await?;
         // A connected socket receives packets from this server only, and reports a closed port.
         socket.connect(server).await?;
-        let (socket, shared) = (Arc::new(socket), Shared::new(secret, proof, 0));
+        let (socket, shared) = (Arc::new(socket), LinkState::new(secret, proof, 0));
         let receiver = tokio::spawn(receive_datagrams(socket.clone(), shared.clone()));
-        Ok(Self { way: Way::Udp(socket), shared, receiver: receiver.abort_handle() })
+        Ok(Self { way: LinkSocket::Udp(socket), shared, receiver: receiver.abort_handle() })
     }
 
     /// Takes a TLS connection after its handshake. Requests that cannot be written within
@@ -135,7 +135,7 @@ impl Link {
             Some(VERSION_1_1) => Secret::of_version_1_1(),
             _ => Secret::of_radsec(),
         };
-        let shared = Shared::new(secret, proof, u32::from_be_bytes(random::bytes()?));
+        let shared = LinkState::new(secret, proof, u32::from_be_bytes(random::bytes()?));
         let (reader, writer) = tokio::io::split(tls);
         let (sender, queue) = mpsc::channel(REQUESTS_MAX);
         let receiving = shared.clone();
@@ -146,7 +146,7 @@ impl Link {
             };
             receiving.end(&ended.err().unwrap_or_else(|| io::ErrorKind::UnexpectedEof.into()));
         });
-        Ok(Self { way: Way::Tls(sender), shared, receiver: receiver.abort_handle() })
+        Ok(Self { way: LinkSocket::Tls(sender), shared, receiver: receiver.abort_handle() })
     }
 
     /// The secret that encrypts and signs on this link.
@@ -160,23 +160,23 @@ impl Link {
     }
 
     /// Whether the link has ended after it had delivered replies.
-    pub(super) fn was_of_use(&self) -> bool {
+    pub(super) fn has_delivered(&self) -> bool {
         self.has_ended() && self.shared.has_answered.load(Ordering::Relaxed)
     }
 
     /// How often a request is sent: UDP may lose it (RFC 5080 section 2.2.1).
-    pub(super) fn sendings(&self) -> u32 {
+    pub(super) fn transmissions(&self) -> u32 {
         match self.way {
-            Way::Udp(_) => 3,
-            Way::Tls(_) => 1,
+            LinkSocket::Udp(_) => 3,
+            LinkSocket::Tls(_) => 1,
         }
     }
 
     /// Sends a request.
     pub(super) async fn send(&self, bytes: &Arc<[u8]>) -> io::Result<()> {
         match &self.way {
-            Way::Udp(socket) => socket.send(bytes).await.map(drop),
-            Way::Tls(sender) => {
+            LinkSocket::Udp(socket) => socket.send(bytes).await.map(drop),
+            LinkSocket::Tls(sender) => {
                 let sent = sender.send(bytes.clone()).await;
                 sent.map_err(|_| io::ErrorKind::ConnectionAborted.into())
             }
@@ -231,13 +231,13 @@ impl Drop for Slot {
     }
 }
 
-impl Shared {
+impl LinkState {
     fn new(secret: Secret, proof: Arc<ForgeryGuard>, requests: u32) -> Arc<Self> {
         let waiters = std::iter::repeat_with(|| None).take(REQUESTS_MAX).collect();
         Arc::new(Self {
             secret,
             proof,
-            waiting: Mutex::new(Waiting { free: (0..=u8::MAX).collect(), waiters }),
+            waiting: Mutex::new(PendingRequests { free: (0..=u8::MAX).collect(), waiters }),
             has_ended: AtomicBool::new(false),
             has_answered: AtomicBool::new(false),
             requests: AtomicU32::new(requests),
@@ -279,10 +279,10 @@ impl Shared {
     }
 
     fn report(&self, cause: &str) {
-        self.proof.disbelieved.store(clock::in_ms(clock::monotonic()), Ordering::Relaxed);
+        self.proof.last_invalid.store(clock::in_ms(clock::monotonic()), Ordering::Relaxed);
         log_throttle::once_a_second("radius_reply", |suppressed| {
             let server = &self.proof.server;
-            tracing::warn!(%server, cause, suppressed, "a RADIUS reply is not believed");
+            tracing::warn!(%server, cause, suppressed, "dropped an invalid RADIUS reply");
         });
     }
 
@@ -291,12 +291,12 @@ impl Shared {
         self.fail(error);
     }
 
-    fn waiting(&self) -> MutexGuard<'_, Waiting> {
+    fn waiting(&self) -> MutexGuard<'_, PendingRequests> {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-async fn receive_datagrams(socket: Arc<UdpSocket>, shared: Arc<Shared>) {
+async fn receive_datagrams(socket: Arc<UdpSocket>, shared: Arc<LinkState>) {
     let mut buffer = [0; PACKET_BYTES_MAX];
     loop {
         match socket.recv(&mut buffer).await {
@@ -314,7 +314,7 @@ async fn receive_datagrams(socket: Arc<UdpSocket>, shared: Arc<Shared>) {
 
 async fn receive_packets(
     mut reader: BufReader<tokio::io::ReadHalf<TlsStream<Wire>>>,
-    shared: &Shared,
+    shared: &LinkState,
 ) -> io::Result<()> {
     let mut packet = Vec::new();
     loop {
@@ -327,7 +327,7 @@ async fn receive_packets(
         if let Err(cause) = shared.deliver(&packet) {
             // The rest of the stream is not trustworthy either (RFC 6613 section 2.6.4).
             shared.report(cause);
-            return Err(io::Error::other("a reply is not believed"));
+            return Err(io::Error::other("invalid reply"));
         }
     }
 }

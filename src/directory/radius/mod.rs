@@ -23,9 +23,9 @@ use zeroize::Zeroizing;
 
 pub(super) use server::{ServerError, Transport};
 
-use super::failover::{Asked, first_answer};
+use super::failover::{FailoverServer, first_answer};
 use super::{Answer, Continuation, DirectoryError, Question, RelayedReply, Reply};
-use server::{Answered, Server};
+use server::{Server, VerifiedReply};
 use watchword_base::clock;
 use watchword_base::text::sent;
 use watchword_radius::attribute::{Attribute, AttributeType};
@@ -159,7 +159,7 @@ async fn ask(
     question: &Question<'_>,
     secrets: &VendorSecrets,
 ) -> Result<Reply, ServerError> {
-    let Answered { reply: bytes, authenticator, link } = server.ask(question).await?;
+    let VerifiedReply { reply: bytes, authenticator, link } = server.ask(question).await?;
     let unreadable = |source| ServerError::Unreadable { server: server.to_string(), source };
     // The link has already checked that this is the reply to the request.
     let packet = Packet::parse(&bytes).map_err(|error| server.not_a_packet(error))?;

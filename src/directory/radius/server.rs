@@ -20,8 +20,8 @@ use watchword_core::id::ClusterId;
 use super::link::{ForgeryGuard, Link, Slot};
 use crate::Question;
 use crate::certificate_error::CertificateProblem;
-use crate::failover::{Asked, Blame, Fault, Silence, Standing, wait};
-use crate::tls_config::Trusted;
+use crate::failover::{FailoverServer, Fault, HasFault, ServerHealth, TimeoutCause, wait};
+use crate::tls_config::DirectoryTls;
 use watchword_base::clock;
 use watchword_base::connect::Dial;
 use watchword_base::random::RandomError;
@@ -99,7 +99,7 @@ pub enum ServerError {
         source: RelayError,
     },
     /// Its answer is not a RADIUS packet.
-    #[error("the answer of {server} is no RADIUS packet")]
+    #[error("the answer of {server} is not a RADIUS packet")]
     Packet {
         /// The server.
         server: String,
@@ -115,7 +115,7 @@ pub enum ServerError {
     Random(#[from] RandomError),
 }
 
-impl Blame for ServerError {
+impl HasFault for ServerError {
     fn fault(&self) -> Fault {
         match self {
             Self::Socket { .. } | Self::Gone(_) | Self::Disbelieved(_) => Fault::Passing,
@@ -135,11 +135,11 @@ pub(crate) enum Transport {
     /// UDP, with a shared secret.
     Udp(Secret),
     /// TLS, over connections that the `Dial` opens.
-    Tls(Arc<Trusted>, Dial),
+    Tls(Arc<DirectoryTls>, Dial),
 }
 
 /// A server's reply, checked by the link.
-pub(super) struct Answered {
+pub(super) struct VerifiedReply {
     /// The bytes of the reply.
     pub(super) reply: Vec<u8>,
     /// The authenticator of the request.
@@ -162,7 +162,7 @@ pub(super) struct Server {
     /// TLS, `Dial` tries all addresses.
     addresses: AtomicUsize,
     turn: AtomicUsize,
-    standing: Standing,
+    health: ServerHealth,
     was_asked: AtomicBool,
     /// Whether it has ever answered Status-Server.
     answers_status: AtomicBool,
@@ -174,17 +174,17 @@ impl fmt::Display for Server {
     }
 }
 
-impl Asked<ServerError> for Arc<Server> {
+impl FailoverServer<ServerError> for Arc<Server> {
     /// An unreachable server that has answered Status-Server before is not due until it answers a
     /// probe. Many servers ignore Status-Server; a login tries these again.
     fn is_due(&self) -> bool {
         let is_probed = self.answers_status.load(Ordering::Relaxed);
-        !(is_probed && self.standing.is_away().is_some()) && self.standing.is_due(self.timeout)
+        !(is_probed && self.health.backoff().is_some()) && self.health.is_due(self.timeout)
     }
 
     /// Probes a server that has just become unreachable, at once and until it answers.
     fn note<T>(&self, asked: Duration, answered: &Result<T, ServerError>) {
-        let has_gone = self.standing.note(self.as_ref(), asked, answered);
+        let has_gone = self.health.note(self.as_ref(), asked, answered);
         let is_first = !self.was_asked.swap(true, Ordering::Relaxed);
         if self.probe == Probe::Status && (has_gone || is_first) {
             tokio::spawn(probe(Arc::downgrade(self)));
@@ -207,7 +207,7 @@ impl Server {
             require_message_authenticator,
             signs: AtomicBool::new(address.signs),
             heard: AtomicU64::default(),
-            disbelieved: AtomicU64::default(),
+            last_invalid: AtomicU64::default(),
         };
         Self {
             number,
@@ -220,7 +220,7 @@ impl Server {
             opening: tokio::sync::Mutex::default(),
             addresses: AtomicUsize::new(1),
             turn: AtomicUsize::default(),
-            standing: Standing::default(),
+            health: ServerHealth::default(),
             was_asked: AtomicBool::new(false),
             answers_status: AtomicBool::new(false),
         }
@@ -261,7 +261,7 @@ impl Server {
 
     /// Whether the server has answered any request after `since`, or answers a probe within half of
     /// the time-out.
-    async fn is_there(&self, since: Duration) -> bool {
+    async fn is_alive(&self, since: Duration) -> bool {
         let has_answered = || self.proof.heard.load(Ordering::Relaxed) > clock::in_ms(since);
         if self.probe == Probe::Status && !has_answered() {
             drop(timeout(self.timeout / 2, self.probe()).await);
@@ -270,7 +270,7 @@ impl Server {
     }
 
     /// Sends a login to the server.
-    pub(super) async fn ask(&self, question: &Question<'_>) -> Result<Answered, ServerError> {
+    pub(super) async fn ask(&self, question: &Question<'_>) -> Result<VerifiedReply, ServerError> {
         let build = |buffer: &mut Vec<u8>, identifier, authenticator, secret: &Secret| {
             let mut request = Request::access(buffer, identifier, authenticator, true);
             let attributes = &mut request.attributes;
@@ -296,7 +296,7 @@ impl Server {
             Ok(request.sign(secret).1)
         };
         self.drop_dead_links().await;
-        self.exchange(build, self.standing.thought(self.timeout)).await
+        self.exchange(build, self.health.password_timeout(self.timeout)).await
     }
 
     /// Before a login, probes a TLS connection that was silent for a while, and drops it if no
@@ -329,7 +329,7 @@ impl Server {
     /// Sends the request that `build` makes, and waits for the reply: for up to `timeout` if the
     /// server is up. If one address is silent, the other addresses of the name are tried too,
     /// before the server counts as down.
-    async fn exchange<B>(&self, build: B, timeout: Duration) -> Result<Answered, ServerError>
+    async fn exchange<B>(&self, build: B, timeout: Duration) -> Result<VerifiedReply, ServerError>
     where
         B: Fn(&mut Vec<u8>, u8, Authenticator, &Secret) -> Result<SentRequest, BuildError>,
     {
@@ -351,7 +351,11 @@ impl Server {
         }
     }
 
-    async fn exchange_once<B>(&self, build: &B, timeout: Duration) -> Result<Answered, ServerError>
+    async fn exchange_once<B>(
+        &self,
+        build: &B,
+        timeout: Duration,
+    ) -> Result<VerifiedReply, ServerError>
     where
         B: Fn(&mut Vec<u8>, u8, Authenticator, &Secret) -> Result<SentRequest, BuildError>,
     {
@@ -361,7 +365,7 @@ impl Server {
             match self.exchange_by(&slot, build).await {
                 // The server may close an idle connection at the moment when it is used again.
                 Err(ServerError::Socket { .. })
-                    if slot.link.was_of_use()
+                    if slot.link.has_delivered()
                         && clock::monotonic().saturating_sub(started) < AT_ONCE =>
                 {
                     self.exchange_by(&self.slot().await?, build).await
@@ -369,17 +373,17 @@ impl Server {
                 answered => answered,
             }
         };
-        match wait(exchange, self.timeout, timeout, || self.is_there(started)).await {
+        match wait(exchange, self.timeout, timeout, || self.is_alive(started)).await {
             Ok(answered) => answered,
-            Err(Silence::Gone) => Err(self.gone(started)),
-            Err(Silence::Late) if timeout > self.timeout => {
+            Err(TimeoutCause::Gone) => Err(self.gone(started)),
+            Err(TimeoutCause::Late) if timeout > self.timeout => {
                 Err(ServerError::Unanswered(self.to_string()))
             }
-            Err(Silence::Late) => Err(ServerError::Silent(self.to_string())),
+            Err(TimeoutCause::Late) => Err(ServerError::Silent(self.to_string())),
         }
     }
 
-    async fn exchange_by<B>(&self, slot: &Slot, build: &B) -> Result<Answered, ServerError>
+    async fn exchange_by<B>(&self, slot: &Slot, build: &B) -> Result<VerifiedReply, ServerError>
     where
         B: Fn(&mut Vec<u8>, u8, Authenticator, &Secret) -> Result<SentRequest, BuildError>,
     {
@@ -388,12 +392,12 @@ impl Server {
             .map_err(|source| ServerError::Build { server: self.to_string(), source })?;
         let mut reply = slot.expect(sent);
         let bytes: Arc<[u8]> = bytes.into();
-        let mut sendings = 0;
+        let mut transmissions = 0;
         loop {
             link.send(&bytes).await.map_err(|source| self.unreachable(source))?;
-            sendings += 1;
-            let pause = match sendings < link.sendings() {
-                true => self.timeout / link.sendings(),
+            transmissions += 1;
+            let pause = match transmissions < link.transmissions() {
+                true => self.timeout / link.transmissions(),
                 // The caller limits the time for the last one.
                 false => Duration::MAX,
             };
@@ -401,7 +405,11 @@ impl Server {
             // If the sender was dropped, the link has ended.
             let reply = reply.unwrap_or_else(|_| Err(io::ErrorKind::BrokenPipe.into()));
             let reply = reply.map_err(|source| self.unreachable(source))?;
-            return Ok(Answered { reply, authenticator: sent.authenticator, link: link.clone() });
+            return Ok(VerifiedReply {
+                reply,
+                authenticator: sent.authenticator,
+                link: link.clone(),
+            });
         }
     }
 
@@ -474,7 +482,7 @@ impl Server {
 
     /// The error when no valid reply has come after `since`.
     fn gone(&self, since: Duration) -> ServerError {
-        match self.proof.disbelieved.load(Ordering::Relaxed) > clock::in_ms(since) {
+        match self.proof.last_invalid.load(Ordering::Relaxed) > clock::in_ms(since) {
             true => ServerError::Disbelieved(self.to_string()),
             false => ServerError::Gone(self.to_string()),
         }
@@ -498,10 +506,10 @@ async fn probe(server: Weak<Server>) {
         if answered.is_err() {
             server.links().clear();
         }
-        if server.standing.is_away().is_some() {
-            server.standing.note_probe(server.as_ref(), &answered);
+        if server.health.backoff().is_some() {
+            server.health.note_probe(server.as_ref(), &answered);
         }
-        let Some(rest) = server.standing.is_away() else { break };
+        let Some(rest) = server.health.backoff() else { break };
         drop(server);
         sleep(rest).await;
     }

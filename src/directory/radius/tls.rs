@@ -5,7 +5,7 @@ use std::sync::Arc;
 use rustls::ClientConfig;
 use rustls::client::Resumption;
 use watchword_core::directory::Trust;
-use watchword_keys::certificate::ShownCertificate;
+use watchword_keys::certificate::ServerCertificate;
 use watchword_keys::tls::{self, TrustError};
 use watchword_radius::stream::PROTOCOLS;
 
@@ -16,7 +16,7 @@ use watchword_radius::stream::PROTOCOLS;
 /// When `trust` holds no usable certificate.
 pub(crate) fn client(
     trust: &Trust,
-    certificate: Option<Arc<ShownCertificate>>,
+    certificate: Option<Arc<ServerCertificate>>,
 ) -> Result<Arc<ClientConfig>, TrustError> {
     let mut config = tls::client(trust, certificate)?;
     config.alpn_protocols = PROTOCOLS.map(<[u8]>::to_vec).into();

@@ -54,7 +54,7 @@ pub enum HelperError {
     )]
     Untrusted(String),
     /// It has ended, or the pipe to it is broken.
-    #[error("a helper of {program} has gone away")]
+    #[error("a helper of {program} has exited")]
     Pipe {
         /// The program.
         program: String,
@@ -78,15 +78,15 @@ pub enum HelperError {
 /// A helper that waits for a question. Dropping it ends the process.
 pub(super) struct Helper {
     program: String,
-    child: Owned,
+    child: ChildGuard,
     stdin: Sender,
     stdout: BufReader<Receiver>,
 }
 
 /// A process that ends when this is dropped.
-struct Owned(Option<Child>);
+struct ChildGuard(Option<Child>);
 
-impl Drop for Owned {
+impl Drop for ChildGuard {
     fn drop(&mut self) {
         let Some(mut child) = self.0.take() else { return };
         // This fails if the process has already ended.
@@ -128,7 +128,7 @@ impl Helper {
             .spawn()
             .map_err(failed)?;
         let pipes = child.stdin.take().zip(child.stdout.take());
-        let child = Owned(Some(child));
+        let child = ChildGuard(Some(child));
         let pipes = pipes.ok_or(io::ErrorKind::BrokenPipe.into()).and_then(|(stdin, stdout)| {
             let stdin = Sender::from_owned_fd(OwnedFd::from(stdin))?;
             Ok((stdin, Receiver::from_owned_fd(OwnedFd::from(stdout))?))

@@ -25,7 +25,7 @@ use watchword_core::directory::Winbind;
 use watchword_core::login::attempt::Reason;
 use zeroize::Zeroizing;
 
-use super::failover::{Blame, Fault, Standing};
+use super::failover::{Fault, HasFault, ServerHealth};
 use super::name::without_domain;
 use super::{Answer, DirectoryError, Question, RelayedReply, Reply, text};
 use helper::{HelperError, Purpose};
@@ -33,7 +33,9 @@ use nt_status::Refusal;
 use pool::Pool;
 use watchword_base::clock;
 use watchword_base::random::{self, RandomError};
-use watchword_radius::mschap::{ErrorCode, Login, NtHash, PasswordChange, Sent, SessionKey};
+use watchword_radius::mschap::{
+    ErrorCode, Login, MschapRequest, NtHash, PasswordChange, SessionKey,
+};
 
 /// Logins that may ask one domain at the same time. A slow domain must not hold up all other
 /// logins.
@@ -60,7 +62,7 @@ pub enum ServerError {
     Random(#[from] RandomError),
 }
 
-impl Blame for ServerError {
+impl HasFault for ServerError {
     fn fault(&self) -> Fault {
         match self {
             // Winbind itself avoids controllers that fail, and this may concern one user only.
@@ -83,7 +85,7 @@ pub(super) struct WinbindDirectory {
     logins: Pool,
     changes: Pool,
     waiting: Semaphore,
-    standing: Standing,
+    health: ServerHealth,
 }
 
 /// The domain's answer to one login.
@@ -104,7 +106,7 @@ impl WinbindDirectory {
             // Changes are rare.
             changes: pool(Purpose::Change, 1),
             waiting: Semaphore::new(WAITING_MAX),
-            standing: Standing::default(),
+            health: ServerHealth::default(),
         }
     }
 
@@ -128,7 +130,7 @@ impl WinbindDirectory {
     }
 
     async fn ask(&self, question: &Question<'_>) -> Result<Reply, ServerError> {
-        let (asked, answers_logins) = (clock::monotonic(), self.standing.answers_logins());
+        let (asked, answers_logins) = (clock::monotonic(), self.health.answers_logins());
         let answered = self.answer(question).await.map_err(|error| match error {
             // The domain may have counted a wrong password. If it answers no login at all, the user
             // is not to blame.
@@ -137,7 +139,7 @@ impl WinbindDirectory {
             }
             other => other,
         });
-        self.standing.note(self, asked, &answered);
+        self.health.note(self, asked, &answered);
         answered
     }
 
@@ -161,7 +163,7 @@ impl WinbindDirectory {
         let Some(sent) = question.relayed.mschap() else {
             return Ok(Answer::Uncheckable.into());
         };
-        if let Sent::Change(change) = &sent
+        if let MschapRequest::Change(change) = &sent
             && let Some(refusal) = self.change(user, change).await?
         {
             let code = match refusal {
@@ -240,7 +242,7 @@ fn session_key(hexadecimal: &str) -> Option<SessionKey> {
 /// Reads why the domain refuses. If the text says nothing about the user, the domain has not
 /// decided.
 fn refusal(error: Option<&str>) -> Result<Refusal, ServerError> {
-    let error = error.unwrap_or("no reason is told");
+    let error = error.unwrap_or("no reason given");
     let undecided = || ServerError::Undecided(error.chars().take(200).collect());
     nt_status::read(error).ok_or_else(undecided)
 }
@@ -254,7 +256,11 @@ fn answer(refusal: Refusal) -> Answer {
 
 /// The reply to a client that has sent MS-CHAPv2. It says if the password has expired, so that the
 /// user's device offers to change it.
-fn refuse(refusal: Refusal, sent: &Sent, code: Option<ErrorCode>) -> Result<Reply, ServerError> {
+fn refuse(
+    refusal: Refusal,
+    sent: &MschapRequest,
+    code: Option<ErrorCode>,
+) -> Result<Reply, ServerError> {
     let answer = answer(refusal);
     let code = code.or(match answer {
         Answer::Refused(Reason::PasswordExpired | Reason::PasswordMustChange) => {

@@ -21,7 +21,7 @@ use watchword_core::time::Timestamp;
 use super::rate_limit::ClientRate;
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
-use watchword_keys::certificate::{KnownCertificate, fingerprint};
+use watchword_keys::certificate::{ClientVerifier, fingerprint};
 use watchword_keys::{Keyring, Owner};
 use watchword_radius::secret::Secret;
 
@@ -155,7 +155,7 @@ struct ClientIndex {
     /// is made again when the data keys change.
     retry_from: Option<u64>,
     clients: HashMap<IpNet, Arc<KnownClient>>,
-    by_certificate: Vec<(KnownCertificate, Arc<KnownClient>)>,
+    by_certificate: Vec<(ClientVerifier, Arc<KnownClient>)>,
     /// The prefix lengths of all ranges, longest first.
     ipv4_lengths: Vec<u8>,
     ipv6_lengths: Vec<u8>,
@@ -182,7 +182,7 @@ impl ClientTable {
         shown: &[CertificateDer<'_>],
     ) -> Result<Arc<KnownClient>, UnknownClientError> {
         let (current, now) = (self.current.load(), clock::now());
-        let mut found: Option<&(KnownCertificate, Arc<KnownClient>)> = None;
+        let mut found: Option<&(ClientVerifier, Arc<KnownClient>)> = None;
         let mut refused = None;
         for candidate in &current.by_certificate {
             match (candidate.0.is(shown, now), found) {
@@ -261,7 +261,7 @@ impl ClientIndex {
                         table.retry_from = Some(state.data_keys().revision);
                     }
                 },
-                ClientKind::Radsec(certificate) => match KnownCertificate::new(certificate) {
+                ClientKind::Radsec(certificate) => match ClientVerifier::new(certificate) {
                     Ok(certificate) => {
                         let known = KnownClient::new(id, client, radsec.clone(), rate);
                         table.by_certificate.push((certificate, Arc::new(known)));

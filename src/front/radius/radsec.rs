@@ -29,7 +29,7 @@ use watchword_base::connection_limit::ConnectionLimit;
 use watchword_base::error_chain::chain;
 use watchword_base::random::RandomError;
 use watchword_base::{clock, compiled_here, log_throttle, random};
-use watchword_keys::certificate::{ShownCertificate, proofs_of_possession, provider};
+use watchword_keys::certificate::{ServerCertificate, proofs_of_possession, provider};
 use watchword_radius::secret::Secret;
 use watchword_radius::stream::{PROTOCOLS, StreamError, VERSION_1_1, read_packet, write_packets};
 
@@ -84,7 +84,7 @@ enum ConnectionError {
 /// A bound socket that is not yet served.
 pub struct RadsecListener {
     listener: TcpListener,
-    certificate: Arc<ShownCertificate>,
+    certificate: Arc<ServerCertificate>,
 }
 
 impl RadsecListener {
@@ -92,7 +92,7 @@ impl RadsecListener {
     ///
     /// # Errors
     /// When the address cannot be bound.
-    pub fn bind(address: SocketAddr, certificate: Arc<ShownCertificate>) -> io::Result<Self> {
+    pub fn bind(address: SocketAddr, certificate: Arc<ServerCertificate>) -> io::Result<Self> {
         let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
         if address.is_ipv6() {
             // One socket for each family, as for datagrams.
@@ -286,7 +286,7 @@ impl RadsecPeer {
 /// The TLS configuration of the port.
 fn server(
     handler: Arc<RadiusHandler>,
-    certificate: Arc<ShownCertificate>,
+    certificate: Arc<ServerCertificate>,
 ) -> Result<ServerConfig, rustls::Error> {
     let provider = provider();
     let mut config = ServerConfig::builder_with_provider(provider.clone())

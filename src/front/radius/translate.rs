@@ -17,7 +17,7 @@ use watchword_auth::{Credential, Outcome, Relayed, RelayedReply, Requester, Sess
 use watchword_base::random::{self, RandomError};
 use watchword_base::text;
 use watchword_radius::attribute::AttributeType;
-use watchword_radius::mschap::{self, ErrorCode, Sent};
+use watchword_radius::mschap::{self, ErrorCode, MschapRequest};
 use watchword_radius::packet::{Code, Packet};
 use watchword_radius::password;
 use watchword_radius::relay::{self, RelayError};
@@ -251,7 +251,7 @@ pub(super) fn refuse(
     }
     // A client that speaks MS-CHAPv2 needs an error in MS-CHAPv2 (RFC 2548 section 2.1.5). It is
     // the same for all reasons, so that an attacker cannot learn from it which users may log in.
-    if let Some(sent) = Sent::read(vendor::microsoft(packet))
+    if let Some(sent) = MschapRequest::read(vendor::microsoft(packet))
         && !mschap::has_error(reply_attributes)
     {
         let error = sent.login().error(ErrorCode::AuthenticationFailure, random::bytes()?);

@@ -30,7 +30,7 @@ use super::server::Source;
 use watchword_admin::{Admin, rfc3339};
 use watchword_auth::{AppAnswer, AppError, EnrolledApp, Logins, ProviderCallback, Subscription};
 use watchword_base::log_throttle;
-use watchword_keys::certificate::ShownCertificate;
+use watchword_keys::certificate::ServerCertificate;
 
 /// Where the routes for apps are.
 pub const APP_PATH: &str = "/MultiFactorAuthMobile/v1";
@@ -167,7 +167,7 @@ struct PushKey {
 }
 
 /// All routes. The node shows `certificate` to phones.
-pub fn router(logins: Logins, certificate: Arc<ShownCertificate>) -> Router {
+pub fn router(logins: Logins, certificate: Arc<ServerCertificate>) -> Router {
     let routes = Routes::new()
         .route("/activate", post(activate))
         .route("/account", post(account))
@@ -176,7 +176,7 @@ pub fn router(logins: Logins, certificate: Arc<ShownCertificate>) -> Router {
         .route("/push", get(push_key).post(wake))
         .route("/passcodes", post(take_key))
         .route("/text", post(process_sms_callback))
-        .route("/text/{login}/{proof}", get(lose_text).post(lose_text))
+        .route("/text/{login}/{proof}", get(note_lost_sms).post(note_lost_sms))
         .route("/voice/{login}/{device}/end", post(end_call))
         .route("/voice/{login}/{device}", post(begin_voice))
         .route("/voice/{login}/{device}/{turn}", post(next_voice))
@@ -195,7 +195,7 @@ pub fn with_sdk(
     router: Router,
     logins: Logins,
     admin: Admin,
-    certificate: Arc<ShownCertificate>,
+    certificate: Arc<ServerCertificate>,
 ) -> Router {
     let origins = own_pages(logins, certificate);
     router.nest_service(SDK_PATH, sdk::router(admin).layer(Extension(origins)))
@@ -208,7 +208,7 @@ pub fn with_pages(router: Router, path: &str, pages: Router, bytes_max: usize) -
 }
 
 /// The pages of the nodes, which may change something.
-fn own_pages(logins: Logins, certificate: Arc<ShownCertificate>) -> Origins {
+fn own_pages(logins: Logins, certificate: Arc<ServerCertificate>) -> Origins {
     Origins::new(move |origin, host| {
         let public = logins.look(|state| state.settings().app_url());
         is_own(origin, &public, host, |name| certificate.is_for(name))
@@ -321,13 +321,13 @@ async fn process_sms_callback(
 
 /// Processes the report that a text did not arrive. The status is 200, because Kannel accepts no
 /// other.
-async fn lose_text(
+async fn note_lost_sms(
     State(logins): State<Logins>,
     Path((login, proof)): Path<(String, String)>,
     Anything: Anything,
 ) -> Result<StatusCode, ApiError> {
     let login = login.parse().map_err(|_| AppError::Unknown)?;
-    logins.lose_text(login, &proof).await?;
+    logins.note_lost_sms(login, &proof).await?;
     Ok(StatusCode::OK)
 }
 

@@ -34,7 +34,7 @@ use watchword_base::accept_loop::{AcceptError, IncomingConnection, Listener, acc
 use watchword_base::connection_limit::{ConnectionLimit, ConnectionSlot};
 use watchword_base::error_chain::chain;
 use watchword_base::{compiled_here, log_throttle};
-use watchword_keys::certificate::{ShownCertificate, asking_tls, fingerprint, provider};
+use watchword_keys::certificate::{ServerCertificate, fingerprint, provider, tls_with_client_auth};
 
 /// How long the head of a request may take to arrive, and how long a connection may be idle.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -58,11 +58,11 @@ const STREAMS_MAX: u32 = 64;
 /// # Errors
 /// When TLS cannot be set up.
 pub fn tls(
-    certificate: Arc<ShownCertificate>,
+    certificate: Arc<ServerCertificate>,
     is_for_programs: bool,
 ) -> Result<Arc<ServerConfig>, rustls::Error> {
     if is_for_programs {
-        let mut config = asking_tls(certificate, HTTP_2, false)?;
+        let mut config = tls_with_client_auth(certificate, HTTP_2, false)?;
         config.alpn_protocols.push(HTTP_1.to_vec());
         return Ok(Arc::new(config));
     }

@@ -15,7 +15,7 @@ use webpki::EndEntityCert;
 use super::{is_one_of, provider};
 
 /// How to recognise a client's certificate.
-pub enum KnownCertificate {
+pub enum ClientVerifier {
     /// Its digest, or that of its key.
     Fingerprints(Arc<[[u8; 32]]>),
     /// Names of the issuer and of the subject.
@@ -27,7 +27,7 @@ pub enum KnownCertificate {
     },
 }
 
-impl fmt::Debug for KnownCertificate {
+impl fmt::Debug for ClientVerifier {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("KnownCertificate(..)")
     }
@@ -35,24 +35,24 @@ impl fmt::Debug for KnownCertificate {
 
 /// Why this node could not recognise any certificate in this way.
 #[derive(Debug, thiserror::Error)]
-pub enum UnknowableError {
+pub enum ClientVerifierError {
     /// An authority's certificate is invalid.
     #[error("a certificate authority's certificate cannot be read")]
     Authority(#[source] rustls::Error),
     /// There is no authority.
-    #[error("there is no certificate authority to believe")]
+    #[error("no certificate authority is configured")]
     NoAuthority(#[source] VerifierBuilderError),
     /// No certificate can be for that name.
     #[error("{0:?} is neither a host's name nor an address")]
     Name(Arc<str>, #[source] InvalidDnsNameError),
 }
 
-impl KnownCertificate {
+impl ClientVerifier {
     /// Prepares the replicated `certificate` for use.
     ///
     /// # Errors
     /// When an authority or a name is invalid.
-    pub fn new(certificate: &ClientCertificate) -> Result<Self, UnknowableError> {
+    pub fn new(certificate: &ClientCertificate) -> Result<Self, ClientVerifierError> {
         let (authorities, names) = match certificate {
             ClientCertificate::Fingerprints(digests) => {
                 return Ok(Self::Fingerprints(digests.clone()));
@@ -62,15 +62,15 @@ impl KnownCertificate {
         let mut roots = RootCertStore::empty();
         for authority in authorities.iter() {
             let authority = CertificateDer::from(authority.to_vec());
-            roots.add(authority).map_err(UnknowableError::Authority)?;
+            roots.add(authority).map_err(ClientVerifierError::Authority)?;
         }
         let issued = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider());
         let name = |name: &Arc<str>| {
             ServerName::try_from(name.to_string())
-                .map_err(|error| UnknowableError::Name(name.clone(), error))
+                .map_err(|error| ClientVerifierError::Name(name.clone(), error))
         };
         Ok(Self::Names {
-            issued: issued.build().map_err(UnknowableError::NoAuthority)?,
+            issued: issued.build().map_err(ClientVerifierError::NoAuthority)?,
             names: names.iter().map(name).collect::<Result<_, _>>()?,
         })
     }
@@ -132,10 +132,10 @@ mod tests {
     fn by_names(
         authority: &Authority,
         names: &[&str],
-    ) -> Result<KnownCertificate, UnknowableError> {
+    ) -> Result<ClientVerifier, ClientVerifierError> {
         let authorities = [authority.0.as_ref().into()].into();
         let names = names.iter().map(|&name| name.into()).collect();
-        KnownCertificate::new(&ClientCertificate::Names { authorities, names })
+        ClientVerifier::new(&ClientCertificate::Names { authorities, names })
     }
 
     #[test]
@@ -167,10 +167,9 @@ mod tests {
         };
         let [before, renewed] = ["a.example.org", "b.example.org"].map(issue);
         let known_by = |digest| {
-            KnownCertificate::new(&ClientCertificate::Fingerprints([digest].into()))
-                .expect("of use")
+            ClientVerifier::new(&ClientCertificate::Fingerprints([digest].into())).expect("of use")
         };
-        let is = |known: KnownCertificate, shown: &CertificateDer<'static>| {
+        let is = |known: ClientVerifier, shown: &CertificateDer<'static>| {
             known.is(std::slice::from_ref(shown), clock::now()) == Ok(true)
         };
         let digest = key_fingerprint(&before).expect("a certificate");
@@ -184,7 +183,7 @@ mod tests {
         let authority = Authority::new();
         let [own, other] = ["a.example.org", "a.example.org"].map(|name| authority.issue(name));
         let digests = ClientCertificate::Fingerprints([fingerprint(&own)].into());
-        let known = KnownCertificate::new(&digests).expect("of use");
+        let known = ClientVerifier::new(&digests).expect("of use");
         assert_eq!(known.is(&[own.clone(), other.clone()], clock::now()), Ok(true));
         assert_eq!(known.is(&[other, own], clock::now()), Ok(false), "the first one counts");
     }

@@ -9,16 +9,16 @@ mod validity;
 
 use std::sync::Arc;
 
-pub use client::{KnownCertificate, UnknowableError};
+pub use client::{ClientVerifier, ClientVerifierError};
 use data_encoding::BASE64;
 use rustls::DistinguishedName;
 use rustls::crypto::{CryptoProvider, aws_lc_rs};
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::server::{NoServerSessionStorage, ServerConfig};
-pub use server::{CertificateError, ShownCertificate};
+pub use server::{CertificateError, ServerCertificate};
 use sha2::{Digest, Sha256};
-pub use validity::{Flaw, Lapse, end};
+pub use validity::{CertificateDefect, ExpiryWarning, end};
 
 /// The methods that all verifiers with a `provider` share. They check that the other end holds the
 /// key of its certificate.
@@ -54,15 +54,15 @@ pub use proofs_of_possession;
 
 /// Accepts any certificate of a client. Other code then finds out which client it belongs to.
 #[derive(Debug)]
-struct Anybody {
+struct AcceptAnyClient {
     provider: Arc<CryptoProvider>,
     /// Whether clients without a certificate are turned away.
-    must_show: bool,
+    is_required: bool,
 }
 
-impl ClientCertVerifier for Anybody {
+impl ClientCertVerifier for AcceptAnyClient {
     fn client_auth_mandatory(&self) -> bool {
-        self.must_show
+        self.is_required
     }
 
     fn root_hint_subjects(&self) -> &[DistinguishedName] {
@@ -86,26 +86,26 @@ impl ClientCertVerifier for Anybody {
 /// # Errors
 /// When it cannot be set up.
 pub fn mutual_tls(
-    shown: Arc<ShownCertificate>,
+    shown: Arc<ServerCertificate>,
     protocol: &[u8],
 ) -> Result<ServerConfig, rustls::Error> {
-    asking_tls(shown, protocol, true)
+    tls_with_client_auth(shown, protocol, true)
 }
 
-/// TLS that asks each client for a certificate, which need not have one unless `must_show` it. Browsers
+/// TLS that asks each client for a certificate, which need not have one unless `is_required` it. Browsers
 /// ask their users which certificate to show, so this is for programs.
 ///
 /// # Errors
 /// When it cannot be set up.
-pub fn asking_tls(
-    shown: Arc<ShownCertificate>,
+pub fn tls_with_client_auth(
+    shown: Arc<ServerCertificate>,
     protocol: &[u8],
-    must_show: bool,
+    is_required: bool,
 ) -> Result<ServerConfig, rustls::Error> {
     let provider = provider();
     let mut config = ServerConfig::builder_with_provider(provider.clone())
         .with_safe_default_protocol_versions()?
-        .with_client_cert_verifier(Arc::new(Anybody { provider, must_show }))
+        .with_client_cert_verifier(Arc::new(AcceptAnyClient { provider, is_required }))
         .with_cert_resolver(shown);
     config.alpn_protocols = vec![protocol.to_vec()];
     // A resumed session shows no certificate.

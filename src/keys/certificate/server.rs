@@ -18,7 +18,7 @@ use tokio_util::sync::CancellationToken;
 use watchword_core::time::Timestamp;
 
 use super::provider;
-use super::validity::{self, Flaw, Lapse};
+use super::validity::{self, CertificateDefect, ExpiryWarning};
 use crate::{KeyError, read_private};
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
@@ -64,25 +64,25 @@ pub enum CertificateError {
 }
 
 /// A certificate that is shown, and where it comes from.
-pub struct ShownCertificate {
-    current: ArcSwap<Current>,
+pub struct ServerCertificate {
+    current: ArcSwap<LoadedCertificate>,
 }
 
 /// The files of a certificate and its key, and their last valid content.
 #[derive(Clone)]
-struct Current {
+struct LoadedCertificate {
     certificate_file: PathBuf,
     key_file: PathBuf,
     certified: Arc<CertifiedKey>,
 }
 
-impl fmt::Debug for ShownCertificate {
+impl fmt::Debug for ServerCertificate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "ShownCertificate({})", self.current.load().certificate_file.display())
+        write!(f, "ServerCertificate({})", self.current.load().certificate_file.display())
     }
 }
 
-impl ShownCertificate {
+impl ServerCertificate {
     /// Reads a certificate, with those between it and its authority behind it, and its key, all in
     /// PEM.
     ///
@@ -91,19 +91,19 @@ impl ShownCertificate {
     pub fn read(certificate_file: &Path, key_file: &Path) -> Result<Self, CertificateError> {
         let certified = Arc::new(read(certificate_file, key_file)?);
         let [certificate_file, key_file] = [certificate_file, key_file].map(Path::to_owned);
-        let current = Current { certificate_file, key_file, certified };
+        let current = LoadedCertificate { certificate_file, key_file, certified };
         Ok(Self { current: ArcSwap::from_pointee(current) })
     }
 
     /// Shows the certificate of `new` from now on, and follows its files.
     pub fn replace_by(&self, new: &Self) {
-        self.show(Current::clone(&new.current.load()));
+        self.show(LoadedCertificate::clone(&new.current.load()));
     }
 
-    fn show(&self, new: Current) {
+    fn show(&self, new: LoadedCertificate) {
         let before = self.current.swap(Arc::new(new.clone()));
         if before.certified.cert != new.certified.cert {
-            tracing::info!(certificate = %new.certificate_file.display(), "shown from now on");
+            tracing::info!(certificate = %new.certificate_file.display(), "loaded a new certificate");
         }
     }
 
@@ -119,7 +119,7 @@ impl ShownCertificate {
 
     /// Returns the reason if every client would refuse this certificate for a server, even if it
     /// trusted the issuer.
-    pub fn flaw(&self, now: Timestamp) -> Option<Flaw> {
+    pub fn flaw(&self, now: Timestamp) -> Option<CertificateDefect> {
         let shown = self.current.load();
         validity::flaw(shown.certified.end_entity_cert().ok()?, now)
     }
@@ -140,7 +140,7 @@ impl ShownCertificate {
                 _ = look.tick() => {}
             }
             self.look();
-            let lapse = self.end().and_then(|end| Lapse::of(end, clock::now()));
+            let lapse = self.end().and_then(|end| ExpiryWarning::of(end, clock::now()));
             match lapse {
                 Some(lapse) if looks_until_told == 0 => {
                     let certificate = self.current.load().certificate_file.display().to_string();
@@ -156,21 +156,27 @@ impl ShownCertificate {
     fn look(&self) {
         let current = self.current.load_full();
         match read(&current.certificate_file, &current.key_file) {
-            Ok(new) => self.show(Current { certified: Arc::new(new), ..Current::clone(&current) }),
+            Ok(new) => self.show(LoadedCertificate {
+                certified: Arc::new(new),
+                ..LoadedCertificate::clone(&current)
+            }),
             Err(error) => {
-                tracing::error!(error = chain(&error), "the certificate before is shown on");
+                tracing::error!(
+                    error = chain(&error),
+                    "cannot load the new certificate; keeping the old one"
+                );
             }
         }
     }
 }
 
-impl ResolvesServerCert for ShownCertificate {
+impl ResolvesServerCert for ServerCertificate {
     fn resolve(&self, _: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         Some(self.current.load().certified.clone())
     }
 }
 
-impl ResolvesClientCert for ShownCertificate {
+impl ResolvesClientCert for ServerCertificate {
     fn resolve(&self, _: &[&[u8]], _: &[SignatureScheme]) -> Option<Arc<CertifiedKey>> {
         Some(self.current.load().certified.clone())
     }
@@ -225,14 +231,14 @@ mod tests {
         let dir = tempfile::tempdir().expect("a directory");
         let (certificate, key, _) = written(dir.path(), "a.example.org");
         let (_, other_key, _) = written(dir.path(), "b.example.org");
-        assert!(ShownCertificate::read(&certificate, &key).is_ok());
-        let mixed = ShownCertificate::read(&certificate, &other_key);
+        assert!(ServerCertificate::read(&certificate, &key).is_ok());
+        let mixed = ServerCertificate::read(&certificate, &other_key);
         assert!(matches!(mixed, Err(CertificateError::Unusable { .. })), "{mixed:?}");
-        let swapped = ShownCertificate::read(&key, &key);
+        let swapped = ServerCertificate::read(&key, &key);
         assert!(matches!(swapped, Err(CertificateError::Malformed { .. })), "{swapped:?}");
-        let exposed = ShownCertificate::read(&certificate, &certificate);
+        let exposed = ServerCertificate::read(&certificate, &certificate);
         assert!(matches!(exposed, Err(CertificateError::Key(_))), "{exposed:?}");
-        let missing = ShownCertificate::read(&dir.path().join("none"), &key);
+        let missing = ServerCertificate::read(&dir.path().join("none"), &key);
         assert!(matches!(missing, Err(CertificateError::Read { .. })), "{missing:?}");
     }
 
@@ -240,7 +246,7 @@ mod tests {
     fn a_renewed_certificate_is_shown_and_a_broken_one_is_not() {
         let dir = tempfile::tempdir().expect("a directory");
         let (certificate, key, first) = written(dir.path(), "a.example.org");
-        let shown = ShownCertificate::read(&certificate, &key).expect("of use");
+        let shown = ServerCertificate::read(&certificate, &key).expect("of use");
         std::fs::write(&certificate, "half a file").expect("written");
         shown.look();
         assert_eq!(shown.current.load().certified.cert, [first]);
@@ -248,7 +254,7 @@ mod tests {
         shown.look();
         assert_eq!(shown.current.load().certified.cert, [second]);
         let (elsewhere, its_key, third) = written(dir.path(), "b.example.org");
-        shown.replace_by(&ShownCertificate::read(&elsewhere, &its_key).expect("of use"));
+        shown.replace_by(&ServerCertificate::read(&elsewhere, &its_key).expect("of use"));
         shown.look();
         assert_eq!(shown.current.load().certified.cert, [third]);
     }

@@ -17,7 +17,7 @@ const SOON_DAYS: u64 = 30;
 
 /// The end of a certificate, if it is near or past.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Lapse {
+pub enum ExpiryWarning {
     /// It ends in less than a month.
     Soon {
         /// When it ends.
@@ -29,7 +29,7 @@ pub enum Lapse {
     Over(Timestamp),
 }
 
-impl Lapse {
+impl ExpiryWarning {
     /// Returns this for a certificate that ends at `end`, or `None` if it is valid for long enough.
     pub fn of(end: Timestamp, now: Timestamp) -> Option<Self> {
         if end < now {
@@ -40,7 +40,7 @@ impl Lapse {
     }
 }
 
-impl fmt::Display for Lapse {
+impl fmt::Display for ExpiryWarning {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {
             Self::Soon { end, days: 0 } => write!(f, "expires within a day, at {}", rfc3339(end)),
@@ -53,7 +53,7 @@ impl fmt::Display for Lapse {
 
 /// Why no client accepts a certificate as that of a server.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Flaw {
+pub enum CertificateDefect {
     /// It has ended.
     Expired(Timestamp),
     /// It begins later.
@@ -66,7 +66,7 @@ pub enum Flaw {
     Other(Error),
 }
 
-impl fmt::Display for Flaw {
+impl fmt::Display for CertificateDefect {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Expired(end) => write!(f, "it expired at {}; renew it", rfc3339(*end)),
@@ -76,7 +76,7 @@ impl fmt::Display for Flaw {
                 rfc3339(*begin)
             ),
             Self::Authority => f.write_str(
-                "it is an authority's (CA:TRUE); put the server's own certificate first in the file, or, if it is \
+                "it is a CA certificate (CA:TRUE); put the server's own certificate first in the file, or, if it is \
                  self-signed, make one with CA:FALSE",
             ),
             Self::OtherPurpose => f.write_str(
@@ -87,7 +87,7 @@ impl fmt::Display for Flaw {
     }
 }
 
-impl From<Error> for Flaw {
+impl From<Error> for CertificateDefect {
     fn from(error: Error) -> Self {
         match error {
             Error::CertExpired { not_after, .. } => Self::Expired(timestamp(not_after)),
@@ -113,12 +113,12 @@ pub fn end<'a>(
 }
 
 /// Returns why no client accepts `certificate` as that of a server. The issuer does not matter.
-pub(super) fn flaw(certificate: &CertificateDer<'_>, now: Timestamp) -> Option<Flaw> {
+pub(super) fn flaw(certificate: &CertificateDer<'_>, now: Timestamp) -> Option<CertificateDefect> {
     let now = UnixTime::since_unix_epoch(Duration::from_millis(now.0));
     // This check knows no authorities, so an unknown issuer is no flaw here.
     let flaw =
         verify(certificate, now).err().filter(|error| !matches!(error, Error::UnknownIssuer));
-    flaw.map(Flaw::from)
+    flaw.map(CertificateDefect::from)
 }
 
 fn verify(certificate: &CertificateDer<'_>, time: UnixTime) -> Result<(), Error> {
@@ -159,7 +159,7 @@ mod tests {
         let said = |days| {
             let certificate = certificate([-90, days], |_| {});
             let end = end([&certificate]).expect("it has an end");
-            Lapse::of(end, NOW).map(|lapse| lapse.to_string())
+            ExpiryWarning::of(end, NOW).map(|lapse| lapse.to_string())
         };
         assert_eq!(said(32), None);
         assert_eq!(said(12).as_deref(), Some("expires in 11 days, at 2027-01-27T00:00:00Z"));
@@ -190,7 +190,7 @@ mod tests {
         let authority = |params: &mut CertificateParams| {
             params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         };
-        assert!(said([-1, 1], authority).starts_with("it is an authority's"));
+        assert!(said([-1, 1], authority).starts_with("it is a CA certificate"));
         let for_clients = |params: &mut CertificateParams| {
             params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
         };

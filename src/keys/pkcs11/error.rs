@@ -118,7 +118,7 @@ pub enum Pkcs11Error {
         key: String,
     },
     /// The key does not encrypt.
-    #[error("key {key} of PKCS#11 token {token} does not wrap the data key")]
+    #[error("key {key} of PKCS#11 token {token} cannot encrypt the data key")]
     Seal {
         /// The token's label.
         token: String,
@@ -129,7 +129,7 @@ pub enum Pkcs11Error {
     },
     /// The key does not decrypt: it is another key, or the data key is damaged, or the token has a
     /// problem of its own. Not every token says which.
-    #[error("key {key} of PKCS#11 token {token} does not open the data key")]
+    #[error("key {key} of PKCS#11 token {token} cannot decrypt the data key")]
     Open {
         /// The token's label.
         token: String,

@@ -123,7 +123,7 @@ fn with_key<T>(
     });
     // Ends the session, too. Nothing depends on its success: the work is done or it is not.
     if let Err(error) = module.finalize() {
-        tracing::debug!(error = %ReturnValue(error), "a PKCS#11 module does not end in order");
+        tracing::debug!(error = %ReturnValue(error), "cannot finalise a PKCS#11 module");
     }
     done
 }

@@ -35,11 +35,11 @@ struct Arguments {
 enum Command {
     /// Start a throw-away cluster with demo users and print how to log in
     Demo(demo::DemoArgs),
-    /// Deliver texts, calls, pushes and mail for the nodes, on a host that may reach the internet
+    /// Deliver SMS, calls, pushes and mail for the nodes, from a host in the DMZ
     Delivery(host::delivery::DeliveryArgs),
-    /// Serve the pages for people from a host that has no key and no data
+    /// Serve the user portal from a host in the DMZ that has no key and no data
     Portal(host::portal::PortalArgs),
-    /// Make the first node of a new cluster
+    /// Create the first node of a new cluster
     Init(host::serve::InitArgs),
     /// Run a node
     Serve(host::serve::ServeArgs),
@@ -74,7 +74,7 @@ enum Command {
     Backup(command::cluster::backup::BackupArgs),
     /// Check a backup
     Verify(command::cluster::backup::VerifyArgs),
-    /// Make the first node of a new cluster from a backup
+    /// Create the first node of a new cluster from a backup
     Restore(command::cluster::backup::RestoreArgs),
     /// Users: who logs in
     #[command(subcommand)]
@@ -88,7 +88,7 @@ enum Command {
     /// Directories: the servers that know the users' passwords
     #[command(subcommand)]
     Directory(command::directories::DirectoryCommand),
-    /// Providers: the services that carry texts, calls, pushes and mail
+    /// Providers: the services that send SMS, calls, pushes and mail
     #[command(subcommand)]
     Provider(command::providers::ProviderCommand),
     /// Recordings: your own words in calls
@@ -127,7 +127,7 @@ enum Command {
     Log(host::log_dump::LogCommand),
     /// Load generators that check every reply
     Bench(bench::BenchArgs),
-    /// Print what lets a shell complete commands and flags
+    /// Print a shell completion script
     Completions(command::man_pages::CompletionsArgs),
     /// Write the manual pages of all commands
     Man(command::man_pages::ManArgs),
@@ -145,10 +145,10 @@ struct NodeArgs {
         global = true
     )]
     config: PathBuf,
-    /// Do it with no more rights than this administrator has
+    /// Act with the permissions of this administrator
     #[arg(long = "as", value_name = "USER", global = true)]
     acting_as: Option<String>,
-    /// Make the change once, however often the command is run with the same 32 hexadecimal digits
+    /// Idempotency key, 32 hexadecimal digits: the change is made once, however often the command is run
     #[arg(long = "request", value_name = "ID", global = true)]
     request: Option<String>,
 }

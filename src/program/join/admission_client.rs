@@ -16,7 +16,7 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use tonic::Status;
 use tonic::transport::{Channel, Endpoint, Uri};
-use watchword_cluster::{ConnectionMark, whatever_the_date};
+use watchword_cluster::{ConnectionMark, verify_ignoring_dates};
 use watchword_proto::admission_client::AdmissionClient;
 use watchword_proto::{JoinAnswer, JoinRequest};
 
@@ -29,7 +29,7 @@ const TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Why the admission cannot be asked.
 #[derive(Debug, thiserror::Error)]
-pub enum DoorError {
+pub enum ConnectError {
     /// The token is invalid.
     #[error(transparent)]
     Pki(#[from] PkiError),
@@ -51,19 +51,19 @@ pub enum DoorError {
 
 /// A connection to a node that can admit.
 #[derive(Debug)]
-pub struct Door {
+pub struct AdmissionChannel {
     client: AdmissionClient<Channel>,
     token: Vec<u8>,
     authority: [u8; HASH_BYTES],
     connection: ConnectionMark,
 }
 
-impl Door {
+impl AdmissionChannel {
     /// Connects to the node at `address`, which must belong to the cluster of `token`.
     ///
     /// # Errors
     /// When it does not, or does not answer.
-    pub async fn knock(address: &str, token: &Token) -> Result<Self, DoorError> {
+    pub async fn knock(address: &str, token: &Token) -> Result<Self, ConnectError> {
         let public_key = token.key()?.public_key();
         let config = Arc::new(client(token)?);
         let connecting = tokio::time::timeout(TIMEOUT, connect(address, config));
@@ -71,7 +71,7 @@ impl Door {
         let connection = ConnectionMark::of(stream.get_ref().1)?;
         let channel = Endpoint::from_static("http://peer")
             .timeout(TIMEOUT)
-            .connect_with_connector(Connected(Some(stream)))
+            .connect_with_connector(SingleConnection(Some(stream)))
             .await?;
         let client = AdmissionClient::new(channel);
         Ok(Self { client, token: public_key, authority: token.authority_hash(), connection })
@@ -99,7 +99,7 @@ impl Door {
 async fn connect(
     address: &str,
     config: Arc<ClientConfig>,
-) -> Result<TlsStream<TcpStream>, DoorError> {
+) -> Result<TlsStream<TcpStream>, ConnectError> {
     let stream = TcpStream::connect(address).await?;
     // The name is not known yet; the authority is what counts.
     let name = ServerName::try_from("node").map_err(io::Error::other)?;
@@ -109,25 +109,25 @@ async fn connect(
         if !is_foreign {
             return error.into();
         }
-        tracing::debug!(%error, address, "what answers there is no node of the cluster");
-        DoorError::Foreign
+        tracing::debug!(%error, address, "the server at this address is not a node of the cluster");
+        ConnectError::Foreign
     })
 }
 
 /// A TLS client that shows the token and trusts only its cluster.
-fn client(token: &Token) -> Result<ClientConfig, DoorError> {
+fn client(token: &Token) -> Result<ClientConfig, ConnectError> {
     let provider = certificate::provider();
-    let (certificate, key) = token.certificate().map_err(DoorError::Pki)?;
+    let (certificate, key) = token.certificate().map_err(ConnectError::Pki)?;
     let key = PrivateKeyDer::Pkcs8(key.pkcs8().to_vec().into());
-    let token: Token = token.text().parse().map_err(DoorError::Pki)?;
-    let verifier = Arc::new(Pinned { token, provider: provider.clone() });
+    let token: Token = token.text().parse().map_err(ConnectError::Pki)?;
+    let verifier = Arc::new(AuthorityVerifier { token, provider: provider.clone() });
     let mut config = ClientConfig::builder_with_provider(provider)
         .with_protocol_versions(&[&rustls::version::TLS13])
-        .map_err(DoorError::Tls)?
+        .map_err(ConnectError::Tls)?
         .dangerous()
         .with_custom_certificate_verifier(verifier)
         .with_client_auth_cert(vec![certificate], key)
-        .map_err(DoorError::Tls)?;
+        .map_err(ConnectError::Tls)?;
     config.alpn_protocols = vec![b"h2".to_vec()];
     Ok(config)
 }
@@ -135,12 +135,12 @@ fn client(token: &Token) -> Result<ClientConfig, DoorError> {
 /// Accepts a certificate that was signed by the authority whose hash the token holds, whatever node
 /// it names.
 #[derive(Debug)]
-struct Pinned {
+struct AuthorityVerifier {
     token: Token,
     provider: Arc<rustls::crypto::CryptoProvider>,
 }
 
-impl ServerCertVerifier for Pinned {
+impl ServerCertVerifier for AuthorityVerifier {
     fn verify_server_cert(
         &self,
         end_entity: &CertificateDer<'_>,
@@ -161,7 +161,7 @@ impl ServerCertVerifier for Pinned {
         let certificate = webpki::EndEntityCert::try_from(end_entity).map_err(|_| refused())?;
         let name = certificate.valid_dns_names().next().ok_or_else(refused)?.to_owned();
         let name = ServerName::try_from(name).map_err(|_| refused())?;
-        whatever_the_date(now, |time| {
+        verify_ignoring_dates(now, |time| {
             verifier.verify_server_cert(end_entity, &[], &name, ocsp_response, time)
         })
     }
@@ -170,9 +170,9 @@ impl ServerCertVerifier for Pinned {
 }
 
 /// The connection, handed out once: a signature for it is valid for no other connection.
-struct Connected(Option<TlsStream<TcpStream>>);
+struct SingleConnection(Option<TlsStream<TcpStream>>);
 
-impl tower_service::Service<Uri> for Connected {
+impl tower_service::Service<Uri> for SingleConnection {
     type Response = TokioIo<TlsStream<TcpStream>>;
     type Error = io::Error;
     type Future = std::future::Ready<io::Result<Self::Response>>;

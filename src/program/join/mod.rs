@@ -15,7 +15,7 @@ use watchword_core::id::ClusterId;
 use watchword_proto::{JoinAnswer, JoinRequest};
 
 use crate::config::Config;
-use crate::node::setup_stage::{self, Maker, Stage, StageError};
+use crate::node::setup_stage::{self, SetupCommand, Stage, StageError};
 use crate::node::{self, NodeError};
 use watchword_base::clock;
 use watchword_base::connect::is_address;
@@ -25,7 +25,7 @@ use watchword_keys::{KeyError, Keyring};
 
 mod admission_client;
 
-pub use admission_client::{Door, DoorError};
+pub use admission_client::{AdmissionChannel, ConnectError};
 
 /// Why the node could not join.
 #[derive(Debug, thiserror::Error)]
@@ -36,11 +36,13 @@ pub enum JoinError {
     /// There is a node, as `init` makes one by mistake.
     #[error(
         "there is a node in {0} already, of another cluster, as `watchword init` makes one; if nobody needs it, stop \
-         it, empty {0} and give the same command again"
+         it, empty {0} and run the same command again"
     )]
     OtherCluster(PathBuf),
     /// The text is no address.
-    #[error("{0:?} is no address of a node; write it as HOST:PORT, such as node1.example.org:7400")]
+    #[error(
+        "{0:?} is not the address of a node; write it as HOST:PORT, such as node1.example.org:7400"
+    )]
     Address(String),
     /// Nothing answers at the address, or not the cluster of the token.
     #[error("cannot join through {address}")]
@@ -48,7 +50,7 @@ pub enum JoinError {
         /// The address.
         address: String,
         /// The reason.
-        source: DoorError,
+        source: ConnectError,
     },
     /// An attempt that was cut off has left keys that the cluster no longer uses.
     #[error("{0} holds the data key of another cluster, or an old one; empty it and join again")]
@@ -57,7 +59,7 @@ pub enum JoinError {
     #[error("not admitted: {0}")]
     Refused(String),
     /// The cluster's answer is invalid.
-    #[error("the cluster's answer makes no sense")]
+    #[error("the cluster's answer is malformed")]
     Answer,
     /// The token is invalid, or no key can be made.
     #[error(transparent)]
@@ -89,7 +91,8 @@ pub async fn join(
     node::prepare_data_dir(config)?;
     let data_dir = &config.data_dir;
     let source = config.key_source().ok_or(NodeError::KeySource)?;
-    let stage = Stage::begin(data_dir, Maker::Join).map_err(|error| told_apart(error, token))?;
+    let stage =
+        Stage::begin(data_dir, SetupCommand::Join).map_err(|error| told_apart(error, token))?;
     if let Stage::Made(_) = stage {
         // Nothing else was left to do.
         return Ok(Stage::finish(data_dir)?);
@@ -155,8 +158,8 @@ async fn ask(
     advertised: String,
     votes: bool,
 ) -> Result<JoinAnswer, JoinError> {
-    let door = Door::knock(address, token).await.map_err(|source| match source {
-        DoorError::Pki(error) => JoinError::Pki(error),
+    let door = AdmissionChannel::knock(address, token).await.map_err(|source| match source {
+        ConnectError::Pki(error) => JoinError::Pki(error),
         source => JoinError::Connect { address: address.to_owned(), source },
     })?;
     let public_key = key.public_key();

@@ -13,19 +13,21 @@ use watchword_base::error_chain::chain;
 /// Longest request, in bytes.
 const REQUEST_BYTES_MAX: usize = 64 * 1024;
 
-struct Door(Admin);
+struct AdmissionService(Admin);
 
 /// Returns the gRPC service.
 pub fn routes(admin: Admin) -> tonic::service::Routes {
-    let service = AdmissionServer::new(Door(admin)).max_decoding_message_size(REQUEST_BYTES_MAX);
+    let service =
+        AdmissionServer::new(AdmissionService(admin)).max_decoding_message_size(REQUEST_BYTES_MAX);
     tonic::service::Routes::new(service)
 }
 
 #[tonic::async_trait]
-impl Admission for Door {
+impl Admission for AdmissionService {
     async fn join(&self, request: Request<JoinRequest>) -> Result<Response<JoinAnswer>, Status> {
         let caller = request.extensions().get::<Caller>().copied();
-        let caller = caller.ok_or_else(|| Status::unauthenticated("who are you?"))?;
+        let caller = caller
+            .ok_or_else(|| Status::unauthenticated("no certificate or join token was shown"))?;
         let JoinRequest { address, public_key, votes, proof } = request.into_inner();
         let spec = JoinSpec { address, public_key: public_key.into(), votes, proof: proof.into() };
         let admitted = self.0.admit(caller, spec).await.map_err(|error| {

@@ -13,10 +13,10 @@ use watchword_core::command::Found;
 use watchword_core::id::ClusterId;
 use watchword_core::node::{self as replicated, FOUNDER};
 
-use super::recover::still_run;
+use super::recover::still_running;
 use super::{NodeError, open_keys, options, prepare_data_dir};
 use crate::config::Config;
-use crate::node::setup_stage::{Maker, Stage, StageError};
+use crate::node::setup_stage::{SetupCommand, Stage, StageError};
 use watchword_admin::backup_file::Backup;
 use watchword_admin::{Admin, NewToken, TokenSpec};
 use watchword_auth::{Backends, Logins};
@@ -39,10 +39,10 @@ const FIRST_TOKEN: TokenSpec = TokenSpec { seconds: 3600, uses: 2 };
 pub async fn init(config: &Config) -> Result<NewToken, NodeError> {
     prepare_data_dir(config)?;
     let source = config.key_source().ok_or(NodeError::KeySource)?;
-    let stage = Stage::begin(&config.data_dir, Maker::Init)?;
+    let stage = Stage::begin(&config.data_dir, SetupCommand::Init)?;
     let keys = match Keyring::create(&config.data_dir, &source) {
         Err(KeyError::Exists(_)) => open_keys(config, &source).await?,
-        created => created.or_else(|error| nothing_begun(config, error))?,
+        created => created.or_else(|error| undo_setup(config, error))?,
     };
     let identity = own_identity(config, &keys, stage)?;
     let options = options(config, &identity)?;
@@ -84,7 +84,7 @@ async fn first_token(
 pub async fn restore(config: &Config, backup: Backup) -> Result<(State, Vec<String>), NodeError> {
     prepare_data_dir(config)?;
     let source = config.key_source().ok_or(NodeError::KeySource)?;
-    let stage = Stage::begin(&config.data_dir, Maker::Restore)?;
+    let stage = Stage::begin(&config.data_dir, SetupCommand::Restore)?;
     if let Stage::Made(_) = stage {
         return Err(StageError::Made(config.data_dir.clone()).into());
     }
@@ -97,7 +97,7 @@ pub async fn restore(config: &Config, backup: Backup) -> Result<(State, Vec<Stri
             }
             keys
         }
-        adopted => adopted.or_else(|error| nothing_begun(config, error))?,
+        adopted => adopted.or_else(|error| undo_setup(config, error))?,
     };
     // A backup that was taken while the data key was replaced has two keys. The new cluster
     // finishes the replacement.
@@ -110,10 +110,10 @@ pub async fn restore(config: &Config, backup: Backup) -> Result<(State, Vec<Stri
         return Err(NodeError::SameCluster(config.data_dir.clone()));
     }
     let found = founding(config, &identity).ok_or(NodeError::NotFounder)?;
-    let still_run = still_run(config, &keys, &state).await.unwrap_or_else(|error| {
+    let still_running = still_running(config, &keys, &state).await.unwrap_or_else(|error| {
         tracing::warn!(
             error = chain(&error),
-            "the cluster that the backup is of is not asked whether it runs"
+            "cannot check whether the backup's cluster is still running"
         );
         Vec::new()
     });
@@ -121,12 +121,12 @@ pub async fn restore(config: &Config, backup: Backup) -> Result<(State, Vec<Stri
     let (address, node) = (config.peers.advertised(), identity.node);
     watchword_cluster::create_from(&config.data_dir, node, address, header.index, &state).await?;
     Stage::finish(&config.data_dir)?;
-    Ok((state, still_run))
+    Ok((state, still_running))
 }
 
 /// Handles a keyring that could not be made, most often because of what `[key]` names. Nothing was
 /// begun, so this removes the mark again.
-fn nothing_begun(config: &Config, error: KeyError) -> Result<Keyring, NodeError> {
+fn undo_setup(config: &Config, error: KeyError) -> Result<Keyring, NodeError> {
     if !Keyring::exists(&config.data_dir) {
         Stage::finish(&config.data_dir)?;
     }

@@ -22,7 +22,7 @@ use watchword_cluster::{
 use watchword_core::node::NodeId;
 
 use crate::config::Config;
-use crate::node::renewal::Custodian;
+use crate::node::renewal::Renewal;
 use crate::node::setup_stage::{Stage, StageError};
 use watchword_admin::{Admin, AdminError};
 use watchword_base::clock;
@@ -45,9 +45,9 @@ pub mod setup_stage;
 
 use init::found;
 pub use init::{init, restore};
-pub use recover::{Rivals, recover, remains};
-use reload::Fixed;
+pub use recover::{RecoverRefusal, recover, remains};
 pub use reload::ReloadError;
+use reload::RestartKeys;
 pub use services::RadiusAddresses;
 use services::{Services, Sockets};
 
@@ -91,7 +91,7 @@ pub enum NodeError {
         source: io::Error,
     },
     /// A certificate cannot be shown.
-    #[error("a certificate of the node's file is of no use")]
+    #[error("a certificate that the node's file names cannot be used")]
     Certificate(#[from] CertificateError),
     /// TLS cannot be set up.
     #[error("TLS cannot be set up")]
@@ -113,7 +113,7 @@ pub enum NodeError {
     NotFounder,
     /// The data directory belongs to a node of the cluster that was backed up.
     #[error(
-        "{0} belongs to a node of the very cluster that the backup is of; empty it, or name another \
+        "{0} belongs to a node of the backup's own cluster; empty it, or name another \
          data_dir"
     )]
     SameCluster(PathBuf),
@@ -128,12 +128,12 @@ pub enum NodeError {
     Shutdown(#[from] ShutdownError),
     /// The cluster continues elsewhere.
     #[error(transparent)]
-    Rivals(#[from] Rivals),
+    Rivals(#[from] RecoverRefusal),
 }
 
 impl NodeError {
     /// Whether the disk is full, or may not be filled further.
-    pub fn is_for_want_of_room(&self) -> bool {
+    pub fn is_disk_full(&self) -> bool {
         let mut cause: Option<&(dyn std::error::Error + 'static)> = Some(self);
         while let Some(error) = cause {
             let kind = error.downcast_ref::<io::Error>().map(io::Error::kind);
@@ -151,7 +151,7 @@ pub struct Node {
     cluster: Cluster,
     admin: Admin,
     services: Services,
-    fixed: Fixed,
+    fixed: RestartKeys,
 }
 
 /// Reads the identity of this node, and the data key.
@@ -193,24 +193,24 @@ impl Node {
         let sockets = match Self::prepare(config).await {
             Ok(sockets) => sockets,
             Err(error) => {
-                given_up(cluster.shutdown().await);
+                log_cleanup_error(cluster.shutdown().await);
                 return Err(error);
             }
         };
         let (admin, services) = sockets.serve(config, &cluster, &keys, recorder);
         // From now on, an error or a drop ends everything that runs.
-        let fixed = Fixed::of(config);
+        let fixed = RestartKeys::of(config);
         let node = Self { cluster: cluster.clone(), admin: admin.clone(), services, fixed };
         if let Err(error) = cluster.wait_for_leader(LEADER_WAIT).await {
             tracing::warn!(%error, "started without a leader");
         }
         if let Err(error) = found(config, &identity, &admin).await {
-            given_up(node.close().await);
+            log_cleanup_error(node.close().await);
             return Err(error);
         }
         warn_of_address(&admin, identity.node, &config.peers.advertised());
         let data_dir = config.data_dir.clone();
-        let custodian = Custodian { data_dir, identity, cluster, keys, admin };
+        let custodian = Renewal { data_dir, identity, cluster, keys, admin };
         node.services.spawn(|stop| custodian.keep(stop));
         Ok(node)
     }
@@ -255,7 +255,7 @@ impl Node {
     pub async fn stop(self) -> Result<(), NodeError> {
         // Another node leads before this one is gone, so that nobody has to notice a lost leader.
         if let Err(error) = self.cluster.drain(true).await {
-            tracing::info!(%error, "leadership is not handed over");
+            tracing::info!(%error, "cannot transfer leadership");
         }
         Ok(self.close().await?)
     }
@@ -270,9 +270,9 @@ impl Node {
 
 /// Logs an error that came up after a start had failed. The caller returns the reason for that
 /// failure.
-fn given_up(closed: Result<(), ShutdownError>) {
+fn log_cleanup_error(closed: Result<(), ShutdownError>) {
     if let Err(error) = closed {
-        tracing::error!(error = chain(&error), "the log did not close");
+        tracing::error!(error = chain(&error), "cannot close the Raft log");
     }
 }
 
@@ -327,7 +327,7 @@ fn warn_of_address(admin: &Admin, node: NodeId, address: &str) {
         tracing::warn!(
             recorded,
             address,
-            "the other nodes look for this one elsewhere; if it has moved, run on any node in service: \
+            "the other nodes know this one by another address; if it has moved, run on any node in service: \
              watchword members edit {node} --address {address}; if so many have moved that none leads, name the \
              new addresses of all in [peers] search of each node's file"
         );
@@ -352,7 +352,7 @@ mod tests {
     use std::os::unix::net::UnixStream;
 
     use metrics_exporter_prometheus::PrometheusBuilder;
-    use watchword_base::port_reservation::Reserved;
+    use watchword_base::port_reservation::ReservedPort;
 
     use super::*;
 
@@ -362,7 +362,7 @@ mod tests {
 
     /// The file of a node in `dir` on free ports, with `advertise` for its peers.
     fn config(dir: &Path, advertise: &str) -> Config {
-        let tcp = || Box::leak(Box::new(Reserved::any().expect("a port"))).address();
+        let tcp = || Box::leak(Box::new(ReservedPort::any().expect("a port"))).address();
         let (peers, metrics) = (tcp(), tcp());
         let radius = UdpSocket::bind("127.0.0.1:0").and_then(|socket| socket.local_addr());
         let radius = radius.expect("a port");

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use watchword_cluster::{
-    Credentials, Elsewhere, Member, Options, Remains, Transport, node_name, who_goes_on,
+    Credentials, Member, Options, RunningNode, SurvivingStore, Transport, node_name, running_nodes,
 };
 use watchword_core::State;
 use watchword_core::node::NodeId;
@@ -20,13 +20,13 @@ use watchword_keys::{Keyring, Owner};
 
 /// Other nodes decide, so this node must not.
 #[derive(Debug, thiserror::Error)]
-pub enum Rivals {
+pub enum RecoverRefusal {
     /// The majority is there.
-    #[error("the cluster is not lost: {0} can have logins decided; run this node: watchword serve")]
+    #[error("the cluster is not lost: {0} can still decide logins; run this node: watchword serve")]
     Quorum(String),
     /// Another survivor has continued alone before.
     #[error(
-        "node {node} went on alone{since}; to go on with what it holds, empty {data_dir} and let this node join: \
+        "node {node} was already recovered{since}; to continue with its data, empty {data_dir} and let this node join: \
          watchword join {address}"
     )]
     Alone {
@@ -46,28 +46,32 @@ pub enum Rivals {
 ///
 /// # Errors
 /// When there is no node, it runs, its store is damaged, or the cluster continues without it.
-pub async fn remains(config: &Config) -> Result<(Remains, Vec<String>), NodeError> {
+pub async fn remains(config: &Config) -> Result<(SurvivingStore, Vec<String>), NodeError> {
     let (identity, _) = identity(config).await?;
     let remains = watchword_cluster::remains(&config.data_dir, identity.node).await?;
     let options = options(config, &identity)?;
-    let found = who_goes_on(&options, &remains.others, &config.peers.search).await;
-    Ok((remains, judge(config, options.epoch, found)?))
+    let found = running_nodes(&options, &remains.others, &config.peers.search).await;
+    Ok((remains, check_no_rival(config, options.epoch, found)?))
 }
 
 /// Fails if the cluster continues elsewhere. Otherwise returns what the operator must know about
 /// the nodes that answer.
-fn judge(config: &Config, epoch: u64, found: Vec<Elsewhere>) -> Result<Vec<String>, Rivals> {
+fn check_no_rival(
+    config: &Config,
+    epoch: u64,
+    found: Vec<RunningNode>,
+) -> Result<Vec<String>, RecoverRefusal> {
     let (mut deciding, mut warnings) = (Vec::new(), Vec::new());
-    for Elsewhere { node, address, answer } in found {
+    for RunningNode { node, address, answer } in found {
         match answer {
             Ok(other) if other.alone_since.is_some() || other.epoch > epoch => {
                 let since = other.alone_since.map(|since| format!(" at {}", rfc3339(since)));
                 let (since, data_dir) = (since.unwrap_or_default(), config.data_dir.clone());
-                return Err(Rivals::Alone { node, address, since, data_dir });
+                return Err(RecoverRefusal::Alone { node, address, since, data_dir });
             }
             Ok(other) if other.decides => deciding.push(format!("node {node} at {address}")),
             Ok(_) => warnings.push(format!(
-                "node {node} runs at {address}: it ends when it hears of this one; empty its data directory and \
+                "node {node} runs at {address}: it stops when it hears of this one; empty its data directory and \
                  let it join"
             )),
             Err(reason) => warnings.push(format!(
@@ -76,7 +80,11 @@ fn judge(config: &Config, epoch: u64, found: Vec<Elsewhere>) -> Result<Vec<Strin
             )),
         }
     }
-    if deciding.is_empty() { Ok(warnings) } else { Err(Rivals::Quorum(deciding.join(" and "))) }
+    if deciding.is_empty() {
+        Ok(warnings)
+    } else {
+        Err(RecoverRefusal::Quorum(deciding.join(" and ")))
+    }
 }
 
 /// The nodes of a backed-up cluster that still run, as far as they answer. They and the restored
@@ -84,7 +92,7 @@ fn judge(config: &Config, epoch: u64, found: Vec<Elsewhere>) -> Result<Vec<Strin
 ///
 /// # Errors
 /// When the backup's authority cannot be used.
-pub(super) async fn still_run(
+pub(super) async fn still_running(
     config: &Config,
     keys: &Keyring,
     state: &State,
@@ -111,7 +119,7 @@ pub(super) async fn still_run(
     let members = state.nodes().present();
     let members: Vec<_> =
         members.map(|(id, node)| Member { id, address: node.address.to_string() }).collect();
-    let found = who_goes_on(&options, &members, &[]).await;
+    let found = running_nodes(&options, &members, &[]).await;
     let running = found.into_iter().filter(|found| found.answer.is_ok());
     Ok(running.map(|found| format!("node {} at {}", found.node, found.address)).collect())
 }

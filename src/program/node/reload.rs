@@ -7,7 +7,7 @@ use std::path::Path;
 
 use watchword_front_radius::{RadiusConfig, RadsecConfig};
 use watchword_front_web::{HttpsConfig, MetricsConfig};
-use watchword_keys::certificate::{CertificateError, ShownCertificate};
+use watchword_keys::certificate::{CertificateError, ServerCertificate};
 
 use super::Node;
 use crate::config::{Config, ConfigError, LogConfig, PeersConfig};
@@ -23,14 +23,14 @@ pub enum ReloadError {
     #[error(transparent)]
     Level(#[from] LevelError),
     /// The certificate cannot be shown.
-    #[error("a certificate of the node's file is of no use")]
+    #[error("a certificate that the node's file names cannot be used")]
     Certificate(#[from] CertificateError),
 }
 
 /// The keys of the node's file that need a restart, with their values.
-pub(super) struct Fixed(Vec<(&'static str, String)>);
+pub(super) struct RestartKeys(Vec<(&'static str, String)>);
 
-impl Fixed {
+impl RestartKeys {
     /// Each new key belongs here, or is taken over in [`Node::reload`].
     pub(super) fn of(config: &Config) -> Self {
         let Config { data_dir, key, peers, radius, radsec, https, metrics, log, raft } = config;
@@ -91,7 +91,7 @@ impl Node {
         let config = Config::read(file)?;
         let level = Level::of(&config.log)?;
         let read = |files: Option<(&Path, &Path)>| {
-            files.map(|(certificate, key)| ShownCertificate::read(certificate, key)).transpose()
+            files.map(|(certificate, key)| ServerCertificate::read(certificate, key)).transpose()
         };
         let radsec = config.radsec.as_ref();
         let radsec = read(radsec.map(|it| (&*it.certificate_file, &*it.key_file)))?;
@@ -102,11 +102,14 @@ impl Node {
         self.services.show(radsec.as_ref(), https.as_ref());
         self.services.set_in_flight_max(config.radius.in_flight_max);
         self.cluster.search(config.peers.search.clone());
-        let fixed = self.fixed.changed(&Fixed::of(&config));
+        let fixed = self.fixed.changed(&RestartKeys::of(&config));
         if !fixed.is_empty() {
-            tracing::warn!(keys = fixed.join(", "), "these take a restart, and stay as they were");
+            tracing::warn!(
+                keys = fixed.join(", "),
+                "these keys need a restart and were not applied"
+            );
         }
-        tracing::info!("the node's file is in force");
+        tracing::info!("configuration reloaded");
         Ok(())
     }
 }
@@ -122,7 +125,7 @@ mod tests {
         let fixed = |rest: &str| {
             let text = format!("data_dir = 'd'\n[key]\nkey_file = 'k'\n{rest}");
             std::fs::write(&file, text).expect("written");
-            Fixed::of(&Config::read(&file).expect("a file"))
+            RestartKeys::of(&Config::read(&file).expect("a file"))
         };
         let changed = |rest: &str| fixed("").changed(&fixed(rest));
         assert!(changed("[log]\nlevel = 'warn'\n[peers]\nsearch = ['a:1']\n").is_empty());

@@ -6,15 +6,15 @@ use watchword_proto::management_server::{Management, ManagementServer};
 
 use watchword_admin::{Admin, Caller};
 
-struct Desk(Admin);
+struct ManagementService(Admin);
 
 /// Adds the gRPC service to `routes`.
 pub(crate) fn beside(routes: tonic::service::Routes, admin: Admin) -> tonic::service::Routes {
-    routes.add_service(ManagementServer::new(Desk(admin)))
+    routes.add_service(ManagementServer::new(ManagementService(admin)))
 }
 
 #[tonic::async_trait]
-impl Management for Desk {
+impl Management for ManagementService {
     async fn ask(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         let caller = match request.extensions().get::<Caller>() {
             Some(&Caller::Node(node)) if self.0.is_member(node) => node,

@@ -30,7 +30,7 @@ const KEY_LOOK: Duration = Duration::from_millis(250);
 const MINUTE: u64 = 4 * 60;
 
 /// The task that keeps the files.
-pub(crate) struct Custodian {
+pub(crate) struct Renewal {
     /// The directory of the files.
     pub(crate) data_dir: PathBuf,
     /// The node's identity.
@@ -43,7 +43,7 @@ pub(crate) struct Custodian {
     pub(crate) admin: Admin,
 }
 
-impl Custodian {
+impl Renewal {
     /// Keeps the files until `stop`.
     pub(crate) async fn keep(mut self, stop: CancellationToken) {
         let mut look = tokio::time::interval(KEY_LOOK);
@@ -65,7 +65,7 @@ impl Custodian {
                 continue;
             }
             if let Err(error) = self.look_at_keys().await {
-                tracing::error!(error = chain(&error), "the keyring does not follow the cluster");
+                tracing::error!(error = chain(&error), "cannot update the keyring");
                 resume_at = turn + MINUTE;
             }
         }
@@ -90,7 +90,7 @@ impl Custodian {
         self.identity.authority_key = None;
         self.identity.save(&self.data_dir, &self.keys)?;
         self.retire(in_force).await?;
-        tracing::info!("the node has given up its earlier data keys");
+        tracing::info!("deleted the old data keys");
         Ok(())
     }
 
@@ -112,7 +112,7 @@ impl Custodian {
                 self.identity = new;
             }
             Err(error) => {
-                tracing::error!(error = chain(&error), "the node's certificate is not renewed");
+                tracing::error!(error = chain(&error), "cannot renew the node's certificate");
             }
         }
     }

@@ -35,7 +35,7 @@ use watchword_front_web as web;
 use watchword_front_web::HttpsConfig;
 use watchword_front_web::{Beside, HttpListener, Server};
 use watchword_keys::Keyring;
-use watchword_keys::certificate::{ShownCertificate, mutual_tls};
+use watchword_keys::certificate::{ServerCertificate, mutual_tls};
 
 /// How long requests under way may take to finish when the node stops.
 const GRACE: Duration = Duration::from_secs(5);
@@ -61,7 +61,7 @@ pub(super) struct Sockets {
     radius: Vec<UdpListener>,
     accounting: Vec<UdpListener>,
     radsec: Vec<RadsecListener>,
-    certificate: Option<Arc<ShownCertificate>>,
+    certificate: Option<Arc<ServerCertificate>>,
     https: Option<HttpsSocket>,
     metrics: TcpListener,
     peers: TcpListener,
@@ -74,7 +74,7 @@ pub(super) struct Sockets {
 struct HttpsSocket {
     listener: TcpListener,
     address: SocketAddr,
-    certificate: Arc<ShownCertificate>,
+    certificate: Arc<ServerCertificate>,
     tls: Arc<ServerConfig>,
     /// For hosts that deliver for the nodes.
     relays: Arc<ServerConfig>,
@@ -100,8 +100,8 @@ pub(super) struct Services {
     logins: Logins,
     exchanges: Arc<RadiusHandler>,
     /// The certificates for RADIUS peers and for apps.
-    radsec: Option<Arc<ShownCertificate>>,
-    https: Option<Arc<ShownCertificate>>,
+    radsec: Option<Arc<ServerCertificate>>,
+    https: Option<Arc<ServerCertificate>>,
     addresses: RadiusAddresses,
     metrics_address: SocketAddr,
     https_address: Option<SocketAddr>,
@@ -138,7 +138,7 @@ impl Sockets {
         let mut radsec = Vec::new();
         let mut certificate = None;
         if let Some(RadsecConfig { listen, certificate_file, key_file }) = &config.radsec {
-            let shown = Arc::new(ShownCertificate::read(certificate_file, key_file)?);
+            let shown = Arc::new(ServerCertificate::read(certificate_file, key_file)?);
             for &address in listen {
                 let listener = RadsecListener::bind(address, shown.clone());
                 radsec.push(listener.map_err(bind("RADIUS over TLS", address.to_string()))?);
@@ -288,7 +288,7 @@ impl HttpsSocket {
     async fn bind(config: &HttpsConfig) -> Result<Self, NodeError> {
         let HttpsConfig { listen, sdk_listen, local_listen, certificate_file, key_file, .. } =
             config;
-        let certificate = Arc::new(ShownCertificate::read(certificate_file, key_file)?);
+        let certificate = Arc::new(ServerCertificate::read(certificate_file, key_file)?);
         let bound = async {
             let listener = TcpListener::bind(listen).await?;
             Ok((listener.local_addr()?, listener))
@@ -341,7 +341,11 @@ impl Services {
 
     /// Shows other certificates to RADIUS peers and to apps from the next connection on, where
     /// there are any.
-    pub(super) fn show(&self, radsec: Option<&ShownCertificate>, https: Option<&ShownCertificate>) {
+    pub(super) fn show(
+        &self,
+        radsec: Option<&ServerCertificate>,
+        https: Option<&ServerCertificate>,
+    ) {
         for (shown, new) in [(&self.radsec, radsec), (&self.https, https)] {
             if let (Some(shown), Some(new)) = (shown, new) {
                 shown.replace_by(new);
@@ -375,7 +379,7 @@ impl Services {
         // This also decides the requests that wait for these calls.
         self.logins.finish_calls(CALL_GRACE).await;
         if tokio::time::timeout(GRACE, self.tasks.wait()).await.is_err() {
-            tracing::warn!("stopping with {} requests under way", self.tasks.len());
+            tracing::warn!("stopping with {} requests in flight", self.tasks.len());
         }
     }
 
@@ -401,7 +405,7 @@ impl Peers {
         let stopped = stop.clone().cancelled_owned();
         let served = tokio::spawn(async move {
             if let Err(error) = cluster.serve_peers(listener, routes, stopped).await {
-                tracing::error!(error = chain(&error), "peers are not served");
+                tracing::error!(error = chain(&error), "the peer service failed");
             }
         });
         Self { stop, served }

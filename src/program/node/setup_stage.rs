@@ -31,7 +31,7 @@ const JOIN_KEY_FILE: &str = "join.key";
 
 /// A command that creates a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Maker {
+pub enum SetupCommand {
     /// Creates the first node of a new cluster.
     Init,
     /// Creates the first node of a new cluster from a backup.
@@ -40,7 +40,7 @@ pub enum Maker {
     Join,
 }
 
-impl fmt::Display for Maker {
+impl fmt::Display for SetupCommand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Init => "init",
@@ -56,10 +56,10 @@ pub enum Stage {
     /// There is no node.
     Empty,
     /// A command has begun to create a node, but there is no store yet.
-    Begun(Maker),
+    Begun(SetupCommand),
     /// There is a node with its store. `Some`: the command was interrupted before it removed its
     /// mark.
-    Made(Option<Maker>),
+    Made(Option<SetupCommand>),
 }
 
 /// Why a command cannot use the directory.
@@ -79,12 +79,12 @@ pub enum StageError {
     },
     /// Another command was interrupted in this directory.
     #[error(
-        "`watchword {maker}` was cut off in {data_dir}; give the same command again, or empty the \
+        "`watchword {maker}` was interrupted in {data_dir}; run the same command again, or empty the \
          directory"
     )]
     CutOff {
         /// The command.
-        maker: Maker,
+        maker: SetupCommand,
         /// The directory.
         data_dir: PathBuf,
     },
@@ -92,7 +92,7 @@ pub enum StageError {
     #[error("there is a node in {0} already")]
     Made(PathBuf),
     /// There is a data key, but no node.
-    #[error("{0} holds a data key, but neither a node nor what has begun to make one; empty it")]
+    #[error("{0} holds a data key, but no node, not even an unfinished one; empty it")]
     KeyAlone(PathBuf),
     /// The mark is not valid.
     #[error("{0} is damaged or from a newer release")]
@@ -141,7 +141,7 @@ impl Stage {
     /// # Errors
     /// When there is already a node that another command has created, or another command was
     /// interrupted.
-    pub fn begin(data_dir: &Path, maker: Maker) -> Result<Self, StageError> {
+    pub fn begin(data_dir: &Path, maker: SetupCommand) -> Result<Self, StageError> {
         let stage = Self::of(data_dir)?;
         match stage {
             Self::Begun(other) if other != maker => {
@@ -151,7 +151,7 @@ impl Stage {
             Self::Begun(_) | Self::Made(_) => Ok(stage),
             Self::Empty => {
                 // The mark of `join` is its key, which `join` itself writes.
-                if maker != Maker::Join {
+                if maker != SetupCommand::Join {
                     let text = format!("{maker}\n");
                     replace_private(&data_dir.join(FOUNDING_FILE), text.as_bytes())?;
                 }
@@ -193,7 +193,7 @@ pub fn join_key(data_dir: &Path) -> PathBuf {
 }
 
 /// Returns the command that has begun to create a node in `data_dir` and has not finished.
-fn maker(data_dir: &Path) -> Result<Option<Maker>, StageError> {
+fn maker(data_dir: &Path) -> Result<Option<SetupCommand>, StageError> {
     let path = data_dir.join(FOUNDING_FILE);
     let failed = |path: &Path| {
         let path = path.to_owned();
@@ -204,14 +204,14 @@ fn maker(data_dir: &Path) -> Result<Option<Maker>, StageError> {
         read => Some(read.map_err(failed(&path))?),
     };
     match founding.as_deref().map(str::trim_end) {
-        Some("init") => return Ok(Some(Maker::Init)),
-        Some("restore") => return Ok(Some(Maker::Restore)),
+        Some("init") => return Ok(Some(SetupCommand::Init)),
+        Some("restore") => return Ok(Some(SetupCommand::Restore)),
         Some(_) => return Err(StageError::Malformed(path)),
         None => {}
     }
     let path = join_key(data_dir);
     let is_joining = path.try_exists().map_err(failed(&path))?;
-    Ok(is_joining.then_some(Maker::Join))
+    Ok(is_joining.then_some(SetupCommand::Join))
 }
 
 #[cfg(test)]
@@ -224,7 +224,7 @@ mod tests {
 
     #[test]
     fn what_a_maker_has_begun_is_its_own_until_it_is_done() {
-        for maker in [Maker::Init, Maker::Restore] {
+        for maker in [SetupCommand::Init, SetupCommand::Restore] {
             let dir = directory();
             let dir = dir.path();
             assert_eq!(Stage::of(dir).expect("told"), Stage::Empty);
@@ -232,7 +232,7 @@ mod tests {
                 let begun = Stage::begin(dir, maker).expect("begun");
                 assert_eq!((begun, Stage::of(dir).expect("told")), (begun, Stage::Begun(maker)));
             }
-            let others = [Maker::Init, Maker::Restore, Maker::Join];
+            let others = [SetupCommand::Init, SetupCommand::Restore, SetupCommand::Join];
             for other in others.into_iter().filter(|&other| other != maker) {
                 let refused = Stage::begin(dir, other);
                 assert!(
@@ -256,7 +256,7 @@ mod tests {
         fs::write(dir.path().join("keyring.json"), "{}").expect("written");
         assert!(matches!(Stage::of(dir.path()), Err(StageError::KeyAlone(_))));
         fs::write(join_key(dir.path()), "key").expect("written");
-        assert_eq!(Stage::of(dir.path()).expect("told"), Stage::Begun(Maker::Join));
+        assert_eq!(Stage::of(dir.path()).expect("told"), Stage::Begun(SetupCommand::Join));
     }
 
     #[test]

@@ -124,7 +124,7 @@ impl DataType {
             Self::Octets | Self::Tlv | Self::Extended | Self::LongExtended => {
                 "text, or 0x and hexadecimal digits"
             }
-            Self::OctetsOf(_) => "0x and hexadecimal digits, as many as there are bytes",
+            Self::OctetsOf(_) => "0x and hexadecimal digits, two for each byte",
             Self::Byte => "a number up to 255, or the name of one",
             Self::Short => "a number up to 65535, or the name of one",
             Self::Integer | Self::Integer64 => "a number, or the name of one",

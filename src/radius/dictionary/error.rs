@@ -12,7 +12,7 @@ pub struct DictionaryError {
     /// The line, from 1.
     pub line: usize,
     /// What is wrong with it.
-    pub problem: Problem,
+    pub problem: LineError,
 }
 
 /// A line in one of the files.
@@ -43,7 +43,7 @@ impl std::fmt::Display for Note {
 
 /// What is wrong with a line.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Problem {
+pub enum LineError {
     /// The file has too many lines.
     #[error("a dictionary has {DICTIONARY_LINES_MAX} lines at most")]
     TooManyLines,
@@ -63,13 +63,13 @@ pub enum Problem {
     #[error("write: {0}")]
     Usage(&'static str),
     /// A name is too long, or contains a forbidden character.
-    #[error("{0:?} is no name: letters, digits and -_./+ up to {NAME_BYTES_MAX}")]
+    #[error("{0:?} is not a valid name: letters, digits and -_./+ up to {NAME_BYTES_MAX}")]
     Name(String),
     /// A number is malformed.
-    #[error("{0:?} is no number")]
+    #[error("{0:?} is not a number")]
     Number(String),
     /// A number that cannot be the type of an attribute.
-    #[error("{number} is no type: {why}")]
+    #[error("{number} is not a valid type: {why}")]
     TypeRange {
         /// As it was written.
         number: String,
@@ -78,7 +78,7 @@ pub enum Problem {
     },
     /// Only attributes of these types can contain others.
     #[error(
-        "{0} stands within an attribute that no line before this one defines as tlv, extended or \
+        "{0} is nested in an attribute that no earlier line defines as tlv, extended or \
          long-extended"
     )]
     Parent(String),
@@ -90,14 +90,14 @@ pub enum Problem {
     Flag(String),
     /// A format that no vendor has.
     #[error(
-        "{0:?} is no format; write format=T,L with 1, 2 or 4 bytes of type and 0, 1 or 2 of length"
+        "{0:?} is not a format; write format=T,L with 1, 2 or 4 bytes of type and 0, 1 or 2 of length"
     )]
     Format(String),
     /// The attribute never occurs in packets.
-    #[error("{0} is an attribute of a server's own, which no packet carries")]
+    #[error("{0} is a server-internal attribute, which no packet carries")]
     Virtual(String),
     /// A tag is one byte before a text, or the first byte of an integer.
-    #[error("a tag stands in front of string, octets or integer, outside of other attributes")]
+    #[error("only top-level attributes of type string, octets or integer can have a tag")]
     Tag,
     /// No line names the vendor.
     #[error("there is no vendor {0:?}")]
@@ -125,7 +125,7 @@ pub enum Problem {
         number: u64,
     },
     /// Two lines say different things.
-    #[error("{name} is said to be something else in dictionary {file}, line {line}")]
+    #[error("{name} is defined differently in dictionary {file}, line {line}")]
     Contradiction {
         /// A vendor, attribute, or attribute and value.
         name: String,

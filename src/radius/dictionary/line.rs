@@ -4,7 +4,7 @@
 
 use super::data_type::{DataType, number};
 use super::definition::VendorFormat;
-use super::error::Problem;
+use super::error::LineError;
 
 /// Longest line, in bytes.
 pub(super) const LINE_BYTES_MAX: usize = 1_024;
@@ -49,10 +49,10 @@ pub(super) struct AttributeLine<'a> {
 }
 
 impl<'a> Line<'a> {
-    pub(super) fn parse(line: &'a str) -> Result<Self, Problem> {
+    pub(super) fn parse(line: &'a str) -> Result<Self, LineError> {
         let is_odd = |letter: char| letter.is_control() && letter != '\t' && letter != '\r';
         if line.len() > LINE_BYTES_MAX || line.chars().any(is_odd) {
-            return Err(Problem::LineMalformed);
+            return Err(LineError::LineMalformed);
         }
         let said = line.split_once('#').map_or(line, |(said, _)| said);
         let words: Vec<&str> = said.split_ascii_whitespace().collect();
@@ -61,38 +61,38 @@ impl<'a> Line<'a> {
             "VENDOR" => Self::vendor(words),
             "BEGIN-VENDOR" => match words {
                 [name] => Ok(Self::BeginVendor(named(name)?)),
-                [_, format] if format.starts_with("format=") => Err(Problem::ExtendedVendor),
-                _ => Err(Problem::Usage("BEGIN-VENDOR NAME")),
+                [_, format] if format.starts_with("format=") => Err(LineError::ExtendedVendor),
+                _ => Err(LineError::Usage("BEGIN-VENDOR NAME")),
             },
             "END-VENDOR" => one(words, "END-VENDOR NAME").map(Self::EndVendor),
             "BEGIN-TLV" => one(words, "BEGIN-TLV NAME").map(Self::BeginTlv),
             "END-TLV" => one(words, "END-TLV NAME").map(Self::EndTlv),
             "ATTRIBUTE" => Self::attribute(words),
             "VALUE" => Self::value(words),
-            "FLAGS" => Ok(Self::PassedOver("FLAGS is passed over")),
-            "$INCLUDE" | "$INCLUDE-" => Err(Problem::Include),
-            _ => Err(Problem::Keyword((*keyword).to_owned())),
+            "FLAGS" => Ok(Self::PassedOver("FLAGS is ignored")),
+            "$INCLUDE" | "$INCLUDE-" => Err(LineError::Include),
+            _ => Err(LineError::Keyword((*keyword).to_owned())),
         }
     }
 
-    fn vendor(words: &[&'a str]) -> Result<Self, Problem> {
+    fn vendor(words: &[&'a str]) -> Result<Self, LineError> {
         let (name, text, format) = match words {
             [name, number] => (name, number, VendorFormat::USUAL),
             [name, number, format] => (name, number, parse_format(format)?),
-            _ => return Err(Problem::Usage("VENDOR NAME NUMBER [format=T,L]")),
+            _ => return Err(LineError::Usage("VENDOR NAME NUMBER [format=T,L]")),
         };
         let vendor = number(text).and_then(|number| u32::try_from(number).ok());
         let number = vendor.filter(|number| *number > 0);
-        let number = number.ok_or_else(|| Problem::Number((*text).to_owned()))?;
+        let number = number.ok_or_else(|| LineError::Number((*text).to_owned()))?;
         Ok(Self::Vendor { name: named(name)?, number, format })
     }
 
-    fn attribute(words: &[&'a str]) -> Result<Self, Problem> {
+    fn attribute(words: &[&'a str]) -> Result<Self, LineError> {
         let [name, path, data_type, flags @ ..] = words else {
-            return Err(Problem::Usage("ATTRIBUTE NAME NUMBER TYPE [FLAGS]"));
+            return Err(LineError::Usage("ATTRIBUTE NAME NUMBER TYPE [FLAGS]"));
         };
         let name = named(name)?;
-        let unsupported = || Problem::DataType((*data_type).to_owned());
+        let unsupported = || LineError::DataType((*data_type).to_owned());
         let mut line = AttributeLine {
             name,
             path: parse_path(path)?,
@@ -110,54 +110,54 @@ impl<'a> Line<'a> {
                 // These say how often an attribute may occur, how it is split, or how it is logged.
                 // They do not change its bytes.
                 "" | "array" | "concat" | "secret" => {}
-                "virtual" => return Err(Problem::Virtual(name.to_owned())),
+                "virtual" => return Err(LineError::Virtual(name.to_owned())),
                 _ if line.vendor.is_none() && !flag.contains('=') => line.vendor = Some(flag),
-                _ => return Err(Problem::Flag(flag.to_owned())),
+                _ => return Err(LineError::Flag(flag.to_owned())),
             }
         }
         let takes_tag =
             matches!(line.data_type, DataType::String | DataType::Octets | DataType::Integer);
         if line.has_tag && !(takes_tag && line.path.len() == 1) {
-            return Err(Problem::Tag);
+            return Err(LineError::Tag);
         }
         Ok(Self::Attribute(line))
     }
 
-    fn value(words: &[&'a str]) -> Result<Self, Problem> {
+    fn value(words: &[&'a str]) -> Result<Self, LineError> {
         let [attribute, name, text] = words else {
-            return Err(Problem::Usage("VALUE ATTRIBUTE NAME NUMBER"));
+            return Err(LineError::Usage("VALUE ATTRIBUTE NAME NUMBER"));
         };
         // Names of values may contain almost everything, but not characters that mean something
         // else in a value.
         if name.len() > NAME_BYTES_MAX || name.contains(['"', '\'', '\\']) {
-            return Err(Problem::Name((*name).to_owned()));
+            return Err(LineError::Name((*name).to_owned()));
         }
-        let number = number(text).ok_or_else(|| Problem::Number((*text).to_owned()))?;
+        let number = number(text).ok_or_else(|| LineError::Number((*text).to_owned()))?;
         Ok(Self::Value { attribute: named(attribute)?, name, number })
     }
 }
 
-fn one<'a>(words: &[&'a str], usage: &'static str) -> Result<&'a str, Problem> {
+fn one<'a>(words: &[&'a str], usage: &'static str) -> Result<&'a str, LineError> {
     match words {
         [name] => named(name),
-        _ => Err(Problem::Usage(usage)),
+        _ => Err(LineError::Usage(usage)),
     }
 }
 
 /// Checks the name of a vendor or an attribute.
-fn named(name: &str) -> Result<&str, Problem> {
+fn named(name: &str) -> Result<&str, LineError> {
     let fits = name.len() <= NAME_BYTES_MAX
         && name.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_./+".contains(letter));
-    if fits { Ok(name) } else { Err(Problem::Name(name.to_owned())) }
+    if fits { Ok(name) } else { Err(LineError::Name(name.to_owned())) }
 }
 
-fn parse_path(text: &str) -> Result<Vec<u32>, Problem> {
+fn parse_path(text: &str) -> Result<Vec<u32>, LineError> {
     let part = |part: &str| number(part).and_then(|number| u32::try_from(number).ok());
     let path: Option<Vec<u32>> = text.split('.').take(DEPTH_MAX + 1).map(part).collect();
-    path.filter(|path| path.len() <= DEPTH_MAX).ok_or_else(|| Problem::Number(text.to_owned()))
+    path.filter(|path| path.len() <= DEPTH_MAX).ok_or_else(|| LineError::Number(text.to_owned()))
 }
 
-fn parse_format(text: &str) -> Result<VendorFormat, Problem> {
+fn parse_format(text: &str) -> Result<VendorFormat, LineError> {
     let parse = || {
         let parts: Vec<&str> = text.strip_prefix("format=")?.split(',').collect();
         let (type_bytes, length_bytes, has_continuation) = match *parts.as_slice() {
@@ -171,7 +171,7 @@ fn parse_format(text: &str) -> Result<VendorFormat, Problem> {
         // Without a length, only the end of the whole attribute says where a value ends.
         (is_known && !(has_continuation && length_bytes == 0)).then_some(format)
     };
-    parse().ok_or_else(|| Problem::Format(text.to_owned()))
+    parse().ok_or_else(|| LineError::Format(text.to_owned()))
 }
 
 #[cfg(test)]
@@ -206,27 +206,27 @@ mod tests {
     #[test]
     fn what_is_wrong_with_a_line_is_said() {
         for (line, problem) in [
-            ("$INCLUDE dictionary.other", Problem::Include),
-            ("STRUCT x", Problem::Keyword("STRUCT".to_owned())),
-            ("ATTRIBUTE X 1", Problem::Usage("ATTRIBUTE NAME NUMBER TYPE [FLAGS]")),
-            ("ATTRIBUTE X=1 1 string", Problem::Name("X=1".to_owned())),
-            ("ATTRIBUTE X one string", Problem::Number("one".to_owned())),
-            ("ATTRIBUTE X 1.2.3.4.5.6 string", Problem::Number("1.2.3.4.5.6".to_owned())),
-            ("ATTRIBUTE X 1 struct", Problem::DataType("struct".to_owned())),
-            ("ATTRIBUTE X 1 string encrypt=4", Problem::Flag("encrypt=4".to_owned())),
-            ("ATTRIBUTE X 1 string virtual", Problem::Virtual("X".to_owned())),
-            ("ATTRIBUTE X 1 ipaddr has_tag", Problem::Tag),
-            ("VENDOR X 0", Problem::Number("0".to_owned())),
-            ("VENDOR X 1 format=3,1", Problem::Format("format=3,1".to_owned())),
-            ("BEGIN-VENDOR X format=Extended-Vendor-Specific-5", Problem::ExtendedVendor),
-            ("BEGIN-VENDOR", Problem::Usage("BEGIN-VENDOR NAME")),
-            ("VALUE X \"a\" 1", Problem::Name("\"a\"".to_owned())),
-            ("VALUE X a -1", Problem::Number("-1".to_owned())),
-            ("a\0b", Problem::LineMalformed),
+            ("$INCLUDE dictionary.other", LineError::Include),
+            ("STRUCT x", LineError::Keyword("STRUCT".to_owned())),
+            ("ATTRIBUTE X 1", LineError::Usage("ATTRIBUTE NAME NUMBER TYPE [FLAGS]")),
+            ("ATTRIBUTE X=1 1 string", LineError::Name("X=1".to_owned())),
+            ("ATTRIBUTE X one string", LineError::Number("one".to_owned())),
+            ("ATTRIBUTE X 1.2.3.4.5.6 string", LineError::Number("1.2.3.4.5.6".to_owned())),
+            ("ATTRIBUTE X 1 struct", LineError::DataType("struct".to_owned())),
+            ("ATTRIBUTE X 1 string encrypt=4", LineError::Flag("encrypt=4".to_owned())),
+            ("ATTRIBUTE X 1 string virtual", LineError::Virtual("X".to_owned())),
+            ("ATTRIBUTE X 1 ipaddr has_tag", LineError::Tag),
+            ("VENDOR X 0", LineError::Number("0".to_owned())),
+            ("VENDOR X 1 format=3,1", LineError::Format("format=3,1".to_owned())),
+            ("BEGIN-VENDOR X format=Extended-Vendor-Specific-5", LineError::ExtendedVendor),
+            ("BEGIN-VENDOR", LineError::Usage("BEGIN-VENDOR NAME")),
+            ("VALUE X \"a\" 1", LineError::Name("\"a\"".to_owned())),
+            ("VALUE X a -1", LineError::Number("-1".to_owned())),
+            ("a\0b", LineError::LineMalformed),
         ] {
             assert_eq!(Line::parse(line), Err(problem), "{line}");
         }
         let long = format!("# {}", "x".repeat(LINE_BYTES_MAX));
-        assert_eq!(Line::parse(&long), Err(Problem::LineMalformed));
+        assert_eq!(Line::parse(&long), Err(LineError::LineMalformed));
     }
 }

@@ -10,16 +10,16 @@ use std::sync::Arc;
 
 use super::data_type::DataType;
 use super::definition::{Definition, Number, VendorFormat};
-use super::error::{DictionaryError, Location, Note, Problem};
+use super::error::{DictionaryError, LineError, Location, Note};
 use super::line::{AttributeLine, Line};
 use super::{DICTIONARY_LINES_MAX, Dictionary};
 
-const VALUE_OF_NO_NUMBER: &str = "a VALUE of what is no number is passed over";
+const VALUE_OF_NO_NUMBER: &str = "a VALUE of a non-numeric attribute is ignored";
 /// Number of the built-in table among the files.
 const BUILT_IN: usize = 0;
 
 /// A dictionary under construction.
-pub(super) struct Reader<'a> {
+pub(super) struct Loader<'a> {
     files: Vec<(&'a str, Vec<(Location, Line<'a>)>)>,
     notes: Vec<Note>,
     /// The lines that define vendors and attributes, by names in lower case.
@@ -29,7 +29,7 @@ pub(super) struct Reader<'a> {
     dictionary: Dictionary,
 }
 
-impl<'a> Reader<'a> {
+impl<'a> Loader<'a> {
     pub(super) fn new() -> Self {
         Self {
             files: Vec::new(),
@@ -48,7 +48,7 @@ impl<'a> Reader<'a> {
         for (number, line) in (1..).zip(text.split('\n')) {
             let failed = |problem| DictionaryError { file: name.to_owned(), line: number, problem };
             if number > DICTIONARY_LINES_MAX {
-                return Err(failed(Problem::TooManyLines));
+                return Err(failed(LineError::TooManyLines));
             }
             match Line::parse(line).map_err(failed)? {
                 Line::Empty => {}
@@ -79,13 +79,13 @@ impl<'a> Reader<'a> {
             }
         }
         for (_, lines) in &files {
-            let mut open = Open::default();
+            let mut open = OpenBlocks::default();
             for (place, line) in lines {
                 let taken = self.attribute(*place, line, &mut open, &names);
                 taken.map_err(|problem| failed(*place, problem))?;
             }
             if let (Some(name), Some((place, _))) = (open.innermost(), lines.last()) {
-                return Err(failed(*place, Problem::StillOpen(name)));
+                return Err(failed(*place, LineError::StillOpen(name)));
             }
         }
         for (place, line) in lines() {
@@ -104,7 +104,7 @@ impl<'a> Reader<'a> {
         number: u32,
         format: VendorFormat,
         files: &[&str],
-    ) -> Result<(), Problem> {
+    ) -> Result<(), LineError> {
         let was = self.vendors.insert(name.to_ascii_lowercase(), (number, place));
         if let Some((earlier, said)) = was.filter(|(earlier, _)| *earlier != number) {
             must_be_built_in(said, place, name, files)?;
@@ -129,36 +129,37 @@ impl<'a> Reader<'a> {
         &mut self,
         place: Location,
         line: &Line<'a>,
-        open: &mut Open<'a>,
+        open: &mut OpenBlocks<'a>,
         files: &[&str],
-    ) -> Result<(), Problem> {
+    ) -> Result<(), LineError> {
         match line {
             Line::BeginVendor(name) => {
                 let (number, _) = self.vendor_called(name)?;
                 if let Some(still) = open.innermost() {
-                    return Err(Problem::StillOpen(still));
+                    return Err(LineError::StillOpen(still));
                 }
                 open.vendor = Some((name, number));
             }
             Line::EndVendor(name) => match (open.vendor, open.within.last()) {
-                (_, Some((still, _))) => return Err(Problem::StillOpen((*still).to_owned())),
+                (_, Some((still, _))) => return Err(LineError::StillOpen((*still).to_owned())),
                 (Some((opened, _)), None) if opened.eq_ignore_ascii_case(name) => {
                     open.vendor = None;
                 }
-                _ => return Err(Problem::NotOpen((*name).to_owned())),
+                _ => return Err(LineError::NotOpen((*name).to_owned())),
             },
             Line::BeginTlv(name) => {
                 let parent = self.dictionary.attribute(name);
-                let parent = parent.ok_or_else(|| Problem::AttributeUnknown((*name).to_owned()))?;
+                let parent =
+                    parent.ok_or_else(|| LineError::AttributeUnknown((*name).to_owned()))?;
                 if parent.number.vendor != open.vendor.map(|(_, number)| number) {
-                    return Err(Problem::AttributeUnknown((*name).to_owned()));
+                    return Err(LineError::AttributeUnknown((*name).to_owned()));
                 }
                 open.within.push((name, parent.number.clone()));
             }
             Line::EndTlv(name) => {
                 let is_last = open.within.last().is_some_and(|(opened, _)| opened == name);
                 if !is_last {
-                    return Err(Problem::NotOpen((*name).to_owned()));
+                    return Err(LineError::NotOpen((*name).to_owned()));
                 }
                 open.within.pop();
             }
@@ -172,16 +173,16 @@ impl<'a> Reader<'a> {
         &mut self,
         place: Location,
         line: &AttributeLine<'_>,
-        open: &Open<'_>,
+        open: &OpenBlocks<'_>,
         files: &[&str],
-    ) -> Result<(), Problem> {
+    ) -> Result<(), LineError> {
         let named = match (line.vendor, open.vendor) {
             (None, vendor) => vendor.map(|(_, number)| number),
             (Some(name), None) => {
-                let unknown = |_| Problem::Flag(name.to_owned());
+                let unknown = |_| LineError::Flag(name.to_owned());
                 Some(self.vendor_called(name).map_err(unknown)?.0)
             }
-            (Some(name), Some(_)) => return Err(Problem::Flag(name.to_owned())),
+            (Some(name), Some(_)) => return Err(LineError::Flag(name.to_owned())),
         };
         let number = match open.within.last() {
             Some((_, parent)) => {
@@ -220,13 +221,13 @@ impl<'a> Reader<'a> {
     }
 
     /// Whether an attribute can have this number.
-    fn check(&self, number: &Number) -> Result<(), Problem> {
-        let why = |why| Problem::TypeRange { number: number.to_string(), why };
+    fn check(&self, number: &Number) -> Result<(), LineError> {
+        let why = |why| LineError::TypeRange { number: number.to_string(), why };
         if let Some((parent, last)) = number.parent() {
             let parent = self.dictionary.at(&parent);
             let holds = parent.is_some_and(|parent| parent.data_type.holds_types());
             if !holds {
-                return Err(Problem::Parent(number.to_string()));
+                return Err(LineError::Parent(number.to_string()));
             }
             return match last {
                 1..=255 => Ok(()),
@@ -249,9 +250,9 @@ impl<'a> Reader<'a> {
         name: &str,
         number: u64,
         files: &[&str],
-    ) -> Result<(), Problem> {
+    ) -> Result<(), LineError> {
         let key = attribute.to_ascii_lowercase();
-        let unknown = || Problem::AttributeUnknown(attribute.to_owned());
+        let unknown = || LineError::AttributeUnknown(attribute.to_owned());
         let definition = self.dictionary.names.get_mut(&key).ok_or_else(unknown)?;
         let definition = Arc::make_mut(definition);
         if definition.data_type.number_bytes().is_none() {
@@ -260,7 +261,7 @@ impl<'a> Reader<'a> {
             return Ok(());
         }
         if !definition.data_type.may_be(number) {
-            return Err(Problem::Value {
+            return Err(LineError::Value {
                 attribute: attribute.to_owned(),
                 data_type: definition.data_type.name(),
                 number,
@@ -283,9 +284,9 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    fn vendor_called(&self, name: &str) -> Result<(u32, Location), Problem> {
+    fn vendor_called(&self, name: &str) -> Result<(u32, Location), LineError> {
         let found = self.vendors.get(&name.to_ascii_lowercase()).copied();
-        found.ok_or_else(|| Problem::VendorUnknown(name.to_owned()))
+        found.ok_or_else(|| LineError::VendorUnknown(name.to_owned()))
     }
 }
 
@@ -295,22 +296,22 @@ fn must_be_built_in(
     place: Location,
     name: &str,
     files: &[&str],
-) -> Result<(), Problem> {
+) -> Result<(), LineError> {
     if said.file == BUILT_IN && place.file != BUILT_IN {
         return Ok(());
     }
     let file = files.get(said.file).copied().unwrap_or_default().to_owned();
-    Err(Problem::Contradiction { name: name.to_owned(), file, line: said.line })
+    Err(LineError::Contradiction { name: name.to_owned(), file, line: said.line })
 }
 
 /// The vendor and the attributes that a file has begun and not yet ended.
 #[derive(Default)]
-struct Open<'a> {
+struct OpenBlocks<'a> {
     vendor: Option<(&'a str, u32)>,
     within: Vec<(&'a str, Number)>,
 }
 
-impl Open<'_> {
+impl OpenBlocks<'_> {
     fn innermost(&self) -> Option<String> {
         let within = self.within.last().map(|(name, _)| *name);
         within.or(self.vendor.map(|(name, _)| name)).map(str::to_owned)

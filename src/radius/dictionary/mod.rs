@@ -17,10 +17,10 @@ use std::sync::Arc;
 
 pub use data_type::DataType;
 pub use definition::{Definition, Number, VendorFormat};
-pub use error::{DictionaryError, Note, Problem};
-pub use pair::{PairError, Shown};
+pub use error::{DictionaryError, LineError, Note};
+pub use pair::{FormattedAttribute, PairError};
 
-use loader::Reader;
+use loader::Loader;
 
 use super::vendor::VENDOR_MICROSOFT;
 use super::vendor_secret::VendorSecrets;
@@ -53,7 +53,7 @@ impl Dictionary {
     pub fn read<'a>(
         files: impl IntoIterator<Item = (&'a str, &'a str)>,
     ) -> Result<(Self, Vec<Note>), DictionaryError> {
-        let mut reader = Reader::new();
+        let mut reader = Loader::new();
         reader.add(BUILT_IN_NAME, BUILT_IN)?;
         for (name, text) in files {
             reader.add(name, text)?;
@@ -176,7 +176,7 @@ mod tests {
             (acme, "line 2: \"Acme\" is still open"),
             (
                 "ATTRIBUTE X 256 string",
-                "line 1: 256 is no type: outside of vendors there are 1 to 255",
+                "line 1: 256 is not a valid type: outside of vendors there are 1 to 255",
             ),
             (
                 "ATTRIBUTE X 11.1 string",
@@ -184,15 +184,15 @@ mod tests {
             ),
             (
                 "ATTRIBUTE X 241.0 string",
-                "line 1: 241.0 is no type: within an attribute there are 1 to 255",
+                "line 1: 241.0 is not a valid type: within an attribute there are 1 to 255",
             ),
             (
                 "ATTRIBUTE X 1 string\nATTRIBUTE X 2 string",
-                "line 2: X is said to be something else in dictionary acme, line 1",
+                "line 2: X is defined differently in dictionary acme, line 1",
             ),
             (
                 "VALUE Service-Type X 1\nVALUE Service-Type x 2",
-                "line 2: Service-Type x is said to be something else in dictionary acme, line 1",
+                "line 2: Service-Type x is defined differently in dictionary acme, line 1",
             ),
             (
                 "ATTRIBUTE X 1 byte\nVALUE X Y 256",
@@ -201,11 +201,11 @@ mod tests {
             ("ATTRIBUTE X 1 string Nobody", "line 1: flag \"Nobody\" is not understood"),
             (
                 "VENDOR Acme 1\nVENDOR Acme 2",
-                "line 2: Acme is said to be something else in dictionary acme, line 1",
+                "line 2: Acme is defined differently in dictionary acme, line 1",
             ),
             (
                 "VENDOR Acme 1\nVENDOR Other 1 format=2,1",
-                "line 2: Other is said to be something else in dictionary acme, line 1",
+                "line 2: Other is defined differently in dictionary acme, line 1",
             ),
         ] {
             let error = read(&[("acme", text)]).expect_err(text);
@@ -222,8 +222,8 @@ mod tests {
         let (_, notes) = Dictionary::read([("acme", text)]).expect("reads");
         let notes: Vec<_> = notes.iter().map(ToString::to_string).collect();
         let expected = [
-            "dictionary acme, line 2: FLAGS is passed over",
-            "dictionary acme, line 3: a VALUE of what is no number is passed over",
+            "dictionary acme, line 2: FLAGS is ignored",
+            "dictionary acme, line 3: a VALUE of a non-numeric attribute is ignored",
         ];
         assert_eq!(notes, expected);
     }

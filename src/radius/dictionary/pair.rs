@@ -25,7 +25,7 @@ const TAGGED_INTEGER_BYTES: usize = 3;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PairError {
     /// There is no value.
-    #[error("{0:?} is no attribute; write NAME=VALUE")]
+    #[error("{0:?} is not an attribute; write NAME=VALUE")]
     NoValue(String),
     /// No dictionary has the name.
     #[error(
@@ -69,7 +69,7 @@ pub enum PairError {
 
 /// One attribute as it is shown.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Shown {
+pub struct FormattedAttribute {
     /// Its name, and the tag if there is one.
     pub name: String,
     /// Its value, quoted if it is text.
@@ -78,7 +78,7 @@ pub struct Shown {
     pub is_secret: bool,
 }
 
-impl fmt::Display for Shown {
+impl fmt::Display for FormattedAttribute {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} = {}", self.name, self.value)
     }
@@ -148,13 +148,13 @@ impl Dictionary {
 
     /// The attributes in `bytes`, one by one. The attributes within one Vendor-Specific attribute
     /// are shown separately.
-    pub fn show(&self, bytes: &[u8]) -> Vec<Shown> {
+    pub fn show(&self, bytes: &[u8]) -> Vec<FormattedAttribute> {
         relay::attributes(bytes).flat_map(|attribute| self.show_one(attribute)).collect()
     }
 
-    fn show_one(&self, attribute: Attribute<'_>) -> Vec<Shown> {
+    fn show_one(&self, attribute: Attribute<'_>) -> Vec<FormattedAttribute> {
         let Attribute { kind, value } = attribute;
-        let opaque = |name: String, value: &[u8]| Shown {
+        let opaque = |name: String, value: &[u8]| FormattedAttribute {
             name: format!("Attr-{name}"),
             value: hex(value),
             is_secret: false,
@@ -180,7 +180,7 @@ impl Dictionary {
 
     /// Shows an attribute by name. If it contains only one part, and that has a name, the part is
     /// shown. `None` if the text could not be read back as the same bytes.
-    fn show_named(&self, number: &Number, value: &[u8]) -> Option<Shown> {
+    fn show_named(&self, number: &Number, value: &[u8]) -> Option<FormattedAttribute> {
         let definition = self.at(number)?;
         let within = match (definition.data_type, value) {
             (DataType::Extended, [kind, rest @ ..])
@@ -260,7 +260,7 @@ impl Definition {
     }
 
     /// The value as people write it. `None` if the bytes are no value of the attribute's type.
-    fn show(&self, bytes: &[u8]) -> Option<Shown> {
+    fn show(&self, bytes: &[u8]) -> Option<FormattedAttribute> {
         let (tag, bytes) = self.untagged(bytes);
         let text = match self.data_type.number_bytes() {
             Some(_) => self.value_name(number_of(&bytes)).map(str::to_owned),
@@ -272,7 +272,7 @@ impl Definition {
             Some(tag) => format!("{}:{tag}", self.name),
             None => self.name.clone(),
         };
-        Some(Shown { name, value, is_secret: self.encryption.is_some() })
+        Some(FormattedAttribute { name, value, is_secret: self.encryption.is_some() })
     }
 
     fn untagged(&self, bytes: &[u8]) -> (Option<u8>, Vec<u8>) {

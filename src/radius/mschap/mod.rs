@@ -53,7 +53,7 @@ const CHUNKS_MAX: usize = 16;
 
 /// A client's message in MS-CHAPv2.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Sent {
+pub enum MschapRequest {
     /// A login.
     Login(Login),
     /// A change of the password, and a login with the new one.
@@ -123,12 +123,12 @@ impl ErrorCode {
             Self::AccountDisabled => "The account is disabled",
             Self::PasswordExpired => "The password has expired",
             Self::AuthenticationFailure => "Authentication failed",
-            Self::ChangingPassword => "The new password was not taken",
+            Self::ChangingPassword => "The new password was not accepted",
         }
     }
 }
 
-impl Sent {
+impl MschapRequest {
     /// Reads Microsoft's attributes of a request (RFC 2548 sections 2.1.2, 2.3.2, 2.3.4 and 2.1.6).
     /// `None` if they contain no MS-CHAPv2, or are malformed.
     pub fn read<'a>(attributes: impl Iterator<Item = SubAttribute<'a>> + Clone) -> Option<Self> {
@@ -325,8 +325,8 @@ mod tests {
         all
     }
 
-    fn read(written: &[(u8, Vec<u8>)]) -> Option<Sent> {
-        Sent::read(written.iter().map(|(kind, value)| SubAttribute { kind: *kind, value }))
+    fn read(written: &[(u8, Vec<u8>)]) -> Option<MschapRequest> {
+        MschapRequest::read(written.iter().map(|(kind, value)| SubAttribute { kind: *kind, value }))
     }
 
     fn said(bytes: &[u8]) -> Vec<(u8, Vec<u8>)> {
@@ -337,7 +337,7 @@ mod tests {
     #[test]
     fn a_right_response_is_told_so_and_a_wrong_one_is_not_right() {
         let login = login();
-        assert_eq!(read(&written(&login, None)), Some(Sent::Login(login.clone())));
+        assert_eq!(read(&written(&login, None)), Some(MschapRequest::Login(login.clone())));
         let hash = NtHash::of("clientPass");
         assert_eq!(Login::respond(7, bytes(SERVER), bytes(PEER), "LAB\\User", &hash), login);
         assert_eq!(said(&login.to_attributes()), written(&login, None));
@@ -369,14 +369,15 @@ mod tests {
                 chunk(1, &password[243..486]),
             ];
             let chunks = chunks.each_ref().map(|chunk| &chunk[..]);
-            let Some(Sent::Change(change)) = read(&written(&login(), Some((&[3; 16], &chunks))))
+            let Some(MschapRequest::Change(change)) =
+                read(&written(&login(), Some((&[3; 16], &chunks))))
             else {
                 panic!("a change");
             };
             assert_eq!(change.new_password[..], password);
             assert_eq!((change.old_hash, &change.login), ([3; 16], &login()));
             let again = said(&login().to_change(&change.new_password, &change.old_hash));
-            assert_eq!(read(&again), Some(Sent::Change(change)));
+            assert_eq!(read(&again), Some(MschapRequest::Change(change)));
             let missing = &chunks[..2];
             assert_eq!(read(&written(&login(), Some((&[3; 16], missing)))), None);
             let doubled = [chunks[0], chunks[1], chunks[1]];
@@ -410,7 +411,7 @@ mod tests {
             nt_response in any::<[u8; 24]>(),
         ) {
             let login = Login { ident, challenge, peer_challenge, nt_response };
-            prop_assert_eq!(read(&written(&login, None)), Some(Sent::Login(login)));
+            prop_assert_eq!(read(&written(&login, None)), Some(MschapRequest::Login(login)));
         }
 
         #[test]

@@ -233,7 +233,7 @@ fn another_key_does_not_open_the_data() {
     let directory = Directory::initialised();
     directory.write_file("data.key", &format!("{}\n", "0".repeat(64)));
     let said = directory.cli(&["serve"]).refused();
-    assert!(said.contains("does not open with the configured key"), "{said}");
+    assert!(said.contains("keyring.json with the configured key"), "{said}");
     directory.write_file("data.key", "no key\n");
     let said = directory.cli(&["serve"]).refused();
     assert!(said.contains("does not hold 64 hexadecimal digits"), "{said}");

@@ -82,7 +82,7 @@ fn a_copy_of_a_running_node_does_not_get_its_place() {
     let address = copy.peers();
     let _copy = copy.start_by(|command| command);
     let refused = first.cli(&["members", "edit", "2", "--address", &address]).refused();
-    assert!(refused.contains("another process runs as node 2"), "{refused}");
+    assert!(refused.contains("two processes run as node 2"), "{refused}");
     assert_eq!(addresses(&third)[1], second.directory().peers());
     assert_eq!(login(&second, 0), Code::AccessAccept);
 }

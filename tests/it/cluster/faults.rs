@@ -88,7 +88,7 @@ fn a_node_that_finds_its_disk_full_goes_on_once_there_is_room() {
         ));
         let process = Process::spawn("the node", &mut directory.command(&["serve"]));
         process.wait_for_error("that there is no room", |line| {
-            line.contains("there is no room for the node's data").then_some(())
+            line.contains("the disk with the node's data is full").then_some(())
         });
         fs::remove_file(filler).expect("removed");
         let node = directory.started(process).ready();

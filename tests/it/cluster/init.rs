@@ -183,6 +183,6 @@ fn a_restore_never_takes_up_a_node_of_the_cluster_that_the_backup_is_of() {
     // It is refused even if the directory says that a restore has begun.
     directory.write_file("data/founding", "restore\n");
     let refused = directory.cli(&restore).refused();
-    assert!(refused.contains("the very cluster that the backup is of"), "{refused}");
+    assert!(refused.contains("the backup's own cluster"), "{refused}");
     assert!(!directory.path("data/raft").exists());
 }

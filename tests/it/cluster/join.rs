@@ -4,7 +4,7 @@ use std::fs;
 
 use tokio::runtime::{Builder, Runtime};
 use tonic::Code;
-use watchword::join::Door;
+use watchword::join::AdmissionChannel;
 use watchword_keys::pki::{PrivateKey, Token};
 use watchword_proto::{JoinAnswer, JoinRequest};
 
@@ -38,9 +38,9 @@ async fn ask(
     first: &Node,
     token: &Token,
     public_key: &[u8],
-    prove: impl FnOnce(&Door) -> Vec<u8>,
+    prove: impl FnOnce(&AdmissionChannel) -> Vec<u8>,
 ) -> Result<JoinAnswer, (Code, String)> {
-    let door = Door::knock(&first.directory().peers(), token).await.expect("it opens");
+    let door = AdmissionChannel::knock(&first.directory().peers(), token).await.expect("it opens");
     let request = JoinRequest {
         address: "127.0.0.1:1".to_owned(),
         public_key: public_key.to_vec().into(),
@@ -65,10 +65,13 @@ fn who_does_not_hold_a_members_key_gets_nothing_in_its_place() {
     let token: Token = used_up.parse().expect("a token");
     let another: Token = first.token(&[]).parse().expect("a token");
     runtime().block_on(async {
-        let elsewhere = Door::knock(&first.directory().peers(), &token).await.expect("it opens");
+        let elsewhere =
+            AdmissionChannel::knock(&first.directory().peers(), &token).await.expect("it opens");
         let replayed = elsewhere.claim(&public_key).prove(&key).expect("signed");
-        let by_other = |door: &Door| door.claim(&public_key).prove(&other).expect("signed");
-        let by_node = |door: &Door| door.claim(&public_key).prove(&key).expect("signed");
+        let by_other =
+            |door: &AdmissionChannel| door.claim(&public_key).prove(&other).expect("signed");
+        let by_node =
+            |door: &AdmissionChannel| door.claim(&public_key).prove(&key).expect("signed");
         let refused = [
             ask(&first, &token, &public_key, |_| Vec::new()).await,
             ask(&first, &token, &public_key, by_other).await,

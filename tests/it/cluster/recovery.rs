@@ -36,7 +36,7 @@ fn a_survivor_is_named_and_does_not_go_on_alone_as_well() {
     let second = second.kill();
     let first = first.serve();
     let refused = second.cli(&["recover", "--yes"]).refused();
-    assert!(refused.contains("node 1 went on alone"), "{refused}");
+    assert!(refused.contains("node 1 was already recovered"), "{refused}");
     first.wait_for_voters(1);
 }
 
@@ -58,7 +58,7 @@ fn of_two_that_went_on_apart_one_gives_way_when_they_can_talk() {
     late.send(&asked.bytes);
     assert_eq!(Nas::new(&first).login("alice", "any"), Code::AccessAccept);
     second.process().wait_for_error("that it gives way", |line| {
-        (line.contains("node 1 went on alone before") && line.contains("join")).then_some(())
+        (line.contains("node 1 was recovered before") && line.contains("join")).then_some(())
     });
     late.assert_silence("the other's word");
     // The node remembers this.

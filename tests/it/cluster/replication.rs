@@ -153,7 +153,7 @@ fn a_token_that_is_no_good_is_refused_by_name() {
         joiner.cli(&["join", &peers, "--no-serve", "--token", token])
     };
     let garbage = join("rubbish").refused();
-    assert!(garbage.contains("no join token"), "{garbage}");
+    assert!(garbage.contains("not a join token"), "{garbage}");
     // This token is used up, because a node has joined with it.
     let token = first.token(&[]);
     join(&token).done();

@@ -240,7 +240,7 @@ fn a_machine_whose_clock_is_behind_the_backup_restores_nothing() {
     let passphrase = backup::passphrase(&directory);
     let mut restore = directory.command(&["restore", &file, "--passphrase-file", &passphrase]);
     let refused = run(set_clock(&mut restore, "-1h"), "").refused();
-    assert!(refused.contains("set the clock right"), "{refused}");
+    assert!(refused.contains("correct the clock"), "{refused}");
     assert!(!directory.path("data/raft").exists(), "nothing is half made");
     let mut restore =
         directory.command(&["restore", &file, "--passphrase-file", &passphrase, "--accept-clock"]);

@@ -17,7 +17,7 @@ const NUMBER: &str = "+49 30 22730000";
 fn host(node: &Node, certificates: &Certificates, name: &str) -> (Process, String) {
     certificates.issue(name, &[name]);
     let process = start(node, certificates, name);
-    let stranger = "no provider is asked through the host whose key has the SHA-256 digest ";
+    let stranger = "no provider uses the delivery host whose key has the SHA-256 digest ";
     let digest = process.wait_for_error("what it lacks", |line| {
         line.split_once(stranger).map(|(_, rest)| rest.chars().take(64).collect::<String>())
     });
@@ -44,7 +44,7 @@ fn start(node: &Node, certificates: &Certificates, name: &str) -> Process {
 
 fn attached(node: &Node, digest: &str) {
     node.process().wait_for_error("that it is attached", |line| {
-        (line.contains("is attached") && line.contains(digest)).then_some(())
+        (line.contains("delivery host connected") && line.contains(digest)).then_some(())
     });
 }
 
@@ -64,7 +64,7 @@ fn texts_go_through_whichever_host_is_attached() {
     node.cli(&["device", "add", "jo", "phone", "--number", NUMBER]).done();
     let (one, first) = host(&node, &certificates, "one");
     node.process().wait_for_error("that it is nobody's", |line| {
-        (line.contains("no provider is asked through") && line.contains(&first)).then_some(())
+        (line.contains("no provider uses the delivery host") && line.contains(&first)).then_some(())
     });
     let (two, second) = host(&node, &certificates, "two");
     add_smsc(&node, &smsc, &[&first, &second]);
@@ -98,8 +98,7 @@ fn a_host_whose_certificate_is_renewed_is_known_by_its_key() {
     drop(host);
     let certificate = certificates.renew("host", &["host"]);
     let renewed = start(&node, &certificates, "host");
-    let is_attached =
-        |line: &str| (line.contains("attached") && !line.contains("not attached")).then_some(());
+    let is_attached = |line: &str| line.contains("connected to the node").then_some(());
     renewed.wait_for_error("that it is attached again", is_attached);
     drop(renewed);
     // If an administrator has entered the digest of the certificate, the node warns before it is

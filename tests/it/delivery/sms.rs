@@ -366,7 +366,7 @@ fn a_text_that_does_not_arrive_is_told_of_and_none_that_is_late() {
     for number in [NUMBER, "+49 30 22730098"] {
         node.cli(&["provider", "test", "carrier", number]).done();
     }
-    let is_told = |line: &str| line.contains("a text was not delivered");
+    let is_told = |line: &str| line.contains("SMS not delivered");
     node.process().wait_for_error("that it did not arrive", |line| {
         (is_told(line) && line.contains("stat:UNDELIV err:001")).then_some(())
     });

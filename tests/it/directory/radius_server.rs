@@ -214,7 +214,7 @@ fn the_next_server_is_asked_when_one_goes_away_and_the_first_again_when_it_is_ba
     assert!(second.log().contains("Login OK"));
     let first = FreeRadius::start_at(first.address, &certificates, &["alice"]);
     // A Status-Server shows that the first server answers again. No login must wait for it.
-    let answers = |line: &str| line.contains("answers again").then_some(());
+    let answers = |line: &str| line.contains("is available again").then_some(());
     node.process().wait_for_error("that the first answers again", answers);
     assert_eq!(nas.login("alice", &typed(4)), Code::AccessAccept);
     assert!(first.log().contains("Login OK"), "{}", first.log());

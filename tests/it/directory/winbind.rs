@@ -160,7 +160,7 @@ fn a_helper_that_fails_decides_nothing_and_another_takes_its_place() {
     let test = |node: &Node| node.cli_with(&["directory", "test", "corp", "user"], "x\n");
     let cases = [
         ("hang\n", "has not answered in time"),
-        ("end\n", "has gone away"),
+        ("end\n", "has exited"),
         ("Error: Parameter not found!\n", "says"),
         ("No logon servers\n", "says"),
         ("Authenticated: Yes\n", "no session key"),

@@ -207,7 +207,7 @@ fn a_proxy_is_asked_over_tls() {
         let password = format!("{}\n", FreeRadius::password("alice"));
         node.cli_with(&["directory", "test", "far", "alice"], &password)
     };
-    assert!(test().stdout.contains("the server's certificate has none of the fingerprints"));
+    assert!(test().stdout.contains("the server's certificate matches none of the fingerprints"));
     let authority = certificates.authority();
     node.cli(&["directory", "edit", "radius", "far", "--ca-file", &authority]).done();
     assert!(test().done().contains("the password is right"));

@@ -183,11 +183,11 @@ fn a_missing_or_wrong_credential_is_refused_and_changes_nothing() {
     sealed.variable.1 = short.path().to_owned();
     sealed.refused_by(&["serve"], malformed);
     sealed.variable.1 = other.path().to_owned();
-    sealed.refused_by(&["serve"], "does not open with the configured key");
+    sealed.refused_by(&["serve"], "keyring.json with the configured key");
     assert_eq!(contents(&sealed.directory.path("data")), before);
     sealed.variable.1 = good.path().to_owned();
     let said = sealed.cli(&["check"]).done();
-    assert!(said.contains("credential data-key opens the data key"), "{said}");
+    assert!(said.contains("credential data-key decrypts the data key"), "{said}");
 }
 
 // PKCS#11
@@ -356,7 +356,7 @@ fn what_is_amiss_with_a_token_is_named_and_changes_nothing() {
     sealed.cli(&["init"]).done();
     every_fault_is_refused(&mut sealed, "serve", &token);
     let said = sealed.cli(&["check"]).done();
-    assert!(said.contains("key wrapping of token mfa opens the data key"), "{said}");
+    assert!(said.contains("key wrapping of token mfa decrypts the data key"), "{said}");
     let said = sealed.cli(&["init"]).refused();
     assert!(!said.contains(PIN), "{said}");
 }
@@ -383,5 +383,5 @@ fn another_key_of_the_same_name_and_a_damaged_keyring_do_not_open() {
     token.delete_key("wrapping");
     sealed.refused_by(&["serve"], "token mfa holds no AES key wrapping; make it: pkcs11-tool");
     token.make_key("wrapping", &[]);
-    sealed.refused_by(&["serve"], "key wrapping of PKCS#11 token mfa does not open the data key");
+    sealed.refused_by(&["serve"], "key wrapping of PKCS#11 token mfa cannot decrypt the data key");
 }

@@ -30,12 +30,12 @@ fn a_hangup_renews_certificates_and_the_log_and_ends_nothing() {
         change(&node, &path(&old, name), &path(&new, name));
     }
     change(&node, "format = \"json\"", "format = \"json\"\nlevel = \"info,watchword=debug\"");
-    reread(&node, "the node's file is in force");
+    reread(&node, "configuration reloaded");
     curl(&[&url, "--cacert", &new.authority()]);
     for name in ["server.pem", "server.key"] {
         fs::copy(old.path(name), new.path(name)).expect("replaced");
     }
-    reread(&node, "shown from now on");
+    reread(&node, "loaded a new certificate");
     curl(&[&url, "--cacert", &old.authority()]);
     assert_eq!(node.cli(&["status", "--format", "json"]).json()["ready"], true);
 }
@@ -56,7 +56,7 @@ fn a_broken_file_is_refused_and_the_node_goes_on_with_what_it_had() {
     ] {
         change(&node, from, to);
         let said = reread(&node, why);
-        assert!(said.contains("ERROR") && said.contains("goes on with"), "{said}");
+        assert!(said.contains("ERROR") && said.contains("keeping the old one"), "{said}");
         node.directory().write_file("watchword.toml", &good);
         curl(&[&url, "--cacert", &certificates.authority()]);
     }

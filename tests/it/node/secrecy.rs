@@ -231,7 +231,7 @@ fn what_a_provider_says_of_a_user_is_masked_in_the_log() {
     assert_eq!(Nas::new(&node).login("jo", "correct horse"), Code::AccessReject);
     refusing.join().expect("it was asked");
     let line = node.process().wait_for_error("that nobody was called", |line| {
-        line.contains("a call was not put through").then(|| line.to_owned())
+        line.contains("call failed").then(|| line.to_owned())
     });
     assert!(line.contains("21211: 'To' …") && line.contains("is no number"), "{line}");
     for part in ["2273", "0000", "jo@"] {

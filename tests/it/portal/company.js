@@ -103,7 +103,7 @@ key_file = "https.key"
     await Promise.all(nodes.map((node) => forward(`10.9.0.1:${node}`, `127.0.0.1:${node}`)));
     const ways = [...nodes.map((node) => `127.0.0.1:${node}=10.9.0.1:${node}`), `10.9.0.2:${port}=127.0.0.1:${port}`];
     await this.inPerimeter('node', [require.resolve('./forward.js'), ...ways], 'ready');
-    this.host = await this.inPerimeter(this.program, ['portal', '--config', file], 'the portal is served');
+    this.host = await this.inPerimeter(this.program, ['portal', '--config', file], 'serving the portal');
     return (await forward('127.0.0.1:0', `10.9.0.2:${port}`)).address().port;
   }
 

@@ -24,11 +24,11 @@ fn words(words: &[String]) -> Vec<&str> {
 fn a_dictionary_is_added_listed_shown_found_in_and_removed() {
     let [node, other, _] = Node::three();
     let added = node.cli(&words(&add(&node, "dictionary.acme", ACME)));
-    assert!(added.stderr.contains("line 4: FLAGS is passed over"), "{added}");
+    assert!(added.stderr.contains("line 4: FLAGS is ignored"), "{added}");
     added.done();
     let listed = other.cli(&["dictionary", "list", "--format", "json"]).json();
     assert_eq!(listed[0]["name"], "acme");
-    assert_eq!(listed[0]["notes"], json!(["dictionary acme, line 4: FLAGS is passed over"]));
+    assert_eq!(listed[0]["notes"], json!(["dictionary acme, line 4: FLAGS is ignored"]));
     assert_eq!(other.cli(&["dictionary", "show", "acme"]).done().trim_end(), ACME.trim_end());
     let found = other.cli(&["dictionary", "find", "ACME", "--format", "json"]).json();
     let role = json!([{
@@ -66,7 +66,7 @@ fn what_is_wrong_with_a_dictionary_is_said_with_its_line_and_nothing_changes() {
     let too_long = "#\n".repeat(32 * 1024);
     for (text, problem) in [
         ("\n$INCLUDE dictionary.other\n", "line 2: $INCLUDE is not followed"),
-        ("VENDOR Acme 1\n", "line 1: Acme is said to be something else in dictionary acme, line 2"),
+        ("VENDOR Acme 1\n", "line 1: Acme is defined differently in dictionary acme, line 2"),
         ("ATTRIBUTE X 1 struct\n", "line 1: data type \"struct\" is not supported"),
         (&*too_long, "a dictionary has 64512 bytes at most"),
         ("\n", "the dictionary is empty"),
@@ -87,11 +87,8 @@ const REFUSED: &[(&str, &str)] = &[
     ("dictionary.compat", "line 28: there is no attribute \"Auth-Type\""),
     ("dictionary.freedhcp", "line 238: there is no attribute \"FreeDHCP-Opcode\""),
     ("dictionary.freeradius.evs5", "line 10: vendors within the extended attributes"),
-    (
-        "dictionary.freeradius.internal",
-        "line 64: Client-Shortname is an attribute of a server's own",
-    ),
-    ("dictionary.vqp", "line 33: 11008 is no type"),
+    ("dictionary.freeradius.internal", "line 64: Client-Shortname is a server-internal attribute"),
+    ("dictionary.vqp", "line 33: 11008 is not a valid type"),
 ];
 
 #[test]

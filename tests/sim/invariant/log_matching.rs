@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use sha2::{Digest, Sha256};
 
-use watchword_cluster::{Inspected, NodeId};
+use watchword_cluster::{InspectedEntry, NodeId};
 
 use super::{Invariant, Logs, Moment};
 use crate::observe::{Ballot, Seen};
@@ -25,7 +25,7 @@ pub(crate) struct LogMatching {
 }
 
 impl LogMatching {
-    fn check_content(&mut self, seen: &Seen, entry: &Inspected) -> Result<(), String> {
+    fn check_content(&mut self, seen: &Seen, entry: &InspectedEntry) -> Result<(), String> {
         let digest: [u8; 32] = Sha256::digest(&entry.content).into();
         let place = (entry.index, entry.leader);
         let (first, by) = *self.entries.entry(place).or_insert((digest, seen.node));
@@ -39,9 +39,9 @@ impl LogMatching {
     }
 
     /// The entry before may be unknown, because a snapshot covers it.
-    fn check_before(&mut self, seen: &Seen, changed: &[Inspected]) -> Result<(), String> {
+    fn check_before(&mut self, seen: &Seen, changed: &[InspectedEntry]) -> Result<(), String> {
         let log = self.logs.follow(seen);
-        for Inspected { index, leader, .. } in changed {
+        for InspectedEntry { index, leader, .. } in changed {
             let before = index.checked_sub(1).and_then(|index| log.get(&index).copied());
             let Some(before) = before else { continue };
             let (first, by) = *self.before.entry((*index, *leader)).or_insert((before, seen.node));

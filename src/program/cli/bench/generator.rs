@@ -11,10 +11,10 @@ use indicatif::{ProgressBar, ProgressStyle};
 
 use super::BenchError;
 use super::interrupt::Interrupt;
-use super::longest_gap::Silence;
-use super::pool::{Login, Nothing, Pool};
-use super::totals::{Tally, Verdict};
-use super::users::{Moving, Users};
+use super::longest_gap::LongestGap;
+use super::pool::{Login, NoLogin, Pool};
+use super::totals::{Totals, Verdict};
+use super::users::{MovingFactor, Users};
 use watchword_base::clock;
 
 /// Longer runs show their progress.
@@ -23,7 +23,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
 
 /// How much to measure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Extent {
+pub(super) enum RunLength {
     Time(Duration),
     Logins(u64),
 }
@@ -44,7 +44,7 @@ pub(super) trait Target: Sync {
     ///
     /// # Errors
     /// When no more requests can be made. Bad replies are part of the tally.
-    fn work(&self, run: &Run<'_>, lane: Self::Lane) -> Result<Tally, BenchError>;
+    fn work(&self, run: &Run<'_>, lane: Self::Lane) -> Result<Totals, BenchError>;
 }
 
 /// What all runs have in common.
@@ -54,7 +54,7 @@ pub(super) struct Bench<'a, T> {
     pub pool: &'a Mutex<Pool>,
     pub interrupt: &'a Interrupt,
     pub warm_up: Duration,
-    pub extent: Extent,
+    pub extent: RunLength,
 }
 
 /// What the lanes of one run share.
@@ -67,12 +67,12 @@ pub(super) struct Run<'a> {
     until: Option<Instant>,
     is_halted: AtomicBool,
     replies: AtomicU64,
-    silence: Silence,
+    silence: LongestGap,
 }
 
 /// A login that waits for its reply.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Flight {
+pub(super) struct PendingLogin {
     pub login: Login,
     pub is_measured: bool,
     pub started: Instant,
@@ -81,7 +81,7 @@ pub(super) struct Flight {
 /// The result of one run.
 pub(super) struct Outcome {
     pub in_flight: u32,
-    pub tally: Tally,
+    pub tally: Totals,
     /// The duration of the measurement.
     pub measured: Duration,
     /// The longest time without an accept.
@@ -107,7 +107,7 @@ impl Run<'_> {
     }
 
     /// The next login at `now`. `None`: no user is free, or `tally` says that no more may start.
-    pub(super) fn next(&self, tally: &mut Tally, now: Instant) -> Option<Flight> {
+    pub(super) fn next(&self, tally: &mut Totals, now: Instant) -> Option<PendingLogin> {
         if self.is_over(now) {
             tally.stopped = Some(now);
             return None;
@@ -118,10 +118,10 @@ impl Run<'_> {
         let next = pool.take(step, is_measured);
         drop(pool);
         match next {
-            Ok(login) => return Some(Flight { login, is_measured, started: now }),
-            Err(Nothing::Busy) => {}
-            Err(Nothing::Done) => tally.stopped = Some(now),
-            Err(Nothing::StepUsedUp) => {
+            Ok(login) => return Some(PendingLogin { login, is_measured, started: now }),
+            Err(NoLogin::Busy) => {}
+            Err(NoLogin::Done) => tally.stopped = Some(now),
+            Err(NoLogin::StepUsedUp) => {
                 tally.users_used_up = true;
                 tally.stopped = Some(now);
                 self.halt();
@@ -131,7 +131,13 @@ impl Run<'_> {
     }
 
     /// Counts a verified reply.
-    pub(super) fn count(&self, tally: &mut Tally, flight: Flight, verdict: Verdict, now: Instant) {
+    pub(super) fn count(
+        &self,
+        tally: &mut Totals,
+        flight: PendingLogin,
+        verdict: Verdict,
+        now: Instant,
+    ) {
         tally.counts(flight.is_measured).reply(verdict);
         match verdict {
             Verdict::Accepted => self.silence.ends(now),
@@ -156,8 +162,8 @@ impl<T: Target> Bench<'_, T> {
     /// When a socket, a thread or a request cannot be made. Bad replies are part of the outcome.
     pub(super) fn run(&self, in_flight: u32) -> Result<Outcome, BenchError> {
         let (budget, time) = match self.extent {
-            Extent::Time(time) => (None, Some(time)),
-            Extent::Logins(logins) => (Some(logins), None),
+            RunLength::Time(time) => (None, Some(time)),
+            RunLength::Logins(logins) => (Some(logins), None),
         };
         let now = clock::now();
         let available = {
@@ -176,7 +182,7 @@ impl<T: Target> Bench<'_, T> {
             until: time.map(|time| warm_until + time),
             is_halted: AtomicBool::new(false),
             replies: AtomicU64::new(0),
-            silence: Silence::since(warm_until),
+            silence: LongestGap::since(warm_until),
         };
         let tally = self.work(&run, in_flight, lanes)?;
         let end = if time.is_some() { tally.stopped } else { tally.last_reply };
@@ -194,7 +200,7 @@ impl<T: Target> Bench<'_, T> {
         run: &Run<'_>,
         in_flight: u32,
         lanes: Vec<T::Lane>,
-    ) -> Result<Tally, BenchError> {
+    ) -> Result<Totals, BenchError> {
         thread::scope(|scope| {
             let (sender, ended) = mpsc::channel::<()>();
             let mut handles = Vec::new();
@@ -215,7 +221,7 @@ impl<T: Target> Bench<'_, T> {
             }
             drop(sender);
             show_progress(run, in_flight, &ended);
-            let mut total = Tally::new();
+            let mut total = Totals::new();
             for handle in handles {
                 total.merge(&handle.join().map_err(|_| BenchError::ThreadDied)??);
             }
@@ -224,17 +230,17 @@ impl<T: Target> Bench<'_, T> {
     }
 
     /// About how many more users the whole run would have needed, at the rate that was reached.
-    fn users_short(&self, tally: &Tally, started: Instant, available: usize) -> u64 {
+    fn users_short(&self, tally: &Totals, started: Instant, available: usize) -> u64 {
         let replies = tally.warm_up.replies() + tally.measured.replies();
         let elapsed = tally.stopped.map_or(Duration::ZERO, |end| end.duration_since(started));
         let rate = rate(replies, elapsed);
         let per_step = match self.users.moving {
-            Moving::Counter => 0.0,
-            Moving::Step { period_seconds } => f64::from(period_seconds) * rate,
+            MovingFactor::Counter => 0.0,
+            MovingFactor::Step { period_seconds } => f64::from(period_seconds) * rate,
         };
         let planned = match self.extent {
-            Extent::Time(time) => (self.warm_up + time).as_secs_f64() * rate,
-            Extent::Logins(logins) => self.warm_up.as_secs_f64() * rate + logins as f64,
+            RunLength::Time(time) => (self.warm_up + time).as_secs_f64() * rate,
+            RunLength::Logins(logins) => self.warm_up.as_secs_f64() * rate + logins as f64,
         };
         // A user can log in once in each time step.
         (planned.min(per_step) - available as f64).max(1.0).ceil() as u64

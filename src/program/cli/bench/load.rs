@@ -4,13 +4,13 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use super::generator::{Bench, Extent, Outcome, Target};
+use super::generator::{Bench, Outcome, RunLength, Target};
 use super::interrupt::Interrupt;
 use super::pool::Pool;
-use super::radius::{Plan, Radius, Shown};
+use super::radius::{Credentials, Plan, Radius};
 use super::sdk::Sdk;
-use super::users::{Moving, Users};
-use super::{BenchError, MeasureArgs, RadiusArgs, SdkArgs, Sent, report, used_passcodes};
+use super::users::{MovingFactor, Users};
+use super::{BenchError, Factors, MeasureArgs, RadiusArgs, SdkArgs, report, used_passcodes};
 use crate::cli::Failure;
 use crate::cli::command::phone_app::trust;
 use crate::cli::terminal::input::read_text;
@@ -55,8 +55,8 @@ fn measure<T: Target>(target: &T, args: &MeasureArgs) -> Result<(), BenchError> 
         interrupt: &interrupt,
         warm_up: args.warm_up,
         extent: match args.requests {
-            Some(logins) => Extent::Logins(logins),
-            None => Extent::Time(Duration::from_secs(args.seconds)),
+            Some(logins) => RunLength::Logins(logins),
+            None => RunLength::Time(Duration::from_secs(args.seconds)),
         },
     };
     let outcomes = run_all(&bench, args);
@@ -84,11 +84,13 @@ fn plan(args: &RadiusArgs) -> Result<Plan, BenchError> {
         shown: {
             let password = args.password.clone();
             match args.send {
-                Sent::Password => Shown::Password(password.unwrap_or_default()),
-                Sent::Mschapv2 => Shown::Mschapv2(NtHash::of(&password.unwrap_or_default())),
-                Sent::Passcode => {
+                Factors::Password => Credentials::Password(password.unwrap_or_default()),
+                Factors::Mschapv2 => {
+                    Credentials::Mschapv2(NtHash::of(&password.unwrap_or_default()))
+                }
+                Factors::Passcode => {
                     let prefix = password.map(|password| format!("{password},"));
-                    Shown::Passcode(prefix.unwrap_or_default())
+                    Credentials::Passcode(prefix.unwrap_or_default())
                 }
             }
         },
@@ -120,7 +122,7 @@ fn run_all<T: Target>(
 /// Waits for the next time step if too few users can still use the present one, or if `align` is
 /// set.
 fn wait_for_step<T>(bench: &Bench<'_, T>, in_flight: u32, align: bool) {
-    let Moving::Step { period_seconds } = bench.users.moving else { return };
+    let MovingFactor::Step { period_seconds } = bench.users.moving else { return };
     let now = clock::now();
     let available = {
         let pool = bench.pool.lock().unwrap_or_else(PoisonError::into_inner);

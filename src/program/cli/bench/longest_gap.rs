@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 /// Measures from `since` on.
-pub(super) struct Silence {
+pub(super) struct LongestGap {
     since: Instant,
     /// When the latest login was accepted, in nanoseconds after `since`.
     latest: AtomicU64,
@@ -13,7 +13,7 @@ pub(super) struct Silence {
     longest: AtomicU64,
 }
 
-impl Silence {
+impl LongestGap {
     pub(super) fn since(since: Instant) -> Self {
         Self { since, latest: AtomicU64::new(0), longest: AtomicU64::new(0) }
     }
@@ -39,7 +39,7 @@ mod tests {
     fn the_longest_of_the_gaps_between_neighbours_counts() {
         let start = Instant::now();
         let at = |ms: u64| start + Duration::from_millis(ms);
-        let silence = Silence::since(at(100));
+        let silence = LongestGap::since(at(100));
         // Before the measurement, out of order, and long after the last.
         for ms in [50, 110, 150, 140, 155] {
             silence.ends(at(ms));

@@ -99,7 +99,7 @@ struct RadiusArgs {
         default_value = "passcode",
         requires_ifs([("password", "password"), ("mschapv2", "password")])
     )]
-    send: Sent,
+    send: Factors,
     /// Whether requests carry a Message-Authenticator
     #[arg(long, value_name = "yes|no", default_value = "yes", action = ArgAction::Set,
           value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
@@ -198,7 +198,7 @@ struct UsersArgs {
 
 /// What a user shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Sent {
+enum Factors {
     Passcode,
     Password,
     Mschapv2,

@@ -14,7 +14,7 @@ pub(super) struct Login {
 
 /// Why there is no login to start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Nothing {
+pub(super) enum NoLogin {
     /// The requested number of logins has started.
     Done,
     /// All users are logging in; the next free one can log in again.
@@ -50,15 +50,15 @@ impl Pool {
 
     /// Returns the next login. `step` is the current time step, for TOTP. `counts`: whether the
     /// login uses the budget.
-    pub(super) fn take(&mut self, step: Option<u64>, counts: bool) -> Result<Login, Nothing> {
+    pub(super) fn take(&mut self, step: Option<u64>, counts: bool) -> Result<Login, NoLogin> {
         if counts && self.budget == Some(0) {
-            return Err(Nothing::Done);
+            return Err(NoLogin::Done);
         }
-        let &user = self.ready.front().ok_or(Nothing::Busy)?;
-        let next = self.next.get_mut(user as usize).ok_or(Nothing::Busy)?;
+        let &user = self.ready.front().ok_or(NoLogin::Busy)?;
+        let next = self.next.get_mut(user as usize).ok_or(NoLogin::Busy)?;
         let moving_factor = step.unwrap_or(*next);
         if moving_factor < *next {
-            return Err(Nothing::StepUsedUp);
+            return Err(NoLogin::StepUsedUp);
         }
         *next = moving_factor.saturating_add(1);
         self.ready.pop_front();
@@ -88,7 +88,7 @@ impl Pool {
 mod tests {
     use super::*;
 
-    fn login(user: u32, moving_factor: u64) -> Result<Login, Nothing> {
+    fn login(user: u32, moving_factor: u64) -> Result<Login, NoLogin> {
         Ok(Login { user, moving_factor })
     }
 
@@ -98,7 +98,7 @@ mod tests {
         let first = pool.take(None, true).expect("ready");
         assert_eq!(first, Login { user: 0, moving_factor: 5 });
         assert_eq!(pool.take(None, true), login(1, 5));
-        assert_eq!(pool.take(None, true), Err(Nothing::Busy));
+        assert_eq!(pool.take(None, true), Err(NoLogin::Busy));
         pool.give_back(first);
         assert_eq!(pool.take(None, true), login(0, 6));
         assert_eq!(pool.next(), [7, 6]);
@@ -118,7 +118,7 @@ mod tests {
         let first = pool.take(Some(100), true).expect("ready");
         assert_eq!(first, Login { user: 1, moving_factor: 100 });
         pool.give_back(first);
-        assert_eq!(pool.take(Some(100), true), Err(Nothing::StepUsedUp));
+        assert_eq!(pool.take(Some(100), true), Err(NoLogin::StepUsedUp));
         assert_eq!(pool.take(Some(101), true), login(0, 101));
         assert_eq!(pool.take(Some(101), true), login(1, 101));
     }
@@ -129,6 +129,6 @@ mod tests {
         pool.allow(Some(1));
         assert!(pool.take(None, false).is_ok());
         assert!(pool.take(None, true).is_ok());
-        assert_eq!(pool.take(None, true), Err(Nothing::Done));
+        assert_eq!(pool.take(None, true), Err(NoLogin::Done));
     }
 }

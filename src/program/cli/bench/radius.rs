@@ -17,9 +17,9 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::time::{Duration, Instant};
 
 use super::BenchError;
-use super::generator::{Flight, Run, Target};
+use super::generator::{PendingLogin, Run, Target};
 use super::pool::Login;
-use super::totals::{Tally, Verdict};
+use super::totals::{Totals, Verdict};
 use watchword_radius::attribute::AttributeType;
 use watchword_radius::mschap::{self, NtHash};
 use watchword_radius::packet::{Authenticator, Code, PACKET_BYTES_MAX};
@@ -44,13 +44,13 @@ pub(super) struct Plan {
     /// Requests carry a Message-Authenticator.
     pub is_signed: bool,
     /// What each request carries.
-    pub shown: Shown,
+    pub shown: Credentials,
     pub timeout: Duration,
     pub retries: u32,
 }
 
 /// What a user sends to log in.
-pub(super) enum Shown {
+pub(super) enum Credentials {
     /// A passcode after this text: nothing, or a password and a comma.
     Passcode(String),
     /// A password.
@@ -66,28 +66,28 @@ pub(super) struct Radius<'a> {
 }
 
 /// What a lane begins with.
-pub(super) struct Seat {
+pub(super) struct LaneSetup {
     server: SocketAddr,
     width: u32,
     authenticators: Authenticators,
 }
 
 impl Target for Radius<'_> {
-    type Lane = Seat;
+    type Lane = LaneSetup;
 
     /// As few sockets as one's width allows, equally wide, and at least one per server.
-    fn prepare(&self, in_flight: u32) -> Result<Vec<Seat>, BenchError> {
+    fn prepare(&self, in_flight: u32) -> Result<Vec<LaneSetup>, BenchError> {
         let servers = u32::try_from(self.servers.len()).unwrap_or(u32::MAX).min(in_flight);
         let count = in_flight.div_ceil(WIDTH_MAX).max(servers).max(1);
         let seat = |(index, &server): (u32, &SocketAddr)| {
             let width = in_flight / count + u32::from(index < in_flight % count);
             // The system's random number generator needs a tenth of a second to start.
-            Ok(Seat { server, width, authenticators: Authenticators::new()? })
+            Ok(LaneSetup { server, width, authenticators: Authenticators::new()? })
         };
         (0..count).zip(self.servers.iter().cycle()).map(seat).collect()
     }
 
-    fn work(&self, run: &Run<'_>, seat: Seat) -> Result<Tally, BenchError> {
+    fn work(&self, run: &Run<'_>, seat: LaneSetup) -> Result<Totals, BenchError> {
         Lane::new(run, self.plan, seat)?.work()
     }
 }
@@ -105,7 +105,7 @@ struct Lane<'a> {
     free: VecDeque<u8>,
     authenticators: Authenticators,
     next_look: Instant,
-    tally: Tally,
+    tally: Totals,
 }
 
 /// One identifier.
@@ -113,34 +113,34 @@ struct Lane<'a> {
 struct Slot {
     /// The request as it was sent, to be sent again.
     bytes: Vec<u8>,
-    flight: Option<Sent>,
-    past: VecDeque<Past>,
+    flight: Option<SentLogin>,
+    past: VecDeque<FinishedRequest>,
 }
 
 /// A login whose request is on its way.
-struct Sent {
-    flight: Flight,
+struct SentLogin {
+    flight: PendingLogin,
     sent: SentRequest,
     due: Instant,
     resent: u32,
 }
 
 /// An ended request, and its answer.
-struct Past {
+struct FinishedRequest {
     sent: SentRequest,
     code: Option<Code>,
 }
 
 /// What a datagram is.
-enum Judgement {
+enum DatagramKind {
     Answer(Code),
     Extra,
     Wrong(&'static str),
 }
 
 impl<'a> Lane<'a> {
-    fn new(run: &'a Run<'a>, plan: &'a Plan, seat: Seat) -> Result<Self, BenchError> {
-        let Seat { server, width, authenticators } = seat;
+    fn new(run: &'a Run<'a>, plan: &'a Plan, seat: LaneSetup) -> Result<Self, BenchError> {
+        let LaneSetup { server, width, authenticators } = seat;
         let width = width.min(WIDTH_MAX) as usize;
         let socket = connect(server).map_err(|source| BenchError::Socket { server, source })?;
         Ok(Self {
@@ -154,11 +154,11 @@ impl<'a> Lane<'a> {
             free: (0..=u8::MAX).collect(),
             authenticators,
             next_look: Instant::now(),
-            tally: Tally::new(),
+            tally: Totals::new(),
         })
     }
 
-    fn work(mut self) -> Result<Tally, BenchError> {
+    fn work(mut self) -> Result<Totals, BenchError> {
         let mut buffer = [0; PACKET_BYTES_MAX];
         loop {
             self.start_logins()?;
@@ -182,7 +182,7 @@ impl<'a> Lane<'a> {
         Ok(())
     }
 
-    fn start(&mut self, flight: Flight) -> Result<(), BenchError> {
+    fn start(&mut self, flight: PendingLogin) -> Result<(), BenchError> {
         // There is always a free identifier, because fewer logins than that are in flight.
         let Some(identifier) = self.free.pop_front() else { return Ok(()) };
         let authenticator = self.authenticators.draw();
@@ -191,7 +191,8 @@ impl<'a> Lane<'a> {
             build(&mut slot.bytes, self.run, self.plan, flight.login, identifier, authenticator)?;
         let started = Instant::now();
         let due = started + self.plan.timeout;
-        slot.flight = Some(Sent { flight: Flight { started, ..flight }, sent, due, resent: 0 });
+        slot.flight =
+            Some(SentLogin { flight: PendingLogin { started, ..flight }, sent, due, resent: 0 });
         self.in_flight += 1;
         send(&self.socket, &slot.bytes, &mut self.tally)
             .map_err(|source| BenchError::Socket { server: self.server, source })
@@ -223,9 +224,9 @@ impl<'a> Lane<'a> {
             return;
         };
         match slot.judge(datagram, &plan.secret, plan.rule) {
-            Judgement::Wrong(reason) => self.tally.wrong(reason),
-            Judgement::Extra => self.tally.extra += 1,
-            Judgement::Answer(code) => {
+            DatagramKind::Wrong(reason) => self.tally.wrong(reason),
+            DatagramKind::Extra => self.tally.extra += 1,
+            DatagramKind::Answer(code) => {
                 let Some(flight) = slot.settle(Some(code)) else { return };
                 self.free.push_back(identifier);
                 self.in_flight -= 1;
@@ -271,20 +272,25 @@ impl<'a> Lane<'a> {
 
 impl Slot {
     /// Ends the login in flight. `None`: it got no answer.
-    fn settle(&mut self, code: Option<Code>) -> Option<Flight> {
-        let Sent { flight, sent, .. } = self.flight.take()?;
+    fn settle(&mut self, code: Option<Code>) -> Option<PendingLogin> {
+        let SentLogin { flight, sent, .. } = self.flight.take()?;
         if self.past.len() == PAST_MAX {
             self.past.pop_front();
         }
-        self.past.push_back(Past { sent, code });
+        self.past.push_back(FinishedRequest { sent, code });
         Some(flight)
     }
 
-    fn judge(&self, datagram: &[u8], secret: &Secret, rule: MessageAuthenticatorRule) -> Judgement {
+    fn judge(
+        &self,
+        datagram: &[u8],
+        secret: &Secret,
+        rule: MessageAuthenticatorRule,
+    ) -> DatagramKind {
         let reason = match &self.flight {
             None => "no request awaits it",
             Some(flight) => match flight.sent.verify_reply(datagram, secret, rule) {
-                Ok(reply) => return Judgement::Answer(reply.code),
+                Ok(reply) => return DatagramKind::Answer(reply.code),
                 Err(error) => error.name(),
             },
         };
@@ -294,13 +300,13 @@ impl Slot {
             if let Ok(reply) = past.sent.verify_reply(datagram, secret, rule) {
                 return match past.code {
                     Some(code) if code != reply.code => {
-                        Judgement::Wrong("contradicts an earlier reply")
+                        DatagramKind::Wrong("contradicts an earlier reply")
                     }
-                    _ => Judgement::Extra,
+                    _ => DatagramKind::Extra,
                 };
             }
         }
-        Judgement::Wrong(reason)
+        DatagramKind::Wrong(reason)
     }
 }
 
@@ -316,7 +322,7 @@ fn connect(server: SocketAddr) -> io::Result<UdpSocket> {
 
 /// Sends a request. If the server's host has reported a closed port, counts that. The packet is
 /// then lost like any other, and will be sent again.
-fn send(socket: &UdpSocket, bytes: &[u8], tally: &mut Tally) -> io::Result<()> {
+fn send(socket: &UdpSocket, bytes: &[u8], tally: &mut Totals) -> io::Result<()> {
     // The first failure belongs to an earlier packet, and this one was not sent.
     for _ in 0..2 {
         match socket.send(bytes) {
@@ -345,15 +351,15 @@ fn build(
     let mut fill = || -> Result<(), BuildError> {
         request.attributes.push_text(AttributeType::USER_NAME, &user.name)?;
         match &plan.shown {
-            Shown::Passcode(prefix) => {
+            Credentials::Passcode(prefix) => {
                 let passcode = user.passcode(login.moving_factor);
                 let typed = [prefix.as_bytes(), passcode.as_bytes()].concat();
                 request.push_password(&typed, &plan.secret)?;
             }
-            Shown::Password(password) => {
+            Credentials::Password(password) => {
                 request.push_password(password.as_bytes(), &plan.secret)?;
             }
-            Shown::Mschapv2(hash) => {
+            Credentials::Mschapv2(hash) => {
                 // The challenges only have to be unique, like the authenticator.
                 let mut other = authenticator;
                 other.reverse();

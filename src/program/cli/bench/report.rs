@@ -8,7 +8,7 @@ use comfy_table::{CellAlignment, Table, presets};
 use serde::Serialize;
 
 use super::generator::{Outcome, rate};
-use super::users::{Moving, Users};
+use super::users::{MovingFactor, Users};
 use super::{BenchError, Format};
 use crate::cli::terminal::output::counted;
 
@@ -193,8 +193,8 @@ pub(super) fn verdict(
         let user = first.and_then(|login| users.all.get(login.user as usize));
         let (name, factor) = (user.map_or("", |user| &user.name), first.map(|l| l.moving_factor));
         let what = match users.moving {
-            Moving::Counter => "counter",
-            Moving::Step { .. } => "time step",
+            MovingFactor::Counter => "counter",
+            MovingFactor::Step { .. } => "time step",
         };
         return fail(format!(
             "{rejects} of {logins} valid passcodes were rejected; the first: user {name:?}, \

@@ -20,7 +20,7 @@ use watchword_front_web::SDK_PATH;
 use super::BenchError;
 use super::generator::{Run, Target};
 use super::pool::Login;
-use super::totals::{Tally, Verdict};
+use super::totals::{Totals, Verdict};
 use crate::cli::client::connection::HttpsServer;
 
 /// How long to wait before a connection that ended is made again.
@@ -42,7 +42,7 @@ pub(super) struct Lane {
 }
 
 #[derive(Serialize)]
-struct Asked<'a> {
+struct LoginRequest<'a> {
     username: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
     password: Option<&'a str>,
@@ -76,7 +76,7 @@ impl Sdk {
     fn request(&self, run: &Run<'_>, server: &HttpsServer, login: Login) -> Request<Full<Bytes>> {
         let user = run.users.all.get(login.user as usize);
         let passcode = user.map(|user| user.passcode(login.moving_factor)).unwrap_or_default();
-        let asked = Asked {
+        let asked = LoginRequest {
             username: user.map_or("", |user| &user.name),
             password: self.password.as_deref(),
             passcode: &passcode,
@@ -98,7 +98,7 @@ impl Sdk {
     async fn log_in(
         &self,
         run: &Run<'_>,
-        tally: &RefCell<Tally>,
+        tally: &RefCell<Totals>,
         server: &HttpsServer,
         mut connection: SendRequest<Full<Bytes>>,
     ) {
@@ -148,8 +148,8 @@ impl Target for Sdk {
         Ok(vec![Lane { runtime, connections }])
     }
 
-    fn work(&self, run: &Run<'_>, lane: Lane) -> Result<Tally, BenchError> {
-        let tally = RefCell::new(Tally::new());
+    fn work(&self, run: &Run<'_>, lane: Lane) -> Result<Totals, BenchError> {
+        let tally = RefCell::new(Totals::new());
         let connections = lane.connections.into_iter().zip(self.servers.iter().cycle());
         let logins =
             connections.map(|(connection, server)| self.log_in(run, &tally, server, connection));

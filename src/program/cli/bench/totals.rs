@@ -57,7 +57,7 @@ impl Counts {
 
 /// All results of a run.
 #[derive(Clone, Debug)]
-pub(super) struct Tally {
+pub(super) struct Totals {
     /// Logins that started before the measurement.
     pub warm_up: Counts,
     /// Logins that started during the measurement.
@@ -84,7 +84,7 @@ pub(super) struct Tally {
     pub stopped: Option<Instant>,
 }
 
-impl Tally {
+impl Totals {
     pub(super) fn new() -> Self {
         Self {
             warm_up: Counts::default(),

@@ -17,7 +17,7 @@ use watchword_import::{Reading, read_rows};
 
 /// What the passcodes of these users are computed from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Moving {
+pub(super) enum MovingFactor {
     /// The next counter (HOTP).
     Counter,
     /// The current time step (TOTP).
@@ -53,7 +53,7 @@ pub(super) struct Users {
     pub all: Vec<User>,
     /// The kind of device, which is the same for all users. So the user who has waited longest can
     /// always log in next.
-    pub moving: Moving,
+    pub moving: MovingFactor,
 }
 
 impl Users {
@@ -85,19 +85,19 @@ impl Users {
     /// The time step of `now`; `None` for counters.
     pub(super) fn step(&self, now: Timestamp) -> Option<u64> {
         match self.moving {
-            Moving::Counter => None,
-            Moving::Step { period_seconds } => Some(totp::step(now, period_seconds)),
+            MovingFactor::Counter => None,
+            MovingFactor::Step { period_seconds } => Some(totp::step(now, period_seconds)),
         }
     }
 }
 
-fn parse(row: ImportRow) -> Result<(User, Moving), String> {
+fn parse(row: ImportRow) -> Result<(User, MovingFactor), String> {
     let absent = || format!("user {:?} has no key", row.user.username);
     let device = row.device.as_ref().ok_or_else(absent)?;
     let key = parse_key(device.key.as_deref().ok_or_else(absent)?);
     let moving = match device.kind {
-        DeviceKind::Hotp => Moving::Counter,
-        DeviceKind::Totp => Moving::Step { period_seconds: device.period_seconds },
+        DeviceKind::Hotp => MovingFactor::Counter,
+        DeviceKind::Totp => MovingFactor::Step { period_seconds: device.period_seconds },
     };
     let user = User {
         name: row.user.username.as_str().into(),
@@ -105,8 +105,8 @@ fn parse(row: ImportRow) -> Result<(User, Moving), String> {
         algorithm: device.algorithm,
         digits: device.digits,
         first: match moving {
-            Moving::Counter => device.counter,
-            Moving::Step { .. } => 0,
+            MovingFactor::Counter => device.counter,
+            MovingFactor::Step { .. } => 0,
         },
     };
     Ok((user, moving))
@@ -129,7 +129,7 @@ mod tests {
     fn passcodes_are_those_of_rfc_4226() {
         let users = load("username,hotp_key,counter\njo,GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ,7\n");
         let users = users.expect("users");
-        assert_eq!((users.moving, users.all[0].first), (Moving::Counter, 7));
+        assert_eq!((users.moving, users.all[0].first), (MovingFactor::Counter, 7));
         assert_eq!(users.all[0].passcode(7), "162583");
         assert_eq!(users.step(Timestamp(60_000)), None);
     }

@@ -21,7 +21,7 @@ use tokio::runtime::Runtime;
 use watchword_core::directory::Trust;
 
 use crate::cli::client::remote;
-use crate::cli::client::sign_in::Remote;
+use crate::cli::client::sign_in::SavedSignIn;
 use crate::cli::command::phone_app::trust;
 use crate::cli::{Failure, NODE_FILE, NodeArgs, small_runtime};
 use crate::config::{Config, ConfigError};
@@ -59,11 +59,11 @@ impl Connection {
         // On a host that runs no node, somebody may have signed in to one.
         if args.config == Path::new(NODE_FILE)
             && !args.config.exists()
-            && let Some(remote) = Remote::stored()?
+            && let Some(remote) = SavedSignIn::stored()?
         {
             if args.acting_as.is_some() {
                 return Err(Failure::new(
-                    "--as counts only on a node's host; here, sign in as that administrator: watchword login",
+                    "--as works only on a node's host; here, sign in as that administrator: watchword login",
                 ));
             }
             let mut node = Self::open_remote(&remote)?;
@@ -84,7 +84,7 @@ impl Connection {
     }
 
     /// Connects to the node at which somebody has signed in.
-    pub(crate) fn open_remote(remote: &Remote) -> Result<Self, Failure> {
+    pub(crate) fn open_remote(remote: &SavedSignIn) -> Result<Self, Failure> {
         let trust = trust(remote.authorities.as_deref())?;
         let headers = vec![("authorization", format!("Bearer {}", remote.secret))];
         Ok(Self { headers, is_remote: true, ..Self::open_https(&remote.server, &trust)? })

@@ -45,7 +45,7 @@ pub(crate) struct LogoutArgs {}
 
 /// A sign-in that commands use.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Remote {
+pub(crate) struct SavedSignIn {
     /// The address of the node.
     pub(crate) server: String,
     /// The authorities that its certificate may come from, in PEM.
@@ -57,13 +57,16 @@ pub(crate) struct Remote {
     is_key: bool,
 }
 
-impl Remote {
+impl SavedSignIn {
     /// The sign-in of whoever runs this command, if there is one.
     pub(crate) fn stored() -> Result<Option<Self>, Failure> {
         let Some(file) = file().filter(|file| file.exists()) else { return Ok(None) };
         let text = read_private(&file)?;
         serde_json::from_slice(&text).map(Some).map_err(|error| {
-            Failure::new(format!("{} is no sign-in: {error}; sign in again", file.display()))
+            Failure::new(format!(
+                "{} is not a sign-in file: {error}; sign in again",
+                file.display()
+            ))
         })
     }
 
@@ -98,7 +101,7 @@ pub(crate) fn login(args: &LoginArgs) -> Done {
         }
     };
     let is_key = args.key_file.is_some();
-    let remote = Remote { server: args.server.clone(), authorities, secret, is_key };
+    let remote = SavedSignIn { server: args.server.clone(), authorities, secret, is_key };
     // A key may be wrong.
     let _status: serde_json::Value =
         Connection::open_remote(&remote)?.get("/v1/sessions/current").map_err(advised)?;
@@ -173,15 +176,15 @@ fn sign_in(node: &mut Connection, user: &str) -> Result<String, Failure> {
 
 fn told(way: &str, number: Option<u8>) -> String {
     match (way, number) {
-        ("call", _) => "Your telephone rings: approve the sign-in there.".to_owned(),
-        ("reply", _) => "Answer the text on your telephone.".to_owned(),
+        ("call", _) => "Your phone is ringing: approve the sign-in there.".to_owned(),
+        ("reply", _) => "Reply to the SMS on your phone.".to_owned(),
         (_, Some(number)) => format!("Approve the sign-in in your app. The number is {number}."),
         _ => "Approve the sign-in in your app.".to_owned(),
     }
 }
 
 pub(crate) fn logout(LogoutArgs {}: &LogoutArgs) -> Done {
-    let Some(remote) = Remote::stored()? else {
+    let Some(remote) = SavedSignIn::stored()? else {
         return print_line("nobody has signed in on this host");
     };
     // The session ends by itself, if no node answers now.
@@ -195,7 +198,7 @@ pub(crate) fn logout(LogoutArgs {}: &LogoutArgs) -> Done {
     }
     match ended {
         Ok(()) if remote.is_key => {
-            print_line("signed out; the key still counts until `watchword key remove` ends it")
+            print_line("signed out; the key stays valid until `watchword key remove` removes it")
         }
         Ok(()) => print_line("signed out"),
         Err(Failure(reason)) => print_line(&format!(

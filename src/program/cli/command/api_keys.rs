@@ -25,7 +25,7 @@ pub(crate) enum KeyCommand {
     /// List the keys, without their secrets
     #[command(after_help = "Example:\n  watchword key list")]
     List(ListArgs),
-    /// Remove a key: it counts no more, at any node
+    /// Remove a key; no node accepts it afterwards
     Remove(RemoveArgs),
 }
 
@@ -46,7 +46,7 @@ pub(crate) struct AddArgs {
     /// users]
     #[arg(long = "group", value_name = "GROUP")]
     groups: Vec<String>,
-    /// How long it counts, such as 365d [default: until somebody removes it]
+    /// How long it is valid, such as 365d [default: until somebody removes it]
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     expires: Option<Duration>,
     /// A certificate in PEM that the program shows in place of a secret, at the address `sdk_listen` of a node
@@ -109,7 +109,7 @@ pub(crate) fn run(command: KeyCommand) -> Done {
             }
             Connection::open(&args.node)?
                 .delete::<()>(&format!("{SDK_PATH}/keys{}", path(&[&args.key])))?;
-            print_line(&format!("the key {} counts no more", args.key))
+            print_line(&format!("the key {} is removed", args.key))
         }
     }
 }

@@ -25,7 +25,7 @@ pub(crate) struct AttemptsArgs {
     /// How many of the latest logins to show
     #[arg(long, default_value_t = 20)]
     limit: usize,
-    /// Show all logins of this time, such as 30d
+    /// Show all logins of this period, such as 30d
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration, conflicts_with_all = ["limit", "follow"])]
     since: Option<Duration>,
     /// Show only logins at this client
@@ -46,7 +46,7 @@ pub(crate) struct AttemptsArgs {
     /// Print comma-separated rows for a spreadsheet
     #[arg(long, conflicts_with_all = ["format", "follow"])]
     csv: bool,
-    /// Go on with each new login, until Ctrl-C
+    /// Print each new login, until Ctrl-C
     #[arg(long)]
     follow: bool,
     #[command(flatten)]

@@ -48,10 +48,10 @@ struct FilterArgs {
     /// Only what this person has done, by the name in the column BY
     #[arg(long, value_name = "NAME")]
     by: Option<String>,
-    /// Only actions that begin so, such as client or user.block
+    /// Only actions with this prefix, such as client or user.block
     #[arg(long)]
     action: Option<String>,
-    /// Only changes in this time, such as 7d
+    /// Only changes in this period, such as 7d
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     since: Option<Duration>,
     /// How many of the latest changes to show; 100 without --since
@@ -69,7 +69,7 @@ struct FilterArgs {
 
 /// A change as a row.
 #[derive(Serialize)]
-struct Line {
+struct ChangeRow {
     time: String,
     by: String,
     from: String,
@@ -132,7 +132,7 @@ fn show(filter: &FilterArgs, node: &NodeArgs) -> Done {
         }
     };
     if filter.csv {
-        return print_csv(page.changes.iter().map(line).map(|line| Line {
+        return print_csv(page.changes.iter().map(line).map(|line| ChangeRow {
             about: inert(line.about),
             // One line for each change, so that other programs can read them line by line.
             changes: inert(line.changes.replace('\n', "; ")),
@@ -142,7 +142,7 @@ fn show(filter: &FilterArgs, node: &NodeArgs) -> Done {
     filter.format.print(&page.changes, |changes| {
         let mut table = table(&["TIME", "BY", "ACTION", "ABOUT", "CHANGES"]);
         for change in changes {
-            let Line { time, by, action, about, changes, .. } = line(change);
+            let ChangeRow { time, by, action, about, changes, .. } = line(change);
             table.add_row([time, by, action, about, changes]);
         }
         table
@@ -154,7 +154,7 @@ fn show(filter: &FilterArgs, node: &NodeArgs) -> Done {
         return Ok(());
     }
     follow(&mut node, &wanted, page.next, |change| {
-        let Line { time, by, action, about, changes, .. } = line(change);
+        let ChangeRow { time, by, action, about, changes, .. } = line(change);
         let changes = changes.replace('\n', ", ");
         print_line(&localised(&format!("{time}  {by}  {action}  {about}  {changes}")))
     })
@@ -190,7 +190,7 @@ fn all(node: &mut Connection, wanted: &str) -> Result<AuditPage, Failure> {
     Ok(whole)
 }
 
-fn line(change: &AuditView) -> Line {
+fn line(change: &AuditView) -> ChangeRow {
     let value = |value: &Option<String>| value.clone().unwrap_or_else(|| "-".to_owned());
     let field = |FieldView { field, before, after }: &FieldView| match before {
         None => format!("{field}: {}", value(after)),
@@ -199,5 +199,5 @@ fn line(change: &AuditView) -> Line {
     let AuditView { time, by, from, action, about, fields, .. } = change.clone();
     let changes =
         fields.iter().filter(|field| field.tells()).map(field).collect::<Vec<_>>().join("\n");
-    Line { time, by, from, action, about, changes }
+    ChangeRow { time, by, from, action, about, changes }
 }

@@ -61,7 +61,7 @@ pub(crate) struct AddRadiusArgs {
     /// Address or range that the client sends from; may be repeated. If ranges of two clients overlap, the smaller one counts
     #[arg(long = "address", value_name = "CIDR", required = true)]
     addresses: Vec<String>,
-    /// File that holds the shared secret, readable by its owner alone
+    /// File that holds the shared secret, readable only by its owner
     #[arg(long, value_name = "FILE")]
     secret_file: PathBuf,
     #[command(flatten)]
@@ -147,7 +147,7 @@ struct PolicyArgs {
     /// How users type password and passcode [default: auto]
     #[arg(long, value_parser = words::<PasscodeInput>(&["auto", "challenge", "separator", "appended"]))]
     passcode_input: Option<PasscodeInput>,
-    /// What users log in to, in words that they know; texts, the app and reports show it [default: the client's name]
+    /// What users log in to, in words that they know; SMS, the app and reports show it [default: the client's name]
     #[arg(long, value_name = "TEXT")]
     application: Option<String>,
     /// What users must show besides the first factor: none, any (whatever the user has), or one of a list of factors;
@@ -179,7 +179,7 @@ struct PolicyArgs {
     /// address [default: address]
     #[arg(long, value_parser = words::<Scope>(&["user", "client", "address"]))]
     remember_scope: Option<Scope>,
-    /// How long the client waits for an answer, with all its repetitions [default: 10s]
+    /// How long the client waits for an answer, with all its retries [default: 10s]
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     timeout: Option<Duration>,
     /// Requests per second that one node accepts from the client; 0: no limit [default: 0]

@@ -79,7 +79,7 @@ pub(crate) struct RemoveArgs {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword dictionary find avpair")]
 pub(crate) struct FindArgs {
-    /// A part of the name, in large or small letters
+    /// A part of the name, in upper or lower case
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     text: String,
     #[command(flatten)]

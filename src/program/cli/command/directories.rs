@@ -137,7 +137,7 @@ pub(crate) struct RadiusArgs {
     /// [default port: 2083]. May be repeated
     #[arg(long = "server", value_name = "HOST")]
     servers: Option<Vec<String>>,
-    /// File that holds the shared secret of all these servers, readable by its owner alone; not needed over TLS
+    /// File that holds the shared secret of all these servers, readable only by its owner; not needed over TLS
     #[arg(long, value_name = "FILE")]
     secret_file: Option<PathBuf>,
     /// PEM file with the authorities that issue the servers' certificates, over TLS [default: the system's]. May be
@@ -170,7 +170,7 @@ pub(crate) struct LdapArgs {
     /// Server, the preferred one first; ldap:// is protected by StartTLS. May be repeated
     #[arg(long = "server", value_name = "URL")]
     servers: Option<Vec<String>>,
-    /// Whether ldap:// goes without StartTLS: anybody on the way can then read the passwords [default: no]
+    /// Whether ldap:// goes without StartTLS: anybody on the network path can then read the passwords [default: no]
     #[arg(long, value_parser = crate::cli::command::clients::yes_or_no())]
     unprotected: Option<bool>,
     /// PEM file with the authorities that issue the servers' certificates [default: the system's]. May be repeated
@@ -191,7 +191,7 @@ pub(crate) struct LdapArgs {
     /// Account that searches; empty: the search is anonymous
     #[arg(long, value_name = "DN")]
     account: Option<String>,
-    /// File that holds the account's password, readable by its owner alone
+    /// File that holds the account's password, readable only by its owner
     #[arg(long, value_name = "FILE")]
     account_password_file: Option<PathBuf>,
     /// How long one operation may take, such as 500ms or 5s [default: 2s]

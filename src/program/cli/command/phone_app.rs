@@ -97,7 +97,7 @@ pub(crate) struct ApproveArgs {
     /// The number that the login shows, if it shows one
     #[arg(long)]
     number: Option<u8>,
-    /// File that holds the user's PIN, readable by its owner alone; without it, the command asks for the PIN if it needs one
+    /// File that holds the user's PIN, readable only by its owner; without it, the command asks for the PIN if it needs one
     #[arg(long, value_name = "FILE")]
     pin_file: Option<PathBuf>,
     #[command(flatten)]
@@ -139,7 +139,7 @@ struct WhichArgs {
 
 /// The content of a phone's file.
 #[derive(Serialize, Deserialize)]
-struct Stored {
+struct PhoneFile {
     server: String,
     /// The authorities' certificates in PEM. `None`: those of the system.
     authorities: Option<String>,
@@ -193,7 +193,7 @@ fn activate(args: ActivateArgs) -> Done {
 /// Enrols a phone, and writes its file. The file has the key before a node is asked. If no answer
 /// comes, the next try uses the same key.
 pub(crate) fn enrol(args: ActivateArgs) -> Result<Activated, Failure> {
-    let begun = if args.file.exists() { Some(Stored::read(&args.file)?) } else { None };
+    let begun = if args.file.exists() { Some(PhoneFile::read(&args.file)?) } else { None };
     // A lost key cannot be restored, so never overwrite one.
     if begun.as_ref().is_some_and(|begun| begun.device.is_some()) {
         let file = args.file.display();
@@ -209,7 +209,7 @@ pub(crate) fn enrol(args: ActivateArgs) -> Result<Activated, Failure> {
     let authorities = args.ca_file.as_deref().map(read_text).transpose()?;
     let mut node = Connection::open_https(&server, &trust(authorities.as_deref())?)?;
     let key = begun.map_or_else(new_key, |begun| Ok(begun.key))?;
-    let mut stored = Stored { server, authorities, device: None, key };
+    let mut stored = PhoneFile { server, authorities, device: None, key };
     let public_key = BASE64.encode(stored.key_pair(&args.file)?.public_key().as_ref());
     stored.write(&args.file)?;
     let new = Activation { code: code.to_owned(), public_key, label: args.label };
@@ -226,7 +226,7 @@ fn new_key() -> Result<String, Failure> {
     Ok(BASE64.encode(key.to_pkcs8v1().map_err(unmade)?.as_ref()))
 }
 
-/// Which certificates of a node to believe.
+/// Which certificates of a node to trust.
 pub(crate) fn trust(authorities: Option<&str>) -> Result<Trust, Failure> {
     let Some(authorities) = authorities else { return Ok(Trust::System) };
     Ok(Trust::Authorities(parse_authorities(&[authorities.to_owned()])?))
@@ -270,7 +270,7 @@ fn answer(args: WhichArgs, word: AppAnswer, number: Option<u8>, pin: Option<Stri
 
 impl Phone {
     fn open(args: PhoneArgs) -> Result<Self, Failure> {
-        let stored = Stored::read(&args.file)?;
+        let stored = PhoneFile::read(&args.file)?;
         let device = stored.device.ok_or_else(|| nobody_in(&args.file))?;
         let key = stored.key_pair(&args.file)?;
         let server = args.server.as_ref().unwrap_or(&stored.server);
@@ -318,14 +318,14 @@ impl Phone {
     }
 }
 
-impl Stored {
+impl PhoneFile {
     fn read(file: &Path) -> Result<Self, Failure> {
         if !file.exists() {
             return Err(nobody_in(file));
         }
         let text = read_private(file)?;
         serde_json::from_slice(&text).map_err(|error| {
-            Failure::new(format!("{} is no phone's file: {error}", file.display()))
+            Failure::new(format!("{} is not a phone file: {error}", file.display()))
         })
     }
 

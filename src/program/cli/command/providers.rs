@@ -1,4 +1,4 @@
-//! `provider …`: manages the providers of texts, calls, pushes and mail.
+//! `provider …`: manages the providers of SMS, calls, pushes and mail.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -17,12 +17,12 @@ use watchword_base::clock;
 
 #[derive(Subcommand)]
 pub(crate) enum ProviderCommand {
-    /// Add a provider that carries texts, calls, pushes or mail
+    /// Add a provider that sends SMS, calls, pushes or mail
     #[command(subcommand)]
     Add(Box<AddCommand>),
     /// List all providers, in the order in which they are tried
     List(ListArgs),
-    /// Send a text or a mail, or make a call
+    /// Send an SMS or a mail, or make a call
     Test(TestArgs),
     /// Remove a provider
     Remove(RemoveArgs),
@@ -30,13 +30,13 @@ pub(crate) enum ProviderCommand {
 
 #[derive(Subcommand)]
 pub(crate) enum AddCommand {
-    /// Texts by SMPP 3.4
+    /// SMS by SMPP 3.4
     Smpp(AddSmppArgs),
-    /// Texts by HTTP
+    /// SMS by HTTP
     Http(AddHttpArgs),
     /// Calls by SIP
     Sip(AddSipArgs),
-    /// Calls by HTTP, as Twilio takes them
+    /// Calls by HTTP, with Twilio's interface
     Voice(AddVoiceArgs),
     /// Pushes to the app for phones
     Webpush(AddWebPushArgs),
@@ -70,7 +70,7 @@ struct CommonArgs {
     /// Your account at the provider
     #[arg(long)]
     account: Option<String>,
-    /// File that holds the account's password, readable by its owner alone
+    /// File that holds the account's password, readable only by its owner
     #[arg(long, value_name = "FILE", requires = "account")]
     password_file: Option<PathBuf>,
     /// How long the provider may take to accept something [default: 5s]
@@ -86,7 +86,7 @@ struct CommonArgs {
     format: FormatArgs,
 }
 
-/// Whose certificates are believed.
+/// Which certificates to trust.
 #[derive(Args, Default)]
 struct TrustArgs {
     /// PEM file with the authorities that issue the provider's certificate [default: the system's]. May be repeated
@@ -104,7 +104,7 @@ struct TrustArgs {
 pub(crate) struct AddSmppArgs {
     /// Unique name
     name: String,
-    /// The provider's message centre, as HOST or HOST:PORT [default port: 2775]
+    /// The provider's SMS centre (SMSC), as HOST or HOST:PORT [default port: 2775]
     #[arg(long, value_name = "HOST")]
     address: String,
     /// Connect by TLS
@@ -124,8 +124,8 @@ pub(crate) struct AddSmppArgs {
     --account mfa --password-file kannel.secret\n  \
     watchword provider add http other --url https://sms.example.org/send \\\n    \
     --json '{\"to\":\"{to}\",\"body\":\"{text}\"}'\n\n\
-    {to}, {from}, {text}, {account} and {password} stand for what their names say. {coding} is 0 if the text has only\n\
-    letters of the GSM alphabet, and otherwise 2. {lost} is an address at which the provider tells the nodes that the text\n\
+    {to}, {from}, {text}, {account} and {password} are placeholders. {coding} is 0 if the text has only\n\
+    letters of the GSM alphabet, and otherwise 2. {lost} is an address at which the provider tells the nodes that the SMS\n\
     did not arrive; it needs the setting app.url. Without {password}, Watchword sends the account by HTTP's Basic\n\
     authentication. Other administrators can read whatever you write into --url itself.")]
 pub(crate) struct AddHttpArgs {
@@ -134,7 +134,7 @@ pub(crate) struct AddHttpArgs {
     /// Fill in the address and the fields that this provider needs
     #[arg(long, value_enum)]
     like: Option<Preset>,
-    /// The address that Watchword requests for each text
+    /// The address that Watchword requests for each SMS
     #[arg(long, required_unless_present = "like")]
     url: Option<String>,
     /// The fields of a form to send there
@@ -143,7 +143,7 @@ pub(crate) struct AddHttpArgs {
     /// The JSON text to send there
     #[arg(long)]
     json: Option<String>,
-    /// What the provider's answer says if it has taken the text. May be repeated: one is enough [default: anything but an error]
+    /// What the provider's answer says if it has accepted the SMS. May be repeated: one is enough [default: anything but an error]
     #[arg(long, value_name = "TEXT")]
     taken: Vec<String>,
     #[command(flatten)]
@@ -164,14 +164,14 @@ enum Preset {
 #[command(after_help = "Example:\n  \
     watchword provider add sip pbx --address pbx.example.org --register \\\n    \
     --account 4711 --password-file sip.secret\n\n\
-    The exchange must be able to reach the nodes by UDP, know G.711, and pass keys on as in RFC 4733.")]
+    The PBX must be able to reach the nodes by UDP, support G.711, and send keys (DTMF) as in RFC 4733.")]
 pub(crate) struct AddSipArgs {
     /// Unique name
     name: String,
-    /// The telephone exchange, as HOST or HOST:PORT [default port: 5060]
+    /// The PBX or SIP trunk, as HOST or HOST:PORT [default port: 5060]
     #[arg(long, value_name = "HOST")]
     address: String,
-    /// Register before each call
+    /// Register with the PBX before each call
     #[arg(long)]
     register: bool,
     #[command(flatten)]
@@ -234,7 +234,7 @@ pub(crate) struct AddWebPushArgs {
     push: PushArgs,
 }
 
-/// What all have who wake apps.
+/// What all push providers have.
 #[derive(Args)]
 struct PushArgs {
     /// Replace the provider that has this name. Give all options again: an option that you leave out gets its default
@@ -269,7 +269,7 @@ pub(crate) struct AddApnsArgs {
     /// The key's id
     #[arg(long, value_name = "ID")]
     key_id: String,
-    /// File with the key as Apple hands it out, readable by its owner alone
+    /// File with the key as Apple hands it out, readable only by its owner
     #[arg(long, value_name = "FILE")]
     key_file: PathBuf,
     /// The service's address; apps in development have one of their own, api.sandbox.push.apple.com
@@ -286,7 +286,7 @@ pub(crate) struct AddApnsArgs {
 pub(crate) struct AddFcmArgs {
     /// Unique name
     name: String,
-    /// File with the service account's key as Google hands it out, in JSON, readable by its owner alone
+    /// File with the service account's key as Google hands it out, in JSON, readable only by its owner
     #[arg(long, value_name = "FILE")]
     service_account: PathBuf,
     /// The service's address
@@ -319,7 +319,7 @@ pub(crate) struct ListArgs {
 pub(crate) struct TestArgs {
     /// The provider
     name: String,
-    /// Telephone number with its country's code, or mail address
+    /// Phone number with its country's code, or mail address
     number: String,
     #[command(flatten)]
     node: NodeArgs,
@@ -380,7 +380,7 @@ fn add_by(command: AddCommand) -> Done {
                 && args.common.sender.is_empty()
             {
                 return Err(Failure::new(
-                    "Twilio needs the number or name that texts come from: add --sender",
+                    "Twilio needs the number or name that SMS come from: add --sender",
                 ));
             }
             let gateway = gateway(args.like, args.url, (args.form, args.json), args.taken);
@@ -426,7 +426,7 @@ fn add_by(command: AddCommand) -> Done {
             let text = read_private_text(&service_account)?;
             let account: ServiceAccount = serde_json::from_str(&text).map_err(|error| {
                 let file = service_account.display();
-                Failure::new(format!("{file} is no service account's key: {error}"))
+                Failure::new(format!("{file} is not the key of a service account: {error}"))
             })?;
             let ServiceAccount { project_id, client_email, private_key, token_uri } = account;
             let url =

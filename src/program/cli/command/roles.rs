@@ -26,7 +26,7 @@ pub(crate) enum AdminCommand {
     List(ListArgs),
     /// Give a user a role
     Add(AddArgs),
-    /// Take a user's roles away
+    /// Remove a user's roles
     Remove(DismissArgs),
 }
 
@@ -131,8 +131,8 @@ pub(crate) fn run_admin(command: AdminCommand) -> Done {
             let only = only.unwrap_or_default();
             Connection::open(&node)?.delete::<()>(&format!("{roles}{only}"))?;
             print_line(&match role {
-                Some(role) => format!("{user} is no {role} any more"),
-                None => format!("{user} is no administrator any more"),
+                Some(role) => format!("{user} no longer has the role {role}"),
+                None => format!("{user} is no longer an administrator"),
             })
         }
     }

@@ -15,7 +15,7 @@ use std::time::Duration;
 use clap::Args;
 use data_encoding::HEXLOWER;
 
-use phones::Telephones;
+use phones::Phones;
 
 use super::client::connection::{Connection, path};
 use super::command::phone_app::{self, ActivateArgs};
@@ -31,7 +31,7 @@ use watchword_admin::{
     NewToken, Sheet, StatusView, TokenSpec, UserSpec,
 };
 use watchword_base::clock;
-use watchword_base::port_reservation::Reserved;
+use watchword_base::port_reservation::ReservedPort;
 use watchword_base::random;
 use watchword_keys::certificate::pem;
 use watchword_keys::replace_private;
@@ -150,7 +150,7 @@ pub(super) fn run(args: DemoArgs) -> Done {
     let [_, _, carol, dave, erin, _] = &users;
     let phone = dir.join("phone.json");
     enrol_phone(&mut connection, carol, &first.config, &phone)?;
-    let telephones = Telephones::add(&mut connection, &nodes, [dave, erin], listener)?;
+    let telephones = Phones::add(&mut connection, &nodes, [dave, erin], listener)?;
     let keys = telephones.keys()?;
     telephones.serve(&runtime)?;
     let elapsed = clock::in_ms(clock::monotonic().saturating_sub(begun));
@@ -175,7 +175,7 @@ fn start(
     let dir = dir.join(format!("node{number}"));
     std::fs::DirBuilder::new().mode(0o700).create(&dir)?;
     // The cluster records this address, so the node cannot move to another port if this one is taken.
-    let reserved = Reserved::any()?;
+    let reserved = ReservedPort::any()?;
     let peers = match ports {
         Some(first) => listen(first)?.local_addr()?,
         None => reserved.address(),
@@ -229,10 +229,7 @@ fn is_ready(node: &mut DemoNode) -> Result<bool, Failure> {
 }
 
 fn pause() {
-    #[expect(
-        clippy::disallowed_methods,
-        reason = "another process does not tell when it is ready"
-    )]
+    #[expect(clippy::disallowed_methods, reason = "cannot tell when another process is ready")]
     thread::sleep(LOOK);
 }
 
@@ -437,7 +434,7 @@ fn explain(
          Leave out the comma and the passcode to get an Access-Challenge for it.\n\n\
          Log carol in. She approves logins in an app: while the first line waits, run the second one, her phone, in a third terminal:\n\n\
          {carol_line}\n  {program} phone approve --file {phone}\n\n\
-         Log dave in. He gets a text, which appears below; type its passcode when the second line waits for it:\n\n\
+         Log dave in. He gets an SMS, which appears below; type its passcode when the second line waits for it:\n\n\
          \x20 state=$({dave_line} | sed -n 's/.*State = //p' | head -1)\n\
          \x20 read passcode; {answer_line}\n\n\
          Log erin in. She is called, and what she hears appears below. While the first line waits, run the second one in a third \

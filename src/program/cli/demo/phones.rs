@@ -24,7 +24,7 @@ use crate::cli::terminal::output::print_line;
 use crate::cli::{Done, Failure};
 use watchword_admin::{GatewaySpec, PhoneSpec, ProviderSpec, SettingsEdit, parse_authorities};
 use watchword_base::connect::over_tcp;
-use watchword_delivery::{Exchange, percent_encoded, sign_form};
+use watchword_delivery::{HttpClient, percent_encoded, sign_form};
 
 /// The account of the demo's provider.
 const ACCOUNT: &str = "demo";
@@ -34,9 +34,9 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 const TIMEOUT_WITH_USER: Duration = Duration::from_secs(30);
 
 /// Accepts texts and calls, as a provider does.
-pub(super) struct Telephones {
+pub(super) struct Phones {
     listener: TcpListener,
-    exchange: Exchange,
+    exchange: HttpClient,
     /// The nodes' HTTPS addresses. Any of them can say what comes next in a call.
     nodes: Vec<String>,
     password: String,
@@ -44,7 +44,7 @@ pub(super) struct Telephones {
     call: Mutex<Option<mpsc::UnboundedSender<String>>>,
 }
 
-/// The request for a text, in the format that [`Telephones::add`] configures.
+/// The request for a text, in the format that [`Phones::add`] configures.
 #[derive(Deserialize)]
 struct Text {
     to: String,
@@ -81,7 +81,7 @@ struct Question {
     length: Option<usize>,
 }
 
-impl Telephones {
+impl Phones {
     /// Gives `texted` and `called` a phone each, and adds the provider for these phones to `nodes`.
     /// The nodes reach it at `listener`.
     pub(super) fn add(
@@ -143,7 +143,7 @@ impl Telephones {
         let changes = [("app.url".to_owned(), Some(public))].into();
         let edit = SettingsEdit { changes, if_revision: None };
         node.patch::<_, serde_json::Value>("/v1/settings", &edit)?;
-        let exchange = Exchange::new(&over_tcp(), &trust, TIMEOUT)?;
+        let exchange = HttpClient::new(&over_tcp(), &trust, TIMEOUT)?;
         Ok(Self { listener, exchange, nodes, password, call: Mutex::default() })
     }
 
@@ -233,15 +233,12 @@ async fn take_text(Json(Text { to, text }): Json<Text>) -> StatusCode {
     }
 }
 
-async fn take_call(
-    State(telephones): State<Arc<Telephones>>,
-    Form(call): Form<Call>,
-) -> StatusCode {
+async fn take_call(State(telephones): State<Arc<Phones>>, Form(call): Form<Call>) -> StatusCode {
     let (keys, pressed) = mpsc::unbounded_channel();
     *telephones.call.lock().unwrap_or_else(PoisonError::into_inner) = Some(keys);
     tokio::spawn(async move {
         if let Err(error) = telephones.talk(call, pressed).await {
-            eprintln!("a call has broken off: {}", error.0);
+            eprintln!("a call failed: {}", error.0);
         }
     });
     StatusCode::CREATED
@@ -249,12 +246,12 @@ async fn take_call(
 
 /// Accepts pressed keys as plain text, not as a form.
 async fn take_keys(
-    State(telephones): State<Arc<Telephones>>,
+    State(telephones): State<Arc<Phones>>,
     headers: HeaderMap,
     keys: String,
 ) -> (StatusCode, &'static str) {
     if headers.contains_key(ORIGIN) {
-        return (StatusCode::FORBIDDEN, "no page in a browser has a telephone here\n");
+        return (StatusCode::FORBIDDEN, "browsers may not press keys here\n");
     }
     let call = telephones.call.lock().unwrap_or_else(PoisonError::into_inner);
     match call.as_ref().map(|call| call.send(keys)) {

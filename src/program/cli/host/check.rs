@@ -21,7 +21,7 @@ use watchword_base::error_chain::chain;
 use watchword_front_radius::{RadiusConfig, RadsecConfig};
 use watchword_front_web::HttpsConfig;
 use watchword_keys::Keyring;
-use watchword_keys::certificate::{Lapse, ShownCertificate, end};
+use watchword_keys::certificate::{ExpiryWarning, ServerCertificate, end};
 use watchword_keys::config::KeySource;
 use watchword_keys::identity::Identity;
 
@@ -122,7 +122,7 @@ impl Report {
 
     fn add_certificate(&mut self, what: &str, certificate_file: &Path, key_file: &Path) -> Done {
         let file = certificate_file.display();
-        let shown = match ShownCertificate::read(certificate_file, key_file) {
+        let shown = match ServerCertificate::read(certificate_file, key_file) {
             Ok(shown) => shown,
             Err(error) => return self.add(what, Err(chain(&error))),
         };
@@ -149,8 +149,8 @@ impl Report {
     }
 }
 
-fn lapse(end: Option<Timestamp>) -> Option<Lapse> {
-    Lapse::of(end?, clock::now())
+fn lapse(end: Option<Timestamp>) -> Option<ExpiryWarning> {
+    ExpiryWarning::of(end?, clock::now())
 }
 
 fn advice(config: &Config) -> Result<Vec<String>, Failure> {
@@ -175,7 +175,7 @@ fn check_data_dir(config: &Config) -> Result<String, String> {
             tempfile::tempfile_in(path).map_err(|error| format!("cannot write to it: {error}"))?;
             Ok(path.display().to_string())
         }
-        Ok(_) => Err(format!("{} is no directory", path.display())),
+        Ok(_) => Err(format!("{} is not a directory", path.display())),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
             Ok(format!("{} is not there yet; init makes it", path.display()))
         }
@@ -189,7 +189,7 @@ fn check_key(config: &Config) -> Result<String, String> {
     let source = config.key_source().ok_or("no key")?;
     if Keyring::exists(&config.data_dir) {
         Keyring::load(&config.data_dir, &source).map_err(|error| chain(&error))?;
-        return Ok(format!("{source} opens the data key"));
+        return Ok(format!("{source} decrypts the data key"));
     }
     if let KeySource::File(path) = &source
         && !path.exists()

@@ -17,8 +17,8 @@ use crate::cli::{Done, Failure, small_runtime};
 use crate::config::DeliveryConfig;
 use crate::logging::{self, Level};
 use watchword_admin::{host_and_port, parse_authorities};
-use watchword_delivery::{Relayed, relay};
-use watchword_keys::certificate::{ShownCertificate, key_fingerprint};
+use watchword_delivery::{RelayConfig, relay};
+use watchword_keys::certificate::{ServerCertificate, key_fingerprint};
 use watchword_keys::tls::client as mutual_tls_client;
 
 /// The port of a node's `[https]` if none is given.
@@ -38,23 +38,23 @@ pub(crate) struct DeliveryArgs {
 
 /// Applies the log level and the certificate that `file` names now. Changes to `nodes` and
 /// `ca_file` need a restart.
-fn reload(file: &Path, shown: &ShownCertificate) {
+fn reload(file: &Path, shown: &ServerCertificate) {
     let read = || {
         let config = DeliveryConfig::read(file)?;
         let level = Level::of(&config.log)?;
         Ok::<_, Failure>((
             level,
-            ShownCertificate::read(&config.certificate_file, &config.key_file)?,
+            ServerCertificate::read(&config.certificate_file, &config.key_file)?,
         ))
     };
     match read() {
         Ok((level, new)) => {
             level.apply();
             shown.replace_by(&new);
-            tracing::info!("the host's file is in force; `nodes` and `ca_file` take a restart");
+            tracing::info!("configuration reloaded; `nodes` and `ca_file` need a restart");
         }
         Err(Failure(error)) => {
-            tracing::error!(error, "the host's file is refused; it goes on with what it had");
+            tracing::error!(error, "invalid configuration; keeping the old one");
         }
     }
 }
@@ -63,7 +63,7 @@ fn reload(file: &Path, shown: &ShownCertificate) {
 pub(crate) fn addresses(nodes: &[String]) -> Result<Vec<(Arc<str>, u16)>, Failure> {
     let address = |node: &String| {
         let (host, port) = host_and_port(node, HTTPS_PORT)
-            .ok_or_else(|| Failure::new(format!("{node:?} is no HOST or HOST:PORT")))?;
+            .ok_or_else(|| Failure::new(format!("{node:?} is not HOST or HOST:PORT")))?;
         Ok((Arc::from(host), port))
     };
     nodes.iter().map(address).collect()
@@ -87,7 +87,7 @@ pub(crate) fn run(args: &DeliveryArgs) -> Done {
         return Err(Failure::new(format!("{} names no nodes", args.config.display())));
     }
     let trust = trust(ca_file.as_deref())?;
-    let shown = Arc::new(ShownCertificate::read(&certificate_file, &key_file)?);
+    let shown = Arc::new(ServerCertificate::read(&certificate_file, &key_file)?);
     let key = key_fingerprint(&CertificateDer::from_pem_file(&certificate_file)?);
     let key = key.ok_or_else(|| {
         Failure::new(format!("{} holds no certificate", certificate_file.display()))
@@ -98,7 +98,7 @@ pub(crate) fn run(args: &DeliveryArgs) -> Done {
         let stop = CancellationToken::new();
         let key = HEXLOWER.encode(&key);
         tracing::info!(key, "delivering");
-        let serving = tokio::spawn(relay(Relayed { nodes, tls }, stop.clone()));
+        let serving = tokio::spawn(relay(RelayConfig { nodes, tls }, stop.clone()));
         let followed = shown.clone();
         tokio::spawn(shown.follow(stop.clone()));
         let mut hangup = tokio::signal::unix::signal(SignalKind::hangup())?;

@@ -3,7 +3,7 @@
 use clap::{Args, Subcommand};
 use serde_json::json;
 use watchword_cluster::dump;
-use watchword_cluster::{Content, Dump, Members};
+use watchword_cluster::{Dump, EntryContent, Members};
 
 use crate::cli::host::ownership::keeping;
 use crate::cli::terminal::output::{Format, FormatArgs, counted, print_exactly, print_line};
@@ -65,9 +65,9 @@ fn print_text(dump: &Dump) -> Done {
     }
     for entry in &dump.entries {
         let content = match &entry.content {
-            Content::Nothing => "begin of term".to_owned(),
-            Content::Members(members) => format!("members {}", describe(members)),
-            Content::Command(entry) => format!("{} {:?}", rfc3339(entry.time), entry.command),
+            EntryContent::Nothing => "begin of term".to_owned(),
+            EntryContent::Members(members) => format!("members {}", describe(members)),
+            EntryContent::Command(entry) => format!("{} {:?}", rfc3339(entry.time), entry.command),
         };
         let (index, term, leader) = (entry.index, entry.term, entry.leader);
         print_line(&format!("{index} (term {term}, node {leader}) {content}"))?;
@@ -91,9 +91,9 @@ fn print_json(dump: &Dump) -> Done {
     }
     for entry in &dump.entries {
         let content = match &entry.content {
-            Content::Nothing => json!(null),
-            Content::Members(members) => json!({"members": members.voters}),
-            Content::Command(entry) => serde_json::to_value(entry)?,
+            EntryContent::Nothing => json!(null),
+            EntryContent::Members(members) => json!({"members": members.voters}),
+            EntryContent::Command(entry) => serde_json::to_value(entry)?,
         };
         let line = json!({
             "index": entry.index, "term": entry.term, "leader": entry.leader, "entry": content,

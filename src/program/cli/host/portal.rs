@@ -22,7 +22,7 @@ use crate::cli::{Done, Failure, node_runtime};
 use crate::config::PortalConfig;
 use crate::logging::{self, Level};
 use watchword_admin::PORTAL_PAGE;
-use watchword_keys::certificate::ShownCertificate;
+use watchword_keys::certificate::ServerCertificate;
 use watchword_keys::tls::tls_client;
 
 /// Connections at once. Each phone that waits for logins holds one.
@@ -47,7 +47,7 @@ pub(crate) fn run(args: &PortalArgs) -> Done {
     let router = router(&remote);
     let HttpsConfig { listen, local_listen, certificate_file, key_file, proxies, .. } =
         &config.https;
-    let shown = Arc::new(ShownCertificate::read(certificate_file, key_file)?);
+    let shown = Arc::new(ServerCertificate::read(certificate_file, key_file)?);
     let tls = web::tls(shown.clone(), false)?;
     let server = |router| {
         let most = config.https.connections_per_address;
@@ -61,7 +61,7 @@ pub(crate) fn run(args: &PortalArgs) -> Done {
             let listener = HttpListener::Tcp(bind(address).await?);
             tasks.spawn(server(router.clone()).serve(listener, stop.clone()));
         }
-        tracing::info!(address = %listener.local_addr()?, "the portal is served");
+        tracing::info!(address = %listener.local_addr()?, "serving the portal");
         tasks.spawn(server(router).over_tls(tls).serve(HttpListener::Tcp(listener), stop.clone()));
         tasks.spawn(shown.clone().follow(stop.clone()));
         tasks.spawn(stop.clone().run_until_cancelled_owned(remote.watch(web::SDK_PATH)));
@@ -108,23 +108,23 @@ fn router(remote: &Arc<Remote>) -> Router {
 }
 
 /// Applies the log level and the certificate that the file names now.
-fn reload(args: &PortalArgs, shown: &ShownCertificate) {
+fn reload(args: &PortalArgs, shown: &ServerCertificate) {
     let read = || {
         let config = PortalConfig::read(&args.config)?;
         let HttpsConfig { certificate_file, key_file, .. } = &config.https;
         Ok::<_, Failure>((
             Level::of(&config.log)?,
-            ShownCertificate::read(certificate_file, key_file)?,
+            ServerCertificate::read(certificate_file, key_file)?,
         ))
     };
     match read() {
         Ok((level, new)) => {
             level.apply();
             shown.replace_by(&new);
-            tracing::info!("certificate and log level are in force; the rest takes a restart");
+            tracing::info!("certificate and log level reloaded; the other keys need a restart");
         }
         Err(Failure(error)) => {
-            tracing::error!(error, "the host's file is refused; it goes on with what it had");
+            tracing::error!(error, "invalid configuration; keeping the old one");
         }
     }
 }

@@ -150,7 +150,7 @@ pub(crate) fn run(config: &Config, file: &Path, while_stdin_open: bool) -> Done 
                 reason = node.failed() => {
                     // The process must end with a failure, so that the service manager starts it
                     // again.
-                    tracing::error!(reason, "the node cannot go on and ends");
+                    tracing::error!(reason, "the node cannot go on and stops");
                     return Err(Failure::new(format!("the node cannot go on: {reason}")));
                 }
             }
@@ -174,9 +174,13 @@ async fn start(
 ) -> Result<Option<Node>, Failure> {
     loop {
         match Node::start(config, recorder.clone()).await {
-            Err(error) if error.is_for_want_of_room() => {
+            Err(error) if error.is_disk_full() => {
                 let (error, again) = (chain(&error), ROOM_PAUSE);
-                tracing::error!(error, ?again, "there is no room for the node's data; free some");
+                tracing::error!(
+                    error,
+                    ?again,
+                    "the disk with the node's data is full; free some space"
+                );
             }
             started => return Ok(Some(started?)),
         }
@@ -195,10 +199,7 @@ fn reload(node: &Node, file: &Path) {
         notify(&[sd_notify::NotifyState::Reloading, begun]);
     }
     if let Err(error) = node.reload(file) {
-        tracing::error!(
-            error = chain(&error),
-            "the node's file is refused; the node goes on with what it had"
-        );
+        tracing::error!(error = chain(&error), "invalid configuration; keeping the old one");
     }
     notify(&[sd_notify::NotifyState::Ready]);
 }

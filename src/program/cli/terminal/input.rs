@@ -26,7 +26,7 @@ impl EncodingArgs {
 }
 
 fn code_pages(name: &str) -> Result<CodePages, String> {
-    CodePages::named(name).ok_or_else(|| "no code page is called so".to_owned())
+    CodePages::named(name).ok_or_else(|| "unknown code page".to_owned())
 }
 
 /// The usual code pages for the language of the user who runs the command.
@@ -66,7 +66,7 @@ pub(crate) fn ask_new(what: &str) -> Result<String, Failure> {
     }
     let secret = rpassword::prompt_password(format!("New {what}: "))?;
     if rpassword::prompt_password("Again: ")? != secret {
-        return Err(Failure::new("the two differ; nothing was changed"));
+        return Err(Failure::new("the two entries do not match; nothing was changed"));
     }
     Ok(secret)
 }

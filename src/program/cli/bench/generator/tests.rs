@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::*;
-use crate::cli::bench::radius::{Plan, Radius, Shown};
+use crate::cli::bench::radius::{Credentials, Plan, Radius};
 use crate::cli::bench::responder::{Reaction, Responder};
 use watchword_radius::attribute::AttributeType;
 use watchword_radius::packet::{Code, Packet};
@@ -42,7 +42,7 @@ impl Setup {
             secret: Secret::new(SECRET).expect("secret"),
             rule: MessageAuthenticatorRule::Required,
             is_signed: true,
-            shown: Shown::Passcode("pw,".to_owned()),
+            shown: Credentials::Passcode("pw,".to_owned()),
             // Long enough for a busy machine, wherever a reply is expected.
             timeout: Duration::from_millis(400),
             retries: 2,
@@ -51,14 +51,14 @@ impl Setup {
     }
 
     fn run(&self, server: &Responder, in_flight: u32, logins: u64) -> Outcome {
-        self.measure(server, in_flight, Extent::Logins(logins), &Interrupt::default())
+        self.measure(server, in_flight, RunLength::Logins(logins), &Interrupt::default())
     }
 
     fn measure(
         &self,
         server: &Responder,
         in_flight: u32,
-        extent: Extent,
+        extent: RunLength,
         interrupt: &Interrupt,
     ) -> Outcome {
         let bench = Bench {
@@ -202,7 +202,7 @@ fn an_interrupt_ends_a_run_without_waiting_for_replies() {
         raised.raise();
         Reaction::Silence
     });
-    let hour = Extent::Time(Duration::from_secs(3_600));
+    let hour = RunLength::Time(Duration::from_secs(3_600));
     let outcome = setup.measure(&server, 3, hour, &interrupt);
     assert_eq!(outcome.tally.measured.logins(), 0);
     assert_eq!(setup.pool.lock().expect("lock").next().iter().sum::<u64>(), 3);

@@ -63,7 +63,7 @@ pub(crate) struct RestoreArgs {
 
 #[derive(Args)]
 struct PassphraseArgs {
-    /// File that holds the passphrase, readable by its owner alone; without it, the command asks for the passphrase
+    /// File that holds the passphrase, readable only by its owner; without it, the command asks for the passphrase
     #[arg(long, value_name = "FILE")]
     passphrase_file: Option<PathBuf>,
 }
@@ -115,7 +115,7 @@ pub(crate) fn restore(args: &RestoreArgs) -> Done {
     } else if now < saved {
         // With an earlier clock, passcodes that were already used would be valid again.
         return Err(Failure::new(format!(
-            "this machine's clock shows {}, but the backup holds dates up to {}; set the clock right, or add \
+            "this machine's clock shows {}, but the backup holds dates up to {}; correct the clock, or add \
              --accept-clock if it is right already",
             rfc3339(now),
             rfc3339(saved)
@@ -123,12 +123,12 @@ pub(crate) fn restore(args: &RestoreArgs) -> Done {
     }
     let described = describe(&opened);
     let restored = node_runtime()?.block_on(node::restore(&config, opened));
-    let (restored, still_run) = restored.map_err(|error| not_made(error, &args.node.config))?;
-    let warning = match still_run.is_empty() {
+    let (restored, still_running) = restored.map_err(|error| not_made(error, &args.node.config))?;
+    let warning = match still_running.is_empty() {
         true => String::new(),
         false => format!(
             "STILL RUNNING: {}, of the old cluster. Stop them: the new cluster accepts once more what they accept.\n",
-            still_run.join(", ")
+            still_running.join(", ")
         ),
     };
     let (file, run) = (args.node.config.display(), how_to_run(&args.node.config));

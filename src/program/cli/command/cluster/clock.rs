@@ -10,7 +10,7 @@ use watchword_admin::ClocksView;
 #[derive(Args)]
 #[command(after_help = "Examples:\n  watchword clock\n  watchword clock --accept\n\n\
                   A node does not trust a clock that is more than a day away from the latest entry in the log, unless \
-                  the system says that the clock is synchronised. Set the clocks right then. If they are right already, \
+                  the system says that the clock is synchronised. In that case, correct the clocks. If they are right already, \
                   because the cluster was off for so long or its clocks were wrong before, confirm that on one node: \
                   watchword clock --accept")]
 pub(crate) struct ClockArgs {

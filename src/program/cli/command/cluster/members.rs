@@ -125,7 +125,7 @@ pub(crate) enum TokenCommand {
     Create(CreateArgs),
     /// List the tokens that still let nodes join
     List(TokensArgs),
-    /// Take a token back
+    /// Revoke a token
     Revoke(RevokeArgs),
 }
 
@@ -190,7 +190,7 @@ pub(crate) fn token(command: TokenCommand) -> Done {
         TokenCommand::Revoke(args) => {
             let path = path(&["v1", "tokens", &args.id]);
             Connection::open(&args.node)?.delete::<()>(&path)?;
-            print_line("the token is taken back")
+            print_line("the token is revoked")
         }
     }
 }
@@ -211,7 +211,7 @@ pub(crate) struct JoinArgs {
         required_unless_present = "token_file"
     )]
     token: Option<String>,
-    /// File that holds the token, readable by its owner alone
+    /// File that holds the token, readable only by its owner
     #[arg(long, value_name = "FILE", conflicts_with = "token")]
     token_file: Option<PathBuf>,
     /// Only follow: answer clients, but never vote
@@ -299,7 +299,7 @@ pub(crate) fn drain(args: &DrainArgs) -> Done {
 pub(crate) struct RemoveArgs {
     /// The node's id
     id: u64,
-    /// Really do it
+    /// Confirm the removal
     #[arg(long)]
     yes: bool,
     #[command(flatten)]
@@ -330,7 +330,7 @@ pub(crate) fn remove(args: &RemoveArgs) -> Done {
 pub(crate) struct ReplaceArgs {
     /// The id of the lost node
     id: u64,
-    /// Really do it
+    /// Confirm the removal
     #[arg(long)]
     yes: bool,
     #[command(flatten)]

@@ -111,7 +111,7 @@ fn wrap(node: &NodeArgs, old_config: &Path) -> Done {
 }
 
 fn source(config: &Config, file: &Path) -> Result<KeySource, Failure> {
-    let none = || Failure::new(format!("{}: [key] names no way", file.display()));
+    let none = || Failure::new(format!("{}: [key] names no key source", file.display()));
     config.key_source().ok_or_else(none)
 }
 

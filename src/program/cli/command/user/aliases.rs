@@ -9,9 +9,9 @@ use watchword_admin::{NamesEdit, UserView};
 
 #[derive(Subcommand)]
 pub(crate) enum AliasCommand {
-    /// Give a user further names to log in with
+    /// Add aliases: more names to log in with
     Add(AddArgs),
-    /// Take further names of a user away
+    /// Remove aliases
     Remove(RemoveArgs),
     /// List the names of a user
     List(ListArgs),
@@ -35,7 +35,7 @@ pub(crate) struct AddArgs {
 pub(crate) struct RemoveArgs {
     /// The user, by any name
     user: String,
-    /// The names to take away
+    /// The aliases to remove
     #[arg(required = true)]
     names: Vec<String>,
     #[command(flatten)]

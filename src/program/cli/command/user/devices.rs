@@ -35,7 +35,7 @@ const INVITATION: Duration = Duration::from_secs(600);
 
 #[derive(Subcommand)]
 pub(crate) enum DeviceCommand {
-    /// Enrol a token, a telephone, recovery codes, or an app
+    /// Enrol a token, a phone, recovery codes, or an app
     Add(AddArgs),
     /// Let a user enrol an app that approves logins; prints the code for that
     Invite(InviteArgs),
@@ -43,7 +43,7 @@ pub(crate) enum DeviceCommand {
     List(ListArgs),
     /// Remove a device
     Revoke(IdArgs),
-    /// Bring a device back in step by two consecutive passcodes
+    /// Resynchronise a token with two consecutive passcodes
     Resync(ResyncArgs),
     /// Import tokens from a manufacturer's file
     Import(ImportArgs),
@@ -70,10 +70,10 @@ pub(crate) enum DeviceCommand {
 pub(crate) struct ImportArgs {
     /// The file
     file: PathBuf,
-    /// File that holds the password of an encrypted PSKC file, readable by its owner alone
+    /// File that holds the password of an encrypted PSKC file, readable only by its owner
     #[arg(long, value_name = "FILE", conflicts_with = "key_file")]
     password_file: Option<PathBuf>,
-    /// File that holds the key of an encrypted PSKC file in hexadecimal, readable by its owner alone
+    /// File that holds the key of an encrypted PSKC file in hexadecimal, readable only by its owner
     #[arg(long, value_name = "FILE")]
     key_file: Option<PathBuf>,
     /// Check every token and change nothing. This may miss a token that the file holds twice
@@ -97,7 +97,7 @@ pub(crate) struct ImportArgs {
 pub(crate) struct ExportArgs {
     /// The file to write; it must not exist yet
     file: PathBuf,
-    /// File that holds the password, readable by its owner alone; without it, the command asks for the password
+    /// File that holds the password, readable only by its owner; without it, the command asks for the password
     #[arg(long, value_name = "FILE")]
     password_file: Option<PathBuf>,
     #[command(flatten)]
@@ -153,7 +153,7 @@ pub(crate) struct AddArgs {
     /// A name for people
     #[arg(long, default_value = "")]
     label: String,
-    /// File that holds the token's key in base32, readable by its owner alone; without it, Watchword makes a new key
+    /// File that holds the token's key in base32, readable only by its owner; without it, Watchword makes a new key
     #[arg(long, value_name = "FILE", conflicts_with = "key")]
     key_file: Option<PathBuf>,
     /// The key itself. Every user of this machine can see it: use --key-file instead
@@ -171,16 +171,16 @@ pub(crate) struct AddArgs {
     /// First counter to accept (hotp)
     #[arg(long, default_value_t = 0)]
     counter: u64,
-    /// Telephone number with its country's code (phone)
+    /// Phone number with its country's code (phone)
     #[arg(long, required_if_eq("kind", "phone"))]
     number: Option<String>,
-    /// How Watchword asks the user: text, with a passcode to type into the login; reply, a text to answer; or call (phone)
+    /// How Watchword asks the user: text, an SMS with a passcode to type; reply, an SMS to answer; or call (phone)
     #[arg(long, value_name = "text|reply|call", default_value = "text", value_parser = words::<Contact>(&["text", "reply", "call"]))]
     by: Contact,
     /// What Watchword dials when the call is answered: digits, *, #, and a comma for a pause of a second (phone)
     #[arg(long, value_name = "KEYS", default_value = "")]
     extension: String,
-    /// File with a question in each line, and its answer behind the last `=`; readable by its owner alone (questions)
+    /// File with a question in each line, and its answer behind the last `=`; readable only by its owner (questions)
     #[arg(long, value_name = "FILE", required_if_eq("kind", "questions"))]
     answers_file: Option<PathBuf>,
     /// How many codes to make (codes)
@@ -198,7 +198,7 @@ enum KindArg {
     Totp,
     /// Event-based passcodes (RFC 4226)
     Hotp,
-    /// A telephone that Watchword texts or calls
+    /// A phone that gets an SMS or a call
     Phone,
     /// An app that approves logins: the same as `device invite`
     App,
@@ -231,7 +231,7 @@ pub(crate) struct InviteArgs {
     /// Also send the link to the user's mail address; the code is printed all the same
     #[arg(long)]
     mail: bool,
-    /// Take back the invitation: its code and its link no longer work
+    /// Withdraw the invitation: its code and its link no longer work
     #[arg(long, conflicts_with_all = ["time", "mail"])]
     withdraw: bool,
     #[command(flatten)]
@@ -339,7 +339,7 @@ fn misplaced(args: &AddArgs) -> Option<&'static str> {
 fn add(args: AddArgs) -> Done {
     if let Some(option) = misplaced(&args) {
         let kind = format!("{:?}", args.kind).to_lowercase();
-        return Err(Failure::new(format!("{option} means nothing for {kind}")));
+        return Err(Failure::new(format!("{option} does not apply to {kind}")));
     }
     let kind = match args.kind {
         KindArg::Totp => DeviceKind::Totp,
@@ -594,7 +594,7 @@ pub(crate) fn detail(device: &DeviceView) -> String {
     words.extend(device.next_counter.map(|counter| format!("next is {counter}")));
     words.extend(device.number.clone());
     words.extend(
-        device.contact.filter(|it| *it == Contact::Reply).map(|_| "answers texts".to_owned()),
+        device.contact.filter(|it| *it == Contact::Reply).map(|_| "two-way SMS".to_owned()),
     );
     words.extend(device.extension.as_ref().map(|keys| format!("extension {keys}")));
     words.extend(device.codes_left.map(|left| format!("{} left", counted(left, "code"))));

@@ -20,10 +20,10 @@ use watchword_delivery::percent_encoded;
 pub(crate) struct HistoryArgs {
     /// Show only what was done about this user
     user: Option<String>,
-    /// Show only what was done in this time, such as 90d
+    /// Show only what was done in this period, such as 90d
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     since: Option<Duration>,
-    /// Go on with each new event, until Ctrl-C
+    /// Print each new event, until Ctrl-C
     #[arg(long, conflicts_with_all = ["since", "csv", "format"])]
     follow: bool,
     /// Print comma-separated rows for a spreadsheet

@@ -24,7 +24,7 @@ const SHOWN_MAX: usize = 100;
     full_name, mail, groups (a;b), language (two letters), password, password_hash (argon2id), mschap (yes|no), nt_hash (32 hexadecimal\n\
     digits, beside password_hash), disabled (yes|no), phone, phone_by (text|reply|call), totp_key or hotp_key (base32 or\n\
     hexadecimal), serial, algorithm, digits, period_seconds, counter, label. The usual names that other programs give these columns\n\
-    are known, too. The command names other columns and passes over them.\n\n\
+    are known, too. The command names other columns and ignores them.\n\n\
     Users who exist already are not changed. So run an interrupted import again to finish it.\n\
     The command names those who differ from their row.\n\
     The command reports a bad row with its line and goes on; the exit status is then 1.")]
@@ -34,7 +34,7 @@ pub(crate) struct ImportArgs {
     /// Check every row and change nothing
     #[arg(long)]
     dry_run: bool,
-    /// Country of telephone numbers that do not name theirs, in two letters
+    /// Country of phone numbers that do not name theirs, in two letters
     #[arg(long)]
     country: Option<Country>,
     #[command(flatten)]

@@ -59,7 +59,7 @@ pub(crate) enum UserCommand {
     Delete(DeleteArgs),
     /// Add users from a CSV file
     Import(ImportArgs),
-    /// Print all that is known of a person, as JSON
+    /// Print all data about a person, as JSON
     #[command(after_help = "Example:\n  watchword user data jo > jo.json")]
     Data(NameArgs),
 }
@@ -191,7 +191,7 @@ pub(crate) struct EditArgs {
 pub(crate) struct BlockArgs {
     /// The user, in any spelling
     user: String,
-    /// Why
+    /// The reason, for the audit log
     #[arg(long)]
     reason: String,
     /// How long the block lasts [default: setting block.days]
@@ -206,7 +206,7 @@ pub(crate) struct BlockArgs {
 pub(crate) struct UnblockArgs {
     /// The user, in any spelling
     user: String,
-    /// Why
+    /// The reason, for the audit log
     #[arg(long, default_value = "")]
     reason: String,
     #[command(flatten)]
@@ -221,10 +221,10 @@ pub(crate) struct UnblockArgs {
 pub(crate) struct BypassArgs {
     /// The user, in any spelling
     user: String,
-    /// Why
+    /// The reason, for the audit log
     #[arg(long, required_unless_present = "withdraw")]
     reason: Option<String>,
-    /// Take back a bypass that was not used
+    /// Withdraw a bypass that was not used
     #[arg(long, conflicts_with_all = ["reason", "seconds"])]
     withdraw: bool,
     /// How long the bypass lasts if it is not used [default: setting bypass.seconds]
@@ -249,7 +249,7 @@ pub(crate) struct PinArgs {
     /// Have the user choose another PIN at the next login
     #[arg(long, conflicts_with = "remove")]
     temporary: bool,
-    /// Take the PIN away
+    /// Remove the PIN
     #[arg(long)]
     remove: bool,
     #[command(flatten)]
@@ -352,7 +352,7 @@ fn add(args: AddArgs) -> Done {
     args.format.print(&user, show)?;
     if user.username.contains(['@', '\\']) {
         eprintln!(
-            "somebody else has this name, too: both must log in with their domains, this one as {}",
+            "another user has this name, too: both must log in with their domains, this one as {}",
             user.username
         );
     }
