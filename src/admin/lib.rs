@@ -262,19 +262,28 @@ impl Admin {
             Some(version) => record_version::expecting(command, version)?,
             None => command,
         };
-        let command = self.by.sign(&self.cluster, command, 0)?;
+        let command = self.by.sign(&self.cluster, command)?;
         let is_signed = matches!(command, Command::Change(_));
-        let mut proposals = 0;
-        let applied = loop {
-            proposals += 1;
-            match self.cluster.propose(command.clone()).await {
-                Err(ProposeError::OutcomeUnknown) if is_signed && proposals < PROPOSALS_MAX => {}
-                proposed => break proposed.map_err(|error| self.unless_removed(error))?,
-            }
-        };
-        done(applied)?;
-        self.by.count(1);
+        done(self.until_known(is_signed, || self.cluster.propose(command.clone())).await?)?;
+        self.by.count();
         Ok(())
+    }
+
+    /// Proposes, and proposes again while the outcome is unknown. That is safe only for signed
+    /// changes, which the state makes once.
+    async fn until_known<T, F: Future<Output = Result<T, ProposeError>>>(
+        &self,
+        is_signed: bool,
+        propose: impl Fn() -> F,
+    ) -> Result<T, AdminError> {
+        let mut proposals = 0;
+        loop {
+            proposals += 1;
+            match propose().await {
+                Err(ProposeError::OutcomeUnknown) if is_signed && proposals < PROPOSALS_MAX => {}
+                proposed => return proposed.map_err(|error| self.unless_removed(error)),
+            }
+        }
     }
 
     /// Makes a change that nobody asks for, or whose permission needs no check.

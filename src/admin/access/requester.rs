@@ -84,6 +84,13 @@ impl By {
         shortened(Digest::default().then(&key.0).then(what.as_bytes()))
     }
 
+    /// The request for one row of this request. Its change and its ids depend only on the row's
+    /// place, and not on which other rows are left to add when the request is repeated.
+    pub(crate) fn for_row(&self, row: usize) -> Self {
+        let request = self.request.map(|request| part_of(request, row as u64));
+        Self::new(self.actor.clone(), &self.from, request)
+    }
+
     /// The same request, for a record of this version.
     pub(crate) fn expecting(self, version: RecordDigest) -> Self {
         Self { expected: Some(version), ..self }
@@ -110,14 +117,8 @@ impl By {
         Self::new(Actor::Node(node), "", None)
     }
 
-    /// Puts a change into its envelope, if the cluster knows such envelopes. `ahead` counts the
-    /// changes of the same request that are proposed along with this one, before it.
-    pub(crate) fn sign(
-        &self,
-        cluster: &Cluster,
-        command: Command,
-        ahead: u64,
-    ) -> Result<Command, AdminError> {
+    /// Puts a change into its envelope, if the cluster knows such envelopes.
+    pub(crate) fn sign(&self, cluster: &Cluster, command: Command) -> Result<Command, AdminError> {
         let since = *cluster.changes().borrow();
         let is_known = |state: &State| {
             let level = command.feature_level();
@@ -141,16 +142,16 @@ impl By {
             return Ok(command);
         }
         let request = match self.request {
-            Some(request) => part_of(request, self.made.load(Ordering::Relaxed) + ahead),
+            Some(request) => part_of(request, self.made.load(Ordering::Relaxed)),
             None => RequestId(random::bytes()?),
         };
         let (actor, from) = (self.actor.clone(), self.from.clone());
         Ok(Command::Change(Box::new(Change { request, since, actor, from, command })))
     }
 
-    /// Notes that `changes` were made.
-    pub(crate) fn count(&self, changes: u64) {
-        self.made.fetch_add(changes, Ordering::Relaxed);
+    /// Notes that a change was made.
+    pub(crate) fn count(&self) {
+        self.made.fetch_add(1, Ordering::Relaxed);
     }
 }
 

@@ -1,8 +1,8 @@
 //! Users from a table.
 //!
-//! The administrator's program reads the file (`table/`), and sends the rows to the node in
-//! batches. Adding a row that exists already changes nothing. So after an interrupted import, the
-//! administrator runs it again.
+//! The administrator's program reads the file, and sends the rows to the node in batches. Adding a
+//! row that exists already changes nothing, so an interrupted import can be run again. A batch that
+//! is repeated under its idempotency key also reports the rows that it has added before as added.
 
 use watchword_api::{BATCH_ROWS_MAX, ImportRow, RowOutcome};
 use watchword_core::access::permission::Permission;
@@ -42,7 +42,7 @@ impl Admin {
         let mut prepared = Vec::with_capacity(rows.len());
         // The key that the first row of each user holds.
         let mut keys: Vec<(FullName, Option<String>)> = Vec::new();
-        for row in rows {
+        for (place, row) in rows.into_iter().enumerate() {
             let key = row.device.as_ref().and_then(|device| device.key.clone());
             let mut is_shared = false;
             let is_other = FullName::canonical(&row.user.username).is_ok_and(|name| {
@@ -57,7 +57,7 @@ impl Admin {
             // The log would only answer that the user exists, and the second key would be lost.
             prepared.push(match is_other {
                 true => Err(without_token(&row.user.username)),
-                false => self.prepare(&state, row, is_shared).await,
+                false => self.by(self.by.for_row(place)).prepare(&state, row, is_shared).await,
             });
         }
         // The refusal may also be about an alias that is somebody else's.
@@ -69,18 +69,19 @@ impl Admin {
             };
             names.get(row) == Some(&bare(taken))
         };
-        self.propose_rows(prepared, is_there, dry_run.then_some(state)).await
+        self.propose_rows(&state, prepared, is_there, dry_run).await
     }
 
     /// Proposes the commands that were made of rows, and answers in order. `is_there` recognises
     /// the refusal of a row, by its place, that was imported before. A bad row does not stop the others; any other
-    /// error is returned before anything is proposed. With a state to `try_on`, the commands are
-    /// applied to that state, and nothing is proposed.
+    /// error is returned before anything is proposed. With `dry_run`, the commands are
+    /// applied to a copy of `state`, and nothing is proposed.
     pub(crate) async fn propose_rows(
         &self,
+        state: &State,
         prepared: impl IntoIterator<Item = Result<Command, AdminError>>,
         is_there: impl Fn(usize, &Refusal) -> bool,
-        try_on: Option<State>,
+        dry_run: bool,
     ) -> Result<Vec<RowOutcome>, AdminError> {
         let refused = |row: usize, refusal: &Refusal| match is_there(row, refusal) {
             true => RowOutcome::Exists,
@@ -88,9 +89,11 @@ impl Admin {
         };
         let (mut outcomes, mut commands) = (Vec::new(), Vec::new());
         for (row, command) in prepared.into_iter().enumerate() {
+            let by = self.by.for_row(row);
             outcomes.push(match command {
+                _ if by.is_repeated(state) => Some(RowOutcome::Added),
                 Ok(command) => {
-                    commands.push(command);
+                    commands.push((by, command));
                     None
                 }
                 Err(AdminError::Refused(refusal)) => Some(refused(row, &refusal)),
@@ -103,20 +106,17 @@ impl Admin {
                 Err(error) => return Err(error),
             });
         }
-        let applied = match try_on {
-            None => {
-                let signed = (0..).zip(commands);
-                let signed = signed.map(|(ahead, one)| self.by.sign(&self.cluster, one, ahead));
+        let applied = match dry_run {
+            false => {
+                let signed = commands.into_iter().map(|(by, one)| by.sign(&self.cluster, one));
                 let signed = signed.collect::<Result<Vec<_>, _>>()?;
-                let count = signed.len() as u64;
-                let applied = self.cluster.propose_many(signed).await?;
-                self.by.count(count);
-                applied
+                let is_signed = signed.iter().all(|one| matches!(one, Command::Change(_)));
+                self.until_known(is_signed, || self.cluster.propose_many(signed.clone())).await?
             }
-            Some(mut state) => {
-                commands.iter().try_for_each(|command| self.check(&state, command))?;
-                let time = clock::now();
-                let entries = commands.into_iter().map(|command| Entry { time, command });
+            true => {
+                commands.iter().try_for_each(|(_, command)| self.check(state, command))?;
+                let (time, mut state) = (clock::now(), state.clone());
+                let entries = commands.into_iter().map(|(_, command)| Entry { time, command });
                 entries.map(|entry| state.apply(u64::MAX, &entry)).collect()
             }
         };

@@ -80,9 +80,11 @@ impl Admin {
         check_batch(&rows)?;
         let state = self.see(Permission::EditUsers).await?;
         let mut taken_up = TakenUp::default();
-        let prepared = rows.into_iter().map(|row| self.prepare_token(&state, &mut taken_up, row));
+        let prepared = rows.into_iter().enumerate().map(|(place, row)| {
+            self.by(self.by.for_row(place)).prepare_token(&state, &mut taken_up, row)
+        });
         let is_there = |_: usize, refusal: &Refusal| matches!(refusal, Refusal::SerialTaken(_));
-        self.propose_rows(prepared, is_there, dry_run.then(|| state.clone())).await
+        self.propose_rows(&state, prepared, is_there, dry_run).await
     }
 
     fn prepare_token(
