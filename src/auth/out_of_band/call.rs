@@ -25,7 +25,7 @@ use watchword_core::recording::Prompt;
 use watchword_core::state::State;
 use watchword_core::user::Pin;
 use watchword_core::user::device::{Contact, Device, Phone};
-use watchword_delivery::{Call, CallError, CallOutcome, CallEvent, Sound};
+use watchword_delivery::{Call, CallError, CallEvent, CallOutcome, Sound};
 
 use crate::Logins;
 use crate::out_of_band::call_dialogue::{Dialogue, DialogueState, DialogueStep, NextPrompt};
@@ -126,11 +126,12 @@ impl Logins {
             let left = Duration::from_millis(callee.open.expires.ms_since(clock::now()));
             let called = self.backends.deliveries.call(&carriers, phone, &url, left).await;
             why = match called {
-                Ok(CallOutcome::Answered(call)) => match self.run_dialogue(call, &callee, *device).await
-                {
-                    Some(why) => why,
-                    None => return CallResult::Over,
-                },
+                Ok(CallOutcome::Answered(call)) => {
+                    match self.run_dialogue(call, &callee, *device).await {
+                        Some(why) => why,
+                        None => return CallResult::Over,
+                    }
+                }
                 Ok(CallOutcome::Placed) => return CallResult::Placed,
                 Err(error) => unanswered(&error, why),
             };

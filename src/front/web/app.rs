@@ -13,6 +13,7 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Router};
 use data_encoding::BASE64;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use watchword_core::Refusal;
 use watchword_core::id::{ChallengeId, DeviceId};
@@ -41,6 +42,34 @@ const BODY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Longest wait for a login, in seconds. Firewalls and proxies close connections that are silent
 /// for longer.
 const WAIT_SECONDS_MAX: u64 = 50;
+
+/// A request that the command line's app sends, too.
+pub trait AppRequest: Serialize {
+    /// Its route, below [`APP_PATH`].
+    const PATH: &str;
+    /// What the node answers.
+    type Answer: DeserializeOwned;
+}
+
+impl AppRequest for Activation {
+    const PATH: &str = "/activate";
+    type Answer = Activated;
+}
+
+impl AppRequest for Asking {
+    const PATH: &str = "/logins";
+    type Answer = Vec<WaitingLogin>;
+}
+
+impl AppRequest for Answering {
+    const PATH: &str = "/answer";
+    type Answer = ();
+}
+
+impl AppRequest for Waking {
+    const PATH: &str = "/push";
+    type Answer = ();
+}
 
 /// Enrols an app.
 #[derive(Serialize, Deserialize)]
@@ -169,11 +198,11 @@ struct PushKey {
 /// All routes. The node shows `certificate` to phones.
 pub fn router(logins: Logins, certificate: Arc<ServerCertificate>) -> Router {
     let routes = Routes::new()
-        .route("/activate", post(activate))
+        .route(Activation::PATH, post(activate))
         .route("/account", post(account))
-        .route("/logins", post(waiting_logins))
-        .route("/answer", post(answer))
-        .route("/push", get(push_key).post(wake))
+        .route(Asking::PATH, post(waiting_logins))
+        .route(Answering::PATH, post(answer))
+        .route(Waking::PATH, get(push_key).post(wake))
         .route("/passcodes", post(take_key))
         .route("/text", post(process_sms_callback))
         .route("/text/{login}/{proof}", get(note_lost_sms).post(note_lost_sms))

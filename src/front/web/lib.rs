@@ -18,7 +18,9 @@ mod sdk;
 mod server;
 
 pub use api::router as admin_router;
-pub use app::{APP_PATH, Activated, Activation, Answering, Asking, WaitingLogin, Waking};
+pub use app::{
+    APP_PATH, Activated, Activation, Answering, AppRequest, Asking, WaitingLogin, Waking,
+};
 pub use app::{router as app_router, with_pages, with_sdk};
 pub use config::{HttpsConfig, MetricsConfig};
 pub use error::ErrorBody;

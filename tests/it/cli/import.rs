@@ -1,8 +1,12 @@
 //! `user import`: many users at once.
 
 use std::collections::BTreeSet;
+use std::io::{self, Read, Write};
+use std::os::unix::net::{UnixListener, UnixStream};
+use std::path::Path;
+use std::thread;
 
-use crate::harness::{Node, Outcome, Process};
+use crate::harness::{Directory, Node, Outcome, Process};
 use crate::radius::login::KEY;
 
 #[test]
@@ -186,6 +190,70 @@ fn an_import_that_is_killed_at_either_end_is_resumed_and_all_are_there_once() {
     let complete = |user: &serde_json::Value| user["devices"].as_array().map(Vec::len) == Some(1);
     assert!(users.iter().all(complete), "each user has come with the device of the row");
     users_then_resume(&node, file, ROWS);
+}
+
+#[test]
+fn a_batch_whose_outcome_is_unknown_is_repeated_and_counted_truly() {
+    let node = Node::start();
+    node.import("username\nbob\n");
+    let front = Directory::new();
+    std::fs::create_dir_all(front.path("data")).expect("a folder");
+    let listener = UnixListener::bind(front.path("data/admin.sock")).expect("a socket");
+    let socket = node.directory().path("data/admin.sock");
+    thread::spawn(move || lose_two_answers(&listener, &socket));
+
+    let file = front.write_file("users.csv", "username\nann\nbob\ncleo\n").display().to_string();
+    let said = front.cli(&["user", "import", &file]);
+    assert!(said.stderr.contains("trying again"), "{said}");
+    assert_eq!(said.done(), "2 added, 1 there already, 0 bad");
+    assert_eq!(node.cli(&["status", "--format", "json"]).json()["users"], 3);
+}
+
+/// Passes all requests on to the node at `socket`. Drops the first answer, and replaces the second
+/// by that of a node whose proposal has timed out.
+fn lose_two_answers(listener: &UnixListener, socket: &Path) {
+    let body = r#"{"type":"unavailable","detail":"the outcome of the proposal is unknown"}"#;
+    let unknown = format!(
+        "HTTP/1.1 503 Service Unavailable\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{body}",
+        body.len()
+    );
+    for replacement in [Some(""), Some(unknown.as_str()), None] {
+        let (mut client, _) = listener.accept().expect("a connection");
+        let mut node = UnixStream::connect(socket).expect("the node");
+        let [mut from, mut to] = [&client, &node].map(|end| end.try_clone().expect("a clone"));
+        thread::spawn(move || io::copy(&mut from, &mut to));
+        match replacement {
+            Some(answer) => {
+                node.read_exact(&mut [0]).expect("the node answers");
+                client.write_all(answer.as_bytes()).expect("written");
+                client.shutdown(std::net::Shutdown::Both).expect("closed");
+            }
+            None => drop(io::copy(&mut node, &mut client)),
+        }
+    }
+}
+
+#[test]
+fn a_repeated_batch_adds_the_rows_that_are_missing() {
+    let node = Node::start();
+    let key = "0123456789abcdef0123456789abcdef";
+    let import = |what, rows: &str| {
+        let file = node.directory().write_file("rows.csv", rows).display().to_string();
+        node.cli(&[what, "import", &file, "--request", key]).done()
+    };
+    // The first attempt leaves a row out, as one that is interrupted does.
+    node.import("username\nbob\n");
+    let users = "username\nann\nbob\ncleo\n";
+    assert_eq!(import("user", users), "2 added, 1 there already, 0 bad");
+    node.cli(&["user", "delete", "bob"]).done();
+    assert_eq!(import("user", users), "3 added, 0 there already, 0 bad");
+    assert_eq!(node.user("bob")["username"], "bob");
+
+    let tokens = format!("serial,hotp_key\n1,{0}\n2,{0}\n", KEY.0);
+    for _ in 0..2 {
+        assert_eq!(import("device", &tokens), "2 added, 0 there already, 0 bad");
+    }
+    assert_eq!(node.cli(&["device", "stock", "--format", "json"]).json()["total"], 2);
 }
 
 fn failed_import(command: &mut Process) {

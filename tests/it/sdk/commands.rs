@@ -41,6 +41,20 @@ impl Elsewhere {
 }
 
 #[test]
+fn the_stock_has_its_true_total_from_elsewhere() {
+    let certificates = Certificates::new();
+    let node = node(&certificates, &[]);
+    let ann = Elsewhere::new(&node, &certificates);
+    let tokens = format!("serial,hotp_key\n1,{0}\n2,{0}\n3,{0}\n", KEY.0);
+    ann.say(&["device", "import", "-"], &tokens).done();
+    let list = ["device", "stock", "--limit", "2", "--format", "json"];
+    let stock = ann.say(&list, "").json();
+    assert_eq!(stock["tokens"].as_array().map(Vec::len), Some(2));
+    assert_eq!(stock["total"], 3);
+    assert_eq!(stock, node.cli(&list).json());
+}
+
+#[test]
 fn a_session_does_what_the_role_allows_and_ends_with_it() {
     let certificates = Certificates::new();
     let node = node(&certificates, &[]);

@@ -12,7 +12,7 @@ use super::sdk::Sdk;
 use super::users::{MovingFactor, Users};
 use super::{BenchError, Factors, MeasureArgs, RadiusArgs, SdkArgs, report, used_passcodes};
 use crate::cli::Failure;
-use crate::cli::command::phone_app::trust;
+use crate::cli::client::sign_in::trust;
 use crate::cli::terminal::input::read_text;
 use watchword_base::clock;
 use watchword_radius::mschap::NtHash;

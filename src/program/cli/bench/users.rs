@@ -7,12 +7,13 @@ use std::fs::File;
 use std::io::BufReader;
 use std::path::Path;
 
+use watchword_api::{DeviceKind, ImportRow};
 use watchword_core::factor::{Algorithm, Generator, totp};
 use watchword_core::time::Timestamp;
 use zeroize::Zeroizing;
 
 use super::BenchError;
-use watchword_api::{DeviceKind, ImportRow, parse_key};
+use watchword_api::parse_key;
 use watchword_import::{Reading, read_rows};
 
 /// What the passcodes of these users are computed from.

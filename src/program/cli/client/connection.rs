@@ -1,75 +1,55 @@
-//! Talks to a node: JSON over HTTP, through the node's Unix socket or over TLS.
+//! Finds the node that a command asks, and calls operations there, one at a time.
 
-use std::io::ErrorKind;
 use std::path::Path;
-use std::sync::Arc;
-use std::time::Duration;
 
-use http_body_util::{BodyExt, Full};
-use hyper::body::Bytes;
-use hyper::client::conn::http1::{self, SendRequest};
-use hyper::header::{CONTENT_TYPE, HOST};
-use hyper::{Method, Request, StatusCode, Uri};
-use hyper_util::rt::TokioIo;
-use rustls::ClientConfig;
-use serde::Serialize;
-use serde::de::DeserializeOwned;
-use serde_json::Value;
-use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::UnixStream;
+use hyper::header::CONTENT_TYPE;
+use hyper::{Request, StatusCode};
 use tokio::runtime::Runtime;
+use watchword_api::{CallError, Client, Operation, Page, Paged, Transport};
+use watchword_base::error_chain::chain;
 use watchword_core::directory::Trust;
+use watchword_front_web::{APP_PATH, AppRequest};
 
-use crate::cli::client::remote;
-use crate::cli::client::sign_in::SavedSignIn;
-use crate::cli::command::phone_app::trust;
+use crate::cli::client::sign_in::{SavedSignIn, trust};
+use crate::cli::client::transport::{Endpoint, HttpTransport, TransportError};
 use crate::cli::{Failure, NODE_FILE, NodeArgs, small_runtime};
 use crate::config::{Config, ConfigError};
-use crate::node::setup_stage::silence;
-use watchword_base::connect::over_tcp;
-use watchword_base::error_chain::chain;
-use watchword_delivery::{connect, percent_encoded};
-use watchword_front_web::without_nulls;
-use watchword_keys::tls::tls_client;
 
-/// The default port of HTTPS.
-const HTTPS_PORT: u16 = 443;
-/// How long it may take to connect.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+/// The result of an operation, for callers that tell errors apart.
+pub(crate) type CallResult<O> = Result<<O as Operation>::Answer, CallError<TransportError>>;
 
-/// A connection to a node, for blocking callers.
+/// A blocking client of one node's API.
 pub(crate) struct Connection {
     runtime: Runtime,
-    sender: SendRequest<Full<Bytes>>,
-    host: String,
-    /// Headers that say in whose name the requests are made.
-    headers: Vec<(&'static str, String)>,
-    /// Whether it speaks to the API for programs, over the network.
-    is_remote: bool,
-    /// What to do if the node does not know the caller.
-    advice: &'static str,
+    transport: HttpTransport,
+    /// The secret of a session, or a key.
+    secret: Option<String>,
+    acting_as: Option<String>,
+    idempotency_key: Option<String>,
+}
+
+impl NodeArgs {
+    /// Connects, and calls one operation.
+    pub(crate) fn call<O: Operation>(&self, operation: O) -> Result<O::Answer, Failure> {
+        Connection::open(self)?.call(operation)
+    }
 }
 
 impl Connection {
     /// Connects to the node whose file `args` names.
     pub(crate) fn open(args: &NodeArgs) -> Result<Self, Failure> {
-        let named = [("watchword-as", &args.acting_as), ("idempotency-key", &args.request)];
-        let named = named.into_iter().filter_map(|(name, value)| Some((name, value.clone()?)));
-        let headers: Vec<_> = named.collect();
+        let idempotency_key = args.request.clone();
         // On a host that runs no node, somebody may have signed in to one.
         if args.config == Path::new(NODE_FILE)
             && !args.config.exists()
-            && let Some(remote) = SavedSignIn::stored()?
+            && let Some(sign_in) = SavedSignIn::stored()?
         {
             if args.acting_as.is_some() {
                 return Err(Failure::new(
                     "--as works only on a node's host; here, sign in as that administrator: watchword login",
                 ));
             }
-            let mut node = Self::open_remote(&remote)?;
-            node.headers.extend(headers);
-            node.advice = "; sign in again: watchword login";
-            return Ok(node);
+            return Ok(Self { idempotency_key, ..Self::open_signed_in(&sign_in)? });
         }
         let config = Config::read(&args.config).map_err(|error| {
             let advice = match error {
@@ -80,220 +60,82 @@ impl Connection {
             };
             Failure::new(format!("{}{advice}", chain(&error)))
         })?;
-        Ok(Self { headers, ..Self::open_node(&config)? })
+        Ok(Self { idempotency_key, acting_as: args.acting_as.clone(), ..Self::open_node(&config)? })
     }
 
     /// Connects to the node at which somebody has signed in.
-    pub(crate) fn open_remote(remote: &SavedSignIn) -> Result<Self, Failure> {
-        let trust = trust(remote.authorities.as_deref())?;
-        let headers = vec![("authorization", format!("Bearer {}", remote.secret))];
-        Ok(Self { headers, is_remote: true, ..Self::open_https(&remote.server, &trust)? })
+    pub(crate) fn open_signed_in(sign_in: &SavedSignIn) -> Result<Self, Failure> {
+        let node = Self::open_https(&sign_in.server, &trust(sign_in.authorities.as_deref())?)?;
+        Ok(Self { secret: Some(sign_in.secret.clone()), ..node })
     }
 
-    /// Connects to the node with this configuration.
+    /// Connects to the socket of the node with this configuration.
     pub(crate) fn open_node(config: &Config) -> Result<Self, Failure> {
-        let path = config.admin_socket();
-        let runtime = small_runtime()?;
-        let sender = runtime.block_on(async {
-            let stream = UnixStream::connect(&path).await.map_err(|error| {
-                let why = match error.kind() {
-                    ErrorKind::PermissionDenied => {
-                        "only root and the node's user may: try sudo".to_owned()
-                    }
-                    _ => silence(&config.data_dir),
-                };
-                let path = path.display();
-                Failure::new(format!("cannot reach the node at {path} ({why}): {error}"))
-            })?;
-            handshake(stream).await
-        })?;
-        let host = "watchword".to_owned();
-        Ok(Self { runtime, sender, host, headers: Vec::new(), is_remote: false, advice: "" })
+        Self::connect(Endpoint::socket(config))
     }
 
-    /// Connects over TLS to the node at `https://HOST[:PORT]`. `trust` must accept its certificate.
+    /// Connects to the node at `https://HOST[:PORT]`. `trust` must accept its certificate.
     pub(crate) fn open_https(server: &str, trust: &Trust) -> Result<Self, Failure> {
-        let server = HttpsServer::new(server, trust)?;
+        Self::connect(Endpoint::https(server, trust)?)
+    }
+
+    fn connect(endpoint: Endpoint) -> Result<Self, Failure> {
         let runtime = small_runtime()?;
-        let sender = runtime.block_on(server.connect())?;
-        let host = server.authority;
-        Ok(Self { runtime, sender, host, headers: Vec::new(), is_remote: false, advice: "" })
+        let transport = runtime.block_on(HttpTransport::connect(endpoint))?;
+        Ok(Self { runtime, transport, secret: None, acting_as: None, idempotency_key: None })
     }
 
-    /// Sends a GET request.
-    pub(crate) fn get<T: DeserializeOwned>(&mut self, path: &str) -> Result<T, Failure> {
-        self.call(Method::GET, path, None::<&()>)
+    /// Whether this is the node's own socket.
+    pub(crate) fn is_local(&self) -> bool {
+        self.transport.is_local()
     }
 
-    /// Sends a POST request.
-    pub(crate) fn post<B: Serialize, T: DeserializeOwned>(
-        &mut self,
-        path: &str,
-        body: &B,
-    ) -> Result<T, Failure> {
-        self.call(Method::POST, path, Some(body))
+    /// The key that the user has given with `--request`.
+    pub(crate) fn idempotency_key(&self) -> Option<&str> {
+        self.idempotency_key.as_deref()
     }
 
-    /// Sends a POST request whose answer is not JSON.
-    pub(crate) fn post_for_bytes<B: Serialize>(
-        &mut self,
-        path: &str,
-        body: &B,
-    ) -> Result<Bytes, Failure> {
-        self.send(Method::POST, path, Some(body))
+    /// Has the node carry out an operation.
+    pub(crate) fn call<O: Operation>(&self, operation: O) -> Result<O::Answer, Failure> {
+        self.try_call(operation, self.idempotency_key()).map_err(|error| self.explain(&error))
     }
 
-    /// Sends a PATCH request.
-    pub(crate) fn patch<B: Serialize, T: DeserializeOwned>(
-        &mut self,
-        path: &str,
-        body: &B,
-    ) -> Result<T, Failure> {
-        self.call(Method::PATCH, path, Some(body))
+    /// The same under this idempotency key, and with the error as it is.
+    pub(crate) fn try_call<O: Operation>(&self, operation: O, key: Option<&str>) -> CallResult<O> {
+        self.runtime.block_on(self.client(key).call(operation))
     }
 
-    /// Sends a DELETE request.
-    pub(crate) fn delete<T: DeserializeOwned>(&mut self, path: &str) -> Result<T, Failure> {
-        self.call(Method::DELETE, path, None::<&()>)
+    /// Reads page after page, until there are `at_most` items or the list ends.
+    pub(crate) fn list<O: Paged>(
+        &self,
+        operation: O,
+        at_most: usize,
+    ) -> Result<Page<O::Item>, Failure> {
+        let page = self.runtime.block_on(self.client(None).list(operation, at_most));
+        page.map_err(|error| self.explain(&error))
     }
 
-    fn call<B: Serialize, T: DeserializeOwned>(
-        &mut self,
-        method: Method,
-        path: &str,
-        body: Option<&B>,
-    ) -> Result<T, Failure> {
-        let body = self.send(method.clone(), path, body)?;
-        // Treat an empty answer as JSON's null.
-        let text: &[u8] = if body.is_empty() { b"null" } else { &body };
-        if self.is_remote {
-            return Ok(serde_json::from_value(remote::answer(
-                &method,
-                path,
-                serde_json::from_slice(text)?,
-            ))?);
-        }
-        Ok(serde_json::from_slice(text)?)
+    /// Sends a request of the API for apps.
+    pub(crate) fn call_as_app<R: AppRequest>(&self, body: &R) -> Result<R::Answer, Failure> {
+        let request = Request::post(format!("{APP_PATH}{}", R::PATH))
+            .header(CONTENT_TYPE, "application/json")
+            .body(serde_json::to_vec(body)?.into())?;
+        let response = self.runtime.block_on(self.transport.send(request))?;
+        let body = CallError::<TransportError>::check(response)?.into_body();
+        Ok(serde_json::from_slice(if body.is_empty() { b"null" } else { &body })?)
     }
 
-    fn send<B: Serialize>(
-        &mut self,
-        method: Method,
-        path: &str,
-        body: Option<&B>,
-    ) -> Result<Bytes, Failure> {
-        let mut body = body.map(serde_json::to_value).transpose()?;
-        if self.is_remote && method == Method::PATCH {
-            // There, `null` takes a value away. Here, it is a field that nobody has named.
-            body = body.map(without_nulls);
-        }
-        let body = body.as_ref().map(serde_json::to_vec).transpose()?;
-        self.exchange(method, path, body.unwrap_or_default())
+    /// Says why a call has failed, and what to do.
+    pub(crate) fn explain(&self, error: &CallError<TransportError>) -> Failure {
+        let has_ended = self.secret.is_some() && error.status() == Some(StatusCode::UNAUTHORIZED);
+        let advice = if has_ended { "; sign in again: watchword login" } else { "" };
+        Failure::new(format!("{}{advice}", chain(error)))
     }
 
-    fn exchange(&mut self, method: Method, path: &str, body: Vec<u8>) -> Result<Bytes, Failure> {
-        let path = if self.is_remote { remote::route(path) } else { path.to_owned() };
-        let request = Request::builder()
-            .method(method)
-            .uri(&path)
-            .header(HOST, &self.host)
-            .header(CONTENT_TYPE, "application/json");
-        let request = self
-            .headers
-            .iter()
-            .fold(request, |request, (name, value)| request.header(*name, value.as_bytes()));
-        let request = request.body(Full::new(Bytes::from(body)))?;
-        let (status, body) = self.runtime.block_on(async {
-            self.sender.ready().await?;
-            let response = self.sender.send_request(request).await?;
-            let status = response.status();
-            let body = response.into_body().collect().await?.to_bytes();
-            Ok::<_, Failure>((status, body))
-        })?;
-        if status.is_success() {
-            return Ok(body);
-        }
-        let said = serde_json::from_slice::<Value>(&body).unwrap_or_default();
-        // The API for programs has another form of error than the others.
-        let said = ["message", "detail"].iter().find_map(|field| said.get(field)?.as_str());
-        Err(match said.ok_or(()) {
-            Ok(reason) if status == StatusCode::UNAUTHORIZED => {
-                Failure::new(format!("{reason}{}", self.advice))
-            }
-            Ok(reason) => Failure::new(reason),
-            Err(()) => {
-                let text = String::from_utf8_lossy(&body);
-                Failure::new(format!("the node answered {status}: {}", text.trim()))
-            }
-        })
+    fn client(&self, idempotency_key: Option<&str>) -> Client<&HttpTransport> {
+        let client = Client::new(&self.transport);
+        let client = self.secret.as_deref().into_iter().fold(client, Client::with_secret);
+        let client = self.acting_as.as_deref().into_iter().fold(client, Client::acting_as);
+        idempotency_key.into_iter().fold(client, Client::with_idempotency_key)
     }
-}
-
-/// A node that is reached over TLS.
-pub(crate) struct HttpsServer {
-    host: Arc<str>,
-    port: u16,
-    authority: String,
-    tls: Arc<ClientConfig>,
-}
-
-impl HttpsServer {
-    /// `url` is `https://HOST[:PORT]`. `trust` must accept the node's certificate.
-    pub(crate) fn new(url: &str, trust: &Trust) -> Result<Self, Failure> {
-        let parsed = url.parse::<Uri>().ok().filter(|url| url.scheme_str() == Some("https"));
-        let authority = parsed.as_ref().and_then(Uri::authority);
-        let authority = authority
-            .ok_or_else(|| Failure::new(format!("{url:?} is not written as https://HOST:PORT")))?;
-        Ok(Self {
-            // In a URL, an IPv6 address has brackets.
-            host: authority.host().trim_matches(['[', ']']).into(),
-            port: authority.port_u16().unwrap_or(HTTPS_PORT),
-            authority: authority.to_string(),
-            tls: Arc::new(tls_client(trust)?),
-        })
-    }
-
-    /// Host and port as in the URL.
-    pub(crate) fn authority(&self) -> &str {
-        &self.authority
-    }
-
-    /// Makes a connection. Call this in a runtime.
-    pub(crate) async fn connect(&self) -> Result<SendRequest<Full<Bytes>>, Failure> {
-        let dial = over_tcp();
-        let connecting = connect(&dial, &self.host, self.port, Some(&self.tls));
-        let stream = tokio::time::timeout(CONNECT_TIMEOUT, connecting).await;
-        let stream = stream.map_err(std::io::Error::from).flatten();
-        let stream = stream.map_err(|error| {
-            let reason = chain(&error);
-            let advice = if reason.contains("UnknownIssuer") {
-                "; name the authority that issued it: --ca-file"
-            } else if reason.contains("CaUsedAsEndEntity") {
-                "; the node needs a certificate that is not an authority's: make one with CA:FALSE"
-            } else {
-                ""
-            };
-            let server = &self.authority;
-            Failure::new(format!("cannot reach a node at https://{server}: {reason}{advice}"))
-        })?;
-        handshake(stream).await
-    }
-}
-
-async fn handshake<S>(stream: S) -> Result<SendRequest<Full<Bytes>>, Failure>
-where
-    S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
-{
-    let (sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
-    tokio::spawn(async move {
-        if let Err(error) = connection.await {
-            tracing::debug!(%error, "the connection to the node ended");
-        }
-    });
-    Ok(sender)
-}
-
-/// Builds a path of the API from its parts, and escapes them.
-pub(crate) fn path(parts: &[&str]) -> String {
-    parts.iter().map(|part| format!("/{}", percent_encoded(part))).collect()
 }

@@ -1,5 +1,6 @@
 //! How commands reach a node.
 
+pub(crate) mod batch;
 pub(crate) mod connection;
-pub(crate) mod remote;
 pub(crate) mod sign_in;
+pub(crate) mod transport;

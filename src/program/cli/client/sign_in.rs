@@ -7,14 +7,19 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use serde::{Deserialize, Serialize};
-use watchword_front_web::SDK_PATH;
 
 use crate::cli::client::connection::Connection;
-use crate::cli::command::phone_app::trust;
+use crate::cli::client::transport::TransportError;
 use crate::cli::terminal::input::{ask, ask_openly, read_text};
 use crate::cli::terminal::output::print_line;
 use crate::cli::{Done, Failure, NODE_FILE};
-use watchword_admin::{LoginView, SignIn, SignedIn};
+use hyper::StatusCode;
+use watchword_admin::parse_authorities;
+use watchword_api::{
+    CallError, CreateSession, LoginState, LoginStep, LoginView, ShowCaller, SignIn, SignOut,
+};
+use watchword_base::error_chain::chain;
+use watchword_core::directory::Trust;
 use watchword_keys::{read_private, replace_private};
 
 /// How long one request waits for an answer in the app, in seconds.
@@ -89,7 +94,7 @@ fn file() -> Option<PathBuf> {
 pub(crate) fn login(args: &LoginArgs) -> Done {
     let authorities = args.ca_file.as_deref().map(read_text).transpose()?;
     let trust = trust(authorities.as_deref())?;
-    let mut node = Connection::open_https(&args.server, &trust)?;
+    let node = Connection::open_https(&args.server, &trust)?;
     let (secret, who) = match &args.key_file {
         Some(file) => (read_key(file)?, "the key".to_owned()),
         None => {
@@ -97,15 +102,14 @@ pub(crate) fn login(args: &LoginArgs) -> Done {
                 Some(user) => user.clone(),
                 None => ask_openly("User: ")?.unwrap_or_default(),
             };
-            (sign_in(&mut node, &user).map_err(advised)?, user)
+            (sign_in(&node, &user)?, user)
         }
     };
     let is_key = args.key_file.is_some();
-    let remote = SavedSignIn { server: args.server.clone(), authorities, secret, is_key };
+    let saved = SavedSignIn { server: args.server.clone(), authorities, secret, is_key };
     // A key may be wrong.
-    let _status: serde_json::Value =
-        Connection::open_remote(&remote)?.get("/v1/sessions/current").map_err(advised)?;
-    remote.store()?;
+    Connection::open_signed_in(&saved)?.try_call(ShowCaller {}, None).map_err(advised)?;
+    saved.store()?;
     if let Some(file) = own_node() {
         eprintln!(
             "watchword: warning: commands still ask the node of {}; unset WATCHWORD_CONFIG, or sign in from a host without a node",
@@ -116,15 +120,21 @@ pub(crate) fn login(args: &LoginArgs) -> Done {
     print_line(&format!("commands on this host now ask {} in the name of {who}", args.server))
 }
 
-/// Adds what to do if the server has no such page.
-fn advised(failure: Failure) -> Failure {
-    match failure.0.contains("no such page") {
-        true => Failure::new(format!(
-            "{}; if the node's file has sdk_listen, sign in at that address",
-            failure.0
-        )),
-        false => failure,
-    }
+/// Adds what to do if the API is not at this address.
+fn advised(error: CallError<TransportError>) -> Failure {
+    let advice = match error.status() {
+        Some(StatusCode::NOT_FOUND) => {
+            "; if the node's file has sdk_listen, sign in at that address"
+        }
+        _ => "",
+    };
+    Failure::new(format!("{}{advice}", chain(&error)))
+}
+
+/// Which certificates of a node to trust.
+pub(crate) fn trust(authorities: Option<&str>) -> Result<Trust, Failure> {
+    let Some(authorities) = authorities else { return Ok(Trust::System) };
+    Ok(Trust::Authorities(parse_authorities(&[authorities.to_owned()])?))
 }
 
 /// The file of the node that commands ask before any other, if there is one.
@@ -140,21 +150,21 @@ fn read_key(file: &Path) -> Result<String, Failure> {
 }
 
 /// Asks for everything that the sign-in needs.
-fn sign_in(node: &mut Connection, user: &str) -> Result<String, Failure> {
+fn sign_in(node: &Connection, user: &str) -> Result<String, Failure> {
     let mut next = SignIn {
         username: user.to_owned(),
         password: Some(ask("Password: ")?.unwrap_or_default()),
         ..SignIn::default()
     };
-    let path = format!("{SDK_PATH}/sessions");
+
     let mut shown = None;
     loop {
-        let signed_in: SignedIn = node.post(&path, &next)?;
+        let signed_in = node.try_call(CreateSession { body: next }, None).map_err(advised)?;
         if let Some(secret) = signed_in.secret {
             return Ok(secret);
         }
         let LoginView { status, id, typed, prompt, number, asks, .. } = signed_in.login;
-        if status != "open" {
+        if status != LoginState::Open {
             return Err(Failure::new(format!(
                 "the sign-in of {user:?} was refused; to see why, run on a node: watchword attempts --user {user:?}"
             )));
@@ -165,39 +175,39 @@ fn sign_in(node: &mut Connection, user: &str) -> Result<String, Failure> {
             next.passcode = Some(ask(&format!("{prompt} "))?.unwrap_or_default());
         } else {
             next.wait_seconds = WAIT_SECONDS;
-            let way = asks.map(|asks| asks.to_string()).unwrap_or_default();
-            if shown.as_ref() != Some(&way) {
-                eprintln!("{}", told(&way, number));
-                shown = Some(way);
+            if shown != Some(asks) {
+                eprintln!("{}", instruction(asks, number));
+                shown = Some(asks);
             }
         }
     }
 }
 
-fn told(way: &str, number: Option<u8>) -> String {
-    match (way, number) {
-        ("call", _) => "Your phone is ringing: approve the sign-in there.".to_owned(),
-        ("reply", _) => "Reply to the SMS on your phone.".to_owned(),
+fn instruction(step: Option<LoginStep>, number: Option<u8>) -> String {
+    match (step, number) {
+        (Some(LoginStep::Call), _) => {
+            "Your phone is ringing: approve the sign-in there.".to_owned()
+        }
+        (Some(LoginStep::Reply), _) => "Reply to the SMS on your phone.".to_owned(),
         (_, Some(number)) => format!("Approve the sign-in in your app. The number is {number}."),
         _ => "Approve the sign-in in your app.".to_owned(),
     }
 }
 
 pub(crate) fn logout(LogoutArgs {}: &LogoutArgs) -> Done {
-    let Some(remote) = SavedSignIn::stored()? else {
+    let Some(saved) = SavedSignIn::stored()? else {
         return print_line("nobody has signed in on this host");
     };
     // The session ends by itself, if no node answers now.
-    let ended = match remote.is_key {
+    let ended = match saved.is_key {
         true => Ok(()),
-        false => Connection::open_remote(&remote)
-            .and_then(|mut node| node.delete::<()>("/v1/sessions/current")),
+        false => Connection::open_signed_in(&saved).and_then(|node| node.call(SignOut {})),
     };
     if let Some(file) = file() {
         std::fs::remove_file(file)?;
     }
     match ended {
-        Ok(()) if remote.is_key => {
+        Ok(()) if saved.is_key => {
             print_line("signed out; the key stays valid until `watchword key remove` removes it")
         }
         Ok(()) => print_line("signed out"),

@@ -5,15 +5,12 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 
-use crate::cli::client::connection::{Connection, path};
 use crate::cli::terminal::input::read_text;
 use crate::cli::terminal::local_time::localised;
 use crate::cli::terminal::output::{Format, FormatArgs, Listing, print_exactly, print_line, table};
 use crate::cli::{Done, Failure, NodeArgs};
-use serde::Deserialize;
-use watchword_admin::{KeySpec, KeyView, MadeKey};
+use watchword_api::{AddKey, KeySpec, KeyView, ListKeys, RemoveKey};
 use watchword_core::id::AccessId;
-use watchword_front_web::SDK_PATH;
 
 /// The length of a day in a time, such as 2026-12-31.
 const DAY: usize = "2026-12-31".len();
@@ -75,12 +72,6 @@ pub(crate) struct RemoveArgs {
     node: NodeArgs,
 }
 
-/// The list of keys.
-#[derive(Deserialize)]
-struct Keys {
-    items: Vec<KeyView>,
-}
-
 pub(crate) fn run(command: KeyCommand) -> Done {
     match command {
         KeyCommand::Add(args) => {
@@ -88,8 +79,7 @@ pub(crate) fn run(command: KeyCommand) -> Done {
             let seconds = expires.map(|time| time.as_secs());
             let certificate = args.certificate_file.as_deref().map(read_text).transpose()?;
             let spec = KeySpec { label, permissions, groups, seconds, certificate };
-            let made: MadeKey = Connection::open(&node)?
-                .post(&format!("{SDK_PATH}/applications{}/keys", path(&[&client])), &spec)?;
+            let made = node.call(AddKey { name: client.clone(), body: spec })?;
             match (format.format, &made.secret) {
                 (Format::Json, _) => print_exactly(&serde_json::to_string_pretty(&made)?),
                 (Format::Table, Some(secret)) => print_exactly(secret),
@@ -99,16 +89,15 @@ pub(crate) fn run(command: KeyCommand) -> Done {
             }
         }
         KeyCommand::List(args) => {
-            let keys: Keys = Connection::open(&args.node)?.get(&format!("{SDK_PATH}/keys"))?;
-            args.format.print(&keys.items, |keys| listing(keys))
+            let keys = args.node.call(ListKeys {})?;
+            args.format.print(&keys, |keys| listing(keys))
         }
         KeyCommand::Remove(args) => {
             if args.key.parse::<AccessId>().is_err() {
                 let advice = "a key is removed by its id, which `watchword key list` shows";
                 return Err(Failure::new(advice));
             }
-            Connection::open(&args.node)?
-                .delete::<()>(&format!("{SDK_PATH}/keys{}", path(&[&args.key])))?;
+            args.node.call(RemoveKey { id: args.key.clone() })?;
             print_line(&format!("the key {} is removed", args.key))
         }
     }

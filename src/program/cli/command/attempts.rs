@@ -4,14 +4,13 @@ use std::time::Duration;
 
 use clap::Args;
 
+use super::audit::{WAIT_SECONDS, all_records, ms_ago};
 use crate::cli::client::connection::Connection;
 use crate::cli::terminal::output::{
     Format, FormatArgs, Listing, inert, print_csv, print_exactly, print_line, table,
 };
 use crate::cli::{Done, Failure, NodeArgs};
-use watchword_admin::{AttemptView, AttemptsPage};
-use watchword_base::clock;
-use watchword_delivery::percent_encoded;
+use watchword_api::{AttemptQuery, AttemptView, ListAttempts, PAGE_MAX, Records};
 
 #[derive(Args)]
 #[command(
@@ -56,11 +55,11 @@ pub(crate) struct AttemptsArgs {
 }
 
 pub(crate) fn run(args: &AttemptsArgs) -> Done {
-    let mut node = Connection::open(&args.node)?;
-    let wanted = args.wanted();
-    let mut page: AttemptsPage = match args.since {
-        Some(_) => all(&mut node, &wanted)?,
-        None => latest(&mut node, args.limit, &wanted)?,
+    let node = Connection::open(&args.node)?;
+    let query = args.query();
+    let mut page = match args.since {
+        Some(_) => all(&node, &query)?,
+        None => latest(&node, &query, args.limit)?,
     };
     if args.csv {
         let inert = |attempt: AttemptView| AttemptView {
@@ -69,16 +68,16 @@ pub(crate) fn run(args: &AttemptsArgs) -> Done {
             text: inert(attempt.text),
             ..attempt
         };
-        return print_csv(page.attempts.into_iter().map(inert));
+        return print_csv(page.items.into_iter().map(inert));
     }
     if !args.follow {
-        return args.format.print(&page.attempts, |attempts| match args.events {
+        return args.format.print(&page.items, |attempts| match args.events {
             true => events(attempts),
             false => listing(attempts),
         });
     }
     loop {
-        for attempt in &page.attempts {
+        for attempt in &page.items {
             match args.format.format {
                 Format::Json => print_exactly(&serde_json::to_string(attempt)?)?,
                 Format::Table => print_line(&format!(
@@ -92,56 +91,54 @@ pub(crate) fn run(args: &AttemptsArgs) -> Done {
                 ))?,
             }
         }
-        let next = page.next;
-        page = node.get(&format!("/v1/attempts?from={next}&wait_seconds=30{wanted}"))?;
+        let query = AttemptQuery {
+            from: Some(page.end),
+            wait_seconds: Some(WAIT_SECONDS),
+            ..query.clone()
+        };
+        page = node.call(ListAttempts { query })?;
     }
 }
 
 impl AttemptsArgs {
-    /// The parameters of the request that select logins.
-    fn wanted(&self) -> String {
-        let user = self.user.as_ref().map(|user| format!("&user={}", percent_encoded(user)));
-        let since = self
-            .since
-            .map(|time| format!("&since={}", clock::now().0.saturating_sub(clock::in_ms(time))));
-        let accepted =
-            (self.accepted || self.refused).then(|| format!("&accepted={}", self.accepted));
-        let client = self.client.as_ref().map(|name| format!("&client={}", percent_encoded(name)));
-        let reason = self.reason.as_ref().map(|text| format!("&reason={}", percent_encoded(text)));
-        let events = self.events.then(|| "&events=true".to_owned());
-        [user, since, accepted, client, reason, events].into_iter().flatten().collect()
+    fn query(&self) -> AttemptQuery {
+        AttemptQuery {
+            user: self.user.clone(),
+            since: self.since.map(ms_ago),
+            client: self.client.clone(),
+            reason: self.reason.clone(),
+            accepted: (self.accepted || self.refused).then_some(self.accepted),
+            events: self.events,
+            ..AttemptQuery::default()
+        }
     }
 }
 
 /// Requests pages, the latest first, until there are `limit` attempts.
-fn latest(node: &mut Connection, limit: usize, wanted: &str) -> Result<AttemptsPage, Failure> {
-    let mut whole: AttemptsPage = node.get(&format!("/v1/attempts?limit={limit}{wanted}"))?;
-    let mut was_full = whole.attempts.len() == AttemptsPage::MAX;
-    while let Some(oldest) =
-        whole.attempts.first().filter(|_| was_full && whole.attempts.len() < limit)
-    {
-        let (before, rest) = (oldest.number, limit - whole.attempts.len());
-        let page: AttemptsPage =
-            node.get(&format!("/v1/attempts?limit={rest}&before={before}{wanted}"))?;
-        was_full = page.attempts.len() == AttemptsPage::MAX;
-        whole.attempts.splice(..0, page.attempts);
+fn latest(
+    node: &Connection,
+    query: &AttemptQuery,
+    limit: usize,
+) -> Result<Records<AttemptView>, Failure> {
+    let read = |before, limit| {
+        let query = AttemptQuery { before, limit: Some(limit), ..query.clone() };
+        node.call(ListAttempts { query })
+    };
+    let mut whole = read(None, limit)?;
+    let mut was_full = whole.items.len() == PAGE_MAX;
+    while let Some(oldest) = whole.items.first().filter(|_| was_full && whole.items.len() < limit) {
+        let page = read(Some(oldest.number), limit - whole.items.len())?;
+        was_full = page.items.len() == PAGE_MAX;
+        whole.items.splice(..0, page.items);
     }
     Ok(whole)
 }
 
-/// Requests all pages, and joins them.
-fn all(node: &mut Connection, wanted: &str) -> Result<AttemptsPage, Failure> {
-    let mut whole = AttemptsPage { attempts: Vec::new(), next: 0, is_full: false, missing: 0 };
-    loop {
-        let next = whole.next;
-        let page: AttemptsPage =
-            node.get(&format!("/v1/attempts?from={next}&limit={}{wanted}", AttemptsPage::MAX))?;
-        if page.attempts.is_empty() {
-            return Ok(whole);
-        }
-        whole.attempts.extend(page.attempts);
-        whole.next = page.next;
-    }
+fn all(node: &Connection, query: &AttemptQuery) -> Result<Records<AttemptView>, Failure> {
+    all_records(|from| {
+        let query = AttemptQuery { from: Some(from), limit: Some(PAGE_MAX), ..query.clone() };
+        node.call(ListAttempts { query })
+    })
 }
 
 fn listing(attempts: &[AttemptView]) -> Listing {

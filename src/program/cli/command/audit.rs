@@ -9,14 +9,13 @@ use crate::cli::client::connection::Connection;
 use crate::cli::terminal::local_time::localised;
 use crate::cli::terminal::output::{FormatArgs, inert, print_csv, print_line, table};
 use crate::cli::{Done, Failure, NodeArgs};
-use watchword_admin::{AuditPage, AuditView, FieldView, IntegrityView};
+use watchword_api::{
+    AuditQuery, AuditView, FieldView, ListChanges, PAGE_MAX, Records, VerifyHistory,
+};
 use watchword_base::clock;
-use watchword_delivery::percent_encoded;
 
-/// How long a request waits for the next change.
-const WAIT_SECONDS: u64 = 30;
-/// Changes in one request.
-const PAGE: usize = 1_000;
+/// How long a request waits for the next record.
+pub(super) const WAIT_SECONDS: u64 = 30;
 
 #[derive(Args)]
 #[command(
@@ -86,7 +85,7 @@ pub(crate) fn run(args: &AuditArgs) -> Done {
 }
 
 fn verify(node: &NodeArgs) -> Done {
-    let found: IntegrityView = Connection::open(node)?.get("/v1/audit/verify")?;
+    let found = node.call(VerifyHistory {})?;
     if found.missing > 0 {
         print_line(&format!("{} records are still being fetched from other nodes", found.missing))?;
     }
@@ -107,39 +106,35 @@ fn verify(node: &NodeArgs) -> Done {
 }
 
 fn show(filter: &FilterArgs, node: &NodeArgs) -> Done {
-    let since = filter.since.map(|time| clock::now().0.saturating_sub(clock::in_ms(time)));
-    let named = [
-        ("user", filter.user.clone()),
-        ("by", filter.by.clone()),
-        ("action", filter.action.clone()),
-        ("since", since.map(|since| since.to_string())),
-    ];
-    let named = named
-        .into_iter()
-        .filter_map(|(name, value)| Some(format!("&{name}={}", percent_encoded(&value?))));
-    let wanted: String = named.collect();
-    let mut node = Connection::open(node)?;
-    let page: AuditPage = match (filter.limit, filter.since) {
-        (None, Some(_)) => all(&mut node, &wanted)?,
-        (limit, _) => {
-            let limit = limit.unwrap_or(100);
-            if limit > PAGE {
-                let advice =
-                    format!("--limit is {PAGE} at most; --since shows all changes of a time");
-                return Err(Failure::new(advice));
-            }
-            node.get(&format!("/v1/audit?limit={limit}{wanted}"))?
+    let query = AuditQuery {
+        user: filter.user.clone(),
+        by: filter.by.clone(),
+        action: filter.action.clone(),
+        since: filter.since.map(ms_ago),
+        ..AuditQuery::default()
+    };
+    let node = Connection::open(node)?;
+    let read = |from, limit| {
+        node.call(ListChanges { query: AuditQuery { from, limit: Some(limit), ..query.clone() } })
+    };
+    let page = match (filter.limit, filter.since) {
+        (None, Some(_)) => all_records(|from| read(Some(from), PAGE_MAX))?,
+        (Some(limit), _) if limit > PAGE_MAX => {
+            return Err(Failure::new(format!(
+                "--limit is {PAGE_MAX} at most; --since shows all changes of a time"
+            )));
         }
+        (limit, _) => read(None, limit.unwrap_or(100))?,
     };
     if filter.csv {
-        return print_csv(page.changes.iter().map(line).map(|line| ChangeRow {
+        return print_csv(page.items.iter().map(line).map(|line| ChangeRow {
             about: inert(line.about),
             // One line for each change, so that other programs can read them line by line.
             changes: inert(line.changes.replace('\n', "; ")),
             ..line
         }));
     }
-    filter.format.print(&page.changes, |changes| {
+    filter.format.print(&page.items, |changes| {
         let mut table = table(&["TIME", "BY", "ACTION", "ABOUT", "CHANGES"]);
         for change in changes {
             let ChangeRow { time, by, action, about, changes, .. } = line(change);
@@ -153,7 +148,7 @@ fn show(filter: &FilterArgs, node: &NodeArgs) -> Done {
     if !filter.follow {
         return Ok(());
     }
-    follow(&mut node, &wanted, page.next, |change| {
+    follow(&node, &query, page.end, |change| {
         let ChangeRow { time, by, action, about, changes, .. } = line(change);
         let changes = changes.replace('\n', ", ");
         print_line(&localised(&format!("{time}  {by}  {action}  {about}  {changes}")))
@@ -162,32 +157,40 @@ fn show(filter: &FilterArgs, node: &NodeArgs) -> Done {
 
 /// Prints each change from number `next` on as it is made, until Ctrl-C.
 pub(crate) fn follow(
-    node: &mut Connection,
-    wanted: &str,
+    node: &Connection,
+    query: &AuditQuery,
     mut next: u64,
     print: impl Fn(&AuditView) -> Done,
 ) -> Done {
     loop {
-        let more =
-            format!("/v1/audit?limit={PAGE}&from={next}&wait_seconds={WAIT_SECONDS}{wanted}");
-        let page: AuditPage = node.get(&more)?;
-        page.changes.iter().try_for_each(&print)?;
-        next = page.next;
+        let query = AuditQuery {
+            from: Some(next),
+            limit: Some(PAGE_MAX),
+            wait_seconds: Some(WAIT_SECONDS),
+            ..query.clone()
+        };
+        let page = node.call(ListChanges { query })?;
+        page.items.iter().try_for_each(&print)?;
+        next = page.end;
     }
 }
 
-/// Requests all pages, and joins them.
-fn all(node: &mut Connection, wanted: &str) -> Result<AuditPage, Failure> {
-    let mut whole: AuditPage = node.get(&format!("/v1/audit?from=0&limit={PAGE}{wanted}"))?;
-    let mut is_full = whole.changes.len() == PAGE;
-    while is_full {
-        let next = whole.next;
-        let page: AuditPage = node.get(&format!("/v1/audit?from={next}&limit={PAGE}{wanted}"))?;
-        is_full = page.changes.len() == PAGE;
-        whole.changes.extend(page.changes);
-        (whole.next, whole.missing) = (page.next, page.missing);
+/// Joins all pages. `read` returns the page that begins at a number.
+pub(super) fn all_records<T>(
+    read: impl Fn(u64) -> Result<Records<T>, Failure>,
+) -> Result<Records<T>, Failure> {
+    let mut whole = read(0)?;
+    while let Some(from) = whole.next {
+        let page = read(from)?;
+        whole.items.extend(page.items);
+        whole = Records { items: whole.items, ..page };
     }
     Ok(whole)
+}
+
+/// The time so long ago, in milliseconds since 1970.
+pub(super) fn ms_ago(time: Duration) -> u64 {
+    clock::now().0.saturating_sub(clock::in_ms(time))
 }
 
 fn line(change: &AuditView) -> ChangeRow {

@@ -6,18 +6,20 @@ use std::time::Duration;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, Subcommand};
 use serde::de::DeserializeOwned;
+use watchword_api::{
+    AddApplication, ClientEdit, ClientProtocol, ClientSpec, ClientType, ClientView,
+    EditApplication, ListApplications, PolicyChange, RadiusChange, RadsecChange, RemoveApplication,
+    SdkChange, ShowApplication,
+};
 use watchword_core::client::{PasscodeInput, Requirement, Scope};
 use zeroize::Zeroizing;
 
-use crate::cli::client::connection::{Connection, path};
+use crate::cli::client::connection::Connection;
 use crate::cli::terminal::confirm::YesArgs;
 use crate::cli::terminal::input::read_text;
 use crate::cli::terminal::output::{FormatArgs, Listing, print_line, properties, table};
 use crate::cli::{Done, Failure, NodeArgs};
-use watchword_admin::{
-    ClientEdit, ClientProtocol, ClientSpec, ClientView, PolicyChange, RadiusChange, RadsecChange,
-    SdkChange,
-};
+use watchword_base::clock::in_ms;
 use watchword_base::text::certain;
 use watchword_keys::read_private;
 
@@ -334,32 +336,32 @@ pub(crate) fn run(command: ClientCommand) -> Done {
             )
         }
         ClientCommand::List(args) => {
-            let clients: Vec<ClientView> = Connection::open(&args.node)?.get("/v1/clients")?;
+            let clients = args.node.call(ListApplications {})?;
             args.format.print(&clients, |clients| listing(clients))
         }
         ClientCommand::Show(args) => {
-            let client =
-                Connection::open(&args.node)?.get(&path(&["v1", "clients", &args.name]))?;
+            let client = args.node.call(ShowApplication { name: args.name })?.record;
             args.format.print(&client, show)
         }
         ClientCommand::Edit(args) => edit(*args),
         ClientCommand::Remove(args) => {
-            let mut node = Connection::open(&args.node)?;
-            let client = path(&["v1", "clients", &args.name]);
+            let node = Connection::open(&args.node)?;
+
             args.yes.confirm(|| {
-                let ClientView { name, known_by, .. } = node.get(&client)?;
+                let ClientView { name, known_by, .. } =
+                    node.call(ShowApplication { name: args.name.clone() })?.record;
                 Ok(format!("Remove client {name} ({})?", known_by.join(", ")))
             })?;
-            node.delete::<()>(&client)?;
+            node.call(RemoveApplication { name: args.name.clone() })?;
             print_line(&format!("client {} removed", args.name))
         }
     }
 }
 
 fn add(spec: ClientSpec, node: &NodeArgs, format: &FormatArgs) -> Done {
-    let client: ClientView = Connection::open(node)?.post("/v1/clients", &spec)?;
+    let client = node.call(AddApplication { body: spec })?;
     warn(&client);
-    if let ClientProtocol::Sdk(_) = spec.protocol {
+    if client.kind == ClientType::Sdk {
         eprintln!("next, make a key for it: watchword key add {}", client.name);
     }
     format.print(&client, |client| listing(std::slice::from_ref(client)))
@@ -383,8 +385,7 @@ fn edit(args: EditArgs) -> Done {
         }
     };
     let edit = ClientEdit { name: args.rename, protocol, policy: args.policy.change() };
-    let mut node = Connection::open(&args.node)?;
-    let client = node.patch(&path(&["v1", "clients", &args.name]), &edit)?;
+    let client = args.node.call(EditApplication { name: args.name, body: edit })?.record;
     warn(&client);
     args.format.print(&client, show)
 }
@@ -394,10 +395,6 @@ fn warn(client: &ClientView) {
     if let Some(advice) = &client.advice {
         eprintln!("watchword: warning: {advice}");
     }
-}
-
-fn in_ms(time: Duration) -> u64 {
-    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
 /// Reads a shared secret: the first line of the file.

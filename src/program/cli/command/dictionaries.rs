@@ -5,14 +5,17 @@ use std::path::PathBuf;
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, Subcommand};
 
-use crate::cli::client::connection::{Connection, path};
+use crate::cli::client::connection::Connection;
 use crate::cli::terminal::confirm::YesArgs;
 use crate::cli::terminal::input::read_text;
 use crate::cli::terminal::output::{
     FormatArgs, Listing, counted, print_exactly, print_line, table,
 };
 use crate::cli::{Done, Failure, NodeArgs};
-use watchword_admin::{AttributeView, DictionarySpec, DictionaryView};
+use watchword_api::{
+    AttributeView, DictionarySpec, DictionaryView, FindAttributes, ListDictionaries, PutDictionary,
+    RemoveDictionary, ShowDictionary,
+};
 
 /// The prefix of FreeRADIUS's dictionary files.
 const PREFIX: &str = "dictionary.";
@@ -92,23 +95,21 @@ pub(crate) fn run(command: DictionaryCommand) -> Done {
     match command {
         DictionaryCommand::Add(args) => add(&args),
         DictionaryCommand::List(args) => {
-            let all: Vec<DictionaryView> = Connection::open(&args.node)?.get("/v1/dictionaries")?;
+            let all = args.node.call(ListDictionaries {})?;
             args.format.print(&all, |all| listing(all))
         }
         DictionaryCommand::Show(args) => {
-            let mut node = Connection::open(&args.node)?;
-            let found: DictionaryView = node.get(&path(&["v1", "dictionaries", &args.name]))?;
+            let found = args.node.call(ShowDictionary { name: args.name })?;
             print_exactly(&found.text.unwrap_or_default())
         }
         DictionaryCommand::Remove(args) => {
-            let mut node = Connection::open(&args.node)?;
+            let node = Connection::open(&args.node)?;
             args.yes.confirm(|| Ok(format!("Remove dictionary {}?", args.name)))?;
-            node.delete::<()>(&path(&["v1", "dictionaries", &args.name]))?;
+            node.call(RemoveDictionary { name: args.name.clone() })?;
             print_line(&format!("dictionary {} removed", args.name))
         }
         DictionaryCommand::Find(args) => {
-            let mut node = Connection::open(&args.node)?;
-            let found: Vec<AttributeView> = node.get(&path(&["v1", "attributes", &args.text]))?;
+            let found = args.node.call(FindAttributes { text: args.text.clone() })?;
             if found.is_empty() {
                 return Err(Failure::new(format!("no attribute has {:?} in its name", args.text)));
             }
@@ -126,7 +127,7 @@ fn add(args: &AddArgs) -> Done {
         _ => of_file.clone(),
     });
     let spec = DictionarySpec { name, text };
-    let added: DictionaryView = Connection::open(&args.node)?.post("/v1/dictionaries", &spec)?;
+    let added = args.node.call(PutDictionary { body: spec })?;
     for note in &added.notes {
         eprintln!("watchword: {note}");
     }

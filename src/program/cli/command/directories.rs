@@ -4,11 +4,17 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use watchword_api::{
+    AddDirectory, DirectoryEdit, DirectoryFields, DirectorySpec, DirectoryTest, DirectoryView,
+    EditDirectory, LdapEdit, ListDirectories, ListPeople, Person, RadiusEdit, RemoveDirectory,
+    TestDirectory, WinbindEdit,
+};
+use watchword_base::clock::in_ms;
 use watchword_core::client::Requirement;
 use watchword_core::directory::Probe;
 use watchword_import::listed;
 
-use crate::cli::client::connection::{Connection, path};
+use crate::cli::client::connection::Connection;
 use crate::cli::command::clients::{read_secret, read_texts, words};
 use crate::cli::terminal::confirm::YesArgs;
 use crate::cli::terminal::input::ask;
@@ -16,10 +22,6 @@ use crate::cli::terminal::output::{
     FormatArgs, Listing, counted, print_exactly, print_line, table,
 };
 use crate::cli::{Done, Failure, NodeArgs};
-use watchword_admin::{
-    DirectoryEdit, DirectoryFields, DirectoryReport, DirectorySpec, DirectoryTest, DirectoryView,
-    LdapEdit, Person, RadiusEdit, WinbindEdit,
-};
 
 #[derive(Subcommand)]
 pub(crate) enum DirectoryCommand {
@@ -277,28 +279,27 @@ pub(crate) fn run(command: DirectoryCommand) -> Done {
             add(args.name, args.winbind.fields(), &args.node, &args.format)
         }
         DirectoryCommand::List(args) => {
-            let directories: Vec<DirectoryView> =
-                Connection::open(&args.node)?.get("/v1/directories")?;
+            let directories = args.node.call(ListDirectories {})?;
             args.format.print(&directories, |directories| listing(directories))
         }
         DirectoryCommand::Test(args) => test(&args),
         DirectoryCommand::Users(args) => users(&args),
         DirectoryCommand::Edit(EditCommand::Ldap(args)) => {
             let EditArgs { name, rename, fields, node, format } = *args;
-            edit(&name, rename, fields.fields()?, &node, &format)
+            edit(name, rename, fields.fields()?, &node, &format)
         }
         DirectoryCommand::Edit(EditCommand::Radius(args)) => {
             let EditArgs { name, rename, fields, node, format } = *args;
-            edit(&name, rename, fields.fields()?, &node, &format)
+            edit(name, rename, fields.fields()?, &node, &format)
         }
         DirectoryCommand::Edit(EditCommand::Winbind(args)) => {
             let EditArgs { name, rename, fields, node, format } = *args;
-            edit(&name, rename, fields.fields(), &node, &format)
+            edit(name, rename, fields.fields(), &node, &format)
         }
         DirectoryCommand::Remove(args) => {
-            let mut node = Connection::open(&args.node)?;
+            let node = Connection::open(&args.node)?;
             args.yes.confirm(|| Ok(format!("Remove directory {}?", args.name)))?;
-            node.delete::<()>(&path(&["v1", "directories", &args.name]))?;
+            node.call(RemoveDirectory { name: args.name.clone() })?;
             print_line(&format!("directory {} removed", args.name))
         }
     }
@@ -306,25 +307,20 @@ pub(crate) fn run(command: DirectoryCommand) -> Done {
 
 fn add(name: String, fields: DirectoryFields, node: &NodeArgs, format: &FormatArgs) -> Done {
     let spec = DirectorySpec { name, fields };
-    let directory = Connection::open(node)?.post("/v1/directories", &spec)?;
+    let directory = node.call(AddDirectory { body: spec })?;
     show(format, &directory)
 }
 
 fn edit(
-    name: &str,
+    name: String,
     rename: Option<String>,
     fields: DirectoryFields,
     node: &NodeArgs,
     format: &FormatArgs,
 ) -> Done {
     let edit = DirectoryEdit { name: rename, fields: Some(fields) };
-    let directory = Connection::open(node)?.patch(&path(&["v1", "directories", name]), &edit)?;
+    let directory = node.call(EditDirectory { name, body: edit })?.record;
     show(format, &directory)
-}
-
-/// Converts a time to milliseconds for the node.
-fn in_ms(timeout: Duration) -> u64 {
-    u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX)
 }
 
 impl RadiusArgs {
@@ -371,11 +367,10 @@ impl LdapArgs {
 }
 
 fn test(args: &TestArgs) -> Done {
-    let mut node = Connection::open(&args.node)?;
+    let node = Connection::open(&args.node)?;
     let password = ask("Password: ")?.ok_or_else(|| Failure::new("there is no password"))?;
     let test = DirectoryTest { username: args.user.clone(), password };
-    let reports: Vec<DirectoryReport> =
-        node.post(&path(&["v1", "directories", &args.name, "test"]), &test)?;
+    let reports = node.call(TestDirectory { name: args.name.clone(), body: test })?;
     args.format.print(&reports, |reports| {
         let mut table = table(&["SERVER", "ACCEPTED", "ANSWER"]);
         for report in reports {
@@ -391,8 +386,7 @@ fn test(args: &TestArgs) -> Done {
 }
 
 fn users(args: &UsersArgs) -> Done {
-    let mut node = Connection::open(&args.node)?;
-    let people: Vec<Person> = node.get(&path(&["v1", "directories", &args.name, "people"]))?;
+    let people = args.node.call(ListPeople { name: args.name.clone() })?;
     if args.csv {
         let mut rows = csv::Writer::from_writer(Vec::new());
         rows.write_record(["username", "full_name", "mail", "groups"])?;

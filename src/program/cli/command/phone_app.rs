@@ -6,11 +6,11 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use crate::cli::client::sign_in::trust;
 use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair};
 use clap::{Args, Subcommand};
 use data_encoding::BASE64;
 use serde::{Deserialize, Serialize};
-use watchword_core::directory::Trust;
 use watchword_core::id::DeviceId;
 use watchword_core::time::Timestamp;
 use zeroize::Zeroizing;
@@ -20,15 +20,12 @@ use crate::cli::command::clients::read_secret;
 use crate::cli::terminal::input::{ask, read_text};
 use crate::cli::terminal::output::{FormatArgs, Listing, print_line, table};
 use crate::cli::{Done, Failure};
-use watchword_admin::parse_authorities;
 use watchword_auth::{
     APP_PAGE, AppAnswer, Subscription, answer_text, question_text, subscription_text,
 };
 use watchword_base::clock;
 use watchword_base::random;
-use watchword_front_web::{
-    APP_PATH, Activated, Activation, Answering, Asking, WaitingLogin, Waking,
-};
+use watchword_front_web::{Activated, Activation, Answering, Asking, WaitingLogin, Waking};
 use watchword_keys::{read_private, replace_private};
 
 #[derive(Subcommand)]
@@ -207,13 +204,13 @@ pub(crate) fn enrol(args: ActivateArgs) -> Result<Activated, Failure> {
         (None, None) => return Err(Failure::new("name a node with --server")),
     };
     let authorities = args.ca_file.as_deref().map(read_text).transpose()?;
-    let mut node = Connection::open_https(&server, &trust(authorities.as_deref())?)?;
+    let node = Connection::open_https(&server, &trust(authorities.as_deref())?)?;
     let key = begun.map_or_else(new_key, |begun| Ok(begun.key))?;
     let mut stored = PhoneFile { server, authorities, device: None, key };
     let public_key = BASE64.encode(stored.key_pair(&args.file)?.public_key().as_ref());
     stored.write(&args.file)?;
     let new = Activation { code: code.to_owned(), public_key, label: args.label };
-    let app: Activated = node.post(&format!("{APP_PATH}/activate"), &new)?;
+    let app = node.call_as_app(&new)?;
     stored.device = Some(app.device.parse()?);
     stored.write(&args.file)?;
     Ok(app)
@@ -226,14 +223,8 @@ fn new_key() -> Result<String, Failure> {
     Ok(BASE64.encode(key.to_pkcs8v1().map_err(unmade)?.as_ref()))
 }
 
-/// Which certificates of a node to trust.
-pub(crate) fn trust(authorities: Option<&str>) -> Result<Trust, Failure> {
-    let Some(authorities) = authorities else { return Ok(Trust::System) };
-    Ok(Trust::Authorities(parse_authorities(&[authorities.to_owned()])?))
-}
-
 fn answer(args: WhichArgs, word: AppAnswer, number: Option<u8>, pin: Option<String>) -> Done {
-    let mut phone = Phone::open(args.phone)?;
+    let phone = Phone::open(args.phone)?;
     let logins = phone.logins(args.wait)?;
     let login = match (&args.login, logins.as_slice()) {
         (_, []) => return Err(Failure::new("no login waits")),
@@ -278,17 +269,17 @@ impl Phone {
         Ok(Self { device, key, node })
     }
 
-    fn logins(&mut self, wait: Duration) -> Result<Vec<WaitingLogin>, Failure> {
+    fn logins(&self, wait: Duration) -> Result<Vec<WaitingLogin>, Failure> {
         let time = clock::now();
         let signature = self.sign(&question_text(self.device, time))?;
         let wait_seconds = wait.as_secs();
         let asking =
             Asking { device: self.device.to_string(), time: time.0, signature, wait_seconds };
-        self.node.post(&format!("{APP_PATH}/logins"), &asking)
+        self.node.call_as_app(&asking)
     }
 
     fn answer(
-        &mut self,
+        &self,
         login: &WaitingLogin,
         word: AppAnswer,
         number: Option<u8>,
@@ -300,15 +291,15 @@ impl Phone {
         let (device, login) = (self.device.to_string(), login.login.clone());
         let pin = pin.map(Zeroizing::new);
         let answering = Answering { device, login, answer: word, number, pin, signature };
-        self.node.post(&format!("{APP_PATH}/answer"), &answering)
+        self.node.call_as_app(&answering)
     }
 
-    fn wake(&mut self, subscription: Subscription) -> Done {
+    fn wake(&self, subscription: Subscription) -> Done {
         let time = clock::now();
         let signature = self.sign(&subscription_text(self.device, time, &subscription))?;
         let waking =
             Waking { device: self.device.to_string(), time: time.0, subscription, signature };
-        self.node.post(&format!("{APP_PATH}/push"), &waking)
+        self.node.call_as_app(&waking)
     }
 
     fn sign(&self, text: &str) -> Result<String, Failure> {

@@ -5,14 +5,17 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand, ValueEnum};
 use serde::Deserialize;
+use watchword_api::{
+    GatewaySpec, ListProviders, ProviderSpec, ProviderTest, ProviderView, PutProvider,
+    RemoveProvider, TestProvider,
+};
 use watchword_core::directory::Security;
 
-use crate::cli::client::connection::{Connection, path};
+use crate::cli::client::connection::Connection;
 use crate::cli::command::clients::{read_private_text, read_secret, read_texts, words};
 use crate::cli::terminal::confirm::YesArgs;
 use crate::cli::terminal::output::{FormatArgs, Listing, print_line, table};
 use crate::cli::{Done, Failure, NodeArgs};
-use watchword_admin::{GatewaySpec, ProviderReport, ProviderSpec, ProviderTest, ProviderView};
 use watchword_base::clock;
 
 #[derive(Subcommand)]
@@ -340,24 +343,21 @@ pub(crate) fn run(command: ProviderCommand) -> Done {
     match command {
         ProviderCommand::Add(command) => add_by(*command),
         ProviderCommand::List(args) => {
-            let providers: Vec<ProviderView> =
-                Connection::open(&args.node)?.get("/v1/providers")?;
+            let providers = args.node.call(ListProviders {})?;
             args.format.print(&providers, |providers| listing(providers))
         }
         ProviderCommand::Test(args) => {
-            let mut node = Connection::open(&args.node)?;
-            let test = ProviderTest { number: args.number };
-            let report: ProviderReport =
-                node.post(&path(&["v1", "providers", &args.name, "test"]), &test)?;
+            let body = ProviderTest { number: args.number };
+            let report = args.node.call(TestProvider { name: args.name, body })?;
             match report.delivered {
                 true => print_line(&report.detail),
                 false => Err(Failure::new(report.detail)),
             }
         }
         ProviderCommand::Remove(args) => {
-            let mut node = Connection::open(&args.node)?;
+            let node = Connection::open(&args.node)?;
             args.yes.confirm(|| Ok(format!("Remove provider {}?", args.name)))?;
-            node.delete::<()>(&path(&["v1", "providers", &args.name]))?;
+            node.call(RemoveProvider { name: args.name.clone() })?;
             print_line(&format!("provider {} removed", args.name))
         }
     }
@@ -480,7 +480,7 @@ fn add(name: String, gateway: GatewaySpec, trust: &TrustArgs, common: CommonArgs
         through: common.through,
         gateway,
     };
-    put(&spec, &common.node, &common.format)
+    put(spec, &common.node, &common.format)
 }
 
 /// Adds a provider for pushes, with its account and key.
@@ -503,11 +503,11 @@ fn add_push(
         through,
         gateway,
     };
-    put(&spec, &node, &format)
+    put(spec, &node, &format)
 }
 
-fn put(spec: &ProviderSpec, node: &NodeArgs, format: &FormatArgs) -> Done {
-    let provider = Connection::open(node)?.post("/v1/providers", spec)?;
+fn put(spec: ProviderSpec, node: &NodeArgs, format: &FormatArgs) -> Done {
+    let provider = node.call(PutProvider { body: spec })?;
     format.print(&provider, |provider| listing(std::slice::from_ref(provider)))
 }
 

@@ -5,11 +5,11 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use data_encoding::BASE64;
 
-use crate::cli::client::connection::{Connection, path};
+use crate::cli::client::connection::Connection;
 use crate::cli::terminal::confirm::YesArgs;
 use crate::cli::terminal::output::{FormatArgs, Listing, print_line, table};
 use crate::cli::{Done, Failure, NodeArgs};
-use watchword_admin::{RecordingSpec, RecordingView};
+use watchword_api::{ListRecordings, PutRecording, RecordingSpec, RecordingView, RemoveRecording};
 
 #[derive(Subcommand)]
 pub(crate) enum RecordingCommand {
@@ -79,13 +79,13 @@ pub(crate) fn run(command: RecordingCommand) -> Done {
     match command {
         RecordingCommand::Add(args) => add(args),
         RecordingCommand::List(args) => {
-            let all: Vec<RecordingView> = Connection::open(&args.node)?.get("/v1/recordings")?;
+            let all = args.node.call(ListRecordings {})?;
             args.format.print(&all, |all| listing(all))
         }
         RecordingCommand::Remove(RemoveArgs { says, language, yes, node }) => {
-            let mut node = Connection::open(&node)?;
+            let node = Connection::open(&node)?;
             yes.confirm(|| Ok(format!("Remove the recording of {says} in {language}?")))?;
-            node.delete::<()>(&path(&["v1", "recordings", &language, &says]))?;
+            node.call(RemoveRecording { language, prompt: says.clone() })?;
             print_line(&format!("calls use the built-in words for {says} again"))
         }
     }
@@ -98,7 +98,7 @@ fn add(args: AddArgs) -> Done {
     let of_file = || Some(args.file.file_stem()?.to_string_lossy().into_owned());
     let prompt = args.says.or_else(of_file).unwrap_or_default();
     let spec = RecordingSpec { prompt, language: args.language, wav: BASE64.encode(&file) };
-    let added: RecordingView = Connection::open(&args.node)?.post("/v1/recordings", &spec)?;
+    let added = args.node.call(PutRecording { body: spec })?;
     args.format.print(&added, |added| listing(std::slice::from_ref(added)))
 }
 

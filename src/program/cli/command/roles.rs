@@ -2,11 +2,12 @@
 
 use clap::{Args, Subcommand};
 
-use crate::cli::client::connection::{Connection, path};
 use crate::cli::terminal::output::{FormatArgs, Listing, print_line, table};
 use crate::cli::{Done, NodeArgs};
-use watchword_admin::{AdministratorView, GrantView, RoleSpec, RoleView};
-use watchword_delivery::percent_encoded;
+use watchword_api::{
+    AddAdministrator, AdministratorView, GrantView, ListAdministrators, ListRoles, PutRole,
+    RemoveAdministrator, RemoveRole, RoleFilter, RoleSpec, RoleView,
+};
 
 #[derive(Subcommand)]
 pub(crate) enum RoleCommand {
@@ -91,16 +92,15 @@ pub(crate) struct DismissArgs {
 pub(crate) fn run_role(command: RoleCommand) -> Done {
     match command {
         RoleCommand::List(args) => {
-            let roles: Vec<RoleView> = Connection::open(&args.node)?.get("/v1/roles")?;
+            let roles = args.node.call(ListRoles {})?;
             args.format.print(&roles, |roles| list_roles(roles))
         }
         RoleCommand::Set(SetArgs { role, permissions, node }) => {
-            let spec = RoleSpec { name: role, permissions };
-            Connection::open(&node)?.post::<_, ()>("/v1/roles", &spec)?;
-            print_line(&format!("role {} is set", spec.name))
+            node.call(PutRole { body: RoleSpec { name: role.clone(), permissions } })?;
+            print_line(&format!("role {role} is set"))
         }
         RoleCommand::Remove(RemoveArgs { role, node }) => {
-            Connection::open(&node)?.delete::<()>(&path(&["v1", "roles", &role]))?;
+            node.call(RemoveRole { name: role.clone() })?;
             print_line(&format!("role {role} is removed"))
         }
     }
@@ -109,8 +109,7 @@ pub(crate) fn run_role(command: RoleCommand) -> Done {
 pub(crate) fn run_admin(command: AdminCommand) -> Done {
     match command {
         AdminCommand::List(args) => {
-            let all: Vec<AdministratorView> =
-                Connection::open(&args.node)?.get("/v1/administrators")?;
+            let all = args.node.call(ListAdministrators {})?;
             args.format.print(&all, |all| {
                 let mut table = table(&["USER", "FULL NAME", "ROLES"]);
                 for AdministratorView { username, full_name, roles } in all {
@@ -120,16 +119,12 @@ pub(crate) fn run_admin(command: AdminCommand) -> Done {
             })
         }
         AdminCommand::Add(AddArgs { user, role, groups, node }) => {
-            let roles = path(&["v1", "administrators", &user]);
-            let grant = GrantView { role, groups };
-            let all: AdministratorView = Connection::open(&node)?.post(&roles, &grant)?;
+            let all = node.call(AddAdministrator { user, body: GrantView { role, groups } })?;
             print_line(&format!("{} is {}", all.username, described(&all.roles)))
         }
         AdminCommand::Remove(DismissArgs { user, role, node }) => {
-            let roles = path(&["v1", "administrators", &user]);
-            let only = role.as_ref().map(|role| format!("?role={}", percent_encoded(role)));
-            let only = only.unwrap_or_default();
-            Connection::open(&node)?.delete::<()>(&format!("{roles}{only}"))?;
+            let query = RoleFilter { role: role.clone() };
+            node.call(RemoveAdministrator { user: user.clone(), query })?;
             print_line(&match role {
                 Some(role) => format!("{user} no longer has the role {role}"),
                 None => format!("{user} is no longer an administrator"),

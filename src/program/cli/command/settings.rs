@@ -5,6 +5,10 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use data_encoding::BASE64;
+use watchword_api::{
+    DryRun, EditSettings, ListSettings, ListSettingsHistory, RollBackSettings, SettingView,
+    SettingsEdit, SettingsView,
+};
 use watchword_core::settings::{Kind, PICTURES, Setting, Value};
 
 use crate::cli::client::connection::Connection;
@@ -12,8 +16,6 @@ use crate::cli::terminal::input::read_text;
 use crate::cli::terminal::output::{FormatArgs, print_exactly, print_line, table};
 use crate::cli::{Done, Failure, NodeArgs};
 use crate::config::read_toml;
-
-use watchword_admin::{SettingView, SettingsChangeView, SettingsEdit, SettingsView};
 
 #[derive(Subcommand)]
 pub(crate) enum SettingsCommand {
@@ -110,7 +112,7 @@ pub(crate) struct RollbackArgs {
 pub(crate) fn run(command: SettingsCommand) -> Done {
     match command {
         SettingsCommand::Show(args) => {
-            let view = fetch(&mut Connection::open(&args.node)?)?;
+            let view = args.node.call(ListSettings {})?;
             args.format.print(&view, |view| {
                 let mut table =
                     table(&["SETTING", "VALUE", "RANGE", "MEANING"]).sparing(&["RANGE"]);
@@ -123,20 +125,20 @@ pub(crate) fn run(command: SettingsCommand) -> Done {
             })
         }
         SettingsCommand::Get(args) => {
-            let view = fetch(&mut Connection::open(&args.node)?)?;
+            let view = args.node.call(ListSettings {})?;
             print_exactly(&row(&view, &args.key)?.value)
         }
         SettingsCommand::Set(args) => {
             let value = args.file.as_deref().map(read_picture).transpose()?.or(args.value);
             let changes = BTreeMap::from([(args.key.clone(), value)]);
             let edit = SettingsEdit { changes, if_revision: args.if_revision };
-            let view: SettingsView = Connection::open(&args.node)?.patch("/v1/settings", &edit)?;
+            let view = args.node.call(EditSettings { query: DryRun::default(), body: edit })?;
             let row = row(&view, &args.key)?;
             let (key, value) = (&row.key, brief(&row.value));
             print_line(&format!("{key} = {value} (revision {})", view.revision))
         }
         SettingsCommand::Plan(args) => {
-            let view = fetch(&mut Connection::open(&args.node)?)?;
+            let view = args.node.call(ListSettings {})?;
             let edit = SettingsEdit { changes: differences(&view, &args.file)?, if_revision: None };
             watchword_admin::check_settings(&edit)
                 .map_err(|error| Failure::new(format!("{}: {error}", args.file.display())))?;
@@ -145,8 +147,7 @@ pub(crate) fn run(command: SettingsCommand) -> Done {
         }
         SettingsCommand::Apply(args) => apply(&args),
         SettingsCommand::History(args) => {
-            let history: Vec<SettingsChangeView> =
-                Connection::open(&args.node)?.get("/v1/settings/history")?;
+            let history = args.node.call(ListSettingsHistory {})?;
             args.format.print(&history, |history| {
                 let mut table = table(&["REVISION", "TIME", "BY", "CHANGES"]);
                 for change in history {
@@ -158,8 +159,7 @@ pub(crate) fn run(command: SettingsCommand) -> Done {
             })
         }
         SettingsCommand::Rollback(args) => {
-            let path = format!("/v1/settings/rollback/{}", args.revision);
-            let view: SettingsView = Connection::open(&args.node)?.post(&path, &())?;
+            let view = args.node.call(RollBackSettings { revision: args.revision })?;
             print_line(&format!(
                 "the settings are those of revision {} again; the new revision is {}",
                 args.revision, view.revision
@@ -187,8 +187,8 @@ fn read_picture(file: &Path) -> Result<String, Failure> {
 }
 
 fn apply(args: &ApplyArgs) -> Done {
-    let mut node = Connection::open(&args.node)?;
-    let view = fetch(&mut node)?;
+    let node = Connection::open(&args.node)?;
+    let view = node.call(ListSettings {})?;
     let changes = differences(&view, &args.file)?;
     if changes.is_empty() {
         return print_line(&format!("nothing to change; revision {}", view.revision));
@@ -198,12 +198,8 @@ fn apply(args: &ApplyArgs) -> Done {
     // change fails.
     let if_revision = Some(args.if_revision.unwrap_or(view.revision));
     let edit = SettingsEdit { changes, if_revision };
-    let view: SettingsView = node.patch("/v1/settings", &edit)?;
+    let view = node.call(EditSettings { query: DryRun::default(), body: edit })?;
     print_line(&format!("{lines}\nrevision {}", view.revision))
-}
-
-fn fetch(node: &mut Connection) -> Result<SettingsView, Failure> {
-    node.get("/v1/settings")
 }
 
 /// Finds the setting `key`. A message without a text for a language has the general text, or the

@@ -8,7 +8,7 @@ use crate::cli::client::connection::Connection;
 use crate::cli::terminal::input::ask;
 use crate::cli::terminal::output::print_line;
 use crate::cli::{Done, Failure, NodeArgs};
-use watchword_admin::{TestLogin, TestReport};
+use watchword_api::{TestLogin, TestOutcome, TryLogin};
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword test jo\n\n\
@@ -25,7 +25,7 @@ pub(crate) struct TestArgs {
 }
 
 pub(crate) fn run(args: &TestArgs) -> Done {
-    let mut node = Connection::open(&args.node)?;
+    let node = Connection::open(&args.node)?;
     let mut prompt = "Password, passcode, or password,passcode: ".to_owned();
     let mut challenge = None;
     loop {
@@ -37,19 +37,21 @@ pub(crate) fn run(args: &TestArgs) -> Done {
             client: args.client.clone(),
         };
         if std::io::stderr().is_terminal() {
-            eprintln!("logging in; the user may be asked in an app, or on the telephone …");
+            eprintln!("logging in; the user may be asked in an app, or on the phone …");
         }
-        let report: TestReport = node.post("/v1/test", &login)?;
+        let report = node.call(TryLogin { body: login })?;
         for (number, step) in (1..).zip(&report.steps) {
             print_line(&format!("{number}. {step}"))?;
         }
-        match report.outcome.as_str() {
-            "accept" => return print_line(&format!("ACCEPT: {}", report.detail)),
-            "challenge" if report.challenge.is_some() => {
+        match report.outcome {
+            TestOutcome::Accept => return print_line(&format!("ACCEPT: {}", report.detail)),
+            TestOutcome::Challenge if report.challenge.is_some() => {
                 prompt = report.detail;
                 challenge = report.challenge;
             }
-            _ => return Err(Failure::new(format!("REJECT: {}", report.detail))),
+            TestOutcome::Challenge | TestOutcome::Reject => {
+                return Err(Failure::new(format!("REJECT: {}", report.detail)));
+            }
         }
     }
 }

@@ -17,7 +17,7 @@ use data_encoding::HEXLOWER;
 
 use phones::Phones;
 
-use super::client::connection::{Connection, path};
+use super::client::connection::Connection;
 use super::command::phone_app::{self, ActivateArgs};
 use super::host::serve::StopSignal;
 use super::terminal::output::print_line;
@@ -26,9 +26,10 @@ use crate::config::Config;
 use crate::join;
 use crate::logging;
 use crate::node;
-use watchword_admin::{
-    ClientSpec, CodesSpec, DeviceKind, DeviceSpec, Enrolled, GrantView, Invitation, InvitationSpec,
-    NewToken, Sheet, StatusView, TokenSpec, UserSpec,
+use watchword_api::{
+    AddAdministrator, AddApplication, AddCodes, AddJoinToken, AddToken, AddUser, ClientSpec,
+    CodesSpec, DeviceKind, DeviceSpec, GrantView, InvitationSpec, InviteUser, ShowStatus,
+    TokenSpec, UserSpec,
 };
 use watchword_base::clock;
 use watchword_base::port_reservation::ReservedPort;
@@ -145,14 +146,14 @@ pub(super) fn run(args: DemoArgs) -> Done {
     }
     let first = nodes.first().ok_or_else(|| Failure::new("a demo needs a node"))?;
     let secret = random_word()?;
-    let mut connection = Connection::open_node(&first.config)?;
-    let users = populate(&mut connection, &secret)?;
+    let connection = Connection::open_node(&first.config)?;
+    let users = populate(&connection, &secret)?;
     let [_, _, carol, dave, erin, _] = &users;
     let phone = dir.join("phone.json");
-    enrol_phone(&mut connection, carol, &first.config, &phone)?;
-    let telephones = Phones::add(&mut connection, &nodes, [dave, erin], listener)?;
-    let keys = telephones.keys()?;
-    telephones.serve(&runtime)?;
+    enrol_phone(&connection, carol, &first.config, &phone)?;
+    let phones = Phones::add(&connection, &nodes, [dave, erin], listener)?;
+    let keys = phones.keys()?;
+    phones.serve(&runtime)?;
     let elapsed = clock::in_ms(clock::monotonic().saturating_sub(begun));
     print_line(&explain(&nodes, &secret, &users, (&phone, &keys), elapsed)?)?;
     runtime.block_on(stop.received());
@@ -188,8 +189,8 @@ fn start(
         None => drop(small_runtime()?.block_on(node::init(&config))?),
         Some(founder) => {
             let spec = TokenSpec { seconds: 60, uses: 1 };
-            let mut connection = Connection::open_node(&founder.config)?;
-            let token: NewToken = connection.post("/v1/tokens", &spec)?;
+            let token =
+                Connection::open_node(&founder.config)?.call(AddJoinToken { body: spec })?;
             let (address, token) = (founder.config.peers.advertised(), token.token.parse()?);
             small_runtime()?.block_on(join::join(&config, &address, &token, true))?;
         }
@@ -218,8 +219,7 @@ fn is_ready(node: &mut DemoNode) -> Result<bool, Failure> {
         if node.process.try_wait()?.is_some() {
             return Ok(false);
         }
-        let status = Connection::open_node(&node.config)
-            .and_then(|mut connection| connection.get::<StatusView>("/v1/status"));
+        let status = Connection::open_node(&node.config).and_then(|node| node.call(ShowStatus {}));
         if status.is_ok_and(|status| status.ready) {
             return Ok(true);
         }
@@ -306,17 +306,17 @@ fn write_config(
     Ok(Config::read(&path)?)
 }
 
-fn populate(node: &mut Connection, secret: &str) -> Result<[DemoUser; 6], Failure> {
+fn populate(node: &Connection, secret: &str) -> Result<[DemoUser; 6], Failure> {
     let addresses = vec!["127.0.0.0/8".to_owned()];
     let mut client = ClientSpec::radius("demo".to_owned(), addresses, secret.to_owned());
     client.policy.timeout_ms = Some(clock::in_ms(CLIENT_TIMEOUT));
-    node.post::<_, serde_json::Value>("/v1/clients", &client)?;
+    node.call(AddApplication { body: client })?;
     let mut alice = add_user(node, "alice", Some(DeviceKind::Totp))?;
-    let sheet: Sheet =
-        node.post(&path(&["v1", "users", alice.name, "codes"]), &CodesSpec { count: 1 })?;
+    let sheet =
+        node.call(AddCodes { user: alice.name.to_owned(), body: CodesSpec { count: 1 } })?;
     alice.code = sheet.codes.into_iter().next();
     let owner = GrantView { role: "owner".to_owned(), groups: Vec::new() };
-    node.post::<_, serde_json::Value>(&path(&["v1", "administrators", alice.name]), &owner)?;
+    node.call(AddAdministrator { user: alice.name.to_owned(), body: owner })?;
     let bob = add_user(node, "bob", Some(DeviceKind::Hotp))?;
     let [carol, dave, erin, frank] =
         ["carol", "dave", "erin", "frank"].map(|name| add_user(node, name, None));
@@ -324,7 +324,7 @@ fn populate(node: &mut Connection, secret: &str) -> Result<[DemoUser; 6], Failur
 }
 
 fn add_user(
-    node: &mut Connection,
+    node: &Connection,
     name: &'static str,
     token: Option<DeviceKind>,
 ) -> Result<DemoUser, Failure> {
@@ -334,11 +334,11 @@ fn add_user(
         password: Some(password.clone()),
         ..UserSpec::default()
     };
-    node.post::<_, serde_json::Value>("/v1/users", &spec)?;
+    node.call(AddUser { body: spec })?;
     let mut key = None;
     if let Some(kind) = token {
-        let devices = path(&["v1", "users", name, "devices"]);
-        let enrolled: Enrolled = node.post(&devices, &DeviceSpec::new(kind))?;
+        let enrolled =
+            node.call(AddToken { user: name.to_owned(), body: DeviceSpec::new(kind) })?;
         key = Some(enrolled.key);
     }
     Ok(DemoUser { name, password, key, code: None })
@@ -346,14 +346,13 @@ fn add_user(
 
 /// Gives `user` an app: the command-line phone, with its key in `file`.
 fn enrol_phone(
-    node: &mut Connection,
+    node: &Connection,
     user: &DemoUser,
     config: &Config,
     file: &Path,
 ) -> Result<(), Failure> {
     let spec = InvitationSpec { seconds: 60, mail: false, replaces: None };
-    let invitation: Invitation =
-        node.post(&path(&["v1", "users", user.name, "invitation"]), &spec)?;
+    let invitation = node.call(InviteUser { user: user.name.to_owned(), body: spec })?;
     let https = config.https.as_ref().ok_or_else(|| Failure::new("no address for apps"))?;
     phone_app::enrol(ActivateArgs {
         code: invitation.code,

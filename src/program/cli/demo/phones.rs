@@ -15,14 +15,17 @@ use serde::Deserialize;
 use tokio::runtime::Runtime;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
+use watchword_api::{
+    AddPhone, DryRun, EditSettings, GatewaySpec, PhoneSpec, ProviderSpec, PutProvider, SettingsEdit,
+};
 use watchword_core::directory::Trust;
 use watchword_core::user::device::Contact;
 
 use super::{DemoNode, DemoUser, random_word};
-use crate::cli::client::connection::{Connection, path};
+use crate::cli::client::connection::Connection;
 use crate::cli::terminal::output::print_line;
 use crate::cli::{Done, Failure};
-use watchword_admin::{GatewaySpec, PhoneSpec, ProviderSpec, SettingsEdit, parse_authorities};
+use watchword_admin::parse_authorities;
 use watchword_base::connect::over_tcp;
 use watchword_delivery::{HttpClient, percent_encoded, sign_form};
 
@@ -85,7 +88,7 @@ impl Phones {
     /// Gives `texted` and `called` a phone each, and adds the provider for these phones to `nodes`.
     /// The nodes reach it at `listener`.
     pub(super) fn add(
-        node: &mut Connection,
+        node: &Connection,
         all: &[DemoNode],
         [texted, called]: [&DemoUser; 2],
         listener: TcpListener,
@@ -118,7 +121,7 @@ impl Phones {
                 through: Vec::new(),
                 gateway,
             };
-            node.post::<_, serde_json::Value>("/v1/providers", &provider)?;
+            node.call(PutProvider { body: provider })?;
         }
         // Numbers that are reserved for examples.
         let phones = [
@@ -128,10 +131,7 @@ impl Phones {
         for (user, number, contact) in phones {
             let (number, extension, label) = (number.to_owned(), String::new(), String::new());
             let phone = PhoneSpec { number, extension, contact, label };
-            node.post::<_, serde_json::Value>(
-                &path(&["v1", "users", user.name, "phones"]),
-                &phone,
-            )?;
+            node.call(AddPhone { user: user.name.to_owned(), body: phone })?;
         }
         let https = all.iter().filter_map(|node| node.config.https.as_ref());
         let certificates: Result<Vec<_>, _> =
@@ -142,7 +142,7 @@ impl Phones {
         let public = first.local_url()?;
         let changes = [("app.url".to_owned(), Some(public))].into();
         let edit = SettingsEdit { changes, if_revision: None };
-        node.patch::<_, serde_json::Value>("/v1/settings", &edit)?;
+        node.call(EditSettings { query: DryRun::default(), body: edit })?;
         let exchange = HttpClient::new(&over_tcp(), &trust, TIMEOUT)?;
         Ok(Self { listener, exchange, nodes, password, call: Mutex::default() })
     }

@@ -6,16 +6,16 @@ use std::os::unix::net::UnixStream;
 use std::path::Path;
 
 use clap::Args;
+use watchword_api::{AdviseDirectory, DirectoryView, ListApplications, ListDirectories};
 use watchword_core::time::Timestamp;
 
-use crate::cli::client::connection::{Connection, path};
+use crate::cli::client::connection::Connection;
 use crate::cli::terminal::output::print_line;
 use crate::cli::{Done, Failure, NodeArgs};
 use crate::config::{Config, ConfigError};
 use crate::logging;
 use crate::node::check_private;
 use crate::node::setup_stage::Stage;
-use watchword_admin::{ClientView, DirectoryView};
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_front_radius::{RadiusConfig, RadsecConfig};
@@ -154,13 +154,13 @@ fn lapse(end: Option<Timestamp>) -> Option<ExpiryWarning> {
 }
 
 fn advice(config: &Config) -> Result<Vec<String>, Failure> {
-    let mut node = Connection::open_node(config)?;
-    let clients: Vec<ClientView> = node.get("/v1/clients")?;
+    let node = Connection::open_node(config)?;
+    let clients = node.call(ListApplications {})?;
     let mut advice: Vec<_> = clients.into_iter().filter_map(|client| client.advice).collect();
-    let directories: Vec<DirectoryView> = node.get("/v1/directories")?;
+    let directories = node.call(ListDirectories {})?;
     for DirectoryView { name, .. } in directories.into_iter().filter(|one| !one.clients.is_empty())
     {
-        let said: Result<Vec<String>, _> = node.get(&path(&["v1", "directories", &name, "advice"]));
+        let said = node.call(AdviseDirectory { name });
         advice.extend(said.unwrap_or_else(|Failure(reason)| vec![reason]));
     }
     Ok(advice)

@@ -12,6 +12,7 @@ use tokio::net::TcpListener;
 use tokio::signal::unix::SignalKind;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
+use watchword_api::PORTAL_PAGE;
 use watchword_auth::APP_PAGE;
 use watchword_front_pages::{self as pages, PORTAL_PATH, Remote};
 use watchword_front_web::{self as web, HttpListener, HttpsConfig, Server};
@@ -21,7 +22,6 @@ use crate::cli::host::serve::{StopSignal, leave_no_core_file};
 use crate::cli::{Done, Failure, node_runtime};
 use crate::config::PortalConfig;
 use crate::logging::{self, Level};
-use watchword_admin::PORTAL_PAGE;
 use watchword_keys::certificate::ServerCertificate;
 use watchword_keys::tls::tls_client;
 

@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use zeroize::Zeroizing;
 
-use crate::cli::client::connection::Connection;
 use crate::cli::host::serve::{how_to_run, not_made};
 use crate::cli::terminal::input::{ask, ask_new_password};
 use crate::cli::terminal::output::{counted, print_line};
@@ -15,7 +14,8 @@ use crate::config::Config;
 use crate::logging;
 use crate::node;
 use watchword_admin::backup_file::{self, Backup};
-use watchword_admin::{BackupSpec, rfc3339};
+use watchword_admin::rfc3339;
+use watchword_api::{BackupSpec, TakeBackup};
 use watchword_base::clock;
 use watchword_keys::{create_private, read_private};
 
@@ -93,7 +93,7 @@ pub(crate) fn backup(args: &BackupArgs) -> Done {
     }
     let passphrase = args.passphrase.read(true)?;
     let spec = BackupSpec { passphrase: passphrase.clone() };
-    let bytes = Connection::open(&args.node)?.post_for_bytes("/v1/backup", &spec)?;
+    let bytes = args.node.call(TakeBackup { body: spec })?;
     // Make sure that the backup can be opened again before it is saved.
     let opened = backup_file::read(&bytes, passphrase.as_bytes())?;
     create_private(&args.file, &bytes)?;

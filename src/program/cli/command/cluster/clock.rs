@@ -2,10 +2,9 @@
 
 use clap::Args;
 
-use crate::cli::client::connection::Connection;
 use crate::cli::terminal::output::{FormatArgs, table};
 use crate::cli::{Done, NodeArgs};
-use watchword_admin::ClocksView;
+use watchword_api::{AcceptTime, ShowClocks};
 
 #[derive(Args)]
 #[command(after_help = "Examples:\n  watchword clock\n  watchword clock --accept\n\n\
@@ -24,9 +23,10 @@ pub(crate) struct ClockArgs {
 }
 
 pub(crate) fn run(args: &ClockArgs) -> Done {
-    let mut node = Connection::open(&args.node)?;
-    let clocks: ClocksView =
-        if args.accept { node.post("/v1/clock", &())? } else { node.get("/v1/clock")? };
+    let clocks = match args.accept {
+        true => args.node.call(AcceptTime {})?,
+        false => args.node.call(ShowClocks {})?,
+    };
     args.format.print(&clocks, |clocks| {
         let mut shown = table(&["clock of", "shows"]);
         for clock in &clocks.clocks {

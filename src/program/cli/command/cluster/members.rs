@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 
-use crate::cli::client::connection::{Connection, path};
+use crate::cli::client::connection::Connection;
 use crate::cli::host::ownership::{keeping, making};
 use crate::cli::host::serve;
 use crate::cli::terminal::output::{Format, FormatArgs, Listing, print_exactly, print_line, table};
@@ -15,8 +15,10 @@ use crate::config::Config;
 use crate::join::{self, JoinError};
 use crate::logging;
 use crate::node::setup_stage::StageError;
-use watchword_admin::{
-    DrainView, LeaderView, MemberEdit, MemberView, NewToken, RemovalView, TokenSpec, TokenView,
+use watchword_api::{
+    AddJoinToken, DrainMember, DrainThisNode, EditMember, LeaderView, ListJoinTokens, ListMembers,
+    MemberEdit, MemberQuery, MemberRole, MemberView, RemovalView, RemoveJoinToken, RemoveMember,
+    TokenSpec, TokenView, TransferLeadership, TransferOwnLeadership,
 };
 use watchword_keys::pki::Token;
 use watchword_keys::read_private;
@@ -63,17 +65,16 @@ struct EditArgs {
 pub(crate) fn members(args: &MembersArgs) -> Done {
     if let Some(MemberCommand::Edit(args)) = &args.command {
         let edit = MemberEdit { address: args.address.clone(), priority: args.priority };
-        let path = path(&["v1", "members", &args.id.to_string()]);
-        Connection::open(&args.node)?.patch::<_, ()>(&path, &edit)?;
+        args.node.call(EditMember { id: args.id, body: edit })?;
         return print_line(&format!("node {} is changed", args.id));
     }
-    let mut node = Connection::open(&args.node)?;
-    let known = "/v1/members?known=true";
-    let members: Vec<MemberView> = match node.get(if args.known { known } else { "/v1/members" }) {
+    let node = Connection::open(&args.node)?;
+    let read = |known| node.call(ListMembers { query: MemberQuery { known } });
+    let members = match read(args.known) {
         // Programs get the current list or an error. Users also see what this node knows, and the
         // reason.
         Err(Failure(reason)) if args.format.format == Format::Table && !args.known => {
-            let members = node.get(known).map_err(|_| Failure::new(reason.clone()))?;
+            let members = read(true).map_err(|_| Failure::new(reason.clone()))?;
             eprintln!("watchword: {reason}; this is what the node knows by itself");
             members
         }
@@ -166,7 +167,7 @@ pub(crate) fn token(command: TokenCommand) -> Done {
     match command {
         TokenCommand::Create(args) => {
             let spec = TokenSpec { seconds: args.time.as_secs(), uses: args.uses };
-            let token: NewToken = Connection::open(&args.node)?.post("/v1/tokens", &spec)?;
+            let token = args.node.call(AddJoinToken { body: spec })?;
             match args.format.format {
                 Format::Json => print_exactly(&serde_json::to_string_pretty(&token)?),
                 // A table would break the token into several lines.
@@ -177,7 +178,7 @@ pub(crate) fn token(command: TokenCommand) -> Done {
             }
         }
         TokenCommand::List(args) => {
-            let tokens: Vec<TokenView> = Connection::open(&args.node)?.get("/v1/tokens")?;
+            let tokens = args.node.call(ListJoinTokens {})?;
             args.format.print(&tokens, |tokens| {
                 let row = |token: &TokenView| {
                     [token.id.clone(), token.uses_left.to_string(), token.expires.clone()]
@@ -188,8 +189,7 @@ pub(crate) fn token(command: TokenCommand) -> Done {
             })
         }
         TokenCommand::Revoke(args) => {
-            let path = path(&["v1", "tokens", &args.id]);
-            Connection::open(&args.node)?.delete::<()>(&path)?;
+            args.node.call(RemoveJoinToken { id: args.id })?;
             print_line("the token is revoked")
         }
     }
@@ -260,8 +260,12 @@ pub(crate) struct TransferArgs {
 }
 
 pub(crate) fn transfer(args: &TransferArgs) -> Done {
-    let mut connection = Connection::open(&args.node)?;
-    let leader: LeaderView = connection.post("/v1/transfer", &LeaderView { leader: args.to })?;
+    let (node, body) = (Connection::open(&args.node)?, LeaderView { leader: args.to });
+    // On a node's host, the command concerns that node. From elsewhere, it concerns the leader.
+    let leader = match node.is_local() {
+        true => node.call(TransferOwnLeadership { body })?,
+        false => node.call(TransferLeadership { body })?,
+    };
     print_line(&describe_leader(&leader))
 }
 
@@ -280,12 +284,10 @@ pub(crate) struct DrainArgs {
 }
 
 pub(crate) fn drain(args: &DrainArgs) -> Done {
-    let mut connection = Connection::open(&args.node)?;
-    let drain = match args.id {
-        Some(id) => path(&["v1", "members", &id.to_string(), "drain"]),
-        None => "/v1/drain".to_owned(),
+    let drained = match args.id {
+        Some(id) => args.node.call(DrainMember { id, body: !args.undo })?,
+        None => args.node.call(DrainThisNode { body: !args.undo })?,
     };
-    let drained: DrainView = connection.post(&drain, &!args.undo)?;
     let leader = describe_leader(&LeaderView { leader: drained.leader });
     if args.undo {
         return print_line(&format!("in service again; {leader}"));
@@ -318,8 +320,7 @@ fn describe_removal(node: u64, removal: RemovalView) -> String {
 
 pub(crate) fn remove(args: &RemoveArgs) -> Done {
     check_meant(args.id, args.yes)?;
-    let path = path(&["v1", "members", &args.id.to_string()]);
-    let removal: RemovalView = Connection::open(&args.node)?.delete(&path)?;
+    let removal = args.node.call(RemoveMember { id: args.id })?;
     print_line(&describe_removal(args.id, removal))
 }
 
@@ -339,14 +340,14 @@ pub(crate) struct ReplaceArgs {
 
 pub(crate) fn replace(args: &ReplaceArgs) -> Done {
     check_meant(args.id, args.yes)?;
-    let mut connection = Connection::open(&args.node)?;
-    let members: Vec<MemberView> = connection.get("/v1/members")?;
+    let node = Connection::open(&args.node)?;
+    let members = node.call(ListMembers { query: MemberQuery::default() })?;
     // Make the token first. Then the removed node can be replaced even if a later step fails.
     let spec = TokenSpec { seconds: REPLACEMENT_SECONDS, uses: 1 };
-    let token: NewToken = connection.post("/v1/tokens", &spec)?;
-    let removal: RemovalView =
-        connection.delete(&path(&["v1", "members", &args.id.to_string()]))?;
-    let other = members.iter().find(|member| member.node != args.id && member.role == "leader");
+    let token = node.call(AddJoinToken { body: spec })?;
+    let removal = node.call(RemoveMember { id: args.id })?;
+    let other =
+        members.iter().find(|member| member.node != args.id && member.role == MemberRole::Leader);
     let other = other.or_else(|| members.iter().find(|member| member.node != args.id));
     let address = other.map_or("ADDRESS", |member| &*member.address);
     print_line(&format!(

@@ -13,7 +13,7 @@ use crate::cli::{Done, Failure, NodeArgs};
 use crate::config::Config;
 use crate::logging;
 use crate::node::check_private;
-use watchword_admin::{RekeySpec, RekeyView};
+use watchword_api::{RekeySpec, RekeyView, ReplaceDataKey};
 use watchword_base::error_chain::chain;
 use watchword_keys::Keyring;
 use watchword_keys::config::KeySource;
@@ -51,9 +51,9 @@ pub(crate) fn run(args: &RekeyArgs) -> Done {
 }
 
 fn rotate(node: &NodeArgs) -> Done {
-    let mut connection = Connection::open(node)?;
-    let mut step = |begin| connection.post("/v1/rekey", &RekeySpec { begin });
-    let mut at: RekeyView = step(true)?;
+    let node = Connection::open(node)?;
+    let step = |begin| node.call(ReplaceDataKey { body: RekeySpec { begin } });
+    let mut at = step(true)?;
     let has_begun = at.begun;
     let bar = progress_bar(at.secrets, "{pos} of {len} secrets  {elapsed}");
     while !at.is_finished {

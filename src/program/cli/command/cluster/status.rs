@@ -2,10 +2,9 @@
 
 use clap::Args;
 
-use crate::cli::client::connection::Connection;
 use crate::cli::terminal::output::{FormatArgs, counted, properties};
 use crate::cli::{Done, Failure, NodeArgs};
-use watchword_admin::{CertificateView, StatusView};
+use watchword_api::{CertificateView, ShowStatus, StatusView};
 
 #[derive(Args)]
 #[command(after_help = "Examples:\n  watchword status --format json\n  watchword status --ready")]
@@ -20,7 +19,7 @@ pub(crate) struct StatusArgs {
 }
 
 pub(crate) fn run(args: &StatusArgs) -> Done {
-    let status: StatusView = Connection::open(&args.node)?.get("/v1/status")?;
+    let status = args.node.call(ShowStatus {})?;
     args.format.print(&status, |status| {
         let leader = status.leader.map_or("none".to_owned(), |leader| leader.to_string());
         let list = |ids: &[u64]| ids.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");

@@ -2,10 +2,9 @@
 
 use clap::Args;
 
-use crate::cli::client::connection::Connection;
 use crate::cli::terminal::output::{Format, FormatArgs, print_line, table};
 use crate::cli::{Done, NodeArgs};
-use watchword_admin::{UpgradeEnd, UpgradeView};
+use watchword_api::{FinishUpgrade, ShowUpgrade, UpgradeEnd, UpgradeView};
 
 #[derive(Args)]
 #[command(after_help = "Examples:\n  watchword upgrade\n  watchword upgrade --finish\n\n\
@@ -22,10 +21,9 @@ pub(crate) struct UpgradeArgs {
 }
 
 pub(crate) fn run(args: &UpgradeArgs) -> Done {
-    let mut connection = Connection::open(&args.node)?;
-    let view: UpgradeView = match args.finish {
-        true => connection.post("/v1/upgrade", &UpgradeEnd {})?,
-        false => connection.get("/v1/upgrade")?,
+    let view = match args.finish {
+        true => args.node.call(FinishUpgrade { body: UpgradeEnd {} })?,
+        false => args.node.call(ShowUpgrade {})?,
     };
     args.format.print(&view, |view| {
         let rows = view.nodes.iter().map(|node| {

@@ -2,10 +2,9 @@
 
 use clap::{Args, Subcommand};
 
-use crate::cli::client::connection::{Connection, path};
 use crate::cli::terminal::output::{FormatArgs, print_line, table};
 use crate::cli::{Done, NodeArgs};
-use watchword_admin::{NamesEdit, UserView};
+use watchword_api::{EditNames, NamesEdit, ShowUser};
 
 #[derive(Subcommand)]
 pub(crate) enum AliasCommand {
@@ -56,13 +55,13 @@ pub(crate) struct ListArgs {
 pub(crate) fn run(command: AliasCommand) -> Done {
     match command {
         AliasCommand::Add(AddArgs { user, names, node }) => {
-            edit(&node, &user, &NamesEdit { add: names, remove: Vec::new() })
+            edit(&node, user, NamesEdit { add: names, remove: Vec::new() })
         }
         AliasCommand::Remove(RemoveArgs { user, names, node }) => {
-            edit(&node, &user, &NamesEdit { add: Vec::new(), remove: names })
+            edit(&node, user, NamesEdit { add: Vec::new(), remove: names })
         }
         AliasCommand::List(ListArgs { user, node, format }) => {
-            let user: UserView = Connection::open(&node)?.get(&path(&["v1", "users", &user]))?;
+            let user = node.call(ShowUser { user })?.record;
             let names = [vec![user.username], user.aliases].concat();
             format.print(&names, |names| {
                 let mut table = table(&["NAME"]);
@@ -75,9 +74,8 @@ pub(crate) fn run(command: AliasCommand) -> Done {
     }
 }
 
-fn edit(node: &NodeArgs, user: &str, edit: &NamesEdit) -> Done {
-    let names = path(&["v1", "users", user, "names"]);
-    let user: UserView = Connection::open(node)?.patch(&names, edit)?;
+fn edit(node: &NodeArgs, user: String, body: NamesEdit) -> Done {
+    let user = node.call(EditNames { user, body })?;
     let aliases = match user.aliases.is_empty() {
         true => "no further name".to_owned(),
         false => format!("the further names {}", user.aliases.join(", ")),

@@ -8,25 +8,27 @@ use clap::{Args, Subcommand, ValueEnum};
 use data_encoding::HEXLOWER_PERMISSIVE;
 use qrcode::QrCode;
 use qrcode::render::unicode::Dense1x2;
+use serde::Serialize;
+use watchword_api::{
+    AddCodes, AddPhone, AddQuestions, AddToken, AssignToken, Assignment, CodesSpec, DeviceKind,
+    DeviceSpec, DeviceView, ExportSpec, ExportTokens, Invitation, InvitationSpec, InviteUser,
+    ListMethods, ListStock, PageQuery, PhoneSpec, QuestionSpec, QuestionsSpec, RemoveMethod,
+    ResyncSpec, ResyncToken, ShowUser, TokenRow, WithdrawInvitation,
+};
 use watchword_core::factor::Algorithm;
 use watchword_core::user::device::Contact;
 use watchword_import::{PskcSecret, Reading, read_pskc, read_tokens, write_pskc};
 use zeroize::Zeroizing;
 
-use crate::cli::client::connection::{Connection, path};
+use crate::cli::client::connection::Connection;
 use crate::cli::command::clients::{read_private_text, read_secret, words};
-use crate::cli::command::user::import::Source;
+use crate::cli::command::user::importer::Importer;
 use crate::cli::terminal::confirm::YesArgs;
 use crate::cli::terminal::input::{EncodingArgs, ask_new, note_code_page, warn_of_argument};
 use crate::cli::terminal::output::{
     Format, FormatArgs, Listing, counted, print_exactly, print_line, properties, table,
 };
 use crate::cli::{Done, Failure, NodeArgs};
-use watchword_admin::{
-    Assignment, CodesSpec, DeviceKind, DeviceSpec, DeviceView, Enrolled, ExportPage, ExportSpec,
-    Invitation, InvitationSpec, PhoneSpec, QuestionSpec, QuestionsSpec, ResyncSpec, Sheet,
-    StockPage, TokenRow, UserView,
-};
 use watchword_base::text::Lines;
 use watchword_keys::create_private;
 
@@ -284,31 +286,24 @@ pub(crate) fn run(command: DeviceCommand) -> Done {
         DeviceCommand::List(args) => list(&args),
         DeviceCommand::Import(args) => import(&args),
         DeviceCommand::Export(args) => export(&args),
-        DeviceCommand::Stock(args) => {
-            let limit = args.limit;
-            let stock: StockPage =
-                Connection::open(&args.node)?.get(&format!("/v1/stock?limit={limit}"))?;
-            args.format.print(&stock, |stock| listing(&stock.tokens))
-        }
+        DeviceCommand::Stock(args) => stock(&args),
         DeviceCommand::Assign(args) => {
-            let token = assign(&args.node, &args.serial, Some(args.user.clone()))?;
+            let token = assign(&args.node, args.serial, Some(args.user.clone()))?;
             print_line(&format!("token {token} is {}'s", args.user))
         }
         DeviceCommand::Release(args) => {
-            let token = assign(&args.node, &args.serial, None)?;
+            let token = assign(&args.node, args.serial, None)?;
             print_line(&format!("token {token} is in stock"))
         }
         DeviceCommand::Revoke(args) => {
-            let mut node = Connection::open(&args.node)?;
+            let node = Connection::open(&args.node)?;
             args.yes.confirm(|| Ok(format!("Revoke device {}?", args.device)))?;
-            node.delete::<()>(&path(&["v1", "devices", &args.device]))?;
+            node.call(RemoveMethod { id: args.device.clone() })?;
             print_line(&format!("device {} revoked", args.device))
         }
         DeviceCommand::Resync(args) => {
-            let mut node = Connection::open(&args.node)?;
-            let spec = ResyncSpec { first: args.first, second: args.second };
-            let device: DeviceView =
-                node.post(&path(&["v1", "devices", &args.device, "resync"]), &spec)?;
+            let body = ResyncSpec { first: args.first, second: args.second };
+            let device = args.node.call(ResyncToken { id: args.device, body })?;
             print_line(&format!(
                 "device {} is in step again; both passcodes are used up",
                 device.id
@@ -376,8 +371,7 @@ fn add(args: AddArgs) -> Done {
         counter: args.counter,
         ..DeviceSpec::new(kind)
     };
-    let mut node = Connection::open(&args.node)?;
-    let enrolled: Enrolled = node.post(&path(&["v1", "users", &args.user, "devices"]), &spec)?;
+    let enrolled = args.node.call(AddToken { user: args.user, body: spec })?;
     if is_shown {
         warn_of_argument("--key", "--key-file");
     }
@@ -394,18 +388,18 @@ fn add(args: AddArgs) -> Done {
 fn import(args: &ImportArgs) -> Done {
     let named =
         |error: &dyn std::fmt::Display| Failure::new(format!("{}: {error}", args.file.display()));
-    let mut source = Source::open(&args.file)?;
+    let (mut importer, mut content) = Importer::open(&args.file, args.dry_run)?;
     let mut bytes = Zeroizing::new(Vec::new());
-    source.read().read_to_end(&mut bytes).map_err(|error| named(&error))?;
+    content.read_to_end(&mut bytes).map_err(|error| named(&error))?;
     let pages = args.encoding.pages();
     let mut lines = Lines::new(bytes.as_slice(), pages.clone());
     let text = Zeroizing::new(lines.rest().map_err(|error| named(&error))?);
-    let target = "/v1/stock";
+
     if !text.trim_start().starts_with('<') {
         let reading = Reading { pages, country: None };
         let rows = read_tokens(bytes.as_slice(), &reading).map_err(|error| named(&error))?;
         let rows = if args.into_stock { rows.without("username") } else { rows };
-        return source.send_table(rows, |_| true, target, args.dry_run, &args.node);
+        return importer.send_table(rows, |_| true, &args.node);
     }
     let password = args.password_file.as_deref().map(read_secret).transpose()?;
     let key = args.key_file.as_deref().map(read_secret).transpose()?.map(|digits| {
@@ -426,24 +420,21 @@ fn import(args: &ImportArgs) -> Done {
         // Some files have only one long line, so the number of the token is needed too.
         (format!("line {line}, token {number}"), row.map(owned).map_err(|error| error.to_string()))
     });
-    let done = source.send(rows, |_| is_clear, target, args.dry_run, &args.node);
+    let done = importer.send(rows, |_| is_clear, &args.node);
     note_code_page(&args.file, lines.code_page());
     done
 }
 
 /// Gives a token to a user, or puts it back into stock. Returns the token's name.
-fn assign(node: &NodeArgs, serial: &str, username: Option<String>) -> Result<String, Failure> {
-    let to = Assignment { username };
-    let token: DeviceView =
-        Connection::open(node)?.post(&path(&["v1", "devices", serial, "user"]), &to)?;
+fn assign(node: &NodeArgs, id: String, username: Option<String>) -> Result<String, Failure> {
+    let token = node.call(AssignToken { id, body: Assignment { username } })?;
     Ok(token.serial.unwrap_or(token.id))
 }
 
 fn add_phone(args: AddArgs) -> Done {
     let AddArgs { user, label, number, by, extension, node, format, .. } = args;
     let spec = PhoneSpec { number: number.unwrap_or_default(), extension, contact: by, label };
-    let phone: DeviceView =
-        Connection::open(&node)?.post(&path(&["v1", "users", &user, "phones"]), &spec)?;
+    let phone = node.call(AddPhone { user, body: spec })?;
     format.print(&phone, |phone| listing(std::slice::from_ref(phone)))
 }
 
@@ -462,8 +453,7 @@ fn add_questions(args: AddArgs) -> Done {
         return Err(Failure::new("the file holds no question"));
     }
     let AddArgs { user, node, format, .. } = args;
-    let device: DeviceView =
-        Connection::open(&node)?.post(&path(&["v1", "users", &user, "questions"]), &spec)?;
+    let device = node.call(AddQuestions { user, body: spec })?;
     format.print(&device, |device| listing(std::slice::from_ref(device)))
 }
 
@@ -480,14 +470,14 @@ fn export(args: &ExportArgs) -> Done {
     if password.is_empty() {
         return Err(Failure::new("an empty password protects nothing"));
     }
-    let mut node = Connection::open(&args.node)?;
-    let (mut tokens, mut spec) = (Vec::new(), ExportSpec::default());
+    let node = Connection::open(&args.node)?;
+    let (mut tokens, mut after) = (Vec::new(), None);
     loop {
-        let page: ExportPage = node.post("/v1/export", &spec)?;
+        let page = node.call(ExportTokens { body: ExportSpec { after } })?;
         tokens.extend(page.tokens);
-        match page.next {
-            Some(next) => spec.after = Some(next),
-            None => break,
+        after = page.next;
+        if after.is_none() {
+            break;
         }
     }
     let text = Zeroizing::new(write_pskc(&tokens, password.as_bytes())?);
@@ -496,9 +486,8 @@ fn export(args: &ExportArgs) -> Done {
 }
 
 fn add_codes(args: &AddArgs) -> Done {
-    let spec = CodesSpec { count: args.count };
-    let mut node = Connection::open(&args.node)?;
-    let sheet: Sheet = node.post(&path(&["v1", "users", &args.user, "codes"]), &spec)?;
+    let body = CodesSpec { count: args.count };
+    let sheet = args.node.call(AddCodes { user: args.user.clone(), body })?;
     match args.format.format {
         Format::Json => print_exactly(&serde_json::to_string_pretty(&sheet)?),
         Format::Table => print_line(&format!(
@@ -511,24 +500,24 @@ fn add_codes(args: &AddArgs) -> Done {
 
 fn invite(args: &InviteArgs) -> Done {
     let spec = InvitationSpec { seconds: args.time.as_secs(), mail: args.mail, replaces: None };
-    let mut node = Connection::open(&args.node)?;
-    let path = path(&["v1", "users", &args.user, "invitation"]);
+    let node = Connection::open(&args.node)?;
+
     if args.withdraw {
         // Somebody who is too late must learn that the code may have been used.
-        let user: UserView = node.get(&crate::cli::command::user::user_path(&args.user))?;
+        let user = node.call(ShowUser { user: args.user.clone() })?.record;
         if user.invited_until.is_none() {
             return Err(Failure::new(format!(
                 "{0} has no invitation; if there was one, it has expired or was used: see watchword audit --user {0}",
                 user.username
             )));
         }
-        let user: UserView = node.delete(&path)?;
+        let user = node.call(WithdrawInvitation { user: args.user.clone() })?;
         return match args.format.format {
             Format::Json => print_exactly(&serde_json::to_string_pretty(&user)?),
             Format::Table => print_line(&format!("{} has no invitation any more", user.username)),
         };
     }
-    let invitation: Invitation = node.post(&path, &spec)?;
+    let invitation = node.call(InviteUser { user: args.user.clone(), body: spec })?;
     match args.format.format {
         Format::Json => print_exactly(&serde_json::to_string_pretty(&invitation)?)?,
         Format::Table => print_line(&invitation_text(&invitation))?,
@@ -566,9 +555,28 @@ fn qr_code(uri: &str) -> String {
 }
 
 fn list(args: &ListArgs) -> Done {
-    let mut node = Connection::open(&args.node)?;
-    let user: UserView = node.get(&path(&["v1", "users", &args.user]))?;
-    args.format.print(&user.devices, |devices| listing(devices))
+    let devices = args.node.call(ListMethods { user: args.user.clone() })?;
+    args.format.print(&devices, |devices| listing(devices))
+}
+
+/// What `device stock --format json` prints.
+#[derive(Serialize)]
+struct StockOutput {
+    tokens: Vec<DeviceView>,
+    /// How many tokens are in stock, also beyond `--limit`.
+    total: usize,
+}
+
+fn stock(args: &StockArgs) -> Done {
+    let node = Connection::open(&args.node)?;
+    let read = |at_most| node.list(ListStock { query: PageQuery::default() }, at_most);
+    let page = read(args.limit)?;
+    let total = match page.total {
+        Some(total) => total,
+        // Nodes before release 0.3 do not count.
+        None => read(usize::MAX)?.items.len(),
+    };
+    args.format.print(&StockOutput { tokens: page.items, total }, |stock| listing(&stock.tokens))
 }
 
 fn listing(devices: &[DeviceView]) -> Listing {

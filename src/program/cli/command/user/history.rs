@@ -5,13 +5,11 @@ use std::time::Duration;
 use clap::Args;
 
 use crate::cli::client::connection::Connection;
-use crate::cli::command::audit::follow;
+use crate::cli::command::audit::{follow, ms_ago};
 use crate::cli::terminal::local_time::localised;
 use crate::cli::terminal::output::{FormatArgs, inert, print_csv, print_line, table};
 use crate::cli::{Done, NodeArgs};
-use watchword_admin::{AuditPage, AuditView, EventView};
-use watchword_base::clock;
-use watchword_delivery::percent_encoded;
+use watchword_api::{AuditQuery, AuditView, EventQuery, EventView, ListChanges, ListUserEvents};
 
 #[derive(Args)]
 #[command(after_help = "Examples:\n  watchword user history jo\n  \
@@ -36,16 +34,16 @@ pub(crate) struct HistoryArgs {
 }
 
 pub(crate) fn run(args: &HistoryArgs) -> Done {
-    let user = args.user.as_ref().map(|user| format!("&user={}", percent_encoded(user)));
-    let user = user.unwrap_or_default();
-    let mut node = Connection::open(&args.node)?;
+    let user = args.user.clone();
+    let node = Connection::open(&args.node)?;
     if args.follow {
-        let latest: AuditPage = node.get(&format!("/v1/audit?limit=100{user}"))?;
-        latest.changes.iter().try_for_each(print_event)?;
-        return follow(&mut node, &user, latest.next, print_event);
+        let query = AuditQuery { user, limit: Some(100), ..AuditQuery::default() };
+        let latest = node.call(ListChanges { query: query.clone() })?;
+        latest.items.iter().try_for_each(print_event)?;
+        return follow(&node, &query, latest.end, print_event);
     }
-    let since = args.since.map_or(0, |time| clock::now().0.saturating_sub(clock::in_ms(time)));
-    let events: Vec<EventView> = node.get(&format!("/v1/events?since={since}{user}"))?;
+    let query = EventQuery { user, since: args.since.map(ms_ago) };
+    let events = node.call(ListUserEvents { query })?;
     if args.csv {
         let inert = |event: EventView| EventView {
             username: inert(event.username),

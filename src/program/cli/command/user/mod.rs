@@ -4,12 +4,17 @@ pub(crate) mod aliases;
 pub(crate) mod devices;
 pub(crate) mod history;
 pub(crate) mod import;
+mod importer;
 
 use clap::{Args, Subcommand};
-use serde_json::Value;
+use watchword_api::{
+    AddUser, BlockSpec, BlockUser, BypassSpec, BypassUser, DeleteUser, Deletion, EditUser,
+    ListUsers, PAGE_MAX, PinSpec, PinView, RemovePin, SetPin, ShowPersonalData, ShowUser,
+    UnblockReason, UnblockUser, UserEdit, UserFilter, UserSpec, UserView, WithdrawBypass,
+};
 use watchword_core::user::Method;
 
-use crate::cli::client::connection::{Connection, path};
+use crate::cli::client::connection::Connection;
 use crate::cli::command::clients::yes_or_no;
 use crate::cli::command::user::aliases::AliasCommand;
 use crate::cli::command::user::devices::detail;
@@ -21,10 +26,6 @@ use crate::cli::terminal::output::{
     FormatArgs, Listing, Pages, counted, print_exactly, print_line, properties, table,
 };
 use crate::cli::{Done, NodeArgs};
-use watchword_admin::{
-    BlockSpec, BypassSpec, PinSpec, PinView, UserEdit, UserSpec, UserView, UsersPage,
-};
-use watchword_delivery::percent_encoded;
 
 #[derive(Subcommand)]
 pub(crate) enum UserCommand {
@@ -260,78 +261,66 @@ pub(crate) fn run(command: UserCommand) -> Done {
     match command {
         UserCommand::Add(args) => add(args),
         UserCommand::Show(args) => {
-            let user = Connection::open(&args.node)?.get(&user_path(&args.user))?;
-            args.format.print(&user, show)
+            args.format.print(&args.node.call(ShowUser { user: args.user })?.record, show)
         }
         UserCommand::List(args) => list(&args),
         UserCommand::Edit(args) => edit(args),
         UserCommand::Disable(args) => set_enabled(&args, false),
         UserCommand::Enable(args) => set_enabled(&args, true),
         UserCommand::Block(args) => {
-            let spec = BlockSpec { reason: args.reason, seconds: args.seconds };
-            let mut node = Connection::open(&args.node)?;
-            let user: UserView = node.post(&path(&["v1", "users", &args.user, "block"]), &spec)?;
+            let body = BlockSpec { reason: args.reason, seconds: args.seconds };
+            let user = args.node.call(BlockUser { user: args.user, body })?;
             let detail = user.state_detail.unwrap_or_default();
             print_line(&format!("{} blocked {detail}", user.username))
         }
-        UserCommand::Unblock(args) => {
-            let mut node = Connection::open(&args.node)?;
-            let block = path(&["v1", "users", &args.user, "block"]);
-            let reason = percent_encoded(&args.reason);
-            let user: UserView = node.delete(&format!("{block}?reason={reason}"))?;
+        UserCommand::Unblock(UnblockArgs { user, reason, node }) => {
+            let user = node.call(UnblockUser { user, query: UnblockReason { reason } })?;
             print_line(&format!("{} unblocked", user.username))
         }
-        UserCommand::Bypass(args) => {
-            let mut node = Connection::open(&args.node)?;
-            let bypass = path(&["v1", "users", &args.user, "bypass"]);
-            let Some(reason) = args.reason else {
-                let user: UserView = node.delete(&bypass)?;
-                return print_line(&format!("{} has no bypass any more", user.username));
-            };
-            let user: UserView =
-                node.post(&bypass, &BypassSpec { reason, seconds: args.seconds })?;
-            let until = user.bypass_until.unwrap_or_default();
-            print_line(&format!("{} may log in once without passcode until {until}", user.username))
-        }
-        UserCommand::Delete(args) => {
-            let mut node = Connection::open(&args.node)?;
-            args.yes.confirm(|| {
-                let found = node.get(&user_path(&args.user));
-                if let (true, Err(_)) = (args.erase, &found) {
-                    return Ok(format!("Erase all records about the former user {}?", args.user));
-                }
-                let UserView { username, full_name, devices, .. } = found?;
-                let who = match full_name.is_empty() {
-                    true => username,
-                    false => format!("{username} ({full_name})"),
-                };
-                let devices = counted(devices.len(), "device");
-                Ok(match args.erase {
-                    true => format!("Delete {who}, and erase all records about this person?"),
-                    false => format!("Delete {who} with {devices}?"),
-                })
-            })?;
-            if args.erase {
-                node.delete::<()>(&format!("{}?erase=true", user_path(&args.user)))?;
-                return print_line(&format!("{} is erased", args.user));
-            }
-            node.delete::<()>(&user_path(&args.user))?;
-            print_line(&format!("{} deleted", args.user))
-        }
+        UserCommand::Bypass(args) => bypass(args),
+        UserCommand::Delete(args) => delete(&args),
         UserCommand::Alias(command) => aliases::run(command),
         UserCommand::History(args) => history::run(&args),
         UserCommand::Pin(args) => set_pin(&args),
         UserCommand::Import(args) => import::run(&args),
         UserCommand::Data(args) => {
-            let data = path(&["v1", "users", &args.user, "data"]);
-            let data: Value = Connection::open(&args.node)?.get(&data)?;
+            let data = args.node.call(ShowPersonalData { user: args.user })?;
             print_exactly(&serde_json::to_string_pretty(&data)?)
         }
     }
 }
 
-pub(crate) fn user_path(name: &str) -> String {
-    path(&["v1", "users", name])
+fn bypass(args: BypassArgs) -> Done {
+    let BypassArgs { user, reason, seconds, node, .. } = args;
+    let Some(reason) = reason else {
+        let user = node.call(WithdrawBypass { user })?;
+        return print_line(&format!("{} has no bypass any more", user.username));
+    };
+    let user = node.call(BypassUser { user, body: BypassSpec { reason, seconds } })?;
+    let until = user.bypass_until.unwrap_or_default();
+    print_line(&format!("{} may log in once without passcode until {until}", user.username))
+}
+
+fn delete(args: &DeleteArgs) -> Done {
+    let node = Connection::open(&args.node)?;
+    args.yes.confirm(|| {
+        let found = node.call(ShowUser { user: args.user.clone() });
+        if let (true, Err(_)) = (args.erase, &found) {
+            return Ok(format!("Erase all records about the former user {}?", args.user));
+        }
+        let UserView { username, full_name, devices, .. } = found?.record;
+        let who = match full_name.is_empty() {
+            true => username,
+            false => format!("{username} ({full_name})"),
+        };
+        let devices = counted(devices.len(), "device");
+        Ok(match args.erase {
+            true => format!("Delete {who}, and erase all records about this person?"),
+            false => format!("Delete {who} with {devices}?"),
+        })
+    })?;
+    node.call(DeleteUser { user: args.user.clone(), query: Deletion { erase: args.erase } })?;
+    print_line(&format!("{} {}", args.user, if args.erase { "is erased" } else { "deleted" }))
 }
 
 fn add(args: AddArgs) -> Done {
@@ -348,7 +337,7 @@ fn add(args: AddArgs) -> Done {
         nt_hash: None,
         disabled: args.disabled,
     };
-    let user: UserView = Connection::open(&args.node)?.post("/v1/users", &spec)?;
+    let user = args.node.call(AddUser { body: spec })?;
     args.format.print(&user, show)?;
     if user.username.contains(['@', '\\']) {
         eprintln!(
@@ -371,19 +360,19 @@ fn edit(args: EditArgs) -> Done {
         mschap: args.mschap,
         method: args.method,
     };
-    let user = Connection::open(&args.node)?.patch(&user_path(&args.user), &edit)?;
+    let user = args.node.call(EditUser { user: args.user, body: edit })?.record;
     args.format.print(&user, show)
 }
 
 fn set_pin(args: &PinArgs) -> Done {
-    let pin_path = path(&["v1", "users", &args.user, "pin"]);
+    let user = args.user.clone();
     if args.remove {
-        let user: UserView = Connection::open(&args.node)?.delete(&pin_path)?;
+        let user = args.node.call(RemovePin { user })?;
         return print_line(&format!("{} has no PIN any more", user.username));
     }
     let pin = if args.generate { None } else { Some(ask_new("PIN")?) };
     let spec = PinSpec { pin, temporary: args.temporary };
-    let PinView { pin } = Connection::open(&args.node)?.post(&pin_path, &spec)?;
+    let PinView { pin } = args.node.call(SetPin { user, body: spec })?;
     match args.generate {
         true => print_line(&pin),
         false => print_line(&format!("{} has a new PIN", args.user)),
@@ -392,25 +381,25 @@ fn set_pin(args: &PinArgs) -> Done {
 
 fn set_enabled(args: &NameArgs, enabled: bool) -> Done {
     let edit = UserEdit { enabled: Some(enabled), ..UserEdit::default() };
-    let user: UserView = Connection::open(&args.node)?.patch(&user_path(&args.user), &edit)?;
+    let user = args.node.call(EditUser { user: args.user.clone(), body: edit })?.record;
     let word = if enabled { "enabled" } else { "disabled" };
     print_line(&format!("{} {word}", user.username))
 }
 
 fn list(args: &ListArgs) -> Done {
-    let mut node = Connection::open(&args.node)?;
+    let node = Connection::open(&args.node)?;
     let mut pages = Pages::new(args.format, listed);
     let mut after = args.after.clone();
     loop {
-        let left = args.limit.map_or(1_000, |limit| limit.saturating_sub(pages.rows()));
-        let wanted = left.min(1_000);
+        let left = args.limit.map_or(PAGE_MAX, |limit| limit.saturating_sub(pages.rows()));
+        let wanted = left.min(PAGE_MAX);
         if wanted == 0 {
             break;
         }
-        let from = after.map_or(String::new(), |name| format!("&after={}", percent_encoded(&name)));
-        let page: UsersPage = node.get(&format!("/v1/users?limit={wanted}{from}"))?;
+        let query = UserFilter { after, limit: Some(wanted), ..UserFilter::default() };
+        let page = node.call(ListUsers { query })?;
         after = page.next;
-        if !pages.add(&page.users)? || after.is_none() {
+        if !pages.add(&page.items)? || after.is_none() {
             break;
         }
     }

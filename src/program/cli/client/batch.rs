@@ -1,0 +1,103 @@
+//! Sends one batch of an import, and repeats it while its outcome is unknown.
+//!
+//! All attempts have one idempotency key. So the node adds each row once, and reports a row as
+//! added even if an earlier attempt has added it.
+
+use std::time::Duration;
+
+use hyper::StatusCode;
+use watchword_api::{CallError, Operation, RowOutcome};
+use watchword_base::{clock, random};
+use watchword_core::id::RequestId;
+
+use crate::cli::Failure;
+use crate::cli::client::connection::{CallResult, Connection};
+use crate::cli::client::transport::TransportError;
+
+/// How long one batch may fail before the import gives up.
+const STALL_TIMEOUT: Duration = Duration::from_secs(300);
+/// The pause before the first retry. It doubles with each further one.
+const PAUSE_MIN: Duration = Duration::from_millis(100);
+const PAUSE_MAX: Duration = Duration::from_secs(5);
+
+/// Returns the outcome of each row. `warn` gets the reason before the first retry.
+pub(crate) fn send_batch<O: Operation<Answer = Vec<RowOutcome>>>(
+    node: &Connection,
+    batch: &O,
+    warn: impl Fn(&str),
+) -> Result<Vec<RowOutcome>, Failure> {
+    let own_key = RequestId(random::bytes()?).to_string();
+    let mut sender = BatchSender { node, batch, warn, failing_since: None };
+    let outcomes = match sender.send(Some(node.idempotency_key().unwrap_or(&own_key))) {
+        // A cluster at feature level 1 refuses the whole batch, because it knows no keys. It still
+        // adds no row twice, but after a retry it reports a row as there already.
+        Err(error)
+            if error.status() == Some(StatusCode::CONFLICT) && node.idempotency_key().is_none() =>
+        {
+            sender.send(None)
+        }
+        Ok(outcomes) if sender.failing_since.is_some() => sender.complete(outcomes),
+        outcomes => outcomes,
+    };
+    outcomes.map_err(|error| {
+        let Failure(reason) = node.explain(&error);
+        let advice = sender.failing_since.map(|_| "; run the import again to finish it");
+        Failure::new(format!("{reason}{}", advice.unwrap_or_default()))
+    })
+}
+
+struct BatchSender<'a, O, W> {
+    node: &'a Connection,
+    batch: &'a O,
+    warn: W,
+    /// When the first attempt failed, by the monotonic clock.
+    failing_since: Option<Duration>,
+}
+
+impl<O: Operation<Answer = Vec<RowOutcome>>, W: Fn(&str)> BatchSender<'_, O, W> {
+    fn send(&mut self, key: Option<&str>) -> CallResult<O> {
+        let mut pause = PAUSE_MIN;
+        loop {
+            let error = match self.node.try_call(self.batch.clone(), key) {
+                Err(error) if is_transient(&error) => error,
+                result => return result,
+            };
+            let since = *self.failing_since.get_or_insert_with(|| {
+                (self.warn)(&self.node.explain(&error).0);
+                clock::monotonic()
+            });
+            if clock::monotonic().saturating_sub(since) > STALL_TIMEOUT {
+                return Err(error);
+            }
+            #[expect(
+                clippy::disallowed_methods,
+                reason = "no node tells when it can answer again"
+            )]
+            std::thread::sleep(pause);
+            pause = PAUSE_MAX.min(pause * 2);
+        }
+    }
+
+    /// Adds the rows that a retry has left out. Nodes before release 0.3 number the changes of a
+    /// retry anew, and so take missing rows for added. Without a key, they add these rows.
+    fn complete(&mut self, outcomes: Vec<RowOutcome>) -> CallResult<O> {
+        let pairs = outcomes.into_iter().zip(self.send(None)?);
+        Ok(pairs
+            .map(|(first, last)| if last == RowOutcome::Added { last } else { first })
+            .collect())
+    }
+}
+
+/// Whether the same request may succeed a little later. A node that is not running needs an
+/// administrator, so the import ends.
+fn is_transient(error: &CallError<TransportError>) -> bool {
+    const STATUSES: [StatusCode; 5] = [
+        StatusCode::REQUEST_TIMEOUT,
+        StatusCode::TOO_MANY_REQUESTS,
+        StatusCode::BAD_GATEWAY,
+        StatusCode::SERVICE_UNAVAILABLE,
+        StatusCode::GATEWAY_TIMEOUT,
+    ];
+    matches!(error, CallError::Transport(TransportError::Broken(_)))
+        || error.status().is_some_and(|status| STATUSES.contains(&status))
+}

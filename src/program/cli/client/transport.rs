@@ -1,0 +1,170 @@
+//! Carries HTTP requests to one node: through its Unix socket, or over TLS.
+
+use std::io::ErrorKind;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use http_body_util::{BodyExt, Full};
+use hyper::body::Bytes;
+use hyper::client::conn::http1::{self, SendRequest};
+use hyper::header::{HOST, HeaderValue};
+use hyper::{Request, Response, Uri};
+use hyper_util::rt::TokioIo;
+use rustls::ClientConfig;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::UnixStream;
+use tokio::sync::Mutex;
+use watchword_api::Transport;
+use watchword_base::connect::over_tcp;
+use watchword_base::error_chain::chain;
+use watchword_core::directory::Trust;
+use watchword_delivery::connect;
+use watchword_keys::tls::tls_client;
+
+use crate::cli::Failure;
+use crate::config::Config;
+use crate::node::setup_stage::silence;
+
+const HTTPS_PORT: u16 = 443;
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+
+type Sender = SendRequest<Full<Bytes>>;
+
+/// One connection to a node. After a request has failed, the next one connects again.
+pub(crate) struct HttpTransport {
+    endpoint: Endpoint,
+    /// `None` while a request is in flight, so that a cancelled request closes its connection.
+    idle: Mutex<Option<Sender>>,
+}
+
+/// Why a request has no answer.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum TransportError {
+    /// The request was not sent.
+    #[error("{0}")]
+    Unreachable(String),
+    /// The node may have carried the request out.
+    #[error("the connection to the node broke")]
+    Broken(#[from] hyper::Error),
+}
+
+impl HttpTransport {
+    /// Connects. Call this in the runtime that will send the requests.
+    pub(crate) async fn connect(endpoint: Endpoint) -> Result<Self, TransportError> {
+        let idle = Mutex::new(Some(endpoint.connect().await?));
+        Ok(Self { endpoint, idle })
+    }
+
+    /// Whether this is the node's own socket.
+    pub(crate) fn is_local(&self) -> bool {
+        matches!(self.endpoint, Endpoint::Socket { .. })
+    }
+}
+
+impl Transport for HttpTransport {
+    type Error = TransportError;
+
+    async fn send(&self, mut request: Request<Bytes>) -> Result<Response<Bytes>, TransportError> {
+        let mut idle = self.idle.lock().await;
+        let mut sender = match idle.take().filter(|sender| !sender.is_closed()) {
+            Some(sender) => sender,
+            None => self.endpoint.connect().await?,
+        };
+        request.headers_mut().insert(HOST, self.endpoint.host());
+        sender.ready().await?;
+        let (head, body) = sender.send_request(request.map(Full::new)).await?.into_parts();
+        let body = body.collect().await?.to_bytes();
+        *idle = Some(sender);
+        Ok(Response::from_parts(head, body))
+    }
+}
+
+/// Where a node listens.
+#[derive(Clone)]
+pub(crate) enum Endpoint {
+    Socket { path: PathBuf, data_dir: PathBuf },
+    Https { host: Arc<str>, port: u16, authority: HeaderValue, tls: Arc<ClientConfig> },
+}
+
+impl Endpoint {
+    /// The socket of the node with this configuration.
+    pub(crate) fn socket(config: &Config) -> Self {
+        Self::Socket { path: config.admin_socket(), data_dir: config.data_dir.clone() }
+    }
+
+    /// `url` is `https://HOST[:PORT]`. `trust` must accept the node's certificate.
+    pub(crate) fn https(url: &str, trust: &Trust) -> Result<Self, Failure> {
+        let parsed = url.parse::<Uri>().ok().filter(|url| url.scheme_str() == Some("https"));
+        let authority = parsed.as_ref().and_then(Uri::authority);
+        let authority = authority
+            .ok_or_else(|| Failure::new(format!("{url:?} is not written as https://HOST:PORT")))?;
+        Ok(Self::Https {
+            // In a URL, an IPv6 address has brackets.
+            host: authority.host().trim_matches(['[', ']']).into(),
+            port: authority.port_u16().unwrap_or(HTTPS_PORT),
+            authority: authority.as_str().parse()?,
+            tls: Arc::new(tls_client(trust)?),
+        })
+    }
+
+    fn host(&self) -> HeaderValue {
+        match self {
+            Self::Socket { .. } => HeaderValue::from_static("watchword"),
+            Self::Https { authority, .. } => authority.clone(),
+        }
+    }
+
+    async fn connect(&self) -> Result<Sender, TransportError> {
+        match self {
+            Self::Socket { path, data_dir } => {
+                let stream = UnixStream::connect(path).await.map_err(|error| {
+                    let why = match error.kind() {
+                        ErrorKind::PermissionDenied => {
+                            "only root and the node's user may: try sudo".to_owned()
+                        }
+                        _ => silence(data_dir),
+                    };
+                    format!("cannot reach the node at {} ({why}): {error}", path.display())
+                });
+                handshake(stream.map_err(TransportError::Unreachable)?).await
+            }
+            Self::Https { host, port, authority, tls } => {
+                let dial = over_tcp();
+                let connecting = connect(&dial, host, *port, Some(tls));
+                let stream = tokio::time::timeout(CONNECT_TIMEOUT, connecting).await;
+                let stream = stream.map_err(std::io::Error::from).flatten().map_err(|error| {
+                    let server = String::from_utf8_lossy(authority.as_bytes());
+                    let reason = chain(&error);
+                    let advice = certificate_advice(&reason);
+                    format!("cannot reach a node at https://{server}: {reason}{advice}")
+                });
+                handshake(stream.map_err(TransportError::Unreachable)?).await
+            }
+        }
+    }
+}
+
+/// What to do if rustls has refused the node's certificate for this `reason`.
+fn certificate_advice(reason: &str) -> &'static str {
+    if reason.contains("UnknownIssuer") {
+        "; name the authority that issued it: --ca-file"
+    } else if reason.contains("CaUsedAsEndEntity") {
+        "; the node needs a certificate that is not an authority's: make one with CA:FALSE"
+    } else {
+        ""
+    }
+}
+
+async fn handshake<S>(stream: S) -> Result<Sender, TransportError>
+where
+    S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
+{
+    let (sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
+    tokio::spawn(async move {
+        if let Err(error) = connection.await {
+            tracing::debug!(%error, "the connection to the node ended");
+        }
+    });
+    Ok(sender)
+}

@@ -1,0 +1,231 @@
+//! What all imports share: the file, batches of rows, the progress bar and the counts.
+
+use std::fs::{File, Metadata};
+use std::io::Read;
+use std::path::{Path, PathBuf};
+
+use indicatif::ProgressBar;
+use watchword_api::{
+    BATCH_ROWS_MAX, CompareUsers, Comparison, DryRun, ImportRow, ImportTokens, ImportUsers,
+    Operation, RowOutcome, TokenRow,
+};
+use watchword_import::{RowError, Rows};
+
+use crate::cli::client::batch::send_batch;
+use crate::cli::client::connection::Connection;
+use crate::cli::terminal::input::{note_code_page, warn_of_exposed};
+use crate::cli::terminal::output::{print_line, progress_bar};
+use crate::cli::{Done, Failure, NodeArgs};
+
+/// How many bad rows are shown.
+const SHOWN_MAX: usize = 100;
+
+/// A kind of row that can be imported.
+pub(crate) trait Importable: Clone {
+    type Import: Operation<Answer = Vec<RowOutcome>>;
+
+    /// The operation that adds these rows.
+    fn import(query: DryRun, body: Vec<Self>) -> Self::Import;
+
+    /// The operation that compares rows with the records that exist, if the import skips those
+    /// without comparing.
+    fn comparison(_columns: &[String], _rows: Vec<Self>) -> Option<CompareUsers> {
+        None
+    }
+}
+
+impl Importable for ImportRow {
+    type Import = ImportUsers;
+
+    fn import(query: DryRun, body: Vec<Self>) -> ImportUsers {
+        ImportUsers { query, body }
+    }
+
+    fn comparison(columns: &[String], rows: Vec<Self>) -> Option<CompareUsers> {
+        Some(CompareUsers { body: Comparison { columns: columns.to_vec(), rows } })
+    }
+}
+
+impl Importable for TokenRow {
+    type Import = ImportTokens;
+
+    fn import(query: DryRun, body: Vec<Self>) -> ImportTokens {
+        ImportTokens { query, body }
+    }
+}
+
+/// The import of one file. `-` is standard input.
+pub(crate) struct Importer {
+    path: PathBuf,
+    metadata: Option<Metadata>,
+    dry_run: bool,
+    bar: ProgressBar,
+    /// The columns of a table, while rows are compared with the records that exist.
+    columns: Option<Vec<String>>,
+    counts: ImportCounts,
+}
+
+#[derive(Clone, Copy, Default)]
+struct ImportCounts {
+    added: usize,
+    existing: usize,
+    /// How many of the existing records differ from their row.
+    differing: usize,
+    bad: usize,
+}
+
+impl Importer {
+    /// Returns the import, and the content of the file. Reading it moves the progress bar.
+    pub(crate) fn open(path: &Path, dry_run: bool) -> Result<(Self, impl Read + use<>), Failure> {
+        let (input, metadata): (Box<dyn Read>, _) = if path.as_os_str() == "-" {
+            (Box::new(std::io::stdin().lock()), None)
+        } else {
+            let named = |error| Failure::new(format!("{}: {error}", path.display()));
+            let file = File::open(path).map_err(named)?;
+            let metadata = file.metadata().map_err(named)?;
+            (Box::new(file), Some(metadata))
+        };
+        let size = metadata.as_ref().map_or(0, Metadata::len);
+        let bar = progress_bar(size, "{msg}  {elapsed}, {eta} left");
+        let (path, input, counts) =
+            (path.to_owned(), bar.wrap_read(input), ImportCounts::default());
+        Ok((Self { path, metadata, dry_run, bar, columns: None, counts }, input))
+    }
+
+    /// Sends the rows of a table like [`Self::send`], and lists the columns that were not used.
+    pub(crate) fn send_table<T: Importable>(
+        &mut self,
+        mut rows: Rows<impl Read, T>,
+        is_secret: impl Fn(&T) -> bool,
+        node: &NodeArgs,
+    ) -> Done {
+        for note in rows.notes() {
+            eprintln!("watchword: {note}");
+        }
+        self.columns = Some(rows.columns());
+        let named = |(line, row): (u64, Result<T, RowError>)| {
+            (format!("line {line}"), row.map_err(|error| error.to_string()))
+        };
+        let done = self.send(rows.by_ref().map(named), is_secret, node);
+        for doubt in rows.doubts() {
+            eprintln!("watchword: {doubt}");
+        }
+        note_code_page(&self.path, rows.code_page());
+        done
+    }
+
+    /// Sends `rows` in batches, and prints how many were added, or would be. Each row comes with
+    /// its place in the file. If a row `is_secret`, warns if other users may read the file.
+    pub(crate) fn send<T: Importable>(
+        &mut self,
+        rows: impl Iterator<Item = (String, Result<T, String>)>,
+        is_secret: impl Fn(&T) -> bool,
+        node: &NodeArgs,
+    ) -> Done {
+        let node = Connection::open(node)?;
+        let mut holds_secret = false;
+        let mut batch = Vec::new();
+        for (place, row) in rows {
+            match row {
+                Ok(row) => {
+                    holds_secret |= is_secret(&row);
+                    batch.push((place, row));
+                }
+                Err(reason) => self.note_bad(&place, &reason),
+            }
+            if batch.len() == BATCH_ROWS_MAX {
+                self.import(&node, std::mem::take(&mut batch))?;
+            }
+        }
+        if !batch.is_empty() {
+            self.import(&node, batch)?;
+        }
+        self.bar.finish_and_clear();
+        if let Some(metadata) = self.metadata.as_ref().filter(|_| holds_secret) {
+            warn_of_exposed(&self.path, metadata);
+        }
+        self.summarise()
+    }
+
+    /// Imports one batch, and counts the outcomes.
+    fn import<T: Importable>(&mut self, node: &Connection, batch: Vec<(String, T)>) -> Done {
+        let rows = batch.iter().map(|(_, row)| row.clone()).collect();
+        let import = T::import(DryRun { dry_run: self.dry_run }, rows);
+        let warn = |reason: &str| self.warn(&format!("watchword: {reason}; trying again"));
+        let outcomes = send_batch(node, &import, warn)?;
+        let mut existing = Vec::new();
+        for ((place, row), outcome) in batch.into_iter().zip(outcomes) {
+            match outcome {
+                RowOutcome::Added => self.counts.added += 1,
+                RowOutcome::Exists => existing.push((place, row)),
+                RowOutcome::Refused(reason) => self.note_bad(&place, &reason),
+            }
+        }
+        self.counts.existing += existing.len();
+        self.compare(node, existing);
+        self.bar.set_message(format!("{} added", self.counts.added));
+        Ok(())
+    }
+
+    /// Names the users who are there already, and differ from their row.
+    fn compare<T: Importable>(&mut self, node: &Connection, existing: Vec<(String, T)>) {
+        let Some(columns) = self.columns.as_ref().filter(|_| !existing.is_empty()) else { return };
+        let (places, rows): (Vec<String>, Vec<T>) = existing.into_iter().unzip();
+        let Some(comparison) = T::comparison(columns, rows) else { return };
+        let compared = match node.call(comparison) {
+            Ok(compared) => compared,
+            // The import itself is done.
+            Err(Failure(reason)) => {
+                self.columns = None;
+                return self.warn(&format!(
+                    "watchword: users who are there already were not compared: {reason}"
+                ));
+            }
+        };
+        for (place, found) in places.iter().zip(compared).filter(|(_, found)| !found.is_empty()) {
+            self.counts.differing += 1;
+            self.warn_of_row(
+                self.counts.differing,
+                &format!(
+                    "{place}: this user is there already, with other data: {}",
+                    found.join("; ")
+                ),
+                "further users with other data are only counted",
+            );
+        }
+    }
+
+    fn summarise(&self) -> Done {
+        let ImportCounts { added, existing, differing, bad } = self.counts;
+        let verb = if self.dry_run { "would be added" } else { "added" };
+        let others = match differing {
+            0 => String::new(),
+            number => format!(", {number} of them with other data"),
+        };
+        print_line(&format!("{added} {verb}, {existing} there already{others}, {bad} bad"))?;
+        match bad {
+            0 => Ok(()),
+            1 => Err(Failure::new("1 row was refused")),
+            _ => Err(Failure::new(format!("{bad} rows were refused"))),
+        }
+    }
+
+    fn note_bad(&mut self, place: &str, reason: &str) {
+        self.counts.bad += 1;
+        let line = format!("{place}: {reason}");
+        self.warn_of_row(self.counts.bad, &line, "further bad rows are only counted");
+    }
+
+    /// Prints a message about a row, if it is one of the first; then once that there are more.
+    fn warn_of_row(&self, number: usize, line: &str, more: &str) {
+        match number {
+            ..=SHOWN_MAX => self.warn(line),
+            number if number == SHOWN_MAX + 1 => self.warn(more),
+            _ => {}
+        }
+    }
+
+    fn warn(&self, line: &str) {
+        self.bar.suspend(|| eprintln!("{line}"));
+    }
+}
