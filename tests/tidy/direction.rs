@@ -42,9 +42,10 @@ const CRATES: &[(&str, &str, &[&str])] = &[
             "radius",
         ],
     ),
+    // It calls the API of a node, and knows none of the fronts that use it.
+    ("sign-in", "src/sign_in", &["api", "base"]),
     // A front knows neither another front nor what lies behind `auth` and `admin`.
-    // It calls the API of a node, and knows only the types of its answers.
-    ("front-pages", "src/front/pages", &["admin", "api", "base", "import"]),
+    ("front-pages", "src/front/pages", &["api", "base", "import", "sign-in"]),
     ("front-radius", "src/front/radius", &["auth", "base", "core", "keys", "radius"]),
     ("front-web", "src/front/web", &["admin", "api", "auth", "base", "core", "keys"]),
 ];

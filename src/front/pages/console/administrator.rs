@@ -1,35 +1,47 @@
 //! Who has which role, who is signed in, and which keys there are.
 
-use serde_json::json;
-use watchword_admin::{AdministratorView, GrantView, KeyView, RoleView, SessionView};
+use axum::routing::get;
+use watchword_api::{
+    AddAdministrator, AdministratorView, GrantView, ListAdministrators, ListKeys, ListRoles,
+    ListSessions, RemoveAdministrator, RoleFilter, RoleView, SessionView, ShowUser,
+};
+use watchword_sign_in::{PageError, PageResult};
 
-use super::desk::{Desk, View, address, segment};
-use super::part::{Action, Card, Cell, Field, Form, Table, capital};
-use super::person::Person;
-use super::{application, person};
-use crate::nodes::{List, Problem};
-use crate::page::Shown;
+use crate::console::application;
+use crate::console::component::{Action, Card, Cell, Field, Form, Table, View, capital};
+use crate::console::people::person;
+use crate::console::people::person::PersonRecord;
+use crate::console::request::ConsoleRequest;
+use crate::console::route::{Route, get_or_post};
+use crate::console::url::address;
 
 /// Sessions that the page lists.
 const SESSIONS_MAX: usize = 50;
 
-pub(super) async fn list(desk: Desk) -> Shown {
-    let api = desk.api();
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Route::new("/administrators", ListAdministrators::NEEDS, get(list)),
+        Route::new("/administrators/add", AddAdministrator::NEEDS, get_or_post(add)),
+        Route::new("/administrators/remove", RemoveAdministrator::NEEDS, get_or_post(remove)),
+    ]
+}
+
+async fn list(cx: ConsoleRequest) -> PageResult {
     let (administrators, roles, sessions, keys) = futures::try_join!(
-        api.list::<AdministratorView>("/administrators"),
-        api.list::<RoleView>("/roles"),
-        api.list::<SessionView>("/sessions"),
-        desk.get_if::<List<KeyView>>("clients.see", "/keys"),
+        cx.call(ListAdministrators {}),
+        cx.call(ListRoles {}),
+        cx.call(ListSessions {}),
+        cx.call_if_allowed(ListKeys {}),
     )?;
-    let may_edit = desk.may("administrators.edit");
     let name =
-        |name: &str| Cell::text(name).to(desk.may("users.see").then(|| person::page_of(name)));
+        |name: &str| Cell::text(name).to(cx.may::<ShowUser>().then(|| person::page_of(name)));
     let grant = |one: &AdministratorView, grant: &GrantView| {
         let take = Action::link(
             "Take it away",
             address("administrators/remove", [("user", &*one.username), ("role", &grant.role)]),
         );
-        let take = take.about(format!("from {}: {}", one.username, grant.role)).when(may_edit);
+        let take = take.about(format!("from {}: {}", one.username, grant.role));
+        let take = take.when(cx.may::<RemoveAdministrator>());
         vec![
             name(&one.username).note(&one.full_name),
             Cell::text(&grant.role),
@@ -59,20 +71,21 @@ pub(super) async fn list(desk: Desk) -> Shown {
         &["Name", "From", "Since", "Ends"],
         sessions.iter().filter(is_theirs).take(SESSIONS_MAX).map(session),
     );
-    let view = View::new("Administrators and keys")
-        .offering(Action::link("Give a role", "administrators/add").when(may_edit));
-    desk.show(
+    let view = View::new("Administrators and keys").offering(
+        Action::link("Give a role", "administrators/add").when(cx.may::<AddAdministrator>()),
+    );
+    cx.show(
         view.with(Card::of(Table::new(&["Name", "Role", "For", "Actions"], grants)))
             .with(Card::new("Signed in").with(sessions))
             .with_all(keys.map(|keys| {
-                Card::new("Keys of programs").with(application::key_table(&desk, keys.items.iter()))
+                Card::new("Keys of programs").with(application::key_table(&cx, keys.iter()))
             }))
             .with(Card::new("Roles").with(Table::new(&["Role", "May"], roles.iter().map(role)))),
     )
 }
 
-pub(super) async fn add(desk: Desk) -> Shown {
-    let roles: Vec<RoleView> = desk.api().list("/roles").await?;
+async fn add(cx: ConsoleRequest) -> PageResult {
+    let roles = cx.call(ListRoles {}).await?;
     let fields = [
         Field::text("user", "Name of the person").required(),
         Field::choice("role", "Role", roles.iter().map(|role| (&role.name, &role.name)))
@@ -82,35 +95,30 @@ pub(super) async fn add(desk: Desk) -> Shown {
     ];
     let view = View::new("Give a role")
         .lead("The person needs a password and a second factor to sign in here.");
-    desk.ask(
-        view.with(Card::of(Form::new(&desk, "Give it", fields).back("administrators"))),
-        async {
-            let form = desk.form();
-            check_new(&desk, form.get("user"), form.get("role")).await?;
-            let grant = json!({"role": form.get("role"), "groups": form.lines("groups")});
-            desk.api()
-                .tell(&format!("/administrators/{}", segment(form.get("user"))), grant)
-                .await?;
-            desk.done(
-                "administrators",
-                &format!("{} has the role {}.", form.get("user"), form.get("role")),
-            )
-        },
-    )
+    cx.ask(view.with(Card::of(Form::new(&cx, "Give it", fields).back("administrators"))), async {
+        let form = cx.form();
+        check_new(&cx, form.get("user"), form.get("role")).await?;
+        let body = GrantView { role: form.get("role").into(), groups: form.lines("groups") };
+        cx.call(AddAdministrator { user: form.get("user").into(), body }).await?;
+        cx.done(
+            "administrators",
+            &format!("{} has the role {}.", form.get("user"), form.get("role")),
+        )
+    })
     .await
 }
 
 /// Refuses a role that the person has already: the nodes would replace its groups.
-async fn check_new(desk: &Desk, name: &str, role: &str) -> Result<(), Problem> {
-    let all: Vec<AdministratorView> = desk.api().list("/administrators").await?;
+async fn check_new(cx: &ConsoleRequest, name: &str, role: &str) -> Result<(), PageError> {
+    let all = cx.call(ListAdministrators {}).await?;
     // The nodes know who is meant by another spelling.
-    let name = match desk.may("users.see") {
-        true => Person::called(desk, name).await?.user.username,
+    let name = match cx.may::<ShowUser>() {
+        true => PersonRecord::load(cx, name).await?.user.username,
         false => name.to_lowercase(),
     };
     let mut theirs = all.iter().filter(|one| one.username == name).flat_map(|one| &one.roles);
     match theirs.find(|grant| grant.role == role) {
-        Some(grant) => Err(Problem::Refused(format!(
+        Some(grant) => Err(PageError::Refused(format!(
             "the person has this role already, for {}. To change that, take the role away first",
             for_whom(grant)
         ))),
@@ -122,21 +130,20 @@ fn for_whom(grant: &GrantView) -> String {
     if grant.groups.is_empty() { "everybody".to_owned() } else { grant.groups.join(", ") }
 }
 
-pub(super) async fn remove(desk: Desk) -> Shown {
-    let (user, role) = (desk.query.get("user"), desk.query.get("role"));
+async fn remove(cx: ConsoleRequest) -> PageResult {
+    let (user, role) = (cx.query.get("user"), cx.query.get("role"));
     let question = format!("Take the role {role} from {user}?");
-    desk.ask(
-        desk.warning(
+    cx.ask(
+        cx.warning(
             question,
             "It allows nothing any more, also in sessions that are open.",
             "Take it away",
             "administrators",
         ),
         async {
-            desk.api()
-                .delete(&format!("/administrators/{}?role={}", segment(user), segment(role)))
-                .await?;
-            desk.done("administrators", &format!("{user} does not have the role {role} any more."))
+            let query = RoleFilter { role: Some(role.into()) };
+            cx.call(RemoveAdministrator { user: user.into(), query }).await?;
+            cx.done("administrators", &format!("{user} does not have the role {role} any more."))
         },
     )
     .await

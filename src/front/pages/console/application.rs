@@ -1,54 +1,81 @@
 //! Applications: the gateways and programs that ask about their users.
 
 use axum::extract::Path;
-use serde_json::{Value, json};
-use watchword_admin::{AlertKind, ClientView, KeyView, MadeKey, TestReport};
-
-use super::desk::{Desk, Fields, View, address, segment};
-use super::part::{
-    Action, Actions, Card, Cell, Columns, Facts, Field, Form, Secret, Table, Text, Tone, capital,
+use axum::routing::get;
+use watchword_api::{
+    AddApplication, AddKey, AlertKind, ClientEdit, ClientProtocol, ClientSpec, ClientType,
+    ClientView, EditApplication, KeySpec, KeyView, ListApplications, ListAttempts, ListKeys,
+    PolicyChange, RadiusChange, RemoveApplication, RemoveKey, SdkChange, ShowApplication,
+    TestLogin, TestOutcome, TestReport, TryLogin,
 };
-use super::{overview, sign_ins};
-use crate::nodes::Problem;
-use crate::page::Shown;
+use watchword_sign_in::{PageError, PageResult};
+
+use crate::console::component::{
+    Action, Actions, Card, Cell, Changes, Columns, Facts, Field, Form, Secret, Table, Text, Tone,
+    View, capital,
+};
+use crate::console::form_data::FormData;
+use crate::console::request::ConsoleRequest;
+use crate::console::route::{Route, get_or_post};
+use crate::console::url::{address, segment};
+use crate::console::{overview, sign_ins};
 
 /// For how long the earlier shared secret counts beside a new one, in seconds.
 const OLD_SECRET_SECONDS: u64 = 24 * 3_600;
 
 const BUILT_IN: [&str; 2] = ["console", "portal"];
 
-/// The page of an application, and its path in the API.
-fn places(name: &str) -> (String, String) {
-    (format!("applications/named/{}", segment(name)), format!("/applications/{}", segment(name)))
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Route::new("/applications", ListApplications::NEEDS, get(list)),
+        Route::new("/applications/add", AddApplication::NEEDS, get_or_post(add)),
+        Route::new("/applications/named/{name}", ShowApplication::NEEDS, get(show)),
+        Route::new("/applications/named/{name}/test", TryLogin::NEEDS, get_or_post(test)),
+        Route::new("/applications/named/{name}/edit", EditApplication::NEEDS, get_or_post(edit)),
+        Route::new("/applications/named/{name}/key", AddKey::NEEDS, get_or_post(add_key)),
+        Route::new(
+            "/applications/named/{name}/remove",
+            RemoveApplication::NEEDS,
+            get_or_post(remove),
+        ),
+        Route::new("/applications/remove-key", RemoveKey::NEEDS, get_or_post(remove_key)),
+    ]
+}
+
+fn page_of(name: &str) -> String {
+    format!("applications/named/{}", segment(name))
+}
+
+async fn application(cx: &ConsoleRequest, name: &str) -> Result<ClientView, PageError> {
+    Ok(cx.call(ShowApplication { name: name.into() }).await?.record)
 }
 
 fn is_built_in(client: &ClientView) -> bool {
-    client.kind == "sdk" && BUILT_IN.contains(&&*client.name)
+    client.kind == ClientType::Sdk && BUILT_IN.contains(&&*client.name)
 }
 
 fn protocol(client: &ClientView) -> &str {
-    match &*client.kind {
+    match client.kind {
         _ if is_built_in(client) => "Built in",
-        "radius" => "RADIUS",
-        "radsec" => "RADIUS over TLS",
-        "sdk" => "API",
-        other => other,
+        ClientType::Radius => "RADIUS",
+        ClientType::Radsec => "RADIUS over TLS",
+        ClientType::Sdk => "API",
     }
 }
 
-pub(super) async fn list(desk: Desk) -> Shown {
-    let mut clients: Vec<ClientView> = desk.api().list("/applications").await?;
+async fn list(cx: ConsoleRequest) -> PageResult {
+    let mut clients = cx.call(ListApplications {}).await?;
     // The list has the built-in ones only when somebody has edited them.
     for name in BUILT_IN {
         if clients.iter().all(|client| client.name != name) {
-            clients.push(desk.api().get(&places(name).1).await?);
+            clients.push(application(&cx, name).await?);
         }
     }
     let row = |one: &ClientView| {
-        let name = Cell::text(&one.name).to(places(&one.name).0).note(&one.application);
+        let name = Cell::text(&one.name).to(page_of(&one.name)).note(&one.application);
         vec![
             name,
-            Cell::text(protocol(one)).note(if one.kind == "sdk" {
+            Cell::text(protocol(one)).note(if one.kind == ClientType::Sdk {
                 String::new()
             } else {
                 one.known_by.join(", ")
@@ -64,50 +91,52 @@ pub(super) async fn list(desk: Desk) -> Shown {
         Action::link("Add a program", "applications/add?kind=sdk"),
     ];
     let view =
-        View::new("Applications").offering(add.into_iter().filter(|_| desk.may("clients.edit")));
-    let alerts = overview::alerts_of(&desk, AlertKind::Gateway).await?;
-    desk.show(view.with_all(overview::notices(&desk, &alerts)).with(Card::of(table)))
+        View::new("Applications").offering(add.into_iter().filter(|_| cx.may::<AddApplication>()));
+    let alerts = overview::alerts_of(&cx, AlertKind::Gateway).await?;
+    cx.show(view.with_all(overview::notices(&cx, &alerts)).with(Card::of(table)))
 }
 
-pub(super) async fn show(Path(name): Path<String>, desk: Desk) -> Shown {
-    let (page, path) = places(&name);
-    let client: ClientView = desk.api().get(&path).await?;
-    let (may_edit, has_keys) =
-        (desk.may("clients.edit"), client.kind == "sdk" && !is_built_in(&client));
+async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let page = page_of(&name);
+    let client = application(&cx, &name).await?;
+    let has_keys = client.kind == ClientType::Sdk && !is_built_in(&client);
+    let may_remove = cx.may::<RemoveApplication>() && !is_built_in(&client);
     let link = |label, to| Action::link(label, format!("{page}/{to}"));
     let actions = [
-        link("Test a sign-in", "test").when(desk.may("users.help")),
-        link("Edit", "edit").when(may_edit),
-        link("Remove", "remove").dangerous().when(may_edit && !is_built_in(&client)),
+        link("Test a sign-in", "test").when(cx.may::<TryLogin>()),
+        link("Edit", "edit").when(cx.may::<EditApplication>()),
+        link("Remove", "remove").dangerous().when(may_remove),
     ];
     let mut columns =
         Columns { wide: Vec::new(), narrow: vec![Card::new("Policy").with(policy(&client))] };
-    if desk.may("logins.see") {
+    if cx.may::<ListAttempts>() {
         let latest = sign_ins::latest(
-            &desk,
-            &Fields::of([("client", &*name), ("hours", "all"), ("brief", "yes")]),
+            &cx,
+            &FormData::of([("client", &*name), ("hours", "all"), ("brief", "yes")]),
         )
         .await?;
         let all = Action::link("All", address("sign-ins", [("client", &*name)])).about("sign-ins");
         columns.wide.push(Card::new("Latest sign-ins").offering([all]).with(sign_ins::table(
-            &desk,
+            &cx,
             &latest.items,
             true,
         )));
     }
-    if client.kind == "radius" {
-        columns.wide.push(Card::new("What it was seen to do").with(habits(&client)));
+    if client.kind == ClientType::Radius {
+        columns.wide.push(Card::new("What it was seen to do").with(capabilities(&client)));
     }
     if has_keys {
-        let keys: Vec<KeyView> = desk.api().list("/keys").await?;
-        let keys = key_table(&desk, keys.iter().filter(|key| key.client == client.name));
-        columns
-            .wide
-            .push(Card::new("Keys").offering(link("Make a key", "key").when(may_edit)).with(keys));
+        let keys = cx.call(ListKeys {}).await?;
+        let keys = key_table(&cx, keys.iter().filter(|key| key.client == client.name));
+        columns.wide.push(
+            Card::new("Keys")
+                .offering(link("Make a key", "key").when(cx.may::<AddKey>()))
+                .with(keys),
+        );
     }
     let view =
         View::new(&client.name).lead(protocol(&client)).offering(actions.into_iter().flatten());
-    desk.show(
+    cx.show(
         view.with_all(
             client.advice.as_ref().map(|advice| Text::notice(Tone::Warn, "", capital(advice))),
         )
@@ -147,7 +176,7 @@ fn yes(is_true: bool) -> String {
     if is_true { "yes" } else { "no" }.to_owned()
 }
 
-fn habits(client: &ClientView) -> Facts {
+fn capabilities(client: &ClientView) -> Facts {
     let seen = |is_seen, from: &[String]| match (is_seen, from) {
         (_, [_, ..]) => format!("yes, from {}", from.join(", ")),
         (true, []) => "yes".to_owned(),
@@ -159,7 +188,7 @@ fn habits(client: &ClientView) -> Facts {
     ])
 }
 
-pub(super) fn key_table<'a>(desk: &Desk, keys: impl Iterator<Item = &'a KeyView>) -> Table {
+pub(super) fn key_table<'a>(cx: &ConsoleRequest, keys: impl Iterator<Item = &'a KeyView>) -> Table {
     let row = |key: &KeyView| {
         let name = format!("{} {}", key.client, key.label);
         let groups = if key.groups.is_empty() {
@@ -176,36 +205,46 @@ pub(super) fn key_table<'a>(desk: &Desk, keys: impl Iterator<Item = &'a KeyView>
             Cell::text(key.permissions.join(", ")).note(groups),
             used,
             ends,
-            Cell::actions(remove.when(desk.may("clients.edit"))),
+            Cell::actions(remove.when(cx.may::<RemoveKey>())),
         ]
     };
     Table::new(&["Key", "May", "Last used", "Ends", "Actions"], keys.map(row))
 }
 
 /// A sign-in by the application's policy, step by step. It counts like any other.
-pub(super) async fn test(Path(name): Path<String>, desk: Desk) -> Shown {
-    let (page, form) = (places(&name).0, desk.form());
+async fn test(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let (page, form) = (page_of(&name), cx.form());
     let username = || Field::text("username", "Name").required();
     let view = || {
         View::new(format!("Test a sign-in: {name}"))
             .lead("It is a real sign-in: a code is used up, and a wrong one counts.")
     };
     let typed = Field::secret("typed", "Password").hint("A code may follow, behind a comma.");
-    desk.ask(view().with(Card::of(Form::new(&desk, "Test", [username(), typed]).back(&page))), async {
-        let credential = form.secret("typed").unwrap_or_default();
-        let login = json!({"username": form.get("username"), "credential": credential, "challenge": form.given("challenge"), "client": name});
-        let TestReport { steps, outcome, detail, challenge } = desk.api().post("/test", login).await?;
+    let first = Form::new(&cx, "Test", [username(), typed]).back(&page);
+    cx.ask(view().with(Card::of(first)), async {
+        let body = TestLogin {
+            username: form.get("username").into(),
+            credential: form.secret("typed").unwrap_or_default(),
+            challenge: form.text("challenge"),
+            client: Some(name.clone()),
+        };
+        let TestReport { steps, outcome, detail, challenge } = cx.call(TryLogin { body }).await?;
         let steps = Card::new("Steps").with_all(steps.iter().map(|step| Text::new(capital(step))));
-        desk.show(match challenge {
-            Some(challenge) => {
-                let fields = [Field::hidden("username", form.get("username")), Field::hidden("challenge", challenge), Field::secret("typed", &detail)];
-                view().with(Card::of(Form::new(&desk, "Answer", fields).back(&page))).with(steps)
-            }
-            None => {
-                let result = Text::notice(Tone::of(outcome == "accept"), if outcome == "accept" { "Accepted." } else { "Refused." }, capital(&detail));
-                view().with(result).with(steps).with(Actions::new([Action::link("Test again", desk.here()), Action::link(format!("Back to {name}"), &page)]))
-            }
-        })
+        if let Some(challenge) = challenge {
+            let fields = [
+                Field::hidden("username", form.get("username")),
+                Field::hidden("challenge", challenge),
+                Field::secret("typed", &detail),
+            ];
+            let answer = Card::of(Form::new(&cx, "Answer", fields).back(&page));
+            return cx.show(view().with(answer).with(steps));
+        }
+        let is_accepted = outcome == TestOutcome::Accept;
+        let verdict = if is_accepted { "Accepted." } else { "Refused." };
+        let result = Text::notice(Tone::of(is_accepted), verdict, capital(&detail));
+        let next =
+            [Action::link("Test again", cx.here()), Action::link(format!("Back to {name}"), &page)];
+        cx.show(view().with(result).with(steps).with(Actions::new(next)))
     })
     .await
 }
@@ -241,16 +280,25 @@ fn policy_fields(now: &ClientView) -> [Field; 7] {
     ]
 }
 
-fn written_policy(form: &Fields) -> Result<Value, Problem> {
-    Ok(json!({
-        "application": form.get("application"),
-        "first_factor": form.get("first_factor"),
-        "second_factor": form.get("second_factor"),
-        "exempt": form.get("exempt"),
-        "trusted_networks": form.list("trusted_networks"),
-        "timeout_ms": form.number("timeout_ms")?,
-        "number_matching": form.has("number_matching"),
-    }))
+fn policy_change(changes: &Changes<'_>) -> Result<PolicyChange, PageError> {
+    Ok(PolicyChange {
+        application: changes.text("application"),
+        first_factor: changes.text("first_factor"),
+        second_factor: changes.text("second_factor"),
+        exempt: changes.text("exempt"),
+        trusted_networks: changes.read("trusted_networks", FormData::list),
+        timeout_ms: changes.read("timeout_ms", FormData::number).transpose()?,
+        number_matching: changes.read("number_matching", FormData::has),
+        ..PolicyChange::default()
+    })
+}
+
+fn radius_change(changes: &Changes<'_>) -> RadiusChange {
+    RadiusChange {
+        addresses: changes.read("addresses", FormData::list),
+        secret: changes.read("secret", FormData::secret).flatten(),
+        ..RadiusChange::default()
+    }
 }
 
 fn addresses(now: &[String]) -> Field {
@@ -260,8 +308,8 @@ fn addresses(now: &[String]) -> Field {
         .required()
 }
 
-pub(super) async fn add(desk: Desk) -> Shown {
-    let is_program = desk.query.get("kind") == "sdk";
+async fn add(cx: ConsoleRequest) -> PageResult {
+    let is_program = cx.query.get("kind") == "sdk";
     let (first_factor, second_factor, exempt) =
         ("local".to_owned(), "any".to_owned(), "none".to_owned());
     let usual = ClientView {
@@ -278,55 +326,57 @@ pub(super) async fn add(desk: Desk) -> Shown {
     let fields = [Field::text("name", "Name").required()]
         .into_iter()
         .chain(radius.into_iter().filter(|_| !is_program));
-    let form = Form::new(&desk, "Add it", fields.chain(policy_fields(&usual))).back("applications");
-    desk.ask(View::new(if is_program { "Add a program" } else { "Add a RADIUS gateway" }).with(Card::of(form)), async {
-        let form = desk.form();
+    let form = Form::new(&cx, "Add it", fields.chain(policy_fields(&usual))).back("applications");
+    let (title, next) = match is_program {
+        true => ("Add a program", "It is added. Make a key for it now."),
+        false => ("Add a RADIUS gateway", "It is added. Test a sign-in now."),
+    };
+    cx.ask(View::new(title).with(Card::of(form)), async {
+        let all = Changes::all(cx.form());
         let protocol = match is_program {
-            true => json!({"sdk": {}}),
-            false => json!({"radius": {"addresses": form.list("addresses"), "secret": form.secret("secret")}}),
+            true => ClientProtocol::Sdk(SdkChange {}),
+            false => ClientProtocol::Radius(radius_change(&all)),
         };
-        let spec = json!({"name": form.get("name"), "protocol": protocol, "policy": written_policy(form)?});
-        let client: ClientView = desk.api().post("/applications", spec).await?;
-        desk.done(&places(&client.name).0, if is_program { "It is added. Make a key for it now." } else { "It is added. Test a sign-in now." })
+        let (name, policy) = (cx.form().get("name").into(), policy_change(&all)?);
+        let client =
+            cx.call(AddApplication { body: ClientSpec { name, protocol, policy } }).await?;
+        cx.done(&page_of(&client.name), next)
     })
     .await
 }
 
-pub(super) async fn edit(Path(name): Path<String>, desk: Desk) -> Shown {
-    let (page, path) = places(&name);
-    let client: ClientView = desk.api().get(&path).await?;
-    let is_radius = client.kind == "radius";
+async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let page = page_of(&name);
+    let client = application(&cx, &name).await?;
+    let is_radius = client.kind == ClientType::Radius;
     let secret = Field::secret("secret", "New shared secret")
         .hint("Leave it empty to keep it. The old one counts for another day.");
     let radius = [addresses(&client.known_by), secret].into_iter().filter(|_| is_radius);
-    let (form, edit) = Form::editing(&desk, radius.chain(policy_fields(&client)));
-    desk.ask(View::new(format!("Edit: {name}")).with(Card::of(form.back(&page))), async {
-        let form = desk.form();
-        let mut change =
-            serde_json::Map::from_iter([("policy".to_owned(), edit.of(written_policy(form)?)?)]);
-        let mut radius =
-            edit.of(json!({"addresses": form.list("addresses"), "secret": form.secret("secret")}))?;
-        if let Some(radius) = radius.as_object_mut().filter(|radius| !radius.is_empty()) {
-            radius.extend(
-                form.secret("secret")
-                    .map(|_| ("keep_old_secret_seconds".to_owned(), OLD_SECRET_SECONDS.into())),
-            );
-            change.insert("protocol".to_owned(), json!({"radius": radius}));
+    let (form, edit) = Form::editing(&cx, radius.chain(policy_fields(&client)));
+    cx.ask(View::new(format!("Edit: {name}")).with(Card::of(form.back(&page))), async {
+        let changes = edit.changes(cx.form())?;
+        let mut radius = radius_change(&changes);
+        if radius.secret.is_some() {
+            radius.keep_old_secret_seconds = OLD_SECRET_SECONDS;
         }
-        desk.api().patch(&path, change).await?;
-        desk.done(&page, "It is saved.")
+        let is_changed = radius.secret.is_some() || radius.addresses.is_some();
+        let protocol = is_changed.then_some(ClientProtocol::Radius(radius));
+        let body = ClientEdit { name: None, protocol, policy: policy_change(&changes)? };
+        cx.call(EditApplication { name: name.clone(), body }).await?;
+        cx.done(&page, "It is saved.")
     })
     .await
 }
 
-pub(super) async fn remove(Path(name): Path<String>, desk: Desk) -> Shown {
-    let (page, path) = places(&name);
+async fn remove(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let page = page_of(&name);
     let what = "Nobody can sign in there any more, and its keys end. This cannot be undone.";
-    desk.remove((&name, &path), what, (&page, "applications")).await
+    cx.remove((&name, RemoveApplication { name: name.clone() }), what, (&page, "applications"))
+        .await
 }
 
-pub(super) async fn add_key(Path(name): Path<String>, desk: Desk) -> Shown {
-    let (page, path) = places(&name);
+async fn add_key(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let page = page_of(&name);
     let fields = [
         Field::text("label", "What it is for"),
         Field::text("permissions", "Permissions")
@@ -341,33 +391,43 @@ pub(super) async fn add_key(Path(name): Path<String>, desk: Desk) -> Shown {
             [("365", "In a year"), ("90", "In 90 days"), ("0", "Never")],
         ),
     ];
-    desk.ask(View::new(format!("Make a key: {name}")).with(Card::of(Form::new(&desk, "Make it", fields).back(&page))), async {
-        let form = desk.form();
-        let seconds = Some(form.number("days")?.saturating_mul(86_400)).filter(|seconds| *seconds > 0);
-        let spec = json!({"label": form.get("label"), "permissions": form.list("permissions"), "groups": form.lines("groups"), "seconds": seconds});
-        let made: MadeKey = desk.api().post(&format!("{path}/keys"), spec).await?;
-        let card = Card::of(Text::new("Copy it into the program. It is shown only now.")).with_all(made.secret.map(|text| Secret { text }));
-        desk.show(View::new(format!("The key of {name}")).with(card).with(Actions::new([Action::link(format!("Back to {name}"), &page)])))
+    let form = Form::new(&cx, "Make it", fields).back(&page);
+    cx.ask(View::new(format!("Make a key: {name}")).with(Card::of(form)), async {
+        let form = cx.form();
+        let body = KeySpec {
+            label: form.get("label").into(),
+            permissions: Some(form.list("permissions")),
+            groups: form.lines("groups"),
+            seconds: Some(form.number("days")?.saturating_mul(86_400))
+                .filter(|seconds| *seconds > 0),
+            certificate: None,
+        };
+        let made = cx.call(AddKey { name: name.clone(), body }).await?;
+        let card = Card::of(Text::new("Copy it into the program. It is shown only now."))
+            .with_all(made.secret.map(|text| Secret { text }));
+        let back = Actions::new([Action::link(format!("Back to {name}"), &page)]);
+        cx.show(View::new(format!("The key of {name}")).with(card).with(back))
     })
     .await
 }
 
-pub(super) async fn remove_key(desk: Desk) -> Shown {
-    let keys: Vec<KeyView> = desk.api().list("/keys").await?;
-    let key = keys.iter().find(|key| key.id == desk.query.get("id"));
-    let key = key.ok_or_else(|| Problem::Gone("There is no such key any more.".to_owned()))?;
-    let page = places(&key.client).0;
+async fn remove_key(cx: ConsoleRequest) -> PageResult {
+    let keys = cx.call(ListKeys {}).await?;
+    let key = keys.iter().find(|key| key.id == cx.query.get("id"));
+    let key =
+        key.ok_or_else(|| PageError::NotFound("There is no such key any more.".to_owned()))?;
+    let page = page_of(&key.client);
     let question = format!("Remove the key “{}” of {}?", key.label, key.client);
-    desk.ask(
-        desk.warning(
+    cx.ask(
+        cx.warning(
             question,
             "The program that uses it is refused from now on.",
             "Remove it",
             &page,
         ),
         async {
-            desk.api().delete(&format!("/keys/{}", key.id)).await?;
-            desk.done(&page, "The key is removed.")
+            cx.call(RemoveKey { id: key.id.clone() }).await?;
+            cx.done(&page, "The key is removed.")
         },
     )
     .await

@@ -1,39 +1,47 @@
 //! Who has changed what.
 
+use axum::routing::get;
 use futures::FutureExt;
-use watchword_admin::{AuditView, FieldView, IntegrityView};
+use watchword_api::{AuditQuery, AuditView, FieldView, ListChanges, VerifyHistory};
+use watchword_sign_in::{PageError, PageResult};
 
-use super::desk::{Desk, View, address};
-use super::download::{self, Piece};
-use super::part::{
-    Action, Actions, Card, Cell, Facts, Field, Form, Table, Text, Tone, figure, sentence,
+use crate::console::component::{
+    Action, Actions, Card, Cell, Facts, Field, Form, Table, Text, Tone, View, figure, sentence,
 };
-use super::sign_ins::{ROWS, Records};
-use crate::nodes::Problem;
-use crate::page::Shown;
+use crate::console::csv_export;
+use crate::console::csv_export::{CsvChunk, ROWS};
+use crate::console::form_data::FormData;
+use crate::console::request::ConsoleRequest;
+use crate::console::route::Route;
+use crate::console::url::address;
 
-/// The parameters that select changes. The API calls them alike.
+/// The parameters that select changes.
 const FILTERS: [&str; 3] = ["user", "by", "action"];
 /// Letters of what was changed that a page shows. The file has all.
 const SHOWN_MAX: usize = 300;
 
-pub(super) async fn list(desk: Desk) -> Shown {
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Route::new("/audit", ListChanges::NEEDS, get(list)),
+        Route::new("/audit/export", ListChanges::NEEDS, get(export)),
+        Route::new("/audit/verify", VerifyHistory::NEEDS, get(verify)),
+    ]
+}
+
+async fn list(cx: ConsoleRequest) -> PageResult {
     let fields = [
         Field::text("user", "About the person"),
         Field::text("by", "Done by"),
         Field::text("action", "Action begins with"),
     ];
-    let with = |path, more: (&str, &str)| address(path, desk.query.only(&FILTERS).chain([more]));
+    let with = |path, more: (&str, &str)| address(path, cx.query.only(&FILTERS).chain([more]));
     let actions = [
         Action::link("Check the record", "audit/verify"),
         Action::link("Export", with("audit/export", ("", ""))),
     ];
-    let limit = ROWS.to_string();
-    let path = address(
-        "/events",
-        desk.query.only(&FILTERS).chain([("limit", &*limit), ("before", desk.query.get("before"))]),
-    );
-    let changes = desk.api().get::<Records<AuditView>>(&path).await?.items;
+    let before = cx.query.optional_number("before")?;
+    let query = AuditQuery { limit: Some(ROWS), before, ..selection(&cx.query) };
+    let changes = cx.call(ListChanges { query }).await?.items;
     let older = changes.first().filter(|_| changes.len() == ROWS);
     let older = older.map(|oldest| {
         Actions::new([Action::link(
@@ -41,8 +49,14 @@ pub(super) async fn list(desk: Desk) -> Shown {
             with("audit", ("before", &oldest.number.to_string())),
         )])
     });
-    let view = View::new("Audit").offering(actions).with(Form::filter(&desk, fields));
-    desk.show(view.with(Card::of(table(&changes, true)).with_all(older)))
+    let view = View::new("Audit").offering(actions).with(Form::filter(&cx, fields));
+    cx.show(view.with(Card::of(table(&changes, true)).with_all(older)))
+}
+
+/// The changes that the filters of the page select.
+fn selection(filter: &FormData) -> AuditQuery {
+    let [user, by, action] = FILTERS.map(|name| filter.text(name));
+    AuditQuery { user, by, action, ..AuditQuery::default() }
 }
 
 fn fields(change: &AuditView) -> String {
@@ -77,15 +91,14 @@ pub(super) fn table(changes: &[AuditView], names_subject: bool) -> Table {
         .otherwise("There is no such change.")
 }
 
-pub(super) async fn export(desk: Desk) -> Shown {
-    download::list(desk, "audit", |desk, from| piece(desk, from).boxed()).await
+async fn export(cx: ConsoleRequest) -> PageResult {
+    csv_export::list(cx, "audit", |cx, from| chunk(cx, from).boxed()).await
 }
 
-async fn piece(desk: &Desk, from: &str) -> Result<Piece, Problem> {
-    let more = [("from", if from.is_empty() { "0" } else { from }), ("limit", download::ROWS)];
-    let page: Records<AuditView> =
-        desk.api().get(&address("/events", desk.query.only(&FILTERS).chain(more))).await?;
-    let page = page.whole()?;
+async fn chunk(cx: &ConsoleRequest, from: Option<u64>) -> Result<CsvChunk<u64>, PageError> {
+    let (from, limit) = (Some(from.unwrap_or(0)), Some(csv_export::ROWS));
+    let query = AuditQuery { from, limit, ..selection(&cx.query) };
+    let page = csv_export::complete(cx.call(ListChanges { query }).await?)?;
     let row = |one: AuditView| {
         let fields = fields(&one);
         [one.time, one.by, one.from, one.action, one.about, fields].map(Cell::text).into()
@@ -94,11 +107,11 @@ async fn piece(desk: &Desk, from: &str) -> Result<Piece, Problem> {
         &["time", "by", "from", "action", "about", "fields"],
         page.items.into_iter().map(row),
     );
-    Ok((table, page.next.map(|next| next.to_string())))
+    Ok((table, page.next))
 }
 
-pub(super) async fn verify(desk: Desk) -> Shown {
-    let found: IntegrityView = desk.api().get("/events/verification").await?;
+async fn verify(cx: ConsoleRequest) -> PageResult {
+    let found = cx.call(VerifyHistory {}).await?;
     let verdict = match &*found.flaws {
         [] => vec![Text::notice(
             Tone::Good,
@@ -114,7 +127,7 @@ pub(super) async fn verify(desk: Desk) -> Shown {
         ("Signed", figure(found.signed)),
         ("Signed by nodes", signers.join(", ")),
     ];
-    desk.show(
+    cx.show(
         View::new("The record of sign-ins and changes")
             .with_all(verdict)
             .with(Card::of(Facts::new(facts))),

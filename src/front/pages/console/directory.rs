@@ -1,29 +1,47 @@
 //! Directories: the servers that know passwords.
 
 use axum::extract::Path;
-use serde_json::{Value, json};
-use watchword_admin::{AlertKind, DirectoryReport, DirectoryView};
+use axum::routing::get;
+use watchword_api::{
+    AddDirectory, AlertKind, DirectoryEdit, DirectoryFields, DirectoryReport, DirectorySpec,
+    DirectoryTest, DirectoryType, DirectoryView, EditDirectory, LdapEdit, ListDirectories,
+    RadiusEdit, RemoveDirectory, ShowDirectory, TestDirectory,
+};
+use watchword_sign_in::PageResult;
 
-use super::desk::{Desk, Fields, View, segment};
-use super::overview;
-use super::part::{Action, Card, Cell, Columns, Facts, Field, Form, Table, Text, Tone, capital};
-use crate::nodes::List;
-use crate::page::Shown;
+use crate::console::component::{
+    Action, Card, Cell, Changes, Columns, Facts, Field, Form, Table, Text, Tone, View, capital,
+};
+use crate::console::form_data::FormData;
+use crate::console::overview;
+use crate::console::request::ConsoleRequest;
+use crate::console::route::{Route, get_or_post};
+use crate::console::url::segment;
 
-/// The page of a directory, and its path in the API.
-fn places(name: &str) -> (String, String) {
-    (format!("directories/named/{}", segment(name)), format!("/directories/{}", segment(name)))
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Route::new("/directories", ListDirectories::NEEDS, get(list)),
+        Route::new("/directories/add", AddDirectory::NEEDS, get_or_post(add)),
+        Route::new("/directories/named/{name}", ShowDirectory::NEEDS, get_or_post(show)),
+        Route::new("/directories/named/{name}/edit", EditDirectory::NEEDS, get_or_post(edit)),
+        Route::new("/directories/named/{name}/remove", RemoveDirectory::NEEDS, get_or_post(remove)),
+    ]
 }
 
-pub(super) async fn list(desk: Desk) -> Shown {
-    let directories: Vec<DirectoryView> = desk.api().list("/directories").await?;
-    let alerts = overview::alerts_of(&desk, AlertKind::Directory).await?;
+pub(super) fn page_of(name: &str) -> String {
+    format!("directories/named/{}", segment(name))
+}
+
+async fn list(cx: ConsoleRequest) -> PageResult {
+    let directories = cx.call(ListDirectories {}).await?;
+    let alerts = overview::alerts_of(&cx, AlertKind::Directory).await?;
     let row = |one: &DirectoryView| {
         let state = match alerts.iter().any(|alert| alert.subject == one.name) {
             true => Cell::pill(Tone::Bad, "has not answered"),
             false => Cell::pill(Tone::Plain, "no failure seen"),
         };
-        let name = Cell::text(&one.name).to(places(&one.name).0).note(one.kind.to_uppercase());
+        let name =
+            Cell::text(&one.name).to(page_of(&one.name)).note(one.kind.as_str().to_uppercase());
         vec![name, Cell::text(one.servers.join(", ")), Cell::text(one.clients.join(", ")), state]
     };
     let table = Table::new(&["Name", "Servers", "Asked by", "State"], directories.iter().map(row));
@@ -32,16 +50,16 @@ pub(super) async fn list(desk: Desk) -> Shown {
         Action::link("Add a RADIUS server", "directories/add?kind=radius"),
     ];
     let view =
-        View::new("Directories").offering(add.into_iter().filter(|_| desk.may("directories.edit")));
-    desk.show(view.with(Card::of(
+        View::new("Directories").offering(add.into_iter().filter(|_| cx.may::<AddDirectory>()));
+    cx.show(view.with(Card::of(
         table.otherwise("There are none, so the nodes check passwords themselves."),
     )))
 }
 
 /// The directory, and a form that asks each of its servers.
-pub(super) async fn show(Path(name): Path<String>, desk: Desk) -> Shown {
-    let (page, path) = places(&name);
-    let directory: DirectoryView = desk.api().get(&path).await?;
+async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let page = page_of(&name);
+    let directory = cx.call(ShowDirectory { name: name.clone() }).await?.record;
     let view = |reports: Option<Table>| {
         let fields = [
             Field::text("username", "Name").required(),
@@ -49,157 +67,149 @@ pub(super) async fn show(Path(name): Path<String>, desk: Desk) -> Shown {
         ];
         let hint = Text::quiet("Each server is asked. A wrong password counts at each of them.");
         let test =
-            Card::new("Test").with_all(reports).with(hint).with(Form::new(&desk, "Test", fields));
+            Card::new("Test").with_all(reports).with(hint).with(Form::new(&cx, "Test", fields));
         let actions = [
-            Action::link("Edit", format!("{page}/edit")),
-            Action::link("Remove", format!("{page}/remove")).dangerous(),
+            Action::link("Edit", format!("{page}/edit")).when(cx.may::<EditDirectory>()),
+            Action::link("Remove", format!("{page}/remove"))
+                .dangerous()
+                .when(cx.may::<RemoveDirectory>()),
         ];
-        let view = View::new(&directory.name)
-            .offering(actions.into_iter().filter(|_| desk.may("directories.edit")));
+        let view = View::new(&directory.name).offering(actions.into_iter().flatten());
         view.with(Columns {
             wide: vec![test],
             narrow: vec![Card::new("How it is asked").with(facts(&directory))],
         })
     };
-    desk.ask(view(None), async {
-        let test = json!({"username": desk.form().get("username"), "password": desk.form().secret("password").unwrap_or_default()});
-        let reports: List<DirectoryReport> = desk.api().post(&format!("{path}/test"), test).await?;
+    cx.ask(view(None), async {
+        let (username, password) = (cx.form().get("username").into(), cx.form().secret("password"));
+        let body = DirectoryTest { username, password: password.unwrap_or_default() };
+        let reports = cx.call(TestDirectory { name: name.clone(), body }).await?;
         let row = |one: DirectoryReport| {
-            let result = Cell::pill(Tone::of(one.accepted), if one.accepted { "accepted" } else { "not accepted" });
+            let result = Cell::pill(
+                Tone::of(one.accepted),
+                if one.accepted { "accepted" } else { "not accepted" },
+            );
             vec![Cell::text(one.server), result.note(capital(&one.detail))]
         };
-        desk.show(view(Some(Table::new(&["Server", "Result"], reports.items.into_iter().map(row)))))
+        cx.show(view(Some(Table::new(&["Server", "Result"], reports.into_iter().map(row)))))
     })
     .await
 }
 
 fn facts(directory: &DirectoryView) -> Facts {
-    let now = held(directory);
-    let of = |name| now.get(name).and_then(Value::as_str).unwrap_or_default().to_owned();
+    let [template, base, filter, account] = ldap_values(Some(directory));
     Facts::new([
-        ("Protocol", directory.kind.to_uppercase()),
+        ("Protocol", directory.kind.as_str().to_uppercase()),
         ("Servers", directory.servers.join(", ")),
-        ("Binds as", of("template")),
-        ("Searches below", of("base")),
-        ("Filter", of("filter")),
-        ("Account", of("account")),
+        ("Binds as", template),
+        ("Searches below", base),
+        ("Filter", filter),
+        ("Account", account),
         ("Waits", format!("{} ms", directory.timeout_ms)),
         ("Asked by", directory.clients.join(", ")),
     ])
 }
 
-/// What the fields of its form hold now.
-fn held(directory: &DirectoryView) -> Value {
-    let ldap = directory.ldap.as_ref();
-    json!({
-        "servers": directory.servers,
-        "template": ldap.map(|ldap| &ldap.template),
-        "base": ldap.map(|ldap| &ldap.base),
-        "filter": ldap.map(|ldap| &ldap.filter),
-        "account": ldap.map(|ldap| &ldap.account),
+/// Template, base, filter and account. Empty if there is none.
+fn ldap_values(directory: Option<&DirectoryView>) -> [String; 4] {
+    let ldap = directory.and_then(|directory| directory.ldap.as_ref());
+    let values = ldap.map(|ldap| [&ldap.template, &ldap.base, &ldap.filter, &ldap.account]);
+    values.map(|values| values.map(|value| value.clone().unwrap_or_default())).unwrap_or_default()
+}
+
+/// The fields for a RADIUS server or an LDAP directory, with what they hold `now`.
+fn fields(is_radius: bool, now: Option<&DirectoryView>) -> Vec<Field> {
+    let servers = Field::text("servers", "Servers, the preferred one first")
+        .value(now.map(|now| now.servers.join(", ")).unwrap_or_default())
+        .required();
+    let kept = if now.is_none() { "" } else { "Leave it empty to keep it." };
+    if is_radius {
+        return vec![
+            servers.hint("HOST[:PORT], with commas between."),
+            Field::secret("secret", "Shared secret").hint(kept),
+        ];
+    }
+    let [template, base, filter, account] = ldap_values(now);
+    vec![
+        servers.hint("ldaps://HOST[:PORT], with commas between."),
+        Field::text("template", "People bind as")
+            .hint("Such as {user}@example.org. Or leave it empty, and search for them below.")
+            .value(template),
+        Field::text("base", "Search below").hint("Such as dc=example,dc=org.").value(base),
+        Field::text("filter", "Filter").hint("Such as (sAMAccountName={user}).").value(filter),
+        Field::text("account", "The account that searches").value(account),
+        Field::secret("password", "Its password").hint(kept),
+        Field::lines("authorities", "Certificate of the authority")
+            .hint(format!("In PEM, if the nodes' system does not know it. {kept}")),
+    ]
+}
+
+fn directory_fields(is_radius: bool, changes: &Changes<'_>) -> DirectoryFields {
+    let servers = changes.read("servers", FormData::list);
+    let secret = |name| changes.read(name, FormData::secret).flatten();
+    if is_radius {
+        let secret = secret("secret");
+        return DirectoryFields::Radius(RadiusEdit { servers, secret, ..RadiusEdit::default() });
+    }
+    let given = |name| changes.read(name, FormData::text).flatten();
+    DirectoryFields::Ldap(LdapEdit {
+        servers,
+        template: given("template"),
+        base: given("base"),
+        filter: given("filter"),
+        // Empty: nobody signs in to search.
+        account: changes.text("account").filter(|_| changes.form.has("base")),
+        password: secret("password"),
+        authorities: given("authorities").map(|pem| vec![pem]),
+        ..LdapEdit::default()
     })
 }
 
-fn fields(kind: &str, now: &Value) -> Vec<Field> {
-    let text = |name, label, hint| {
-        Field::text(name, label)
-            .hint(hint)
-            .value(now.get(name).and_then(Value::as_str).unwrap_or_default())
-    };
-    let servers: Vec<_> = now
-        .get("servers")
-        .and_then(Value::as_array)
-        .into_iter()
-        .flatten()
-        .filter_map(Value::as_str)
-        .collect();
-    let servers = |hint| {
-        Field::text("servers", "Servers, the preferred one first")
-            .hint(hint)
-            .value(servers.join(", "))
-            .required()
-    };
-    let kept = if now.is_null() { "" } else { "Leave it empty to keep it." };
-    match kind {
-        "radius" => vec![
-            servers("HOST[:PORT], with commas between."),
-            Field::secret("secret", "Shared secret").hint(kept),
-        ],
-        _ => vec![
-            servers("ldaps://HOST[:PORT], with commas between."),
-            text(
-                "template",
-                "People bind as",
-                "Such as {user}@example.org. Or leave it empty, and search for them below.",
-            ),
-            text("base", "Search below", "Such as dc=example,dc=org."),
-            text("filter", "Filter", "Such as (sAMAccountName={user})."),
-            text("account", "The account that searches", ""),
-            Field::secret("password", "Its password").hint(kept),
-            Field::lines("authorities", "Certificate of the authority")
-                .hint(format!("In PEM, if the nodes' system does not know it. {kept}")),
-        ],
-    }
-}
-
-fn written(kind: &str, form: &Fields) -> Value {
-    match kind {
-        "radius" => json!({"servers": form.list("servers"), "secret": form.secret("secret")}),
-        _ => json!({
-            "servers": form.list("servers"),
-            "template": form.given("template"),
-            "base": form.given("base"),
-            "filter": form.given("filter"),
-            // Empty: nobody signs in to search.
-            "account": form.has("base").then(|| form.get("account")),
-            "password": form.secret("password"),
-            "authorities": form.given("authorities").map(|pem| [pem]),
-        }),
-    }
-}
-
-pub(super) async fn add(desk: Desk) -> Shown {
-    let (kind, title) = match desk.query.get("kind") {
-        "radius" => ("radius", "Add a RADIUS server"),
-        _ => ("ldap", "Add an LDAP directory"),
-    };
+async fn add(cx: ConsoleRequest) -> PageResult {
+    let is_radius = cx.query.get("kind") == "radius";
+    let title = if is_radius { "Add a RADIUS server" } else { "Add an LDAP directory" };
     let form = Form::new(
-        &desk,
+        &cx,
         "Add it",
-        [Field::text("name", "Name").required()].into_iter().chain(fields(kind, &Value::Null)),
+        [Field::text("name", "Name").required()].into_iter().chain(fields(is_radius, None)),
     );
-    desk.ask(View::new(title).with(Card::of(form.back("directories"))), async {
-        let spec =
-            json!({"name": desk.form().get("name"), "fields": {kind: written(kind, desk.form())}});
-        let directory: DirectoryView = desk.api().post("/directories", spec).await?;
-        desk.done(
-            &places(&directory.name).0,
+    cx.ask(View::new(title).with(Card::of(form.back("directories"))), async {
+        let fields = directory_fields(is_radius, &Changes::all(cx.form()));
+        let body = DirectorySpec { name: cx.form().get("name").into(), fields };
+        let directory = cx.call(AddDirectory { body }).await?;
+        cx.done(
+            &page_of(&directory.name),
             "It is added. Test it, then name it in the applications that should ask it.",
         )
     })
     .await
 }
 
-pub(super) async fn edit(Path(name): Path<String>, desk: Desk) -> Shown {
-    let (page, path) = places(&name);
-    let directory: DirectoryView = desk.api().get(&path).await?;
-    let (kind, now, view) =
-        (&*directory.kind, held(&directory), View::new(format!("Edit: {name}")));
-    if kind == "winbind" {
-        return desk.show(view.with(Text::new("A Windows domain is set up on each node's host. Change it by the command: watchword directory edit")));
-    }
-    let (form, edit) = Form::editing(&desk, fields(kind, &now));
-    desk.ask(view.with(Card::of(form.back(&page))), async {
-        desk.api()
-            .patch(&path, json!({"fields": {kind: edit.of(written(kind, desk.form()))?}}))
-            .await?;
-        desk.done(&page, "It is saved.")
+async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let page = page_of(&name);
+    let directory = cx.call(ShowDirectory { name: name.clone() }).await?.record;
+    let view = View::new(format!("Edit: {name}"));
+    let is_radius = match directory.kind {
+        DirectoryType::Radius => true,
+        DirectoryType::Ldap => false,
+        DirectoryType::Winbind => {
+            let how = "A Windows domain is set up on each node's host. Change it by the command: \
+                       watchword directory edit";
+            return cx.show(view.with(Text::new(how)));
+        }
+    };
+    let (form, edit) = Form::editing(&cx, fields(is_radius, Some(&directory)));
+    cx.ask(view.with(Card::of(form.back(&page))), async {
+        let fields = Some(directory_fields(is_radius, &edit.changes(cx.form())?));
+        let body = DirectoryEdit { name: None, fields };
+        cx.call(EditDirectory { name: name.clone(), body }).await?;
+        cx.done(&page, "It is saved.")
     })
     .await
 }
 
-pub(super) async fn remove(Path(name): Path<String>, desk: Desk) -> Shown {
-    let (page, path) = places(&name);
+async fn remove(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let page = page_of(&name);
     let what = "The nodes forget its servers and its password. They refuse this while an application asks it.";
-    desk.remove((&name, &path), what, (&page, "directories")).await
+    cx.remove((&name, RemoveDirectory { name: name.clone() }), what, (&page, "directories")).await
 }

@@ -2,20 +2,34 @@
 
 use std::time::Duration;
 
+use axum::routing::{get, post};
 use futures::future::join_all;
-use serde_json::json;
-use watchword_admin::{DrainView, MemberView, NewToken, RemovalView, StatusView, TokenView};
+use watchword_api::{
+    AddAdministrator, AddJoinToken, DrainMember, LeaderView, ListJoinTokens, ListMembers,
+    MemberQuery, MemberRole, MemberState, MemberView, RemoveJoinToken, RemoveMember, ShowNode,
+    ShowStatus, StatusView, TokenSpec, TokenView, TransferLeadership,
+};
+use watchword_sign_in::{PageError, PageResult};
 
-use super::desk::{Desk, View, segment};
-use super::overview;
-use super::part::{Action, Actions, Card, Cell, Live, Secret, Table, Text, Tone, capital, figure};
-use crate::nodes::Problem;
-use crate::page::Shown;
+use crate::console::component::{
+    Action, Actions, Card, Cell, Live, Secret, Table, Text, Tone, View, capital, figure,
+};
+use crate::console::overview;
+use crate::console::request::ConsoleRequest;
+use crate::console::route::{Route, get_or_post};
 
 /// How long a node may take to say how it is.
 const TIMEOUT: Duration = Duration::from_millis(500);
 /// How long a join token lasts, in seconds.
 const TOKEN_SECONDS: u64 = 3_600;
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Route::new("/nodes", ListMembers::NEEDS, get(list)),
+        Route::new("/nodes/act", DrainMember::NEEDS, post(act)),
+        Route::new("/nodes/remove", RemoveMember::NEEDS, get_or_post(remove)),
+    ]
+}
 
 /// How many nodes may fail, in a sentence.
 pub(super) fn tolerance(status: &StatusView) -> String {
@@ -26,19 +40,18 @@ pub(super) fn tolerance(status: &StatusView) -> String {
     }
 }
 
-pub(super) async fn list(desk: Desk) -> Shown {
-    let api = desk.api();
+async fn list(cx: ConsoleRequest) -> PageResult {
     let (status, tokens, mut alerts, table) = futures::try_join!(
-        api.get::<StatusView>("/status"),
-        api.list::<TokenView>("/members/tokens"),
-        overview::alerts(&desk),
-        table(&desk, false)
+        cx.call(ShowStatus {}),
+        cx.call(ListJoinTokens {}),
+        overview::alerts(&cx),
+        table(&cx, false)
     )?;
     alerts.retain(|alert| alert.kind.is_of_nodes());
-    let may_edit = desk.may("nodes.edit");
+    let may_revoke = cx.may::<RemoveJoinToken>();
     let row = |token: &TokenView| {
         let revoke =
-            button("Revoke", "revoke").field("token", &token.id).about(&token.id).when(may_edit);
+            button("Revoke", "revoke").field("token", &token.id).about(&token.id).when(may_revoke);
         vec![
             Cell::text(&token.id),
             Cell::text(&token.expires),
@@ -52,17 +65,17 @@ pub(super) async fn list(desk: Desk) -> Shown {
     });
     let view = View::new("Nodes")
         .lead(format!("Node {} has made this page.", status.node))
-        .offering(button("Add a node", "token").when(may_admit(&desk)));
-    desk.show(
-        view.with_all(overview::notices(&desk, &alerts))
+        .offering(button("Add a node", "token").when(may_admit(&cx)));
+    cx.show(
+        view.with_all(overview::notices(&cx, &alerts))
             .with(Card::of(Live::new("nodes", table)))
             .with_all(tokens),
     )
 }
 
 /// Somebody with a node of their own may do everything there, so only owners let nodes join.
-fn may_admit(desk: &Desk) -> bool {
-    desk.may("nodes.edit") && desk.may("administrators.edit")
+fn may_admit(cx: &ConsoleRequest) -> bool {
+    cx.may::<AddJoinToken>() && cx.may::<AddAdministrator>()
 }
 
 fn button(label: &str, act: &str) -> Action {
@@ -70,12 +83,12 @@ fn button(label: &str, act: &str) -> Action {
 }
 
 /// The nodes as the asked one sees them. It answers also while there is no leader.
-pub(super) async fn table(desk: &Desk, is_brief: bool) -> Result<Table, Problem> {
-    let members: Vec<MemberView> = desk.api().list("/members?known=true").await?;
+pub(super) async fn table(cx: &ConsoleRequest, is_brief: bool) -> Result<Table, PageError> {
+    let members = cx.call(ListMembers { query: MemberQuery { known: true } }).await?;
     let rows = join_all(members.iter().map(async |member| {
         let mut row = summary(member, is_brief);
         if !is_brief {
-            row.extend(details(desk, member).await);
+            row.extend(details(cx, member).await);
         }
         row
     }));
@@ -84,34 +97,35 @@ pub(super) async fn table(desk: &Desk, is_brief: bool) -> Result<Table, Problem>
 }
 
 fn summary(member: &MemberView, is_brief: bool) -> Vec<Cell> {
-    let tone = match &*member.state {
-        "ready" | "up" => Tone::Good,
-        "down" => Tone::Bad,
-        _ => Tone::Warn,
+    let tone = match member.state {
+        MemberState::Ready | MemberState::Up => Tone::Good,
+        MemberState::Down => Tone::Bad,
+        MemberState::NotReady | MemberState::Drained => Tone::Warn,
     };
-    let role = match &*member.role {
-        "leader" => ", leads".to_owned(),
-        "voter" | "down" => String::new(),
-        role => format!(", {role}"),
+    let role = match member.role {
+        MemberRole::Leader => ", leads".to_owned(),
+        MemberRole::Voter | MemberRole::Down => String::new(),
+        role @ (MemberRole::Learner | MemberRole::Joining | MemberRole::Leaving) => {
+            format!(", {role}")
+        }
     };
     let version = member.version.as_ref().filter(|_| !is_brief);
     let version = version.map(|version| format!(" · version\u{a0}{version}")).unwrap_or_default();
     vec![
         Cell::text(format!("Node {}{role}", member.node))
             .note(format!("{}{version}", member.address)),
-        Cell::pill(tone, &member.state)
+        Cell::pill(tone, member.state.as_str())
             .note(member.problem.as_deref().map(capital).unwrap_or_default()),
         Cell::text(member.lag.map(figure).unwrap_or_default()),
         Cell::text(member.clock_offset_ms.map(|ms| format!("{ms:+}\u{a0}ms")).unwrap_or_default()),
     ]
 }
 
-async fn details(desk: &Desk, member: &MemberView) -> [Cell; 3] {
-    let (api, path, is_up) =
-        (desk.api(), format!("/members/{}/status", member.node), member.state != "down");
+async fn details(cx: &ConsoleRequest, member: &MemberView) -> [Cell; 3] {
+    let is_up = member.state != MemberState::Down;
     let status = match is_up {
         // The column State says why a node does not answer.
-        true => tokio::time::timeout(TIMEOUT, api.get::<StatusView>(&path))
+        true => tokio::time::timeout(TIMEOUT, cx.call(ShowNode { id: member.node }))
             .await
             .ok()
             .and_then(Result::ok),
@@ -124,14 +138,15 @@ async fn details(desk: &Desk, member: &MemberView) -> [Cell; 3] {
     let node = member.node;
     let button = |label, act| button(label, act).field("node", node.to_string());
     let actions = [
-        button("Drain", "drain").when(is_up && member.state != "drained"),
-        button("Back into service", "undrain").when(member.state == "drained"),
-        button("Make it lead", "transfer").when(member.state == "ready" && member.role == "voter"),
+        button("Drain", "drain").when(is_up && member.state != MemberState::Drained),
+        button("Back into service", "undrain").when(member.state == MemberState::Drained),
+        button("Make it lead", "transfer")
+            .when(member.state == MemberState::Ready && member.role == MemberRole::Voter),
         Action::link("Replace", format!("nodes/remove?node={node}&replace=yes"))
-            .when(may_admit(desk)),
+            .when(may_admit(cx)),
         Some(Action::link("Remove", format!("nodes/remove?node={node}"))),
     ];
-    let actions = actions.into_iter().flatten().filter(|_| desk.may("nodes.edit"));
+    let actions = actions.into_iter().flatten().filter(|_| cx.may::<DrainMember>());
     [
         Cell::text(
             free.map(|bytes| format!("{:.1}\u{a0}GB", bytes as f64 / 1e9)).unwrap_or_default(),
@@ -142,24 +157,27 @@ async fn details(desk: &Desk, member: &MemberView) -> [Cell; 3] {
 }
 
 /// What takes one click, because it can be taken back.
-pub(super) async fn act(desk: Desk) -> Shown {
-    let (api, form) = (desk.api(), desk.form());
+async fn act(cx: ConsoleRequest) -> PageResult {
+    let form = cx.form();
     let news = match form.get("act") {
-        "token" => return desk.show(View::new("Add a node").with(joining(&desk, None).await?)),
+        "token" => {
+            return cx.show(View::new("Add a node").with(joining(&cx, None).await?));
+        }
         "revoke" => {
-            api.delete(&format!("/members/tokens/{}", segment(form.get("token")))).await?;
+            cx.call(RemoveJoinToken { id: form.get("token").into() }).await?;
             "The token admits no node any more.".to_owned()
         }
         "transfer" => {
             let node = form.number("node")?;
-            api.tell("/transfer", json!({"leader": node})).await?;
-            heard(&desk, node, |member| member.role == "leader").await?;
+            cx.call(TransferLeadership { body: LeaderView { leader: Some(node) } }).await?;
+            wait_until_seen(&cx, node, |member| member.role == MemberRole::Leader).await?;
             format!("Node {node} leads.")
         }
         act @ ("drain" | "undrain") => {
             let (node, is_drain) = (form.number("node")?, act == "drain");
-            let drained: DrainView = api.post(&format!("/members/{node}/drain"), is_drain).await?;
-            heard(&desk, node, |member| (member.state == "drained") == is_drain).await?;
+            let drained = cx.call(DrainMember { id: node, body: is_drain }).await?;
+            wait_until_seen(&cx, node, |member| (member.state == MemberState::Drained) == is_drain)
+                .await?;
             let warnings =
                 drained.warnings().into_iter().map(|warning| format!(" {}.", capital(warning)));
             match is_drain {
@@ -167,20 +185,20 @@ pub(super) async fn act(desk: Desk) -> Shown {
                 false => format!("Node {node} is in service again."),
             }
         }
-        _ => return Err(Problem::Refused("There is no such action.".to_owned())),
+        _ => return Err(PageError::Refused("There is no such action.".to_owned())),
     };
-    desk.done("nodes", &news)
+    cx.done("nodes", &news)
 }
 
-/// Waits a moment until this node knows what was done to another. Nodes ask each other once a second,
-/// and the next page should not contradict its news.
-async fn heard(
-    desk: &Desk,
+/// Waits a moment until this node knows what was done to another. Nodes ask each other once a
+/// second, and the next page should not contradict its news.
+async fn wait_until_seen(
+    cx: &ConsoleRequest,
     node: u64,
     is_done: impl Fn(&MemberView) -> bool,
-) -> Result<(), Problem> {
+) -> Result<(), PageError> {
     for _ in 0..6 {
-        let members: Vec<MemberView> = desk.api().list("/members?known=true").await?;
+        let members = cx.call(ListMembers { query: MemberQuery { known: true } }).await?;
         if members.iter().any(|member| member.node == node && is_done(member)) {
             break;
         }
@@ -190,17 +208,17 @@ async fn heard(
 }
 
 /// Makes a token, and says how a node joins by it. It does not turn to the node that is `leaving`.
-async fn joining(desk: &Desk, leaving: Option<u64>) -> Result<Card, Problem> {
-    let members: Vec<MemberView> = desk.api().list("/members").await?;
-    let door = members
+async fn joining(cx: &ConsoleRequest, leaving: Option<u64>) -> Result<Card, PageError> {
+    let members = cx.call(ListMembers { query: MemberQuery::default() }).await?;
+    let contact = members
         .iter()
         .filter(|member| Some(member.node) != leaving)
-        .min_by_key(|member| member.state != "ready");
-    let token: NewToken =
-        desk.api().post("/members/tokens", json!({"seconds": TOKEN_SECONDS, "uses": 1})).await?;
+        .min_by_key(|member| member.state != MemberState::Ready);
+    let token =
+        cx.call(AddJoinToken { body: TokenSpec { seconds: TOKEN_SECONDS, uses: 1 } }).await?;
     let text = format!(
         "watchword join {} --token {}",
-        door.map_or("ADDRESS", |member| &member.address),
+        contact.map_or("ADDRESS", |member| &member.address),
         token.token
     );
     let how = format!(
@@ -212,10 +230,10 @@ async fn joining(desk: &Desk, leaving: Option<u64>) -> Result<Card, Problem> {
         .with(Actions::new([Action::link("Back to the nodes", "nodes")])))
 }
 
-pub(super) async fn remove(desk: Desk) -> Shown {
-    let (node, replaces) = (desk.query.number("node")?, desk.query.has("replace"));
+async fn remove(cx: ConsoleRequest) -> PageResult {
+    let (node, replaces) = (cx.query.number("node")?, cx.query.has("replace"));
     let verb = if replaces { "Replace" } else { "Remove" };
-    let status: StatusView = desk.api().get("/status").await?;
+    let status = cx.call(ShowStatus {}).await?;
     let next = if replaces {
         " The next page has the command by which another takes its place."
     } else {
@@ -225,18 +243,20 @@ pub(super) async fn remove(desk: Desk) -> Shown {
         "The node leaves the cluster for ever, and its data is of no use any more.{next} As the cluster is now: {}",
         tolerance(&status)
     );
-    desk.ask(desk.warning(format!("{verb} node {node}?"), &what, &format!("{verb} node {node}"), "nodes"), async {
+    let button = format!("{verb} node {node}");
+    cx.ask(cx.warning(format!("{button}?"), &what, &button, "nodes"), async {
         // The token comes first: the node that makes this page may be the one that leaves.
-        let joining = if replaces { Some(joining(&desk, Some(node)).await?) } else { None };
-        let removal: RemovalView = desk.api().remove(&format!("/members/{node}")).await?;
-        let news = match removal.left {
+        let joining = if replaces { Some(joining(&cx, Some(node)).await?) } else { None };
+        let news = match cx.call(RemoveMember { id: node }).await?.left {
             true => format!("Node {node} is removed. You can switch it off."),
-            false => format!("Node {node} is leaving. Its vote is still needed: let it run until it is gone from the list."),
+            false => format!(
+                "Node {node} is leaving. Its vote is still needed: let it run until it is gone \
+                 from the list."
+            ),
         };
-        match joining {
-            Some(joining) => desk.show(View::new(format!("Replace node {node}")).with(Text::notice(Tone::Good, "", news)).with(joining)),
-            None => desk.done("nodes", &news),
-        }
+        let Some(joining) = joining else { return cx.done("nodes", &news) };
+        let view = View::new(format!("Replace node {node}"));
+        cx.show(view.with(Text::notice(Tone::Good, "", news)).with(joining))
     })
     .await
 }

@@ -1,35 +1,41 @@
 //! The first page: is all well, who needs something, and what happens now.
 
-use watchword_admin::{AlertKind, AlertView, PeopleReport, StatusView, UsageReport, UserStatus};
-
-use super::desk::{Desk, Fields, View, address, segment};
-use super::part::{
-    Action, Card, Cell, Chart, Columns, Count, Counts, Live, Table, Text, Tone, capital, counted,
-    figure,
+use watchword_api::{
+    AlertKind, AlertView, CountLogins, CountPeople, ListAlerts, ListApplications, ListAttempts,
+    ListMembers, ListProviders, ListSettings, PeopleReport, ShowDirectory, ShowStatus, ShowUser,
+    StatusView, UsageQuery, UsageReport, UserStatus,
 };
-use super::{node, people, person, report, sign_ins};
-use crate::nodes::Problem;
-use crate::page::Shown;
+use watchword_sign_in::{PageError, PageResult};
+
+use crate::console::component::{
+    Action, Card, Cell, Chart, Columns, Count, Counts, Live, Table, Text, Tone, View, capital,
+    counted, figure,
+};
+use crate::console::form_data::FormData;
+use crate::console::people::person;
+use crate::console::request::ConsoleRequest;
+use crate::console::url::address;
+use crate::console::{directory, node, people, report, sign_ins};
 
 /// Reasons for refusals on this page.
 const REASONS: usize = 5;
 /// Alerts of one kind that a page spells out.
 const ALIKE_MAX: usize = 3;
 
-pub(super) async fn show(desk: Desk) -> Shown {
-    if desk.caller.permissions.is_empty() {
+pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
+    if cx.caller.permissions.is_empty() {
         let text = "You are signed in, but nobody has given you a role. An owner can do that under Administrators.";
-        return desk.show(View::new("You have no role here").with(Text::new(text)));
+        return cx.show(View::new("You have no role here").with(Text::new(text)));
     }
     let (status, alerts, people, usage) = futures::try_join!(
-        desk.get_if::<StatusView>("nodes.see", "/status"),
-        alerts(&desk),
-        desk.get_if::<PeopleReport>("users.see", "/reports/people"),
-        desk.get_if::<UsageReport>("logins.see", "/reports/logins"),
+        cx.call_if_allowed(ShowStatus {}),
+        alerts(&cx),
+        cx.call_if_allowed(CountPeople {}),
+        cx.call_if_allowed(CountLogins { query: UsageQuery::default() }),
     )?;
     let mut columns = Columns { wide: Vec::new(), narrow: Vec::new() };
     if status.is_some() {
-        let nodes = Live::new("nodes?brief=yes", node::table(&desk, true).await?);
+        let nodes = Live::new("nodes?brief=yes", node::table(&cx, true).await?);
         columns.wide.push(
             Card::new("Nodes")
                 .offering([Action::link("Manage", "nodes").about("nodes")])
@@ -37,8 +43,8 @@ pub(super) async fn show(desk: Desk) -> Shown {
         );
     }
     if let Some(usage) = &usage {
-        let latest = sign_ins::latest(&desk, &Fields::of([("brief", "yes")])).await?;
-        let latest = Live::new("sign-ins?brief=yes", sign_ins::table(&desk, &latest.items, true));
+        let latest = sign_ins::latest(&cx, &FormData::of([("brief", "yes")])).await?;
+        let latest = Live::new("sign-ins?brief=yes", sign_ins::table(&cx, &latest.items, true));
         columns.wide.push(
             Card::new("Latest sign-ins")
                 .offering([Action::link("All", "sign-ins").about("sign-ins")])
@@ -51,18 +57,21 @@ pub(super) async fn show(desk: Desk) -> Shown {
         true => Card::new("Sign-ins, last 24 hours").with(Chart::new(&usage.periods, false)),
         false => Card::of(report::still_counting()),
     });
-    let view = headline(status.as_ref(), &alerts).with_all(notices(&desk, &alerts));
-    desk.show(view.with_all(people.as_ref().map(counts)).with_all(chart).with(columns))
+    let view = headline(status.as_ref(), &alerts).with_all(notices(&cx, &alerts));
+    cx.show(view.with_all(people.as_ref().map(counts)).with_all(chart).with(columns))
 }
 
 /// What needs attention, as far as the administrator may know it.
-pub(super) async fn alerts(desk: &Desk) -> Result<Vec<AlertView>, Problem> {
-    if desk.may("logins.see") { desk.api().list("/alerts").await } else { Ok(Vec::new()) }
+pub(super) async fn alerts(cx: &ConsoleRequest) -> Result<Vec<AlertView>, PageError> {
+    Ok(cx.call_if_allowed(ListAlerts {}).await?.unwrap_or_default())
 }
 
 /// The same, of one kind.
-pub(super) async fn alerts_of(desk: &Desk, kind: AlertKind) -> Result<Vec<AlertView>, Problem> {
-    Ok(alerts(desk).await?.into_iter().filter(|alert| alert.kind == kind).collect())
+pub(super) async fn alerts_of(
+    cx: &ConsoleRequest,
+    kind: AlertKind,
+) -> Result<Vec<AlertView>, PageError> {
+    Ok(alerts(cx).await?.into_iter().filter(|alert| alert.kind == kind).collect())
 }
 
 fn headline(status: Option<&StatusView>, alerts: &[AlertView]) -> View {
@@ -75,42 +84,48 @@ fn headline(status: Option<&StatusView>, alerts: &[AlertView]) -> View {
 }
 
 /// Each alert, with the page on which it can be put right.
-pub(super) fn notices(desk: &Desk, alerts: &[AlertView]) -> Vec<Text> {
+pub(super) fn notices(cx: &ConsoleRequest, alerts: &[AlertView]) -> Vec<Text> {
     let notice = |alert: &AlertView| {
         let (tone, needs, label, to) = match alert.kind {
             AlertKind::Node | AlertKind::Leader | AlertKind::Disk => {
-                (Tone::Bad, "nodes.see", "See the nodes", "nodes".to_owned())
+                (Tone::Bad, ListMembers::NEEDS, "See the nodes", "nodes".to_owned())
             }
             AlertKind::Tolerance | AlertKind::Certificate => {
-                (Tone::Warn, "nodes.see", "See the nodes", "nodes".to_owned())
+                (Tone::Warn, ListMembers::NEEDS, "See the nodes", "nodes".to_owned())
             }
-            AlertKind::Syslog => {
-                (Tone::Warn, "settings.see", "See the settings", "settings?q=syslog".to_owned())
-            }
+            AlertKind::Syslog => (
+                Tone::Warn,
+                ListSettings::NEEDS,
+                "See the settings",
+                "settings?q=syslog".to_owned(),
+            ),
             AlertKind::Directory => (
                 Tone::Bad,
-                "directories.see",
+                ShowDirectory::NEEDS,
                 "Test the directory",
-                format!("directories/named/{}", segment(&alert.subject)),
+                directory::page_of(&alert.subject),
             ),
             AlertKind::Provider => {
-                (Tone::Bad, "providers.see", "See the providers", "providers".to_owned())
+                (Tone::Bad, ListProviders::NEEDS, "See the providers", "providers".to_owned())
             }
-            AlertKind::Gateway => {
-                (Tone::Warn, "clients.see", "See the applications", "applications".to_owned())
-            }
+            AlertKind::Gateway => (
+                Tone::Warn,
+                ListApplications::NEEDS,
+                "See the applications",
+                "applications".to_owned(),
+            ),
             AlertKind::Fraud => {
-                (Tone::Bad, "users.see", "See the person", person::page_of(&alert.subject))
+                (Tone::Bad, ShowUser::NEEDS, "See the person", person::page_of(&alert.subject))
             }
             AlertKind::Refusals => (
                 Tone::Warn,
-                "logins.see",
+                ListAttempts::NEEDS,
                 "See the refusals",
                 "sign-ins?result=refused&hours=1".to_owned(),
             ),
         };
-        match desk.may(needs) {
-            true if desk.path == to => Text::notice(tone, "", &alert.text),
+        match cx.caller.has(needs) {
+            true if cx.path == to => Text::notice(tone, "", &alert.text),
             true => Text::notice(tone, "", &alert.text).link(label, to),
             false => Text::notice(tone, "", format!("{} Tell an administrator.", alert.text)),
         }
@@ -142,7 +157,7 @@ fn counts(people: &PeopleReport) -> Counts {
         figure: figure(people.all.of(status)),
         label,
         note,
-        to: people::page_of(status, ""),
+        to: people::list::page_of(status, ""),
     };
     Counts { counts: known.map(count).collect() }
 }

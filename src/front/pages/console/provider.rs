@@ -1,13 +1,21 @@
 //! Providers of texts, calls, pushes and mail.
 
 use axum::extract::Path;
-use serde_json::{Value, json};
-use watchword_admin::{AlertKind, ProviderView, UsageReport};
+use axum::routing::get;
+use serde_json::json;
+use watchword_api::{
+    AlertKind, CountLogins, GatewaySpec, ListProviders, Medium, ProviderSpec, ProviderTest,
+    ProviderView, PutProvider, RemoveProvider, TestProvider, UsageQuery,
+};
+use watchword_sign_in::{PageError, PageResult};
 
-use super::desk::{Desk, Fields, View, segment};
-use super::part::{Action, Actions, Card, Cell, Field, Form, Table, Tone};
-use super::{help, overview, report};
-use crate::page::Shown;
+use crate::console::component::{Action, Actions, Card, Cell, Field, Form, Table, Tone, View};
+use crate::console::form_data::FormData;
+use crate::console::people::help_desk;
+use crate::console::request::ConsoleRequest;
+use crate::console::route::{Route, get_or_post};
+use crate::console::url::segment;
+use crate::console::{overview, report};
 
 /// The protocols that a form can add, each with its label. The others need keys in files.
 const KINDS: [(&str, &str); 5] = [
@@ -18,10 +26,18 @@ const KINDS: [(&str, &str); 5] = [
     ("smtp", "Mail by SMTP"),
 ];
 
-pub(super) async fn list(desk: Desk) -> Shown {
-    let providers: Vec<ProviderView> = desk.api().list("/providers").await?;
-    let alerts = overview::alerts_of(&desk, AlertKind::Provider).await?;
-    let may_edit = desk.may("providers.edit");
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Route::new("/providers", ListProviders::NEEDS, get(list)),
+        Route::new("/providers/add", PutProvider::NEEDS, get_or_post(add)),
+        Route::new("/providers/named/{name}/test", TestProvider::NEEDS, get_or_post(test)),
+        Route::new("/providers/named/{name}/remove", RemoveProvider::NEEDS, get_or_post(remove)),
+    ]
+}
+
+async fn list(cx: ConsoleRequest) -> PageResult {
+    let providers = cx.call(ListProviders {}).await?;
+    let alerts = overview::alerts_of(&cx, AlertKind::Provider).await?;
     let row = |one: &ProviderView| {
         let state = match alerts.iter().any(|alert| alert.subject == one.name) {
             true => Cell::pill(Tone::Bad, "fails"),
@@ -33,8 +49,8 @@ pub(super) async fn list(desk: Desk) -> Shown {
                 .about(&one.name)
         };
         let actions = [
-            link("Test", "test").when(may_edit && carries != "push"),
-            link("Remove", "remove").when(may_edit),
+            link("Test", "test").when(cx.may::<TestProvider>() && one.carries != Medium::Push),
+            link("Remove", "remove").when(cx.may::<RemoveProvider>()),
         ];
         let (name, how) = (
             Cell::text(&one.name).note(&one.address),
@@ -44,8 +60,9 @@ pub(super) async fn list(desk: Desk) -> Shown {
     };
     let table = Table::new(&["Name", "Carries", "State", "Actions"], providers.iter().map(row));
     let add = KINDS.map(|(kind, label)| Action::link(label, format!("providers/add?kind={kind}")));
-    let usage =
-        desk.get_if::<UsageReport>("logins.see", "/reports/logins?daily=true&periods=7").await?;
+    let usage = cx
+        .call_if_allowed(CountLogins { query: UsageQuery { daily: true, periods: Some(7) } })
+        .await?;
     let delivery = usage.map(|usage| {
         let card = Card::new("Delivery by country, last 7 days")
             .offering([Action::link("Report", "reports/delivery")]);
@@ -57,13 +74,12 @@ pub(super) async fn list(desk: Desk) -> Shown {
     });
     let view = View::new("Texts and calls")
         .lead("Providers are asked in this order. One that fails is asked last for a while.");
-    let view = view.with_all(overview::notices(&desk, &alerts)).with(Card::of(
+    let view = view.with_all(overview::notices(&cx, &alerts)).with(Card::of(
         table.otherwise("There is none, so nobody can be texted, called or mailed."),
     ));
-    desk.show(
-        view.with_all(delivery)
-            .with_all(may_edit.then(|| Card::new("Add a provider").with(Actions::small(add)))),
-    )
+    cx.show(view.with_all(delivery).with_all(
+        cx.may::<PutProvider>().then(|| Card::new("Add a provider").with(Actions::small(add))),
+    ))
 }
 
 fn fields(kind: &str) -> Vec<Field> {
@@ -87,21 +103,26 @@ fn fields(kind: &str) -> Vec<Field> {
     }
 }
 
-fn gateway(kind: &str, form: &Fields) -> Value {
-    let (address, url) = (form.get("address"), form.get("url"));
-    match kind {
-        "smpp" => json!({"address": address, "tls": form.has("switch")}),
-        "sip" => json!({"address": address, "registers": form.has("switch")}),
-        "smtp" => json!({"address": address, "security": form.get("security")}),
-        "voice" => json!({"url": url}),
-        _ => json!({"url": url, "form": form.given("form"), "json": form.given("json")}),
-    }
+fn gateway(kind: &str, form: &FormData) -> Result<GatewaySpec, PageError> {
+    let (address, url) = (form.get("address").into(), form.get("url").into());
+    Ok(match kind {
+        "smpp" => GatewaySpec::Smpp { address, tls: form.has("switch") },
+        "sip" => GatewaySpec::Sip { address, registers: form.has("switch") },
+        "smtp" => GatewaySpec::Smtp { address, security: form.choice("security")? },
+        "voice" => GatewaySpec::Voice { url },
+        _ => GatewaySpec::Http {
+            url,
+            form: form.text("form"),
+            json: form.text("json"),
+            taken: Vec::new(),
+        },
+    })
 }
 
-pub(super) async fn add(desk: Desk) -> Shown {
+async fn add(cx: ConsoleRequest) -> PageResult {
     let [usual, ..] = KINDS;
     let (kind, label) =
-        KINDS.into_iter().find(|(kind, _)| *kind == desk.query.get("kind")).unwrap_or(usual);
+        KINDS.into_iter().find(|(kind, _)| *kind == cx.query.get("kind")).unwrap_or(usual);
     let others = [
         Field::text("sender", "Sender").hint("The number, name or address that people see."),
         Field::text("account", "Account"),
@@ -110,44 +131,48 @@ pub(super) async fn add(desk: Desk) -> Shown {
     ];
     let fields =
         [Field::text("name", "Name").required()].into_iter().chain(fields(kind)).chain(others);
-    desk.ask(
-        View::new(label).with(Card::of(Form::new(&desk, "Add it", fields).back("providers"))),
+    cx.ask(
+        View::new(label).with(Card::of(Form::new(&cx, "Add it", fields).back("providers"))),
         async {
-            let form = desk.form();
-            let spec = json!({
-                "name": form.get("name"),
-                "sender": form.get("sender"),
-                "account": form.given("account"),
-                "password": form.secret("password"),
-                "replace": form.has("replace"),
-                "gateway": {kind: gateway(kind, form)},
-            });
-            desk.api().tell("/providers", spec).await?;
-            desk.done("providers", "It is added. Test it now.")
+            let form = cx.form();
+            let body = ProviderSpec {
+                name: form.get("name").into(),
+                sender: form.get("sender").into(),
+                account: form.text("account"),
+                password: form.secret("password"),
+                replace: form.has("replace"),
+                gateway: gateway(kind, form)?,
+                timeout_ms: None,
+                authorities: None,
+                fingerprints: None,
+                through: Vec::new(),
+            };
+            cx.call(PutProvider { body }).await?;
+            cx.done("providers", "It is added. Test it now.")
         },
     )
     .await
 }
 
-pub(super) async fn test(Path(name): Path<String>, desk: Desk) -> Shown {
+async fn test(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let to = Field::text("to", "To")
         .hint("A telephone number with its country's code, or a mail address.")
         .required();
-    let form = Card::of(Form::new(&desk, "Send", [to]).back("providers"));
-    desk.ask(View::new(format!("Test: {name}")).with(form), async {
-        let path = format!("/providers/{}/test", segment(&name));
-        let report = desk.api().post(&path, json!({"number": desk.form().get("to")})).await?;
+    let form = Card::of(Form::new(&cx, "Send", [to]).back("providers"));
+    cx.ask(View::new(format!("Test: {name}")).with(form), async {
+        let body = ProviderTest { number: cx.form().get("to").into() };
+        let report = cx.call(TestProvider { name: name.clone(), body }).await?;
         let next = [
-            Action::link("Test again", desk.here()),
+            Action::link("Test again", cx.here()),
             Action::link("Back to the providers", "providers"),
         ];
-        desk.show(help::tested(format!("Test: {name}"), &report).with(Actions::new(next)))
+        cx.show(help_desk::tested(format!("Test: {name}"), &report).with(Actions::new(next)))
     })
     .await
 }
 
-pub(super) async fn remove(Path(name): Path<String>, desk: Desk) -> Shown {
+async fn remove(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let what = "The nodes forget it and its password. If no other carries the same, people are not reached in this way any more.";
-    let path = format!("/providers/{}", segment(&name));
-    desk.remove((&name, &path), what, ("providers", "providers")).await
+    cx.remove((&name, RemoveProvider { name: name.clone() }), what, ("providers", "providers"))
+        .await
 }

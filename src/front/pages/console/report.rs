@@ -2,15 +2,21 @@
 
 use std::collections::BTreeSet;
 
-use watchword_admin::{
-    DeliveryCount, PeopleCount, PeopleReport, PeriodCount, UsageReport, UserStatus,
+use axum::routing::get;
+use watchword_api::{
+    CountLogins, CountPeople, DeliveryCount, ListAttempts, ListChanges, ListUsers, PeopleCount,
+    PeriodCount, Permission, UsageQuery, UsageReport, UserStatus,
 };
+use watchword_sign_in::{PageError, PageResult};
 
-use super::desk::{Desk, View, address};
-use super::part::{Action, Card, Cell, Chart, Field, Form, Table, Text, Tone, capital};
-use super::{download, people};
-use crate::nodes::Problem;
-use crate::page::Shown;
+use crate::console::component::{
+    Action, Card, Cell, Chart, Field, Form, Table, Text, Tone, View, capital,
+};
+use crate::console::form_data::parse_number;
+use crate::console::request::ConsoleRequest;
+use crate::console::route::Route;
+use crate::console::url::address;
+use crate::console::{csv_export, people};
 
 const DAYS: [(&str, &str); 5] = [
     ("7", "Last 7 days"),
@@ -23,49 +29,63 @@ const DAYS: [(&str, &str); 5] = [
 const ROWS_MAX: usize = 100;
 
 /// Each report with what it answers, its page, and the permission that it needs.
-const REPORTS: [(&str, &str, &str, &str); 11] = [
+const REPORTS: [(&str, &str, &str, Permission); 11] = [
     (
         "Enrolment",
         "Who has no method yet, and who has only texts or calls, by group",
         "reports/enrolment",
-        "users.see",
+        CountPeople::NEEDS,
     ),
-    ("Usage", "Sign-ins by day and method", "reports/usage", "logins.see"),
+    ("Usage", "Sign-ins by day and method", "reports/usage", CountLogins::NEEDS),
     (
         "Delivery",
         "How many texts and calls reach people, by country",
         "reports/delivery",
-        "logins.see",
+        CountLogins::NEEDS,
     ),
-    ("Blocked now", "Who is blocked, and why", "people?status=blocked", "users.see"),
+    ("Blocked now", "Who is blocked, and why", "people?status=blocked", ListUsers::NEEDS),
     (
         "Bypasses now",
         "Who can sign in once without a second factor",
         "people?status=bypassed",
-        "users.see",
+        ListUsers::NEEDS,
     ),
     (
         "Open invitations",
         "Who has a code that was not used yet",
         "people?status=invited",
-        "users.see",
+        ListUsers::NEEDS,
     ),
-    ("Inactive", "Who has not signed in for 30 days", "people?status=inactive", "users.see"),
-    ("Blocks", "Who was blocked, when, and by whom", "audit?action=user.block", "changes.see"),
-    ("Bypasses", "Who got a bypass, when, and why", "audit?action=user.bypass", "changes.see"),
-    ("Fraud", "Who has reported a fraud, and is still blocked", "people?status=fraud", "users.see"),
+    ("Inactive", "Who has not signed in for 30 days", "people?status=inactive", ListUsers::NEEDS),
+    ("Blocks", "Who was blocked, when, and by whom", "audit?action=user.block", ListChanges::NEEDS),
+    ("Bypasses", "Who got a bypass, when, and why", "audit?action=user.bypass", ListChanges::NEEDS),
+    (
+        "Fraud",
+        "Who has reported a fraud, and is still blocked",
+        "people?status=fraud",
+        ListUsers::NEEDS,
+    ),
     (
         "Fraudulent sign-ins",
         "Sign-ins that people have reported",
         "sign-ins?result=refused&reason=fraud&hours=720",
-        "logins.see",
+        ListAttempts::NEEDS,
     ),
 ];
 
-pub(super) async fn list(desk: Desk) -> Shown {
-    let open = REPORTS.into_iter().filter(|(.., needs)| desk.may(needs));
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Route::new("/reports", CountPeople::NEEDS, get(list)),
+        Route::new("/reports/enrolment", CountPeople::NEEDS, get(enrolment)),
+        Route::new("/reports/usage", CountLogins::NEEDS, get(usage)),
+        Route::new("/reports/delivery", CountLogins::NEEDS, get(delivery)),
+    ]
+}
+
+async fn list(cx: ConsoleRequest) -> PageResult {
+    let open = REPORTS.into_iter().filter(|(.., needs)| cx.caller.has(*needs));
     let rows = open.map(|(name, what, to, _)| vec![Cell::text(name).to(to.to_owned()).note(what)]);
-    desk.show(
+    cx.show(
         View::new("Reports")
             .lead("Each can be exported as a CSV file.")
             .with(Card::of(Table::new(&["Report"], rows))),
@@ -80,14 +100,14 @@ pub(super) fn still_counting() -> Text {
     )
 }
 
-fn view(desk: &Desk, title: &str) -> View {
-    let file = address(&desk.path, desk.query.only(&["days"]).chain([("csv", "yes")]));
+fn view(cx: &ConsoleRequest, title: &str) -> View {
+    let file = address(&cx.path, cx.query.only(&["days"]).chain([("csv", "yes")]));
     View::new(title).offering([Action::link("Export", file)])
 }
 
 /// Rows of a page, or all of them for a file.
-fn rows_max(desk: &Desk) -> usize {
-    if desk.query.has("csv") { usize::MAX } else { ROWS_MAX }
+fn rows_max(cx: &ConsoleRequest) -> usize {
+    if cx.query.has("csv") { usize::MAX } else { ROWS_MAX }
 }
 
 fn more_in_file(rows: usize) -> Option<Text> {
@@ -96,12 +116,12 @@ fn more_in_file(rows: usize) -> Option<Text> {
     })
 }
 
-pub(super) async fn enrolment(desk: Desk) -> Shown {
-    let report: PeopleReport = desk.api().get("/reports/people").await?;
+async fn enrolment(cx: ConsoleRequest) -> PageResult {
+    let report = cx.call(CountPeople {}).await?;
     let row = |(group, count): (&str, &PeopleCount)| {
         let some = |status| {
             Cell::number(count.of(status))
-                .to((count.of(status) > 0).then(|| people::page_of(status, group)))
+                .to((count.of(status) > 0).then(|| people::list::page_of(status, group)))
         };
         let active = count.total - count.of(UserStatus::Disabled);
         let name = Cell::text(if group.is_empty() { "Everybody" } else { group });
@@ -120,14 +140,14 @@ pub(super) async fn enrolment(desk: Desk) -> Shown {
         .chain(report.groups.iter().map(|(group, count)| (&**group, count)));
     let columns =
         ["Group", "People", "Enrolled", "No method yet", "Texts or calls only", "Invited"];
-    let table = Table::new(&columns, groups.take(rows_max(&desk)).map(row));
-    if desk.query.has("csv") {
-        return download::table("enrolment", &table);
+    let table = Table::new(&columns, groups.take(rows_max(&cx)).map(row));
+    if cx.query.has("csv") {
+        return csv_export::table("enrolment", &table);
     }
-    let view = view(&desk, "Enrolment").lead(
+    let view = view(&cx, "Enrolment").lead(
         "Disabled people are left out. A number opens its list, where you can invite these people.",
     );
-    desk.show(view.with(Card::of(table).with_all(more_in_file(report.groups.len() + 1))))
+    cx.show(view.with(Card::of(table).with_all(more_in_file(report.groups.len() + 1))))
 }
 
 /// Rounded down: "100 %" must mean everybody.
@@ -136,12 +156,12 @@ fn share(some: u64, all: u64) -> Cell {
 }
 
 /// The logins of the days that the page asks for, and the form that asks.
-async fn logins(desk: &Desk) -> Result<(UsageReport, Form), Problem> {
-    let days = desk.query.given("days").unwrap_or("30");
-    let mut usage: UsageReport =
-        desk.api().get(&address("/reports/logins", [("daily", "true"), ("periods", days)])).await?;
-    if desk.query.has("csv") && !usage.is_complete {
-        return Err(Problem::Refused(
+async fn logins(cx: &ConsoleRequest) -> Result<(UsageReport, Form), PageError> {
+    let days = cx.query.given("days").unwrap_or("30");
+    let query = UsageQuery { daily: true, periods: Some(parse_number(days)?) };
+    let mut usage = cx.call(CountLogins { query }).await?;
+    if cx.query.has("csv") && !usage.is_complete {
+        return Err(PageError::Refused(
             "This node is still counting. Try again in a moment.".to_owned(),
         ));
     }
@@ -149,14 +169,14 @@ async fn logins(desk: &Desk) -> Result<(UsageReport, Form), Problem> {
         let before = usage.periods.iter().take_while(|day| day.accepted + day.refused == 0).count();
         usage.periods.drain(..before);
     }
-    Ok((usage, Form::filter(desk, [Field::choice("days", "When", DAYS).value(days)])))
+    Ok((usage, Form::filter(cx, [Field::choice("days", "When", DAYS).value(days)])))
 }
 
-pub(super) async fn usage(desk: Desk) -> Shown {
-    let (usage, filter) = logins(&desk).await?;
+async fn usage(cx: ConsoleRequest) -> PageResult {
+    let (usage, filter) = logins(&cx).await?;
     let methods: BTreeSet<_> = usage.periods.iter().flat_map(|day| day.methods.keys()).collect();
     let of = |day: &PeriodCount, method: &String| day.methods.get(method).copied().unwrap_or(0);
-    if desk.query.has("csv") {
+    if cx.query.has("csv") {
         let columns: Vec<_> = ["day", "accepted", "refused"]
             .into_iter()
             .chain(methods.iter().map(|method| method.as_str()))
@@ -170,13 +190,13 @@ pub(super) async fn usage(desk: Desk) -> Shown {
                 .chain(counts.map(Cell::number))
                 .collect()
         };
-        return download::table("usage", &Table::new(&columns, usage.periods.iter().map(row)));
+        return csv_export::table("usage", &Table::new(&columns, usage.periods.iter().map(row)));
     }
-    let view = view(&desk, "Usage")
+    let view = view(&cx, "Usage")
         .lead("Days begin at midnight UTC. The export has each method for each day.")
         .with(filter);
     if !usage.is_complete {
-        return desk.show(view.with(still_counting()));
+        return cx.show(view.with(still_counting()));
     }
     let accepted = usage.periods.iter().map(|day| day.accepted).sum();
     let row = |method: &&String| {
@@ -185,21 +205,21 @@ pub(super) async fn usage(desk: Desk) -> Shown {
     };
     let by_method = Table::new(&["Method", "Sign-ins", "Share"], methods.iter().map(row))
         .otherwise("Nobody has signed in.");
-    desk.show(
+    cx.show(
         view.with(Card::new("By day").with(Chart::new(&usage.periods, true)))
             .with(Card::new("By method").with(by_method)),
     )
 }
 
-pub(super) async fn delivery(desk: Desk) -> Shown {
-    let (usage, filter) = logins(&desk).await?;
-    if desk.query.has("csv") {
-        return download::table("delivery", &countries(&usage));
+async fn delivery(cx: ConsoleRequest) -> PageResult {
+    let (usage, filter) = logins(&cx).await?;
+    if cx.query.has("csv") {
+        return csv_export::table("delivery", &countries(&usage));
     }
-    let view = view(&desk, "Delivery")
+    let view = view(&cx, "Delivery")
         .lead("Sign-ins that ended with a text or a call, by the country of the telephone.")
         .with(filter);
-    desk.show(if usage.is_complete {
+    cx.show(if usage.is_complete {
         view.with(Card::of(countries(&usage)))
     } else {
         view.with(still_counting())

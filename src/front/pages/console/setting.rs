@@ -2,18 +2,31 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::json;
-use watchword_admin::{SettingView, SettingsChangeView, SettingsView};
+use axum::routing::get;
+use watchword_api::{
+    DryRun, EditSettings, ListSettings, ListSettingsHistory, RollBackSettings, SettingView,
+    SettingsChangeView, SettingsEdit, SettingsView,
+};
+use watchword_sign_in::{PageError, PageResult};
 
-use super::desk::{Desk, View, address};
-use super::part::{Action, Actions, Card, Cell, Field, Form, Table, Text};
-use crate::nodes::Problem;
-use crate::page::Shown;
+use crate::console::component::{Action, Actions, Card, Cell, Field, Form, Table, Text, View};
+use crate::console::request::ConsoleRequest;
+use crate::console::route::{Route, get_or_post};
+use crate::console::url::address;
 
 /// Letters of a value that a list shows. A logo has thousands.
 const SHOWN_MAX: usize = 120;
 /// The word in a plan that takes a value back.
 const DEFAULT: &str = "default";
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Route::new("/settings", ListSettings::NEEDS, get(list)),
+        Route::new("/settings/history", ListSettingsHistory::NEEDS, get(history)),
+        Route::new("/settings/change", EditSettings::NEEDS, get_or_post(change)),
+        Route::new("/settings/roll-back", RollBackSettings::NEEDS, get_or_post(roll_back)),
+    ]
+}
 
 fn short(value: &str) -> String {
     match value.char_indices().nth(SHOWN_MAX) {
@@ -23,12 +36,12 @@ fn short(value: &str) -> String {
     }
 }
 
-pub(super) async fn list(desk: Desk) -> Shown {
-    let all: SettingsView = desk.api().get("/settings").await?;
-    let (sought, may_edit) = (desk.query.get("q").to_lowercase(), desk.may("settings.edit"));
+async fn list(cx: ConsoleRequest) -> PageResult {
+    let all = cx.call(ListSettings {}).await?;
+    let (search, may_edit) = (cx.query.get("q").to_lowercase(), cx.may::<EditSettings>());
     let is_wanted = |one: &&SettingView| {
-        format!("{} {}", one.key, one.doc).to_lowercase().contains(&sought)
-            && !(desk.query.has("only") && one.is_default)
+        format!("{} {}", one.key, one.doc).to_lowercase().contains(&search)
+            && !(cx.query.has("only") && one.is_default)
     };
     let row = |one: &SettingView| {
         let key = Cell::text(&one.key)
@@ -46,16 +59,14 @@ pub(super) async fn list(desk: Desk) -> Shown {
         Action::link("Change several", "settings/change").when(may_edit),
     ];
     let view = View::new("Settings").offering(actions.into_iter().flatten());
-    desk.show(
-        view.with(Form::filter(&desk, [Field::text("q", "Search"), only])).with(Card::of(table)),
-    )
+    cx.show(view.with(Form::filter(&cx, [Field::text("q", "Search"), only])).with(Card::of(table)))
 }
 
-/// Asks for one value or for a plan, shows the difference, and applies it unless somebody was quicker.
-pub(super) async fn change(desk: Desk) -> Shown {
-    let now: SettingsView = desk.api().get("/settings").await?;
-    let (form, one) =
-        (desk.form(), now.settings.iter().find(|one| one.key == desk.query.get("key")));
+/// Asks for one value or for a plan, shows the difference, and applies it unless somebody was
+/// quicker.
+async fn change(cx: ConsoleRequest) -> PageResult {
+    let now = cx.call(ListSettings {}).await?;
+    let (form, one) = (cx.form(), now.settings.iter().find(|one| one.key == cx.query.get("key")));
     let (view, fields) = match one {
         Some(one) => {
             let fields = vec![
@@ -72,47 +83,51 @@ pub(super) async fn change(desk: Desk) -> Shown {
             )
         }
     };
-    desk.ask(
-        view.with(Card::of(Form::new(&desk, "Show the difference", fields).back("settings"))),
+    cx.ask(
+        view.with(Card::of(Form::new(&cx, "Show the difference", fields).back("settings"))),
         async {
-            let changes = match one {
+            let changes: BTreeMap<_, _> = match one {
                 Some(one) => [(&*one.key, (!form.has(DEFAULT)).then(|| form.get("value")))].into(),
                 None => plan(form.get("plan"))?,
             };
+            let edit = |dry_run, if_revision| {
+                let owned = changes.iter().map(|(key, value)| ((*key).into(), value.map(Into::into)));
+                let body = SettingsEdit { changes: owned.collect(), if_revision };
+                EditSettings { query: DryRun { dry_run }, body }
+            };
             if !form.has("revision") {
-                desk.api().patch("/settings?dry_run=true", json!({"changes": changes})).await?;
-                return difference(&desk, &now, &changes);
+                cx.call(edit(true, None)).await?;
+                return difference(&cx, &now, &changes);
             }
             if form.number("revision")? != now.revision {
                 let why = "nothing is applied, because somebody has changed a setting meanwhile. Look at the difference again";
-                return Err(Problem::Refused(why.to_owned()));
+                return Err(PageError::Refused(why.to_owned()));
             }
-            desk.api()
-                .patch(
-                    "/settings",
-                    json!({"changes": changes, "if_revision": form.number("revision")?}),
-                )
-                .await?;
-            desk.done("settings/history", "It is applied at all nodes.")
+            cx.call(edit(false, Some(now.revision))).await?;
+            cx.done("settings/history", "It is applied at all nodes.")
         },
     )
     .await
 }
 
 /// The values of a plan by their keys. `None` is the default.
-fn plan(text: &str) -> Result<BTreeMap<&str, Option<&str>>, Problem> {
+fn plan(text: &str) -> Result<BTreeMap<&str, Option<&str>>, PageError> {
     let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
     lines
         .map(|line| {
             let (key, value) = line
                 .split_once('=')
-                .ok_or_else(|| Problem::Refused(format!("{line:?} has no \"=\"")))?;
+                .ok_or_else(|| PageError::Refused(format!("{line:?} has no \"=\"")))?;
             Ok((key.trim(), Some(value.trim()).filter(|value| *value != DEFAULT)))
         })
         .collect()
 }
 
-fn difference(desk: &Desk, now: &SettingsView, changes: &BTreeMap<&str, Option<&str>>) -> Shown {
+fn difference(
+    cx: &ConsoleRequest,
+    now: &SettingsView,
+    changes: &BTreeMap<&str, Option<&str>>,
+) -> PageResult {
     let rows = changes.iter().filter_map(|(key, new)| {
         let old = now.settings.iter().find(|one| one.key == *key);
         let is_same = new.map_or(old.is_none_or(|old| old.is_default), |new| {
@@ -124,24 +139,24 @@ fn difference(desk: &Desk, now: &SettingsView, changes: &BTreeMap<&str, Option<&
     });
     let rows: Vec<_> = rows.collect();
     let apply =
-        Action::post("Apply", desk.here()).first().field("revision", now.revision.to_string());
+        Action::post("Apply", cx.here()).first().field("revision", now.revision.to_string());
     let apply = ["value", DEFAULT, "plan"]
         .into_iter()
-        .fold(apply, |apply, name| apply.field(name, desk.form().get(name)));
+        .fold(apply, |apply, name| apply.field(name, cx.form().get(name)));
     let actions = Actions::new(
         apply.when(!rows.is_empty()).into_iter().chain([Action::link("Cancel", "settings")]),
     );
     let table =
         Table::new(&["Setting", "Now", "Then"], rows).otherwise("This would change nothing.");
-    desk.show(
+    cx.show(
         View::new("The difference")
             .lead("Nothing is changed yet.")
             .with(Card::of(table).with(actions)),
     )
 }
 
-async fn changes(desk: &Desk) -> Result<Vec<SettingsChangeView>, Problem> {
-    let mut all: Vec<SettingsChangeView> = desk.api().list("/settings/history").await?;
+async fn changes(cx: &ConsoleRequest) -> Result<Vec<SettingsChangeView>, PageError> {
+    let mut all = cx.call(ListSettingsHistory {}).await?;
     all.sort_by_key(|change| std::cmp::Reverse(change.revision));
     Ok(all)
 }
@@ -152,18 +167,18 @@ fn described(change: &SettingsChangeView) -> Vec<Cell> {
     vec![Cell::text(&change.time).note(&change.by), Cell::text(what.join("; "))]
 }
 
-pub(super) async fn history(desk: Desk) -> Shown {
-    let all = changes(&desk).await?;
+async fn history(cx: ConsoleRequest) -> PageResult {
+    let all = changes(&cx).await?;
     let row = |change: &SettingsChangeView| {
         let back =
             Action::link("Roll back", format!("settings/roll-back?change={}", change.revision));
         let back =
-            back.about(format!("change {}", change.revision)).when(desk.may("settings.edit"));
+            back.about(format!("change {}", change.revision)).when(cx.may::<RollBackSettings>());
         described(change).into_iter().chain([Cell::actions(back)]).collect()
     };
     let table = Table::new(&["When", "Change", "Actions"], all.iter().map(row))
         .otherwise("No setting was changed yet.");
-    desk.show(
+    cx.show(
         View::new("History of the settings")
             .offering([Action::link("All settings", "settings")])
             .with(Card::of(table)),
@@ -171,28 +186,28 @@ pub(super) async fn history(desk: Desk) -> Shown {
 }
 
 /// Undoes a change, and all that came after it.
-pub(super) async fn roll_back(desk: Desk) -> Shown {
-    let (first, all) = (desk.query.number("change")?, changes(&desk).await?);
+async fn roll_back(cx: ConsoleRequest) -> PageResult {
+    let (first, all) = (cx.query.number("change")?, changes(&cx).await?);
     let (undone, earlier): (Vec<_>, Vec<_>) =
         all.iter().partition(|change| change.revision >= first);
     let table = Table::new(&["When", "Change"], undone.iter().map(|change| described(change)));
     let latest = all.first().map_or(0, |change| change.revision).to_string();
     let form =
-        Form::new(&desk, "Roll back", [Field::hidden("latest", &latest)]).back("settings/history");
+        Form::new(&cx, "Roll back", [Field::hidden("latest", &latest)]).back("settings/history");
     let card = Card::of(Text::new(
         "These changes are undone by a new change, which you can roll back in turn.",
     ))
     .with(table)
     .with(form);
-    desk.ask(View::new("Roll back?").with(card), async {
-        if desk.form().get("latest") != latest {
-            return Err(Problem::Refused(
+    cx.ask(View::new("Roll back?").with(card), async {
+        if cx.form().get("latest") != latest {
+            return Err(PageError::Refused(
                 "somebody has changed a setting meanwhile; look at the list again".to_owned(),
             ));
         }
         let revision = earlier.first().map_or(0, |change| change.revision);
-        desk.api().start::<SettingsView>(&format!("/settings/rollback/{revision}")).await?;
-        desk.done("settings/history", "It is rolled back at all nodes.")
+        cx.call(RollBackSettings { revision }).await?;
+        cx.done("settings/history", "It is rolled back at all nodes.")
     })
     .await
 }

@@ -1,17 +1,22 @@
 //! Sign-ins, live and past.
 
+use axum::routing::get;
 use futures::FutureExt;
-use serde::Deserialize;
-use watchword_admin::AttemptView;
+use watchword_api::{AttemptQuery, AttemptView, ListAttempts, Records, ShowUser};
 use watchword_base::clock;
+use watchword_sign_in::{PageError, PageResult};
 
-use super::desk::{Desk, Fields, View, address, whole_number};
-use super::download::{self, Piece};
-use super::live::WAIT_SECONDS;
-use super::part::{Action, Actions, Card, Cell, Field, Form, Live, Table, Tone};
-use super::person;
-use crate::nodes::Problem;
-use crate::page::Shown;
+use crate::console::component::{
+    Action, Actions, Card, Cell, Field, Form, Live, Table, Tone, View,
+};
+use crate::console::csv_export;
+use crate::console::csv_export::CsvChunk;
+use crate::console::form_data::{FormData, parse_number};
+use crate::console::live::WAIT_SECONDS;
+use crate::console::people::person;
+use crate::console::request::ConsoleRequest;
+use crate::console::route::Route;
+use crate::console::url::address;
 
 /// Rows of a page, and of the overview.
 pub(super) const ROWS: usize = 50;
@@ -26,32 +31,16 @@ const SPANS: [(&str, &str); 5] = [
     ("all", "All time"),
 ];
 
-/// Records of the history, the oldest first.
-#[derive(Deserialize)]
-pub(super) struct Records<T> {
-    pub(super) items: Vec<T>,
-    /// Where the next page begins.
-    pub(super) next: Option<u64>,
-    /// Where those begin that are still to come.
-    pub(super) end: u64,
-    /// How many records the node is still fetching from others.
-    missing: u64,
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Route::new("/sign-ins", ListAttempts::NEEDS, get(list)),
+        Route::new("/sign-ins/export", ListAttempts::NEEDS, get(export)),
+    ]
 }
 
-impl<T> Records<T> {
-    /// Refuses records that may have gaps: nobody must take a file of them for whole.
-    pub(super) fn whole(self) -> Result<Self, Problem> {
-        if self.missing > 0 {
-            let why = "This node is still fetching the history from the others. Try again later.";
-            return Err(Problem::Refused(why.to_owned()));
-        }
-        Ok(self)
-    }
-}
-
-pub(super) async fn list(desk: Desk) -> Shown {
+async fn list(cx: ConsoleRequest) -> PageResult {
     let filter = Form::filter(
-        &desk,
+        &cx,
         [
             Field::text("user", "Name"),
             Field::text("client", "Application"),
@@ -61,23 +50,23 @@ pub(super) async fn list(desk: Desk) -> Shown {
                 [("", "Any"), ("accepted", "Accepted"), ("refused", "Refused")],
             ),
             Field::text("reason", "Reason"),
-            Field::choice("hours", "When", SPANS).value(span(&desk.query)),
+            Field::choice("hours", "When", SPANS).value(span(&cx.query)),
         ],
     );
-    let with = |path| address(path, desk.query.only(&FILTERS));
+    let with = |path| address(path, cx.query.only(&FILTERS));
     let view = View::new("Sign-ins").with(filter);
-    let attempts = match latest(&desk, &desk.query).await {
+    let attempts = match latest(&cx, &cx.query).await {
         Ok(latest) => latest.items,
         // Nobody has this name, or it is somebody else's.
-        Err(Problem::Gone(_) | Problem::Refused(_))
-            if desk.query.has("user") || desk.query.has("client") =>
+        Err(PageError::NotFound(_) | PageError::Refused(_))
+            if cx.query.has("user") || cx.query.has("client") =>
         {
-            return desk.show(view.with(Card::of(table(&desk, &[], false))));
+            return cx.show(view.with(Card::of(table(&cx, &[], false))));
         }
-        Err(problem) => return Err(problem),
+        Err(error) => return Err(error),
     };
-    let rows = table(&desk, &attempts, false);
-    let card = if desk.query.has("before") {
+    let rows = table(&cx, &attempts, false);
+    let card = if cx.query.has("before") {
         Card::of(rows)
     } else {
         Card::of(Live::new(with("sign-ins"), rows))
@@ -86,56 +75,55 @@ pub(super) async fn list(desk: Desk) -> Shown {
         let before = oldest.number.to_string();
         Actions::new([Action::link(
             "Older sign-ins",
-            address("sign-ins", desk.query.only(&FILTERS).chain([("before", &*before)])),
+            address("sign-ins", cx.query.only(&FILTERS).chain([("before", &*before)])),
         )])
     });
     let export = Action::link("Export", with("sign-ins/export"));
-    desk.show(view.offering([export]).with(card.with_all(older)))
+    cx.show(view.offering([export]).with(card.with_all(older)))
 }
 
 /// How far back a page looks. One person's sign-ins are found at once, however old they are.
-fn span(query: &Fields) -> &str {
+fn span(query: &FormData) -> &str {
     query.given("hours").unwrap_or(if query.has("user") { "all" } else { "24" })
 }
 
-/// The address in the API of the sign-ins that `query` selects.
-fn selected(query: &Fields, more: &[(&str, &str)]) -> Result<String, Problem> {
-    let hours = match span(query) {
+/// The sign-ins that the filters of a page select.
+fn selection(filter: &FormData) -> Result<AttemptQuery, PageError> {
+    let hours: Option<u64> = match span(filter) {
         "all" => None,
-        hours => Some(whole_number(hours)?),
+        hours => Some(parse_number(hours)?),
     };
-    let since = hours
-        .map(|hours| clock::now().0.saturating_sub(hours.saturating_mul(3_600_000)).to_string());
-    let accepted = match query.get("result") {
-        "accepted" => "true",
-        "refused" => "false",
-        _ => "",
+    let since = hours.map(|hours| clock::now().0.saturating_sub(hours.saturating_mul(3_600_000)));
+    let accepted = match filter.get("result") {
+        "accepted" => Some(true),
+        "refused" => Some(false),
+        _ => None,
     };
     // Pages show a reason with a capital.
-    let mut reason = query.get("reason").to_owned();
-    reason.get_mut(..1).into_iter().for_each(str::make_ascii_lowercase);
-    let known = [
-        ("reason", &*reason),
-        ("accepted", accepted),
-        ("since", since.as_deref().unwrap_or_default()),
-    ];
-    let all = query.only(&["user", "client"]).chain(known).chain(more.iter().copied());
-    Ok(address("/attempts", all))
+    let mut reason = filter.text("reason");
+    if let Some(first) = reason.as_mut().and_then(|reason| reason.get_mut(..1)) {
+        first.make_ascii_lowercase();
+    }
+    let (user, client) = (filter.text("user"), filter.text("client"));
+    Ok(AttemptQuery { user, client, reason, accepted, since, ..AttemptQuery::default() })
 }
 
 /// The latest sign-ins that `query` selects.
-pub(super) async fn latest(desk: &Desk, query: &Fields) -> Result<Records<AttemptView>, Problem> {
-    let limit = if query.has("brief") { BRIEF_ROWS } else { ROWS }.to_string();
-    desk.api().get(&selected(query, &[("limit", &limit), ("before", query.get("before"))])?).await
+pub(super) async fn latest(
+    cx: &ConsoleRequest,
+    query: &FormData,
+) -> Result<Records<AttemptView>, PageError> {
+    let limit = Some(if query.has("brief") { BRIEF_ROWS } else { ROWS });
+    let before = query.optional_number("before")?;
+    cx.call(ListAttempts { query: AttemptQuery { limit, before, ..selection(query)? } }).await
 }
 
 /// Waits until the node has applied another sign-in that the page selects.
-pub(super) async fn wait(desk: &Desk, mut from: u64) -> Result<(), Problem> {
+pub(super) async fn wait(cx: &ConsoleRequest, mut from: u64) -> Result<(), PageError> {
     loop {
-        let [first, wait] = [from, WAIT_SECONDS].map(|number| number.to_string());
-        let path =
-            selected(&desk.query, &[("limit", "1"), ("from", &first), ("wait_seconds", &wait)])?;
-        let new: Records<AttemptView> = desk.api().get(&path).await?;
+        let (limit, wait_seconds) = (Some(1), Some(WAIT_SECONDS));
+        let query = AttemptQuery { limit, from: Some(from), wait_seconds, ..selection(&cx.query)? };
+        let new = cx.call(ListAttempts { query }).await?;
         if !new.items.is_empty() {
             return Ok(());
         }
@@ -146,9 +134,9 @@ pub(super) async fn wait(desk: &Desk, mut from: u64) -> Result<(), Problem> {
 }
 
 /// The latest first.
-pub(super) fn table(desk: &Desk, attempts: &[AttemptView], is_brief: bool) -> Table {
+pub(super) fn table(cx: &ConsoleRequest, attempts: &[AttemptView], is_brief: bool) -> Table {
     let row = |one: &AttemptView| {
-        let is_known = desk.may("users.see")
+        let is_known = cx.may::<ShowUser>()
             && !one.basis.contains("unknown user")
             && !one.basis.contains("name");
         let name = Cell::text(&one.username).to(is_known.then(|| person::page_of(&one.username)));
@@ -170,17 +158,14 @@ pub(super) fn result(attempt: &AttemptView) -> Cell {
     }
 }
 
-pub(super) async fn export(desk: Desk) -> Shown {
-    download::list(desk, "sign-ins", |desk, from| piece(desk, from).boxed()).await
+async fn export(cx: ConsoleRequest) -> PageResult {
+    csv_export::list(cx, "sign-ins", |cx, from| chunk(cx, from).boxed()).await
 }
 
-async fn piece(desk: &Desk, from: &str) -> Result<Piece, Problem> {
-    let from = if from.is_empty() { "0" } else { from };
-    let page: Records<AttemptView> = desk
-        .api()
-        .get(&selected(&desk.query, &[("from", from), ("limit", download::ROWS)])?)
-        .await?;
-    let page = page.whole()?;
+async fn chunk(cx: &ConsoleRequest, from: Option<u64>) -> Result<CsvChunk<u64>, PageError> {
+    let (from, limit) = (Some(from.unwrap_or(0)), Some(csv_export::ROWS));
+    let query = AttemptQuery { from, limit, ..selection(&cx.query)? };
+    let page = csv_export::complete(cx.call(ListAttempts { query }).await?)?;
     let row = |one: AttemptView| {
         let result = if one.accepted {
             "accepted"
@@ -197,5 +182,5 @@ async fn piece(desk: &Desk, from: &str) -> Result<Piece, Problem> {
         &["time", "username", "application", "result", "reason", "remote"],
         page.items.into_iter().map(row),
     );
-    Ok((table, page.next.map(|next| next.to_string())))
+    Ok((table, page.next))
 }

@@ -3,37 +3,35 @@
 use askama::Template;
 use axum::extract::Query;
 use serde::Deserialize;
-use watchword_admin::AccountView;
+use watchword_api::{AccountView, MethodKind, Offer};
+use watchword_sign_in::{Page, PageResult, SiteProfile, Visitor, english, render};
 
-use super::activity::{Login, logins};
-use super::method::Method;
-use super::person::{AccountExt, Person};
-use crate::page::{Page, Shown, show};
-use crate::sign_in;
-use crate::visitor::Visitor;
-use crate::words::english;
+use crate::portal::activity::{LoginRow, logins};
+use crate::portal::method::OwnMethod;
+use crate::portal::profile::Portal;
+use crate::portal::signed_in_user::{AccountExt, PortalUser};
 
 /// Sign-ins on this page.
 const LOGINS: usize = 3;
 
 #[derive(Template)]
 #[template(path = "portal/account.html")]
-struct Home {
+struct HomePage {
     page: Page,
     account: AccountView,
-    methods: Vec<Method>,
-    logins: Vec<Login>,
+    methods: Vec<OwnMethod>,
+    logins: Vec<LoginRow>,
 }
 
 /// What the page before has done.
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct Before {
+pub(crate) struct LastAction {
     done: String,
 }
 
-impl Before {
-    pub(crate) fn news(&self) -> Option<&'static str> {
+impl LastAction {
+    pub(crate) fn notice(&self) -> Option<&'static str> {
         Some(match self.done.as_str() {
             "added" => english("It works, and counts from now on."),
             "removed" => english("It is removed."),
@@ -46,15 +44,19 @@ impl Before {
 }
 
 /// The account, or the sign-in.
-pub(crate) async fn home(visitor: Visitor, Query(before): Query<Before>) -> Shown {
+pub(crate) async fn home(visitor: Visitor, Query(last_action): Query<LastAction>) -> PageResult {
     if !visitor.has_session() {
-        return sign_in::ask(visitor.page().await.telling(before.news()), "");
+        return Portal.sign_in_form(visitor.page().await.with_notice(last_action.notice()), "");
     }
-    let Person { visitor, account, page } = Person::of(visitor).await?;
+    let PortalUser { visitor, account, page } = PortalUser::of(visitor).await?;
     if account.everyday() == 0 {
-        return Ok(visitor.go(if before.done == "lost" { "add?done=lost" } else { "add" }));
+        return Ok(visitor.redirect(if last_action.done == "lost" {
+            "add?done=lost"
+        } else {
+            "add"
+        }));
     }
-    let mut methods = Method::all(&page, &account);
+    let mut methods = OwnMethod::all(&page, &account);
     let mut logins = logins(&visitor, &page, &methods).await?;
     // The nodes have only the latest uses in memory. A person's own sign-ins reach further back.
     for method in methods.iter_mut().filter(|method| method.view.used.is_none()) {
@@ -62,6 +64,6 @@ pub(crate) async fn home(visitor: Visitor, Query(before): Query<Before>) -> Show
         method.view.used = latest.map(|login| login.view.time.clone());
     }
     logins.truncate(LOGINS);
-    let news = before.news().filter(|_| before.done != "ended");
-    show(&Home { page: page.telling(news), account, methods, logins })
+    let notice = last_action.notice().filter(|_| last_action.done != "ended");
+    render(&HomePage { page: page.with_notice(notice), account, methods, logins })
 }

@@ -4,18 +4,20 @@ use askama::Template;
 use axum::Form;
 use axum::extract::Path;
 use serde::Deserialize;
-use serde_json::json;
-use watchword_admin::{AccountView, AttemptView, MethodView};
+use watchword_api::{
+    AccountEdit, AccountView, AttemptView, EditAccount, MethodKind, MethodView, Offer, Removal,
+    RemoveOwnMethod,
+};
+use watchword_sign_in::{Page, PageResult, render};
 
-use super::person::{AccountExt, Confirmed, Person};
-use crate::nodes::Id;
-use crate::page::{Page, Shown, show};
+use crate::portal::hex_id::HexId;
+use crate::portal::signed_in_user::{AccountExt, ConfirmedUser, PortalUser};
 
 /// Recovery codes at which the page warns.
 const FEW_CODES: usize = 2;
 
 /// One of a person's methods.
-pub(crate) struct Method {
+pub(crate) struct OwnMethod {
     pub(crate) view: MethodView,
     /// No other method of the person has the same.
     pub(crate) name: String,
@@ -23,7 +25,7 @@ pub(crate) struct Method {
     pub(crate) is_first: bool,
 }
 
-impl Method {
+impl OwnMethod {
     pub(crate) fn all(page: &Page, account: &AccountView) -> Vec<Self> {
         let mut all: Vec<Self> = Vec::new();
         for view in &account.methods {
@@ -39,7 +41,7 @@ impl Method {
 
     /// Whether it may go missing together with a phone.
     pub(crate) fn is_on_a_phone(&self) -> bool {
-        !["token", "codes", "questions"].contains(&&*self.view.kind)
+        !matches!(self.view.kind, MethodKind::Token | MethodKind::Codes | MethodKind::Questions)
     }
 
     pub(crate) fn is_running_out(&self) -> bool {
@@ -52,13 +54,13 @@ impl Method {
 
     /// The lines of its picture, in a square of 24.
     pub(crate) fn icon(&self) -> &'static str {
-        match self.view.kind.as_str() {
-            "app" => "M7 2h10v20H7zM11 18h2",
-            "text" | "reply" => "M4 5h16v11H9l-5 4z",
-            "call" => "M4 4h5l2 5-3 2q2 3 5 5l2-3 5 2v5Q5 19 4 4z",
-            "passkey" => "M11 12a4 4 0 1 0 0 .1h10v4M17 12v3",
-            "authenticator" | "token" => "M3 7h18v10H3zM7 12h2M11 12h2M15 12h2",
-            _ => "M5 4h14v16H5zM9 9h6M9 13h6",
+        match self.view.kind {
+            MethodKind::App => "M7 2h10v20H7zM11 18h2",
+            MethodKind::Text | MethodKind::Reply => "M4 5h16v11H9l-5 4z",
+            MethodKind::Call => "M4 4h5l2 5-3 2q2 3 5 5l2-3 5 2v5Q5 19 4 4z",
+            MethodKind::Passkey => "M11 12a4 4 0 1 0 0 .1h10v4M17 12v3",
+            MethodKind::Authenticator | MethodKind::Token => "M3 7h18v10H3zM7 12h2M11 12h2M15 12h2",
+            MethodKind::Codes | MethodKind::Questions => "M5 4h14v16H5zM9 9h6M9 13h6",
         }
     }
 }
@@ -66,73 +68,82 @@ impl Method {
 fn name(page: &Page, method: &MethodView) -> String {
     let number = method.number.as_deref().unwrap_or_default();
     let is_unnamed = method.label.is_empty() || method.label == method.kind.as_str();
-    match method.kind.as_str() {
-        "text" | "reply" => page.say("Text to {number}").replace("{number}", number),
-        "call" => page.say("Call to {number}").replace("{number}", number),
-        "token" => page.say("Token {number}").replace("{number}", number),
-        "codes" => page.say("Recovery codes"),
-        "questions" => page.say("Security questions"),
-        "authenticator" if is_unnamed => page.say("Authenticator app"),
-        "passkey" if is_unnamed => page.say("Passkey"),
-        "app" if is_unnamed => page.say("Smartphone"),
-        _ => method.label.clone(),
+    match method.kind {
+        MethodKind::Text | MethodKind::Reply => {
+            page.say("Text to {number}").replace("{number}", number)
+        }
+        MethodKind::Call => page.say("Call to {number}").replace("{number}", number),
+        MethodKind::Token => page.say("Token {number}").replace("{number}", number),
+        MethodKind::Codes => page.say("Recovery codes"),
+        MethodKind::Questions => page.say("Security questions"),
+        MethodKind::Authenticator if is_unnamed => page.say("Authenticator app"),
+        MethodKind::Passkey if is_unnamed => page.say("Passkey"),
+        MethodKind::App if is_unnamed => page.say("Smartphone"),
+        MethodKind::Authenticator | MethodKind::Passkey | MethodKind::App => method.label.clone(),
     }
 }
 
 /// The word for being asked by this method, if people can choose that.
 fn way(method: &MethodView) -> Option<&'static str> {
-    match method.kind.as_str() {
-        "app" => Some("app"),
-        "text" | "reply" => Some("text"),
-        "call" => Some("call"),
-        "token" | "authenticator" => Some("passcode"),
-        _ => None,
+    match method.kind {
+        MethodKind::App => Some("app"),
+        MethodKind::Text | MethodKind::Reply => Some("text"),
+        MethodKind::Call => Some("call"),
+        MethodKind::Token | MethodKind::Authenticator => Some("passcode"),
+        MethodKind::Passkey | MethodKind::Codes | MethodKind::Questions => None,
     }
 }
 
 #[derive(Template)]
 #[template(path = "portal/method.html")]
-struct Choices {
+struct MethodPage {
     page: Page,
     account: AccountView,
-    method: Method,
+    method: OwnMethod,
     can_be_first: bool,
 }
 
-pub(crate) async fn choices(Path(id): Path<Id>, Confirmed(person): Confirmed) -> Shown {
-    let Person { visitor, account, page } = person;
-    let mut methods = Method::all(&page, &account).into_iter();
+pub(crate) async fn choices(
+    Path(id): Path<HexId>,
+    ConfirmedUser(person): ConfirmedUser,
+) -> PageResult {
+    let PortalUser { visitor, account, page } = person;
+    let mut methods = OwnMethod::all(&page, &account).into_iter();
     let Some(method) = methods.find(|method| id.is(&method.view.id)) else {
-        return Ok(visitor.go("?done=removed"));
+        return Ok(visitor.redirect("?done=removed"));
     };
-    let can_be_first = account.may("method") && way(&method.view).is_some() && !method.is_first;
-    show(&Choices { page, account, method, can_be_first })
+    let can_be_first =
+        account.may(Offer::Method) && way(&method.view).is_some() && !method.is_first;
+    render(&MethodPage { page, account, method, can_be_first })
 }
 
 /// What to do with a method.
 #[derive(Deserialize)]
 #[serde(tag = "what", rename_all = "lowercase")]
-pub(crate) enum Change {
+pub(crate) enum MethodAction {
     First,
     Remove,
     Lost,
 }
 
 pub(crate) async fn change(
-    Path(id): Path<Id>,
-    person: Person,
-    Form(change): Form<Change>,
-) -> Shown {
-    let (api, path) = (person.visitor.api(), format!("/account/methods/{id}"));
+    Path(id): Path<HexId>,
+    person: PortalUser,
+    Form(change): Form<MethodAction>,
+) -> PageResult {
+    let visitor = &person.visitor;
     let method = person.account.methods.iter().find(|method| id.is(&method.id));
-    let done = match (change, method) {
-        // Another tab was quicker.
-        (_, None) => Ok("?done=removed"),
-        (Change::First, Some(method)) => {
-            api.patch("/account", json!({ "method": way(method) })).await.map(|()| "?done=changed")
+    // Another tab was quicker.
+    let Some(method) = method else { return Ok(visitor.redirect("?done=removed")) };
+    let remove = |lost| RemoveOwnMethod { id: method.id.clone(), query: Removal { lost } };
+    let done = match change {
+        MethodAction::First => {
+            let body =
+                AccountEdit { method: way(method).map(Into::into), ..AccountEdit::default() };
+            visitor.call(EditAccount { body }).await.map(|_| "?done=changed")
         }
-        (Change::Remove, _) => api.delete(&path).await.map(|()| "?done=removed"),
-        (Change::Lost, _) => api.delete(&format!("{path}?lost=true")).await.map(|()| "?done=lost"),
+        MethodAction::Remove => visitor.call(remove(false)).await.map(|()| "?done=removed"),
+        MethodAction::Lost => visitor.call(remove(true)).await.map(|()| "?done=lost"),
     };
-    Ok(person.visitor.go(done?))
+    Ok(visitor.redirect(done?))
 }

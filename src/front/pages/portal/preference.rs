@@ -3,68 +3,72 @@
 use askama::Template;
 use axum::Form;
 use serde::Deserialize;
-use serde_json::json;
+use watchword_api::{AccountEdit, EditAccount, Offer};
+use watchword_sign_in::{Page, PageResult, Translation, Visitor, english, render};
 
-use super::person::{AccountExt, Confirmed, Person};
-use crate::page::{Page, Shown, show};
-use crate::visitor::Visitor;
-use crate::words::{Words, english};
+use crate::portal::signed_in_user::{AccountExt, ConfirmedUser, PortalUser};
 
 #[derive(Template)]
 #[template(path = "portal/pin.html")]
-struct Pin {
+struct PinPage {
     page: Page,
 }
 
-pub(crate) async fn pin(Confirmed(Person { account, page, .. }): Confirmed) -> Shown {
-    account.check("pin")?;
-    show(&Pin { page })
+pub(crate) async fn pin(
+    ConfirmedUser(PortalUser { account, page, .. }): ConfirmedUser,
+) -> PageResult {
+    account.check(Offer::Pin)?;
+    render(&PinPage { page })
 }
 
 /// A new PIN, typed twice.
 #[derive(Deserialize)]
-pub(crate) struct NewPin {
+pub(crate) struct PinForm {
     pin: String,
     again: String,
 }
 
 pub(crate) async fn set_pin(
-    Person { visitor, page, .. }: Person,
-    Form(new): Form<NewPin>,
-) -> Shown {
+    PortalUser { visitor, page, .. }: PortalUser,
+    Form(new): Form<PinForm>,
+) -> PageResult {
     if new.pin != new.again {
-        return show(&Pin { page: page.flawed(english("These were two different PINs.")) });
+        return render(&PinPage {
+            page: page.with_error(english("These were two different PINs.")),
+        });
     }
-    match visitor.api().patch("/account", json!({ "pin": new.pin })).await {
-        Ok(()) => Ok(visitor.go("?done=changed")),
-        Err(problem) => show(&Pin { page: page.flawed(&problem.flaw()?) }),
+    let body = AccountEdit { pin: Some(new.pin), ..AccountEdit::default() };
+    match visitor.call(EditAccount { body }).await {
+        Ok(_) => Ok(visitor.redirect("?done=changed")),
+        Err(error) => render(&PinPage { page: page.with_error(&error.into_form_error()?) }),
     }
 }
 
 #[derive(Template)]
 #[template(path = "portal/language.html")]
-struct Language {
+struct LanguagePage {
     page: Page,
-    languages: &'static [Words],
+    languages: &'static [Translation],
 }
 
-pub(crate) async fn language(Person { account, page, .. }: Person) -> Shown {
-    account.check("language")?;
-    show(&Language { page, languages: Words::all() })
+pub(crate) async fn language(PortalUser { account, page, .. }: PortalUser) -> PageResult {
+    account.check(Offer::Language)?;
+    render(&LanguagePage { page, languages: Translation::all() })
 }
 
 /// A language by its two letters.
 #[derive(Deserialize)]
-pub(crate) struct Chosen {
+pub(crate) struct LanguageForm {
     language: String,
 }
 
-pub(crate) async fn set_language(visitor: Visitor, Form(chosen): Form<Chosen>) -> Shown {
-    let code = Words::or_english(&chosen.language).code;
+pub(crate) async fn set_language(visitor: Visitor, Form(chosen): Form<LanguageForm>) -> PageResult {
+    let code = Translation::or_english(&chosen.language).code;
     if !visitor.has_session() {
-        return Ok(visitor.speaking(visitor.go(""), code));
+        return Ok(visitor.set_language(visitor.redirect(""), code));
     }
     // Messages and calls change along with the pages.
-    visitor.api().patch("/account", json!({ "language": code })).await?;
-    Ok(visitor.speaking(visitor.go("?done=changed"), code))
+    let body = AccountEdit { language: Some(code.to_owned()), ..AccountEdit::default() };
+    visitor.call(EditAccount { body }).await?;
+    Ok(visitor.set_language(visitor.redirect("?done=changed"), code))
 }

@@ -14,7 +14,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use watchword_api::PORTAL_PAGE;
 use watchword_auth::APP_PAGE;
-use watchword_front_pages::{self as pages, PORTAL_PATH, Remote};
+use watchword_front_pages::{self as pages, PORTAL_PATH, RemoteNodes};
 use watchword_front_web::{self as web, HttpListener, HttpsConfig, Server};
 
 use crate::cli::host::delivery::{addresses, trust};
@@ -64,7 +64,7 @@ pub(crate) fn run(args: &PortalArgs) -> Done {
         tracing::info!(address = %listener.local_addr()?, "serving the portal");
         tasks.spawn(server(router).over_tls(tls).serve(HttpListener::Tcp(listener), stop.clone()));
         tasks.spawn(shown.clone().follow(stop.clone()));
-        tasks.spawn(stop.clone().run_until_cancelled_owned(remote.watch(web::SDK_PATH)));
+        tasks.spawn(stop.clone().run_until_cancelled_owned(remote.watch()));
         let mut hangup = tokio::signal::unix::signal(SignalKind::hangup())?;
         let signal = loop {
             tokio::select! {
@@ -85,18 +85,18 @@ async fn bind(address: &std::net::SocketAddr) -> Result<TcpListener, Failure> {
     bound.map_err(|error| Failure::new(format!("cannot listen at {address}: {error}")))
 }
 
-fn remote(config: &PortalConfig) -> Result<Arc<Remote>, Failure> {
+fn remote(config: &PortalConfig) -> Result<Arc<RemoteNodes>, Failure> {
     let authority = |(host, port): (Arc<str>, u16)| {
         let host = if host.contains(':') { format!("[{host}]") } else { host.to_string() };
         Ok(format!("{host}:{port}").parse::<Authority>()?)
     };
     let nodes = addresses(&config.nodes)?.into_iter().map(authority);
     let nodes = nodes.collect::<Result<Vec<_>, Failure>>()?;
-    Ok(Remote::new(nodes, tls_client(&trust(config.ca_file.as_deref())?)?))
+    Ok(RemoteNodes::new(nodes, tls_client(&trust(config.ca_file.as_deref())?)?))
 }
 
 /// The pages, and the way to the nodes for phones and providers.
-fn router(remote: &Arc<Remote>) -> Router {
+fn router(remote: &Arc<RemoteNodes>) -> Router {
     let (apps, to_portal) = (remote.clone(), || async { Redirect::to(PORTAL_PAGE) });
     let pass = any(move |request| apps.clone().pass(request));
     let router = Router::new()

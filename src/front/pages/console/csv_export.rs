@@ -1,0 +1,65 @@
+//! Lists and reports as CSV files.
+
+use std::io;
+
+use axum::body::Body;
+use axum::http::header::{CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_TYPE};
+use axum::response::{IntoResponse, Response};
+use futures::StreamExt;
+use futures::future::BoxFuture;
+use watchword_api::{PAGE_MAX, Records};
+use watchword_sign_in::{PageError, PageResult};
+
+use crate::console::component::Table;
+use crate::console::request::ConsoleRequest;
+
+/// Rows that are asked for at once.
+pub(super) const ROWS: usize = PAGE_MAX;
+
+/// A part of a long list, and where the next one begins.
+pub(super) type CsvChunk<C> = (Table, Option<C>);
+
+/// Gets a part of a long list: the first, or the one that begins there.
+type ReadChunk<C> = fn(&ConsoleRequest, Option<C>) -> BoxFuture<'_, Result<CsvChunk<C>, PageError>>;
+
+/// A file with one table.
+pub(super) fn table(name: &str, table: &Table) -> PageResult {
+    Ok(file(name, table.csv(true).map_err(PageError::internal)?.into()))
+}
+
+/// A file with a list of any length. If a later part cannot be had, the download fails, so that
+/// nobody takes it for whole.
+pub(super) async fn list<C: Send + 'static>(
+    cx: ConsoleRequest,
+    name: &str,
+    chunk: ReadChunk<C>,
+) -> PageResult {
+    let (first, next) = chunk(&cx, None).await?;
+    let first = first.csv(true).map_err(io::Error::other);
+    let rest = futures::stream::try_unfold((cx, next), move |(cx, next)| async move {
+        let Some(next) = next else { return Ok(None) };
+        let (rows, next) =
+            chunk(&cx, Some(next)).await.map_err(|_| io::Error::other("the list is cut off"))?;
+        Ok(Some((rows.csv(false)?, (cx, next))))
+    });
+    Ok(file(name, Body::from_stream(futures::stream::iter([first]).chain(rest))))
+}
+
+/// Refuses records that may have gaps: nobody must take a file of them for whole.
+pub(super) fn complete<T>(records: Records<T>) -> Result<Records<T>, PageError> {
+    if records.missing > 0 {
+        let why = "This node is still fetching the history from the others. Try again later.";
+        return Err(PageError::Refused(why.to_owned()));
+    }
+    Ok(records)
+}
+
+fn file(name: &str, content: Body) -> Response {
+    let disposition = format!("attachment; filename=\"{name}.csv\"");
+    let headers = [
+        (CONTENT_TYPE, "text/csv; charset=utf-8"),
+        (CONTENT_DISPOSITION, &disposition),
+        (CACHE_CONTROL, "no-store"),
+    ];
+    (headers, content).into_response()
+}

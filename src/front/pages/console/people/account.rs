@@ -1,0 +1,153 @@
+//! The account of a person: adds, changes and deletes it.
+
+use axum::extract::Path;
+use watchword_api::{
+    AddPhone, AddUser, DeleteUser, Deletion, EditUser, EndSessions, PhoneSpec, PinSpec, SetPin,
+    UserEdit, UserSpec, UserState, UserView,
+};
+use watchword_sign_in::PageResult;
+
+use crate::console::component::{Actions, Card, Field, Form, Secret, Text, View};
+use crate::console::form_data::FormData;
+use crate::console::people::help_desk::{back, page};
+use crate::console::people::person::{PersonRecord, page_of};
+use crate::console::request::ConsoleRequest;
+use crate::console::route::{Route, get_or_post};
+
+pub(crate) fn routes() -> Vec<Route> {
+    vec![
+        Route::new("/people/add", AddUser::NEEDS, get_or_post(add)),
+        Route::new("/people/named/{name}/phone", AddPhone::NEEDS, get_or_post(add_phone)),
+        Route::new("/people/named/{name}/pin", SetPin::NEEDS, get_or_post(new_pin)),
+        Route::new("/people/named/{name}/edit", EditUser::NEEDS, get_or_post(edit)),
+        Route::new("/people/named/{name}/delete", DeleteUser::NEEDS, get_or_post(delete)),
+    ]
+}
+
+/// The card on the person's page that leads to these forms. `None`: the role may do nothing there.
+pub(crate) fn card(cx: &ConsoleRequest, person: &PersonRecord) -> Option<Card> {
+    let actions = [
+        person.button("Sign out everywhere", "sign-out").when(cx.may::<EndSessions>()),
+        person.link("Edit", "edit").when(cx.may::<EditUser>()),
+        person.link("New PIN", "pin").when(cx.may::<SetPin>()),
+        person.link("Delete", "delete").dangerous().when(cx.may::<DeleteUser>()),
+    ];
+    let actions: Vec<_> = actions.into_iter().flatten().collect();
+    let pin = if person.user.has_pin { "Has a PIN. " } else { "" };
+    let facts = Text::quiet(format!("{pin}Added {}.", person.user.created));
+    (!actions.is_empty()).then(|| Card::new("Account").with(facts).with(Actions::small(actions)))
+}
+
+/// The fields of a person, with what they hold now.
+fn fields(user: Option<&UserView>) -> Vec<Field> {
+    let now = |field: fn(&UserView) -> String| user.map(field).unwrap_or_default();
+    let password = match user {
+        Some(_) => "Leave it empty to keep what there is.",
+        None => "Leave it empty if a directory knows the password.",
+    };
+    vec![
+        Field::text("username", "Name for signing in")
+            .value(now(|user| user.username.clone()))
+            .required(),
+        Field::text("full_name", "Full name").value(now(|user| user.full_name.clone())),
+        Field::text("mail", "Mail address").value(now(|user| user.mail.clone())),
+        Field::lines("groups", "Groups")
+            .hint("One a line.")
+            .value(now(|user| user.groups.join("\n"))),
+        Field::secret("password", "Password").hint(password),
+    ]
+}
+
+async fn add(cx: ConsoleRequest) -> PageResult {
+    let form = Form::new(&cx, "Add the person", fields(None)).back("people");
+    cx.ask(View::new("Add a person").with(Card::of(form)), async {
+        let form = cx.form();
+        let body = UserSpec {
+            username: form.get("username").into(),
+            full_name: form.get("full_name").into(),
+            mail: form.get("mail").into(),
+            groups: form.lines("groups"),
+            password: form.secret("password"),
+            ..UserSpec::default()
+        };
+        let user = cx.call(AddUser { body }).await?;
+        cx.done(&page_of(&user.username), "The person is added.")
+    })
+    .await
+}
+
+async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let person = PersonRecord::load(&cx, &name).await?;
+    let user = &person.user;
+    let enabled =
+        Field::check("enabled", "The person may sign in", user.state != UserState::Disabled);
+    let (form, edit) = Form::editing(&cx, fields(Some(user)).into_iter().chain([enabled]));
+    cx.ask(
+        View::new(format!("Edit: {}", person.name())).with(Card::of(form.back(&person.page))),
+        async {
+            let changes = edit.changes(cx.form())?;
+            let body = UserEdit {
+                username: changes.text("username"),
+                full_name: changes.text("full_name"),
+                mail: changes.text("mail"),
+                groups: changes.read("groups", FormData::lines),
+                password: changes.read("password", FormData::secret).flatten(),
+                enabled: changes.read("enabled", FormData::has),
+                ..UserEdit::default()
+            };
+            cx.call(EditUser { user: person.username(), body }).await?;
+            cx.done(&page_of(cx.form().get("username")), "It is saved.")
+        },
+    )
+    .await
+}
+
+async fn add_phone(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let person = PersonRecord::load(&cx, &name).await?;
+    let fields = [
+        Field::text("number", "Telephone number")
+            .hint("With its country's code, such as +44 20 7946 0123.")
+            .required(),
+        Field::choice(
+            "contact",
+            "The person is asked by",
+            [("text", "A text"), ("call", "A call")],
+        ),
+    ];
+    cx.ask(page(&cx, &person, ("Add a telephone", ""), "Add it", fields), async {
+        let (number, contact) = (cx.form().get("number").into(), cx.form().choice("contact")?);
+        let body = PhoneSpec { number, contact, extension: String::new(), label: String::new() };
+        cx.call(AddPhone { user: person.username(), body }).await?;
+        cx.done(&person.page, "The telephone is added. Test it now.")
+    })
+    .await
+}
+
+async fn new_pin(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let person = PersonRecord::load(&cx, &name).await?;
+    let words = (
+        "New PIN",
+        "The nodes draw a PIN in place of any earlier one. The person must choose another at the next sign-in.",
+    );
+    cx.ask(page(&cx, &person, words, "Draw a PIN", []), async {
+        let body = PinSpec { pin: None, temporary: true };
+        let new = cx.call(SetPin { user: person.username(), body }).await?;
+        let card = Card::of(Text::new("Tell it to the person. It is shown only now."))
+            .with(Secret { text: new.pin });
+        cx.show(View::new(format!("New PIN: {}", person.name())).with(card).with(back(&person)))
+    })
+    .await
+}
+
+async fn delete(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let person = PersonRecord::load(&cx, &name).await?;
+    let what = "All methods end, and tokens go back to stock. This cannot be undone. To keep the methods, disable the person under Edit.";
+    cx.ask(
+        cx.warning(format!("Delete {}?", person.name()), what, "Delete the person", &person.page),
+        async {
+            cx.call(DeleteUser { user: person.username(), query: Deletion::default() }).await?;
+            cx.done("people", &format!("{} is deleted.", person.name()))
+        },
+    )
+    .await
+}

@@ -1,0 +1,324 @@
+//! What a help desk does for one person.
+
+use axum::extract::Path;
+use axum::routing::post;
+use watchword_api::{
+    AssignToken, Assignment, BlockSpec, BlockUser, BypassSpec, BypassUser, DeviceType, EndSessions,
+    Invitation, InvitationSpec, InviteUser, NoFields, ProviderReport, RemoveMethod, ResyncSpec,
+    ResyncToken, TestPhone, UnblockReason, UnblockUser, UserState, VerifyCaller, WithdrawBypass,
+    WithdrawInvitation,
+};
+use watchword_sign_in::{PageError, PageResult};
+
+use crate::console::component::{
+    Action, Actions, Card, Field, Form, Secret, Text, Tone, View, sentence,
+};
+use crate::console::people::person::{PersonRecord, is_enrolled, name_of, state_of};
+use crate::console::request::ConsoleRequest;
+use crate::console::route::{Route, get_or_post};
+use crate::console::url::address;
+
+/// How long an invitation lasts. People read their mail within a day.
+pub(crate) const INVITATION_SECONDS: u64 = 24 * 3_600;
+
+pub(crate) fn routes() -> Vec<Route> {
+    vec![
+        Route::new("/people/named/{name}/help", UnblockUser::NEEDS, post(act)),
+        Route::new("/people/named/{name}/bypass", BypassUser::NEEDS, get_or_post(bypass)),
+        Route::new("/people/named/{name}/block", BlockUser::NEEDS, get_or_post(block)),
+        Route::new("/people/named/{name}/replace", InviteUser::NEEDS, get_or_post(replace_phone)),
+        Route::new("/people/named/{name}/resync", ResyncToken::NEEDS, get_or_post(resync)),
+        Route::new("/people/named/{name}/remove", RemoveMethod::NEEDS, get_or_post(remove_method)),
+        Route::new("/people/named/{name}/token", AssignToken::NEEDS, get_or_post(give_token)),
+    ]
+}
+
+/// What a help desk does with a caller on the phone.
+pub(crate) fn actions(cx: &ConsoleRequest, person: &PersonRecord) -> Option<Actions> {
+    let user = &person.user;
+    let has_app = user.devices.iter().any(|device| device.kind == DeviceType::App);
+    let invite = person.button("Send an invitation", "invite");
+    let lift = |label| person.button(label, "unlock").field("state", state_of(user));
+    let unlock = lift("Unlock");
+    let all = [
+        person.button("Verify caller", "verify").first().when(has_app),
+        (if has_app || !is_enrolled(user) { unlock } else { unlock.first() })
+            .when(user.state == UserState::Locked),
+        lift("Unblock").when(user.state == UserState::Blocked),
+        Some(if is_enrolled(user) { invite } else { invite.first() }),
+        person
+            .button("Withdraw the invitation", "end-invitation")
+            .when(user.invited_until.is_some()),
+        match user.bypass_until {
+            Some(_) => Some(person.button("Withdraw the bypass", "end-bypass")),
+            None => person.link("One-time bypass", "bypass").when(user.state == UserState::Enabled),
+        },
+        person.link("Replace phone", "replace").when(is_enrolled(user)),
+        person.link("Block", "block").dangerous().when(user.state != UserState::Blocked),
+    ];
+    cx.may::<UnblockUser>().then(|| Actions::new(all.into_iter().flatten()))
+}
+
+/// What takes one click.
+async fn act(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let person = PersonRecord::load(&cx, &name).await?;
+    let (page, user) = (&person.page, person.username());
+    let news = match cx.form().get("act") {
+        "verify" => {
+            let asked = cx.call(VerifyCaller { user, body: NoFields {} }).await?;
+            let why = || {
+                format!(
+                    "The person cannot be asked in the app: {}.",
+                    asked.reason.as_deref().unwrap_or("it was refused")
+                )
+            };
+            let id = asked.id.as_deref().ok_or_else(|| PageError::Refused(why()))?;
+            return Ok(cx.visitor.redirect(&address(page, [("verification", id)])));
+        }
+        "invite" => return invite(&cx, &person, None).await,
+        "test" => {
+            let phone = person.method(cx.form().get("method"))?;
+            let report = cx.call(TestPhone { id: phone.id.clone(), body: NoFields {} }).await?;
+            return cx
+                .show(tested(format!("Test: {}", name_of(phone)), &report).with(back(&person)));
+        }
+        // A block has a reason that somebody should read first.
+        "unlock" if cx.form().get("state") != state_of(&person.user) => {
+            return cx
+                .done(page, "Nothing was done, because this has changed meanwhile. Look again.");
+        }
+        "unlock" => {
+            cx.call(UnblockUser { user, query: UnblockReason::default() }).await?;
+            "The person can sign in again."
+        }
+        "end-bypass" => {
+            cx.call(WithdrawBypass { user }).await?;
+            "The bypass is withdrawn."
+        }
+        "end-invitation" if person.user.invited_until.is_none() => {
+            let news = "Nothing was done: the link was used, or has expired. Look at the methods.";
+            return cx.done(page, news);
+        }
+        "end-invitation" => {
+            cx.call(WithdrawInvitation { user }).await?;
+            "The invitation is withdrawn."
+        }
+        "sign-out" => {
+            cx.call(EndSessions { user }).await?;
+            "The person is signed out of the portal and the console."
+        }
+        _ => return Err(PageError::Refused("There is no such action.".to_owned())),
+    };
+    cx.done(page, news)
+}
+
+/// What has become of a text or a call.
+pub(crate) fn tested(title: String, report: &ProviderReport) -> View {
+    let result = if report.delivered { "It went out." } else { "It did not get through." };
+    View::new(title).with(Text::notice(
+        Tone::of(report.delivered),
+        result,
+        sentence(&report.detail),
+    ))
+}
+
+pub(crate) fn back(person: &PersonRecord) -> Actions {
+    Actions::new([Action::link(format!("Back to {}", person.name()), &person.page)])
+}
+
+/// Mails the link to the known address. Only if that fails does the help desk see the code: a
+/// caller who is somebody else must not get it for the asking.
+async fn invite(cx: &ConsoleRequest, person: &PersonRecord, replaces: Option<&str>) -> PageResult {
+    let invite = |mail| {
+        let replaces = replaces.map(str::to_owned);
+        let body = InvitationSpec { seconds: INVITATION_SECONDS, mail, replaces };
+        cx.call(InviteUser { user: person.username(), body })
+    };
+    let invitation = match invite(true).await {
+        Err(PageError::Refused(why)) => Invitation { unsent: Some(why), ..invite(false).await? },
+        invitation => invitation?,
+    };
+    let old = if replaces.is_some() {
+        " The old phone is switched off when the new one is set up."
+    } else {
+        ""
+    };
+    let Invitation { code, expires, url, unsent } = invitation;
+    let Some(why) = unsent else {
+        return cx.done(
+            &person.page,
+            &format!(
+                "The link has gone to {}. It works once, until {expires}.{old}",
+                person.user.mail
+            ),
+        );
+    };
+    let card = Card::of(Text::new(format!(
+        "Make sure who is calling, then read this code aloud. It works once, until {expires}.{old}"
+    )));
+    let link = url.map(|url| {
+        Text::quiet(format!(
+            "The person opens {} on the phone, and enters it there.",
+            url.split('#').next().unwrap_or_default()
+        ))
+    });
+    let view = View::new(format!("Invitation for {}", person.name())).with(Text::notice(
+        Tone::Warn,
+        "No mail went out.",
+        sentence(&why),
+    ));
+    cx.show(view.with(card.with(Secret { text: code }).with_all(link)).with(back(person)))
+}
+
+/// A page with one form about the person.
+pub(crate) fn page(
+    cx: &ConsoleRequest,
+    person: &PersonRecord,
+    (title, lead): (&str, &str),
+    button: &str,
+    fields: impl IntoIterator<Item = Field>,
+) -> View {
+    let form = Form::new(cx, button, fields).back(&person.page);
+    View::new(format!("{title}: {}", person.name())).lead(lead).with(Card::of(form))
+}
+
+async fn bypass(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let person = PersonRecord::load(&cx, &name).await?;
+    let reasons =
+        ["Phone left at home", "Phone lost or broken", "No signal", "Token does not work"];
+    let minutes = [("5", "5 minutes"), ("15", "15 minutes"), ("60", "1 hour"), ("480", "8 hours")];
+    let fields = [
+        Field::choice("reason", "Reason", reasons.map(|reason| (reason, reason))),
+        Field::text("other", "Another reason")
+            .hint("If none of those fits, or for the number of a ticket."),
+        Field::choice("minutes", "It can be used for", minutes),
+    ];
+    let words = (
+        "One-time bypass",
+        "The next sign-in needs only the password. Make sure who is calling first.",
+    );
+    cx.ask(page(&cx, &person, words, "Allow one sign-in", fields), async {
+        let form = cx.form();
+        let reason = form.given("other").unwrap_or(form.get("reason")).into();
+        let seconds = Some(form.number("minutes")?.saturating_mul(60));
+        cx.call(BypassUser { user: person.username(), body: BypassSpec { reason, seconds } })
+            .await?;
+        cx.done(&person.page, "Ask the person to sign in now.")
+    })
+    .await
+}
+
+async fn block(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let person = PersonRecord::load(&cx, &name).await?;
+    let words =
+        ("Block", "Each sign-in is refused until somebody unblocks the person, or the block ends.");
+    cx.ask(
+        page(&cx, &person, words, "Block", [Field::text("reason", "Reason").required()]),
+        async {
+            let body = BlockSpec { reason: cx.form().get("reason").into(), seconds: None };
+            cx.call(BlockUser { user: person.username(), body }).await?;
+            cx.done(&person.page, "The person is blocked.")
+        },
+    )
+    .await
+}
+
+async fn replace_phone(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let person = PersonRecord::load(&cx, &name).await?;
+    let mut methods: Vec<_> = person
+        .user
+        .devices
+        .iter()
+        .filter(|one| one.codes_left.is_none() && one.questions.is_none())
+        .collect();
+    methods.sort_by_key(|device| device.kind != DeviceType::App);
+    let fields = [
+        Field::choice(
+            "method",
+            "The old phone",
+            methods.iter().map(|device| (&device.id, name_of(device))),
+        ),
+        Field::check("lost", "It is lost or stolen: switch it off now", false),
+    ];
+    let words = (
+        "Replace phone",
+        "The person gets a link to set up the new phone. The old one works until then.",
+    );
+    cx.ask(page(&cx, &person, words, "Send the link", fields), async {
+        let old = &person.method(cx.form().get("method"))?.id;
+        let is_lost = cx.form().has("lost");
+        if is_lost {
+            cx.call(RemoveMethod { id: old.clone() }).await?;
+        }
+        invite(&cx, &person, (!is_lost).then_some(old)).await
+    })
+    .await
+}
+
+async fn resync(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let person = PersonRecord::load(&cx, &name).await?;
+    let token = person.method(cx.query.get("method"))?;
+    let fields = [
+        Field::text("first", "The code that it shows now").required(),
+        Field::text("second", "The next code").required(),
+    ];
+    let words = (
+        "Resync",
+        &*format!("{}. Two codes in a row tell the nodes where it stands.", name_of(token)),
+    );
+    cx.ask(page(&cx, &person, words, "Resync", fields), async {
+        let [first, second] = ["first", "second"].map(|name| cx.form().get(name).into());
+        cx.call(ResyncToken { id: token.id.clone(), body: ResyncSpec { first, second } }).await?;
+        cx.done(&person.page, "It is in step again. The person signs in with the next code.")
+    })
+    .await
+}
+
+async fn remove_method(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let person = PersonRecord::load(&cx, &name).await?;
+    let method = person.method(cx.query.get("method"))?;
+    let what = match method.serial {
+        Some(_) => {
+            "It stops working at once, and goes back to stock. The person is signed out of the portal."
+        }
+        None => {
+            "It stops working at once, and cannot be brought back. The person is signed out of the portal."
+        }
+    };
+    cx.ask(
+        cx.warning(
+            format!("Remove “{}” from {}?", name_of(method), person.name()),
+            what,
+            "Remove it",
+            &person.page,
+        ),
+        async {
+            let id = method.id.clone();
+            match method.serial {
+                Some(_) => {
+                    cx.call(AssignToken { id, body: Assignment { username: None } }).await?;
+                }
+                None => cx.call(RemoveMethod { id }).await?,
+            }
+            cx.done(&person.page, "The method is removed.")
+        },
+    )
+    .await
+}
+
+async fn give_token(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let person = PersonRecord::load(&cx, &name).await?;
+    let words = (
+        "Give a token",
+        "The token must be in stock. An administrator imports tokens by: watchword device import",
+    );
+    cx.ask(
+        page(&cx, &person, words, "Give it", [Field::text("serial", "Serial number").required()]),
+        async {
+            let body = Assignment { username: Some(person.username()) };
+            cx.call(AssignToken { id: cx.form().get("serial").into(), body }).await?;
+            cx.done(&person.page, "The person can sign in with this token.")
+        },
+    )
+    .await
+}

@@ -1,0 +1,207 @@
+//! The list of people. Its filters are its address.
+
+use axum::routing::get;
+use futures::FutureExt;
+use watchword_api::{
+    CountPeople, InviteUser, ListUsers, Page, PeopleReport, ShowUser, UserFilter, UserStatus,
+    UserView,
+};
+use watchword_sign_in::{PageError, PageResult};
+
+use crate::console::component::{
+    Action, Actions, Card, Cell, Field, Form, Table, View, counted, figure,
+};
+use crate::console::csv_export;
+use crate::console::csv_export::CsvChunk;
+use crate::console::form_data::FormData;
+use crate::console::people::{bulk, person};
+use crate::console::request::ConsoleRequest;
+use crate::console::route::Route;
+use crate::console::url::address;
+
+const ROWS: usize = 50;
+/// The parameters that select people.
+pub(crate) const FILTERS: [&str; 3] = ["q", "status", "group"];
+/// With more groups, people type the name of one.
+const GROUPS_LISTED_MAX: usize = 200;
+
+pub(crate) fn routes() -> Vec<Route> {
+    vec![
+        Route::new("/people", ListUsers::NEEDS, get(list)),
+        Route::new("/people/export", ListUsers::NEEDS, get(export)),
+    ]
+}
+
+/// The page with the people of whom this is true, in one group or in all.
+pub(crate) fn page_of(status: UserStatus, group: &str) -> String {
+    address("people", [("status", status.name()), ("group", group)])
+}
+
+pub(crate) fn label(status: UserStatus) -> &'static str {
+    match status {
+        UserStatus::Enabled => "Can sign in",
+        UserStatus::Disabled => "Disabled",
+        UserStatus::Blocked => "Blocked",
+        UserStatus::Locked => "Locked out",
+        UserStatus::Fraud => "Reported a fraud",
+        UserStatus::Unenrolled => "No method yet",
+        UserStatus::Telephone => "Texts or calls only",
+        UserStatus::Bypassed => "With a bypass",
+        UserStatus::Invited => "Invited",
+        UserStatus::Inactive => "Inactive for 30 days",
+    }
+}
+
+/// One page of the people whom `filter` selects.
+pub(crate) async fn selected(
+    cx: &ConsoleRequest,
+    filter: &FormData,
+    after: Option<String>,
+    limit: usize,
+) -> Result<Page<UserView>, PageError> {
+    let unknown = |name| PageError::Refused(format!("there is no state {name:?}"));
+    let status = filter.given("status").map(|name| status_named(name).ok_or_else(|| unknown(name)));
+    let (q, group, status) = (filter.text("q"), filter.text("group"), status.transpose()?);
+    let query = UserFilter { q, group, status, after, limit: Some(limit) };
+    cx.call(ListUsers { query }).await
+}
+
+fn status_named(name: &str) -> Option<UserStatus> {
+    UserStatus::ALL.into_iter().find(|status| status.name() == name)
+}
+
+async fn list(cx: ConsoleRequest) -> PageResult {
+    if let Some(search) = cx.query.given("find") {
+        return find(&cx, search).await;
+    }
+    let (people, report) = futures::try_join!(
+        selected(&cx, &cx.query, cx.query.text("after"), ROWS),
+        cx.call(CountPeople {})
+    )?;
+    let (may_help, may_add) = (cx.may::<InviteUser>(), cx.may_add_people());
+    let row = |user: &UserView| {
+        let methods: Vec<_> = user.devices.iter().map(person::kind_of).collect();
+        let name = Cell::text(person::shown_name(user)).to(person::page_of(&user.username));
+        let name = if user.full_name.is_empty() { name } else { name.note(&user.username) };
+        let row = [
+            name,
+            Cell::text(user.groups.join(", ")),
+            Cell::text(methods.join(", ")),
+            person::state_pill(user),
+        ];
+        may_help.then(|| Cell::choice(&user.username)).into_iter().chain(row).collect()
+    };
+    let columns: Vec<_> = ["Select", "Name", "Groups", "Methods", "State"]
+        .into_iter()
+        .skip(usize::from(!may_help))
+        .collect();
+    let table = Table::new(&columns, people.items.iter().map(row))
+        .otherwise("Nobody matches. Try a part of the name, or other filters.");
+    let next = people.next.as_deref().map(|after| {
+        Actions::new([Action::link(
+            "Next page",
+            address("people", cx.query.only(&FILTERS).chain([("after", after)])),
+        )])
+    });
+    let has_rows = may_help && !people.items.is_empty();
+    let invite = Action::post("Invite these", address("people/bulk", cx.query.only(&FILTERS)))
+        .field("act", "invite")
+        .field("scope", "all");
+    let needs_invitation = matches!(
+        status_named(cx.query.get("status")),
+        Some(UserStatus::Unenrolled | UserStatus::Telephone)
+    );
+    let card =
+        Card::new(heading(&cx.query, &report)).offering(invite.when(has_rows && needs_invitation));
+    let actions = [
+        Some(Action::link("Export", address("people/export", cx.query.only(&FILTERS)))),
+        Action::link("Import", "people/import").when(may_add),
+        Action::link("Add a person", "people/add").when(may_add),
+    ];
+    let view =
+        View::new("People").offering(actions.into_iter().flatten()).with(filter(&cx, &report));
+    cx.show(view.with(card.with(table).with_all(next).with_all(has_rows.then(|| bulk::form(&cx)))))
+}
+
+/// Opens the one person who is meant, or lists all who may be.
+async fn find(cx: &ConsoleRequest, search: &str) -> PageResult {
+    let called = match cx.call(ShowUser { user: search.into() }).await {
+        Ok(user) => vec![user.record],
+        Err(PageError::NotFound(_) | PageError::Refused(_)) => {
+            selected(cx, &FormData::of([("q", search)]), None, 2).await?.items
+        }
+        Err(error) => return Err(error),
+    };
+    Ok(cx.visitor.redirect(&match &*called {
+        [user] => person::page_of(&user.username),
+        _ => address("people", [("q", search)]),
+    }))
+}
+
+fn filter(cx: &ConsoleRequest, report: &PeopleReport) -> Form {
+    let states = UserStatus::ALL
+        .into_iter()
+        .filter(|status| report.is_complete || *status != UserStatus::Inactive);
+    let states = states.map(|status| {
+        (status.name(), format!("{} ({})", label(status), figure(report.all.of(status))))
+    });
+    let all = ("", format!("All ({})", figure(report.all.total)));
+    let groups = [("", "All groups")]
+        .into_iter()
+        .chain(report.groups.keys().map(|group| (&**group, &**group)));
+    let group = match report.groups.len() {
+        ..=GROUPS_LISTED_MAX => Field::choice("group", "Group", groups),
+        _ => Field::text("group", "Group"),
+    };
+    Form::filter(
+        cx,
+        [
+            Field::text("q", "Search"),
+            Field::choice("status", "State", [all].into_iter().chain(states)),
+            group,
+        ],
+    )
+}
+
+/// Says how many people the filters select, where that is known.
+fn heading(query: &FormData, report: &PeopleReport) -> String {
+    let all = query.given("group").map_or(Some(&report.all), |group| report.groups.get(group));
+    let status = status_named(query.get("status"));
+    match (query.given("q"), status) {
+        (Some(search), _) => format!("Found for “{search}”"),
+        (None, Some(status)) => format!(
+            "{}: {}",
+            label(status),
+            counted(all.map_or(0, |all| all.of(status)), "person", "people")
+        ),
+        (None, None) => counted(all.map_or(0, |all| all.total), "person", "people"),
+    }
+}
+
+async fn export(cx: ConsoleRequest) -> PageResult {
+    csv_export::list(cx, "people", |cx, after| chunk(cx, after).boxed()).await
+}
+
+async fn chunk(cx: &ConsoleRequest, after: Option<String>) -> Result<CsvChunk<String>, PageError> {
+    let page = selected(cx, &cx.query, after, csv_export::ROWS).await?;
+    let row = |user: UserView| {
+        let methods: Vec<_> = user.devices.iter().map(|device| device.kind.as_str()).collect();
+        let (methods, detail) =
+            (methods.join(";"), user.state_detail.or(user.bypass_detail).unwrap_or_default());
+        [
+            user.username,
+            user.full_name,
+            user.mail,
+            user.groups.join(";"),
+            user.state.to_string(),
+            detail,
+            methods,
+            user.created,
+        ]
+        .map(Cell::text)
+        .into()
+    };
+    let columns =
+        ["username", "full_name", "mail", "groups", "state", "detail", "methods", "added"];
+    Ok((Table::new(&columns, page.items.into_iter().map(row)), page.next))
+}

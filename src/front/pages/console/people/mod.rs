@@ -1,0 +1,8 @@
+//! People: the list, the page of one person, and what administrators and help desks do for them.
+
+pub(super) mod account;
+pub(super) mod bulk;
+pub(super) mod help_desk;
+pub(super) mod import;
+pub(super) mod list;
+pub(super) mod person;

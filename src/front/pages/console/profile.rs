@@ -1,0 +1,64 @@
+//! What the console tells the shared sign-in about itself.
+
+use askama::Template;
+use axum::response::Response;
+use watchword_sign_in::{
+    FailedRequest, Page, PageResult, SiteProfile, StaticFile, Visitor, render,
+};
+
+use crate::console::CONSOLE_PATH;
+use crate::console::component::sentence;
+
+const FILES: [StaticFile; 2] = [
+    StaticFile::style("/console.css", include_str!("../files/console.css")),
+    StaticFile::script("/console.js", include_str!("../files/console.js")),
+];
+
+/// Administrators sign in, in English, and get back to the page that they have asked for.
+pub(super) struct Console;
+
+#[derive(Template)]
+#[template(path = "console/sign_in.html")]
+struct ConsoleSignIn<'a> {
+    page: Page,
+    username: &'a str,
+}
+
+impl SiteProfile for Console {
+    fn root(&self) -> &'static str {
+        CONSOLE_PATH
+    }
+
+    fn is_self_service(&self) -> bool {
+        false
+    }
+
+    fn sign_in_form(&self, page: Page, username: &str) -> PageResult {
+        render(&ConsoleSignIn { page, username })
+    }
+
+    fn ask_to_sign_in(&self, visitor: &Visitor, request: &FailedRequest) -> Response {
+        let is_link = !request.is_form && !request.page.starts_with("live/");
+        visitor.set_return_to(visitor.redirect("sign-in"), is_link.then_some(&request.page))
+    }
+
+    fn fixed_language(&self) -> Option<&'static str> {
+        Some("en")
+    }
+
+    fn files(&self) -> &'static [StaticFile] {
+        &FILES
+    }
+
+    /// Without a majority, no node can say who is signed in. So it tells nobody more than this.
+    fn unavailable_text(&self) -> &'static str {
+        "This node has no answer from a majority of the nodes, or from a server that it has asked. If you have just \
+         changed something, look whether it was done. If this lasts, run on a node's host: watchword status"
+    }
+
+    /// An administrator goes on with the person or the list that was open.
+    fn refusal<'a>(&self, reason: &str, request: &'a FailedRequest) -> (String, &'a str) {
+        let back = if request.referrer == request.page { "" } else { &request.referrer };
+        (sentence(reason), back)
+    }
+}

@@ -1,0 +1,217 @@
+//! A request of an administrator: who it is, what the role allows, and the form that was sent.
+
+use askama::Template;
+use axum::body::Bytes;
+use axum::extract::{FromRequest, FromRequestParts, Request};
+use axum::http::header::CONTENT_TYPE;
+use axum::http::{Method, StatusCode};
+use axum::response::{IntoResponse, Response};
+use watchword_api::{AddUser, CallerView, ListUsers, Operation, ShowCaller};
+use watchword_sign_in::{Page, PageError, PageResult, Site, Visitor, render_as};
+
+use crate::console::SECTIONS;
+use crate::console::component::{Card, Form, Prose, Text, View, sentence};
+use crate::console::form_data::FormData;
+use crate::console::route::Needs;
+use crate::console::url::address;
+
+/// Somebody who is signed in to the console. A handler that takes one runs for nobody else, and not
+/// for somebody who lacks the permission of its route.
+pub(crate) struct ConsoleRequest {
+    pub(super) visitor: Visitor,
+    pub(super) caller: CallerView,
+    pub(super) page: Page,
+    /// The page, behind the path of the console.
+    pub(super) path: String,
+    pub(super) query: FormData,
+    /// The form that was sent. `None`: the page was only opened.
+    pub(super) sent: Option<FormData>,
+    /// The file in that form.
+    pub(super) file: Bytes,
+}
+
+impl FromRequest<Site> for ConsoleRequest {
+    type Rejection = Response;
+
+    async fn from_request(request: Request, site: &Site) -> Result<Self, Response> {
+        let (mut parts, body) = request.into_parts();
+        let Ok(visitor) = Visitor::from_request_parts(&mut parts, site).await;
+        let caller = visitor.call(ShowCaller {}).await.map_err(PageError::into_response)?;
+        let mut cx = Self {
+            page: visitor.page().await,
+            visitor,
+            caller,
+            path: parts.uri.path().trim_start_matches('/').to_owned(),
+            query: FormData::read(parts.uri.query().unwrap_or_default().as_bytes()),
+            sent: None,
+            file: Bytes::new(),
+        };
+        if let Some(Needs(needs)) = parts.extensions.get()
+            && !cx.caller.has(*needs)
+        {
+            let permission = needs.name();
+            let why = format!(
+                "Your role does not allow this page: it needs the permission {permission}."
+            );
+            return Err(cx.render_as(
+                StatusCode::FORBIDDEN,
+                View::new("Not for your role").with(Text::new(why)),
+            ));
+        }
+        if parts.method == Method::POST {
+            let kind = parts.headers.get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok());
+            let boundary = kind.and_then(|kind| multer::parse_boundary(kind).ok());
+            let body = Bytes::from_request(Request::from_parts(parts, body), site).await;
+            let body = body.map_err(IntoResponse::into_response)?;
+            cx.sent = Some(match boundary {
+                Some(boundary) => cx
+                    .read_parts(body, boundary)
+                    .await
+                    .map_err(|_| StatusCode::BAD_REQUEST.into_response())?,
+                None => FormData::read(&body),
+            });
+        }
+        Ok(cx)
+    }
+}
+
+impl ConsoleRequest {
+    /// Reads a form with a file.
+    async fn read_parts(
+        &mut self,
+        body: Bytes,
+        boundary: String,
+    ) -> Result<FormData, multer::Error> {
+        let body = futures::stream::iter([Ok::<_, std::convert::Infallible>(body)]);
+        let (mut parts, mut fields) = (multer::Multipart::new(body, boundary), Vec::new());
+        while let Some(part) = parts.next_field().await? {
+            match part.file_name() {
+                Some(_) => self.file = part.bytes().await?,
+                None => {
+                    fields.push((part.name().unwrap_or_default().to_owned(), part.text().await?))
+                }
+            }
+        }
+        Ok(FormData(fields))
+    }
+
+    /// Calls an operation with the administrator's rights.
+    pub(super) async fn call<O: Operation>(&self, operation: O) -> Result<O::Answer, PageError> {
+        self.visitor.call(operation).await
+    }
+
+    /// The same, for something that not every role may see.
+    pub(super) async fn call_if_allowed<O: Operation>(
+        &self,
+        operation: O,
+    ) -> Result<Option<O::Answer>, PageError> {
+        match self.may::<O>() {
+            true => self.call(operation).await.map(Some),
+            false => Ok(None),
+        }
+    }
+
+    /// Whether the administrator may call this operation, for some people at least.
+    pub(super) fn may<O: Operation>(&self) -> bool {
+        self.caller.may::<O>()
+    }
+
+    /// Whether the administrator may add people and change their groups. A role for some groups may
+    /// not.
+    pub(super) fn may_add_people(&self) -> bool {
+        self.may::<AddUser>() && !self.caller.limited.iter().any(|one| one == AddUser::NEEDS.name())
+    }
+
+    fn may_search(&self) -> bool {
+        self.may::<ListUsers>()
+    }
+
+    /// The sections that the administrator may open, each with its label.
+    fn sections(&self) -> impl Iterator<Item = (&'static str, &'static str)> {
+        let open =
+            SECTIONS.iter().filter(|(.., needs)| needs.is_none_or(|needs| self.caller.has(needs)));
+        open.map(|(label, path, _)| (*label, *path))
+    }
+
+    fn is_in(&self, section: &str) -> bool {
+        self.path.split('/').next() == Some(section)
+    }
+
+    /// The address of this page, behind the path of the console.
+    pub(super) fn here(&self) -> String {
+        address(&self.path, self.query.pairs())
+    }
+
+    /// The form that was sent; empty if there is none.
+    pub(super) fn form(&self) -> &FormData {
+        static NONE: FormData = FormData(Vec::new());
+        self.sent.as_ref().unwrap_or(&NONE)
+    }
+
+    /// Leads to a page, which first says what was done.
+    pub(super) fn done(&self, to: &str, news: &str) -> PageResult {
+        Ok(self.visitor.set_notice(self.visitor.redirect(to), Some(news)))
+    }
+
+    pub(super) fn show(&self, view: View) -> PageResult {
+        Ok(self.render_as(StatusCode::OK, view))
+    }
+
+    fn render_as(&self, status: StatusCode, view: View) -> Response {
+        self.visitor.set_notice(render_as(status, &ConsolePage { cx: self, view }), None)
+    }
+
+    /// Shows a page with a form. When the form is sent, does `act`. If the nodes refuse that, shows
+    /// the page again with their reason.
+    pub(super) async fn ask(
+        &self,
+        view: View,
+        act: impl Future<Output = PageResult>,
+    ) -> PageResult {
+        if self.sent.is_none() {
+            return self.show(view);
+        }
+        match act.await {
+            Err(PageError::Refused(form_error) | PageError::NotFound(form_error)) => Ok(self
+                .render_as(
+                    StatusCode::UNPROCESSABLE_ENTITY,
+                    View { form_error: Some(sentence(&form_error)), ..view },
+                )),
+            done => done,
+        }
+    }
+
+    /// Asks, and then removes the record called `name` by `operation`. `page` is its own page, and
+    /// `list` the page that lists it.
+    pub(super) async fn remove(
+        &self,
+        (name, operation): (&str, impl Operation),
+        what_happens: &str,
+        (page, list): (&str, &str),
+    ) -> PageResult {
+        self.ask(self.warning(format!("Remove {name}?"), what_happens, "Remove it", page), async {
+            self.call(operation).await?;
+            self.done(list, &format!("{name} is removed."))
+        })
+        .await
+    }
+
+    /// A page that asks before something is done that cannot be undone.
+    pub(super) fn warning(
+        &self,
+        question: String,
+        what_happens: &str,
+        button: &str,
+        back: &str,
+    ) -> View {
+        let form = Form::new(self, button, []).dangerous().back(back);
+        View::new(question).with(Card::of(Text::new(what_happens)).with(form))
+    }
+}
+
+#[derive(Template)]
+#[template(path = "console/page.html")]
+struct ConsolePage<'a> {
+    cx: &'a ConsoleRequest,
+    view: View,
+}

@@ -1,0 +1,35 @@
+//! A page of the console, and the permission that it needs.
+
+use axum::handler::Handler;
+use axum::routing::{MethodFilter, MethodRouter, on};
+use axum::{Extension, Router};
+use watchword_api::Permission;
+use watchword_sign_in::Site;
+
+/// A page of the console.
+pub(crate) struct Route {
+    pub(super) path: &'static str,
+    pub(super) needs: Permission,
+    handler: MethodRouter<Site>,
+}
+
+/// The permission that a route needs, as an extension of its requests.
+#[derive(Clone, Copy)]
+pub(super) struct Needs(pub(super) Permission);
+
+impl Route {
+    /// `needs` comes from the operation that the page is for, such as `BlockUser::NEEDS`. In `path`, a
+    /// name stands behind a fixed word, so that nobody can be called like a page.
+    pub(super) fn new(path: &'static str, needs: Permission, handler: MethodRouter<Site>) -> Self {
+        Self { path, needs, handler }
+    }
+
+    pub(super) fn add_to(self, router: Router<Site>) -> Router<Site> {
+        router.route(self.path, self.handler.layer(Extension(Needs(self.needs))))
+    }
+}
+
+/// A page that shows a form, and takes it.
+pub(super) fn get_or_post<T: 'static>(handler: impl Handler<T, Site>) -> MethodRouter<Site> {
+    on(MethodFilter::GET.or(MethodFilter::POST), handler)
+}

@@ -1,0 +1,142 @@
+//! Adding a method, in the words of somebody who has one. Then it is tried: see
+//! [`super::try_method`].
+
+use askama::Template;
+use axum::Form;
+use axum::extract::{Path, Query};
+use serde::Deserialize;
+use watchword_api::{
+    AccountView, BeginEnrolment, CreatedPasskey, EnrolmentSpec, EnrolmentView, Offer,
+    PasskeyOptions, ShowPasskeyOptions,
+};
+use watchword_sign_in::{MessagePage, Page, PageResult, english, render};
+
+use crate::portal::home::LastAction;
+use crate::portal::method::OwnMethod;
+use crate::portal::signed_in_user::{
+    AccountExt, ConfirmedUser, PortalUser, not_offered, offer_named,
+};
+use crate::portal::{PORTAL_PATH, try_method};
+
+/// Stands between the methods that a new one replaces, in addresses and forms.
+pub(crate) const BETWEEN_IDS: &str = "-";
+/// The kinds of method that have a number to type.
+const NUMBERED: [Offer; 3] = [Offer::Text, Offer::Call, Offer::Token];
+
+/// A method that somebody wants to add, as far as it is known.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct NewMethod {
+    kind: String,
+    number: String,
+    extension: String,
+    label: String,
+    replaces: String,
+    client_data: String,
+    attestation: String,
+}
+
+impl NewMethod {
+    /// What is to be added. `None`: there is no such thing.
+    fn offer(&self) -> Option<Offer> {
+        offer_named(&self.kind)
+    }
+
+    /// The methods that it replaces. Another tab may have removed some.
+    fn replaced(&self, person: &PortalUser) -> Vec<OwnMethod> {
+        let mut methods = OwnMethod::all(&person.page, &person.account);
+        methods.retain(|method| self.replaces.split(BETWEEN_IDS).any(|id| id == method.view.id));
+        methods
+    }
+}
+
+/// The page on which somebody chooses another method, which replaces the same ones.
+pub(crate) fn instead_of(tried: &EnrolmentView) -> String {
+    format!("{PORTAL_PATH}/add?replaces={}", tried.replaces.join(BETWEEN_IDS))
+}
+
+/// What do you have?
+#[derive(Template)]
+#[template(path = "portal/add.html")]
+struct ChooseMethodPage {
+    page: Page,
+    account: AccountView,
+    new: NewMethod,
+    replaced: Vec<OwnMethod>,
+}
+
+pub(crate) async fn choose(
+    ConfirmedUser(person): ConfirmedUser,
+    Query(new): Query<NewMethod>,
+    Query(last_action): Query<LastAction>,
+) -> PageResult {
+    let replaced = new.replaced(&person);
+    let (account, page) = (person.account, person.page.with_notice(last_action.notice()));
+    if !account.may_add() {
+        let text = english("Your help desk sets up new methods for you.");
+        return render(&MessagePage::new(page, english("Add a method"), text).last());
+    }
+    render(&ChooseMethodPage { page, account, new, replaced })
+}
+
+/// A number to type: of a telephone, or on a token.
+#[derive(Template)]
+#[template(path = "portal/number.html")]
+struct NumberPage {
+    page: Page,
+    new: NewMethod,
+}
+
+/// A passkey to make.
+#[derive(Template)]
+#[template(path = "portal/passkey.html")]
+struct PasskeyPage {
+    page: Page,
+    new: NewMethod,
+    options: PasskeyOptions,
+}
+
+/// Asks for what the nodes need to know of a method.
+pub(crate) async fn describe(
+    ConfirmedUser(PortalUser { visitor, account, page }): ConfirmedUser,
+    Path(kind): Path<String>,
+    Query(NewMethod { replaces, .. }): Query<NewMethod>,
+) -> PageResult {
+    let offer = offer_named(&kind).ok_or_else(not_offered)?;
+    account.check(offer)?;
+    // A link must not fill in somebody else's number.
+    let new = NewMethod { kind, replaces, ..NewMethod::default() };
+    match offer {
+        Offer::Passkey => {
+            render(&PasskeyPage { page, new, options: visitor.call(ShowPasskeyOptions {}).await? })
+        }
+        _ if NUMBERED.contains(&offer) => render(&NumberPage { page, new }),
+        _ => Ok(visitor.redirect("add")),
+    }
+}
+
+/// Begins to add a method. What needs a number or a passkey asks for that first.
+pub(crate) async fn begin(person: PortalUser, Form(new): Form<NewMethod>) -> PageResult {
+    let is_numbered = new.offer().is_some_and(|offer| NUMBERED.contains(&offer));
+    let is_passkey = new.offer() == Some(Offer::Passkey);
+    if is_numbered && new.number.is_empty() || is_passkey && new.attestation.is_empty() {
+        return Ok(person.visitor.redirect(&format!("add/{}?replaces={}", new.kind, new.replaces)));
+    }
+    let (client_data, attestation) = (new.client_data.clone(), new.attestation.clone());
+    let spec = EnrolmentSpec {
+        kind: new.kind.clone(),
+        number: new.number.clone(),
+        extension: new.extension.clone(),
+        label: new.label.clone(),
+        replaces: new.replaced(&person).into_iter().map(|method| method.view.id).collect(),
+        passkey: is_passkey.then_some(CreatedPasskey { client_data, attestation }),
+        ..EnrolmentSpec::default()
+    };
+    match person.visitor.call(BeginEnrolment { body: spec }).await {
+        Ok(enrolment) => try_method::go_on(person, enrolment).await,
+        Err(error) if is_numbered => {
+            render(&NumberPage { page: person.page.with_error(&error.into_form_error()?), new })
+        }
+        Err(error) => Err(error),
+    }
+}

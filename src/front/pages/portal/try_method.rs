@@ -1,0 +1,149 @@
+//! Trying a new method. It counts as soon as it has worked, so there is nothing to save.
+
+use askama::Template;
+use axum::Form;
+use axum::extract::{Path, Query};
+use serde::Deserialize;
+use watchword_api::{
+    AnswerEnrolment, EnrolmentAnswer, EnrolmentStep, EnrolmentView, LoginStep, Offer, ShowAccount,
+    ShowEnrolment, Wait,
+};
+use watchword_sign_in::{
+    Page, PageResult, PromptAnswer, PromptQuery, SecondFactorPrompt, english, render,
+};
+
+use crate::portal::add_method;
+use crate::portal::hex_id::HexId;
+use crate::portal::qr::Qr;
+use crate::portal::signed_in_user::{AccountExt, PortalUser};
+
+/// A code to scan with the phone.
+#[derive(Template)]
+#[template(path = "portal/connect.html")]
+struct ConnectPage {
+    page: Page,
+    enrolment: EnrolmentView,
+    picture: Option<Qr>,
+}
+
+/// A passcode that the device shows, after its key was scanned.
+#[derive(Template)]
+#[template(path = "portal/type.html")]
+struct PasscodePage {
+    page: Page,
+    enrolment: EnrolmentView,
+    picture: Option<Qr>,
+}
+
+impl PasscodePage {
+    /// The key in groups of so many letters.
+    fn key(&self, group: usize) -> String {
+        let letters: Vec<_> = self.enrolment.key.iter().flat_map(|key| key.chars()).collect();
+        letters.chunks(group).map(String::from_iter).collect::<Vec<_>>().join(" ")
+    }
+}
+
+/// What did not work.
+#[derive(Template)]
+#[template(path = "portal/again.html")]
+struct RetryPage {
+    page: Page,
+    enrolment: EnrolmentView,
+}
+
+pub(crate) async fn next(
+    Path(id): Path<HexId>,
+    person: PortalUser,
+    Query(step): Query<PromptQuery>,
+) -> PageResult {
+    let query = Wait { wait: step.wait_seconds() };
+    let enrolment = person.visitor.call(ShowEnrolment { id: id.into(), query }).await?;
+    if !step.wait {
+        return next_page(person, enrolment).await;
+    }
+    let asks = enrolment.login.as_ref().and_then(|login| login.asks);
+    let asks = asks.map_or(enrolment.next.as_str(), LoginStep::as_str);
+    Ok(step.after_waiting(&person.visitor, Some(asks), &address(&enrolment)))
+}
+
+/// An answer, with the secrets that its page has shown. The nodes tell them once and this host
+/// keeps nothing, but somebody who was too quick needs to see them again.
+#[derive(Deserialize)]
+pub(crate) struct TrialForm {
+    #[serde(flatten)]
+    answer: PromptAnswer,
+    login: Option<String>,
+    code: Option<String>,
+    url: Option<String>,
+    key: Option<String>,
+    uri: Option<String>,
+}
+
+pub(crate) async fn answer(
+    Path(id): Path<HexId>,
+    person: PortalUser,
+    Form(tried): Form<TrialForm>,
+) -> PageResult {
+    let TrialForm { answer, login, code, url, key, uri } = tried;
+    let answer = EnrolmentAnswer { login, answer: answer.typed(), passkey: answer.passkey() };
+    let enrolment = person.visitor.call(AnswerEnrolment { id: id.into(), body: answer }).await?;
+    let page = match enrolment.next {
+        EnrolmentStep::Connect => {
+            person.page.with_error(english("Your phone is not connected yet."))
+        }
+        EnrolmentStep::Type | EnrolmentStep::Try | EnrolmentStep::Done => person.page,
+    };
+    go_on(PortalUser { page, ..person }, EnrolmentView { code, url, key, uri, ..enrolment }).await
+}
+
+/// Answers a form. After a text, a call or a push, the page has an address of its own, so that a
+/// reload sends no second one.
+pub(crate) async fn go_on(person: PortalUser, enrolment: EnrolmentView) -> PageResult {
+    match &enrolment.login {
+        Some(login) if login.passkey.is_none() => Ok(person.visitor.redirect(&address(&enrolment))),
+        _ => next_page(person, enrolment).await,
+    }
+}
+
+/// Shows what comes next.
+async fn next_page(
+    PortalUser { visitor, page, .. }: PortalUser,
+    enrolment: EnrolmentView,
+) -> PageResult {
+    match (enrolment.next, &enrolment.login) {
+        (EnrolmentStep::Done, _) => {
+            // Somebody with one method needs codes for the day when it is gone.
+            let account = visitor.call(ShowAccount {}).await?;
+            let needs_codes = account.everyday() == 1 && account.lacks().contains(&Offer::Codes);
+            Ok(visitor.redirect(if needs_codes { "codes?done=added" } else { "?done=added" }))
+        }
+        (EnrolmentStep::Connect, _) => render(&ConnectPage {
+            page,
+            picture: enrolment.url.as_deref().and_then(Qr::of),
+            enrolment,
+        }),
+        (EnrolmentStep::Type, _) => {
+            let wrong = english(
+                "That was not right. Try the next code. If that fails too, the clock may be wrong: let a phone set its time automatically, and take a token to your help desk.",
+            );
+            let page = if enrolment.failed { page.with_error(wrong) } else { page };
+            render(&PasscodePage {
+                page,
+                picture: enrolment.uri.as_deref().and_then(Qr::of),
+                enrolment,
+            })
+        }
+        (EnrolmentStep::Try, Some(login)) => SecondFactorPrompt {
+            login,
+            way: "",
+            at: &address(&enrolment),
+            trial: Some(&add_method::instead_of(&enrolment)),
+        }
+        .show(page),
+        (EnrolmentStep::Try, None) => render(&RetryPage { page, enrolment }),
+    }
+}
+
+fn address(enrolment: &EnrolmentView) -> String {
+    format!("add/try/{}", enrolment.id)
+}

@@ -1,0 +1,115 @@
+//! Calls the API of the nodes in the name of a visitor.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use axum::body::{Body, Bytes, to_bytes};
+use axum::http::{Request, Response};
+use data_encoding::HEXLOWER;
+use futures::future::BoxFuture;
+use watchword_api::{CallError, Client, Operation, ProblemKind, Transport};
+use watchword_base::random;
+
+use crate::error_page::PageError;
+use crate::visitor::Visitor;
+
+/// Sends a request to a node, for a person at this address.
+pub type SendRequest =
+    dyn Fn(Request<Body>, IpAddr) -> BoxFuture<'static, Response<Body>> + Send + Sync;
+
+/// Longest answer, in bytes.
+const ANSWER_BYTES_MAX: usize = 8 * 1024 * 1024;
+
+/// The way to the API of the nodes: in this process, or over HTTPS.
+#[derive(Clone)]
+pub struct NodeApi(Arc<SendRequest>);
+
+impl NodeApi {
+    /// Sends requests by this function.
+    pub fn new(send: Arc<SendRequest>) -> Self {
+        Self(send)
+    }
+}
+
+/// Carries the requests of one visitor.
+struct VisitorTransport {
+    nodes: NodeApi,
+    from: IpAddr,
+}
+
+impl Transport for VisitorTransport {
+    type Error = PageError;
+
+    async fn send(&self, request: Request<Bytes>) -> Result<Response<Bytes>, PageError> {
+        let (head, body) = (self.nodes.0)(request.map(Body::from), self.from).await.into_parts();
+        if head.status.is_server_error() {
+            return Err(PageError::Unavailable);
+        }
+        let body = to_bytes(body, ANSWER_BYTES_MAX).await.map_err(PageError::internal)?;
+        Ok(Response::from_parts(head, body))
+    }
+}
+
+impl Visitor {
+    /// Calls an operation with the visitor's rights. If a node dies meanwhile, another may be
+    /// asked.
+    ///
+    /// # Errors
+    /// When the nodes refuse, or do not answer.
+    pub async fn call<O: Operation>(&self, operation: O) -> Result<O::Answer, PageError> {
+        let client =
+            if O::DECLARATION.is_safe() { self.client() } else { self.idempotent_client()? };
+        Ok(client.call(operation).await?)
+    }
+
+    /// Changes a record, unless somebody else has done so since it had this `version`.
+    ///
+    /// # Errors
+    /// As [`Visitor::call`].
+    pub async fn call_if_unchanged<O: Operation>(
+        &self,
+        operation: O,
+        version: &str,
+    ) -> Result<O::Answer, PageError> {
+        Ok(self.idempotent_client()?.if_match(version).call(operation).await?)
+    }
+
+    /// Calls an operation that must reach one node at most.
+    pub(crate) async fn call_once<O: Operation>(
+        &self,
+        operation: O,
+    ) -> Result<O::Answer, PageError> {
+        Ok(self.client().call(operation).await?)
+    }
+
+    fn client(&self) -> Client<VisitorTransport> {
+        let client =
+            Client::new(VisitorTransport { nodes: self.site.nodes.clone(), from: self.from });
+        match &self.secret {
+            Some(secret) => client.with_secret(secret),
+            None => client,
+        }
+    }
+
+    /// A client for one change, which is made once however many nodes get it.
+    fn idempotent_client(&self) -> Result<Client<VisitorTransport>, PageError> {
+        let key = random::bytes::<16>().map_err(PageError::internal)?;
+        Ok(self.client().with_idempotency_key(&HEXLOWER.encode(&key)))
+    }
+}
+
+impl From<CallError<Self>> for PageError {
+    fn from(error: CallError<Self>) -> Self {
+        match error {
+            CallError::Transport(error) => error,
+            CallError::Request(error) => Self::internal(error),
+            CallError::Unexpected(error) => Self::internal(error),
+            CallError::Refused(problem) => match problem.kind {
+                ProblemKind::Unauthorized => Self::SignedOut,
+                ProblemKind::SecondFactor => Self::StepUp,
+                ProblemKind::NotFound => Self::NotFound(problem.detail),
+                _ => Self::Refused(problem.detail),
+            },
+        }
+    }
+}

@@ -1,0 +1,164 @@
+//! Whatever goes wrong ends on a page that says what happened and what to do.
+//!
+//! Handlers only return a [`PageError`]. Requests that reach no handler end here, too: a form that
+//! is cut off, an address that is misspelt, a bookmark of a step.
+
+use axum::Extension;
+use axum::extract::Request;
+use axum::http::header::{CONTENT_SECURITY_POLICY, REFERER};
+use axum::http::{Method, StatusCode};
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Response};
+use watchword_base::error_chain::chain;
+use watchword_base::log_throttle;
+
+use crate::page::{MessagePage, render_as};
+use crate::translation::english;
+use crate::visitor::Visitor;
+
+/// Why a page cannot be shown.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PageError {
+    /// Nobody is signed in any more.
+    SignedOut,
+    /// The person must show the second factor again first.
+    StepUp,
+    /// No node can decide now.
+    Unavailable,
+    /// What the request is about does not exist, or has ended. With the node's words, in English.
+    NotFound(String),
+    /// Anything else, with the node's words.
+    Refused(String),
+}
+
+/// The request that has failed. Its addresses begin behind the path of the site.
+pub struct FailedRequest {
+    /// The page, with its query.
+    pub page: String,
+    /// The page of this site that has led there. May be empty.
+    pub referrer: String,
+    /// Whether a form was sent.
+    pub is_form: bool,
+}
+
+impl PageError {
+    /// What to say above the form that was sent.
+    ///
+    /// # Errors
+    /// When filling the form in again would not help.
+    pub fn into_form_error(self) -> Result<String, Self> {
+        match self {
+            Self::Refused(reason) => Ok(reason),
+            Self::SignedOut | Self::StepUp | Self::Unavailable | Self::NotFound(_) => Err(self),
+        }
+    }
+
+    /// `None` in place of [`PageError::NotFound`].
+    ///
+    /// # Errors
+    /// Every other error.
+    pub fn optional<T>(answer: Result<T, Self>) -> Result<Option<T>, Self> {
+        match answer {
+            Err(Self::NotFound(_)) => Ok(None),
+            answer => answer.map(Some),
+        }
+    }
+
+    /// A fault that is no visitor's. It is logged for the operators.
+    pub fn internal(error: impl std::error::Error) -> Self {
+        log_throttle::once_a_second("portal", |suppressed| {
+            tracing::warn!(error = chain(&error), suppressed, "cannot make a page");
+        });
+        Self::Unavailable
+    }
+}
+
+impl FailedRequest {
+    fn of(request: &Request, root: &str) -> Self {
+        let page = request.uri().path_and_query().map_or("", |page| page.as_str());
+        let referrer = request.headers().get(REFERER).and_then(|referrer| referrer.to_str().ok());
+        let referrer = referrer.and_then(|referrer| referrer.split_once(&format!("{root}/")));
+        Self {
+            page: page.trim_start_matches('/').to_owned(),
+            referrer: referrer.map_or("", |(_, page)| page).to_owned(),
+            is_form: request.method() == Method::POST,
+        }
+    }
+}
+
+impl IntoResponse for PageError {
+    fn into_response(self) -> Response {
+        (StatusCode::CONFLICT, Extension(self)).into_response()
+    }
+}
+
+/// Puts a page in the place of an error.
+pub(crate) async fn explain(visitor: Visitor, request: Request, next: Next) -> Response {
+    let failed = FailedRequest::of(&request, visitor.site.profile.root());
+    let mut response = next.run(request).await;
+    let (status, error) = (response.status(), response.extensions_mut().remove::<PageError>());
+    if !status.is_client_error() || response.headers().contains_key(CONTENT_SECURITY_POLICY) {
+        return response;
+    }
+    match error {
+        Some(error) => explain_error(&visitor, &failed, error, status).await,
+        None => explain_status(&visitor, &failed, status).await,
+    }
+}
+
+/// The page for the error of a handler.
+async fn explain_error(
+    visitor: &Visitor,
+    request: &FailedRequest,
+    error: PageError,
+    status: StatusCode,
+) -> Response {
+    let profile = visitor.site.profile;
+    match error {
+        PageError::SignedOut => visitor.clear_session(profile.ask_to_sign_in(visitor, request)),
+        PageError::StepUp => profile.ask_to_step_up(visitor, request),
+        PageError::Unavailable => {
+            let title = english("This does not work at the moment");
+            let message = MessagePage::new(visitor.page().await, title, profile.unavailable_text());
+            // A page that waits takes no notice, and asks again.
+            render_as(StatusCode::SERVICE_UNAVAILABLE, &message.leading_to(&request.page))
+        }
+        // A page that waits shows nothing by itself: the browser has to load it again.
+        PageError::NotFound(_) | PageError::Refused(_) if visitor.is_htmx => {
+            visitor.redirect(&request.page.replace("wait=true", ""))
+        }
+        PageError::NotFound(reason) | PageError::Refused(reason) => {
+            let (text, next) = profile.refusal(&reason, request);
+            let message =
+                MessagePage::new(visitor.page().await, english("That did not work"), &text);
+            render_as(status, &message.leading_to(next))
+        }
+    }
+}
+
+/// The page for a request that has reached no handler.
+async fn explain_status(
+    visitor: &Visitor,
+    request: &FailedRequest,
+    status: StatusCode,
+) -> Response {
+    let (status, title, text) = match status {
+        StatusCode::METHOD_NOT_ALLOWED => return visitor.redirect(""),
+        StatusCode::FORBIDDEN => (
+            status,
+            english("That did not work"),
+            english("Another site has sent this form, so nothing was changed."),
+        ),
+        _ if request.is_form => (
+            status,
+            english("That did not work"),
+            english("The form did not arrive whole, so nothing was changed. Try again."),
+        ),
+        _ => (
+            StatusCode::NOT_FOUND,
+            english("There is no such page"),
+            english("The address may be misspelt, or the page has moved."),
+        ),
+    };
+    render_as(status, &MessagePage::new(visitor.page().await, title, text))
+}

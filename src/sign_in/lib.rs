@@ -1,0 +1,30 @@
+//! The one sign-in for browsers, and what every page needs around it.
+//!
+//! A front describes itself by a [`SiteProfile`], and passes its pages to [`Site::serve`]. It gets
+//! the pages for password and second factor, the cookie of the session, the check against forms of
+//! other sites, the pages for errors and the shared files. Its handlers take a [`Visitor`], in
+//! whose name they call the API, and its templates extend `templates/base.html`.
+//!
+//! This crate keeps nothing and decides nothing: it is a client of the API. So it also runs on a
+//! host in a DMZ. It knows none of the fronts that use it.
+
+mod api_client;
+mod colour;
+mod csrf;
+mod error_page;
+mod page;
+mod second_factor;
+mod session;
+mod site;
+mod static_file;
+mod translation;
+mod visitor;
+
+pub use api_client::{NodeApi, SendRequest};
+pub use error_page::{FailedRequest, PageError};
+pub use page::{MessagePage, Page, PageResult, render, render_as};
+pub use second_factor::{PromptAnswer, PromptQuery, SecondFactorPrompt};
+pub use site::{Site, SiteProfile};
+pub use static_file::StaticFile;
+pub use translation::{Translation, english};
+pub use visitor::Visitor;

@@ -1,0 +1,90 @@
+//! A site: the pages of one front below one path, with the sign-in around them.
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::http::StatusCode;
+use axum::middleware::{from_fn, from_fn_with_state};
+use axum::response::Response;
+use axum::routing::{get, post};
+
+use crate::api_client::NodeApi;
+use crate::error_page::FailedRequest;
+use crate::page::{BrandingCache, Page, PageResult};
+use crate::static_file::StaticFile;
+use crate::translation::english;
+use crate::visitor::Visitor;
+use crate::{csrf, error_page, session, static_file};
+
+/// What differs between sites.
+pub trait SiteProfile: Sync {
+    /// The path below which the site is served, without a slash at its end. Its cookies are for
+    /// this path only.
+    fn root(&self) -> &'static str;
+
+    /// Whether people sign in to their own account, by the policy of the client `portal`. If not,
+    /// they sign in to use their roles, by that of the client `console`.
+    fn is_self_service(&self) -> bool;
+
+    /// The page that asks for name and password. Its template extends `templates/sign_in.html`.
+    fn sign_in_form(&self, page: Page, username: &str) -> PageResult;
+
+    /// Leads somebody without a session to that page.
+    fn ask_to_sign_in(&self, visitor: &Visitor, request: &FailedRequest) -> Response;
+
+    /// Leads somebody who must show a second factor again to a page that asks for it.
+    fn ask_to_step_up(&self, visitor: &Visitor, request: &FailedRequest) -> Response {
+        self.ask_to_sign_in(visitor, request)
+    }
+
+    /// The two letters of the site's only language. `None`: the visitor chooses.
+    fn fixed_language(&self) -> Option<&'static str> {
+        None
+    }
+
+    /// The files that its pages load, besides the shared ones.
+    fn files(&self) -> &'static [StaticFile] {
+        &[]
+    }
+
+    /// What to do when no node can decide, in English.
+    fn unavailable_text(&self) -> &'static str {
+        english("Try again in a minute.")
+    }
+
+    /// The text for a request that the nodes have refused for `reason`, and the page to go on with.
+    fn refusal<'a>(&self, reason: &str, _request: &'a FailedRequest) -> (String, &'a str) {
+        (reason.to_owned(), "")
+    }
+}
+
+/// The state of a site's router.
+#[derive(Clone)]
+pub struct Site {
+    pub(crate) profile: &'static dyn SiteProfile,
+    pub(crate) nodes: NodeApi,
+    pub(crate) branding: Arc<BrandingCache>,
+    /// Differs as soon as a file differs, so browsers need not ask for files that they have.
+    pub(crate) files_version: Arc<str>,
+}
+
+impl Site {
+    /// A site that asks these nodes.
+    pub fn new(profile: &'static dyn SiteProfile, nodes: NodeApi) -> Self {
+        let files_version = static_file::version(profile).into();
+        Self { profile, nodes, branding: Arc::default(), files_version }
+    }
+
+    /// These pages with the sign-in, the check of forms, the pages for errors and the files. Serve
+    /// the result below [`SiteProfile::root`].
+    pub fn serve(self, pages: Router<Self>) -> Router {
+        let pages = pages
+            .route("/sign-in", post(session::begin))
+            .route("/sign-in/next", get(session::next).post(session::answer))
+            .route("/sign-out", post(session::sign_out))
+            .fallback(StatusCode::NOT_FOUND)
+            .layer(from_fn(csrf::check))
+            .layer(from_fn_with_state(self.clone(), error_page::explain));
+        pages.merge(static_file::router(self.profile)).with_state(self)
+    }
+}

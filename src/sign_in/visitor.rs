@@ -1,0 +1,194 @@
+//! Somebody who opens a page: the session, the sign-in that is under way, the address and the
+//! language.
+
+use std::net::{IpAddr, Ipv4Addr};
+
+use axum::extract::FromRequestParts;
+use axum::http::header::{ACCEPT_LANGUAGE, COOKIE, HOST, SET_COOKIE};
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, HeaderValue};
+use axum::response::Response;
+use data_encoding::BASE64URL_NOPAD;
+use watchword_api::LoginView;
+
+use crate::site::Site;
+use crate::translation::Translation;
+
+/// The cookie with the secret of the session. No script can read it.
+const SESSION: &str = "watchword";
+/// The cookie with the name of a login that waits for its second factor. It does not stand in the
+/// address, because whoever has it gets the session when the user approves.
+const LOGIN: &str = "watchword-login";
+/// The cookie with what that login asks, in base64url. The nodes say it once, and this host keeps
+/// nothing.
+const QUESTION: &str = "watchword-question";
+/// The cookies with the page that somebody has asked for before signing in, and with what the page
+/// before has done. In an address, anybody could write that.
+const RETURN_TO: &str = "watchword-wanted";
+const NOTICE: &str = "watchword-news";
+/// Longest text that is kept, in bytes. Browsers drop cookies above 4,096.
+const TEXT_BYTES_MAX: usize = 2_048;
+/// The cookie with the language that somebody has chosen before signing in.
+const LANGUAGE: &str = "watchword-language";
+/// How long the cookies of a sign-in are kept, in seconds. The nodes end it earlier.
+const LOGIN_SECONDS: u32 = 900;
+const YEAR_SECONDS: u32 = 365 * 24 * 3_600;
+
+/// Somebody who opens a page.
+pub struct Visitor {
+    pub(crate) site: Site,
+    /// The secret of the session.
+    pub(crate) secret: Option<String>,
+    /// The name of a login that waits.
+    pub login: Option<String>,
+    /// What it asks.
+    prompt: Option<String>,
+    /// The page that was asked for before the sign-in, behind the path of the site.
+    pub(crate) return_to: Option<String>,
+    /// What the page before has done.
+    pub notice: Option<String>,
+    pub(crate) from: IpAddr,
+    /// The language, if the browser or the person says one that there is.
+    pub(crate) translation: Option<&'static Translation>,
+    /// Whether htmx has sent the request.
+    pub(crate) is_htmx: bool,
+    /// Whether the page is at `localhost`, where some browsers keep no cookie that is marked
+    /// `Secure`.
+    is_local: bool,
+}
+
+impl FromRequestParts<Site> for Visitor {
+    type Rejection = std::convert::Infallible;
+
+    async fn from_request_parts(parts: &mut Parts, site: &Site) -> Result<Self, Self::Rejection> {
+        let headers = &parts.headers;
+        let from = parts.extensions.get::<IpAddr>().copied();
+        let host = headers.get(HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
+        let chosen = cookie(headers, LANGUAGE).and_then(|code| Translation::of(&code));
+        Ok(Self {
+            site: site.clone(),
+            secret: cookie(headers, SESSION),
+            login: cookie(headers, LOGIN),
+            prompt: text_in(headers, QUESTION),
+            return_to: text_in(headers, RETURN_TO),
+            notice: text_in(headers, NOTICE),
+            from: from.unwrap_or(Ipv4Addr::LOCALHOST.into()),
+            translation: match site.profile.fixed_language() {
+                Some(code) => Translation::of(code),
+                None => chosen.or_else(|| accepted(headers)),
+            },
+            is_htmx: headers.contains_key("hx-request"),
+            is_local: host.split(':').next() == Some("localhost"),
+        })
+    }
+}
+
+fn cookie(headers: &HeaderMap, name: &str) -> Option<String> {
+    let all = headers.get_all(COOKIE).iter().filter_map(|value| value.to_str().ok());
+    let mut pairs =
+        all.flat_map(|all| all.split(';')).filter_map(|pair| pair.trim().split_once('='));
+    let found = pairs.find(|(known, _)| *known == name).map(|(_, value)| value.to_owned());
+    found.filter(|value| !value.is_empty())
+}
+
+fn text_in(headers: &HeaderMap, name: &str) -> Option<String> {
+    String::from_utf8(BASE64URL_NOPAD.decode(cookie(headers, name)?.as_bytes()).ok()?).ok()
+}
+
+/// The first language that the browser asks for and that there is.
+fn accepted(headers: &HeaderMap) -> Option<&'static Translation> {
+    let wanted = headers.get(ACCEPT_LANGUAGE)?.to_str().ok()?;
+    let codes = wanted.split(',').filter_map(|one| one.trim().get(..2));
+    codes.map(str::to_ascii_lowercase).find_map(|code| Translation::of(&code))
+}
+
+impl Visitor {
+    pub(crate) fn root(&self) -> &'static str {
+        self.site.profile.root()
+    }
+
+    /// Whether somebody may be signed in.
+    pub fn has_session(&self) -> bool {
+        self.secret.is_some()
+    }
+
+    fn set_cookie(&self, response: &mut Response, name: &str, value: &str, seconds: Option<u32>) {
+        let lasts = seconds.map(|seconds| format!("; Max-Age={seconds}")).unwrap_or_default();
+        let safe = if self.is_local { "" } else { "; Secure" };
+        let root = self.root();
+        let cookie = format!("{name}={value}; Path={root}{lasts}; HttpOnly; SameSite=Lax{safe}");
+        // A name or secret from a node holds only letters that a header can hold.
+        if let Ok(cookie) = HeaderValue::from_str(&cookie) {
+            response.headers_mut().append(SET_COOKIE, cookie);
+        }
+    }
+
+    /// Keeps the secret of a new session until the browser closes, in place of any that was there
+    /// before.
+    pub(crate) fn set_session(&self, mut response: Response, secret: &str) -> Response {
+        self.set_cookie(&mut response, SESSION, secret, None);
+        self.clear_pending_login(response)
+    }
+
+    /// Keeps the name of a login that waits, and what it asks.
+    pub fn set_pending_login(&self, mut response: Response, login: &LoginView) -> Response {
+        let name = login.id.as_deref().unwrap_or_default();
+        self.set_cookie(&mut response, LOGIN, name, Some(LOGIN_SECONDS));
+        self.set_text(&mut response, QUESTION, login.prompt.as_deref());
+        response
+    }
+
+    /// Keeps a text for some minutes, or forgets it.
+    fn set_text(&self, response: &mut Response, name: &str, text: Option<&str>) {
+        match text.filter(|text| text.len() <= TEXT_BYTES_MAX) {
+            Some(text) => self.set_cookie(
+                response,
+                name,
+                &BASE64URL_NOPAD.encode(text.as_bytes()),
+                Some(LOGIN_SECONDS),
+            ),
+            None => self.set_cookie(response, name, "", Some(0)),
+        }
+    }
+
+    /// Keeps the page to which the sign-in leads, or forgets it.
+    pub fn set_return_to(&self, mut response: Response, page: Option<&str>) -> Response {
+        if page.is_some() || self.return_to.is_some() {
+            self.set_text(&mut response, RETURN_TO, page);
+        }
+        response
+    }
+
+    /// Keeps what the next page says first, or forgets it.
+    pub fn set_notice(&self, mut response: Response, notice: Option<&str>) -> Response {
+        if notice.is_some() || self.notice.is_some() {
+            self.set_text(&mut response, NOTICE, notice);
+        }
+        response
+    }
+
+    /// Forgets the login.
+    pub fn clear_pending_login(&self, mut response: Response) -> Response {
+        self.set_cookie(&mut response, LOGIN, "", Some(0));
+        self.set_cookie(&mut response, QUESTION, "", Some(0));
+        response
+    }
+
+    /// The login with its question, which the nodes do not repeat.
+    pub fn with_prompt(&self, login: LoginView) -> LoginView {
+        let prompt = login.prompt.clone().or_else(|| self.prompt.clone());
+        LoginView { prompt: prompt.filter(|_| login.typed), ..login }
+    }
+
+    /// Forgets everything about a session.
+    pub(crate) fn clear_session(&self, mut response: Response) -> Response {
+        self.set_cookie(&mut response, SESSION, "", Some(0));
+        self.clear_pending_login(response)
+    }
+
+    /// Keeps the language.
+    pub fn set_language(&self, mut response: Response, language: &str) -> Response {
+        self.set_cookie(&mut response, LANGUAGE, language, Some(YEAR_SECONDS));
+        response
+    }
+}
