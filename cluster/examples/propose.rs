@@ -14,6 +14,7 @@ use std::time::{Duration, Instant};
 
 use watchword_cluster::{Cluster, Options};
 use watchword_core::Command;
+use watchword_core::command::BlockUser;
 use watchword_core::id::UserId;
 use watchword_core::time::Timestamp;
 
@@ -72,11 +73,12 @@ async fn measure(
 }
 
 fn command(caller: usize, number: usize) -> Command {
-    Command::BlockUser {
+    BlockUser {
         user: UserId([255; 16]),
         reason: format!("{caller:>8} {number:>12} {:.<80}", "a proposal of the usual length")
             .into(),
         by: "benchmark".into(),
         for_ms: Some(60_000),
     }
+    .into()
 }

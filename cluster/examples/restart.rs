@@ -17,7 +17,7 @@ use std::time::Instant;
 
 use watchword_cluster::{Cluster, Options};
 use watchword_core::Command;
-use watchword_core::command::{NewDevice, NewUser};
+use watchword_core::command::{AddUser, NewDevice};
 use watchword_core::factor::Algorithm;
 use watchword_core::id::{DeviceId, UserId};
 use watchword_core::sealed::Sealed;
@@ -60,7 +60,8 @@ fn add_user(number: u64) -> Result<Command, Box<dyn Error>> {
     for (to, from) in id.iter_mut().zip(number.wrapping_mul(0x9E37_79B9_7F4A_7C15).to_be_bytes()) {
         *to = from;
     }
-    Ok(Command::AddUser(Box::new(NewUser {
+    Ok(AddUser {
+        aliases: Vec::new(),
         id: UserId(id),
         name: UserName::canonical(&format!("user{number}"))?,
         profile: Profile {
@@ -77,7 +78,8 @@ fn add_user(number: u64) -> Result<Command, Box<dyn Error>> {
             label: "token".into(),
             kind: Kind::totp(Sealed::new(&[7; 60]), Algorithm::Sha1, 6, 30),
         }],
-    })))
+    }
+    .into())
 }
 
 fn report(what: &str, begun: Instant, cluster: &Cluster) -> Result<(), Box<dyn Error>> {

@@ -17,7 +17,7 @@ use openraft::async_runtime::watch::WatchReceiver;
 use openraft::type_config::TypeConfigExt;
 use serde::{Deserialize, Serialize};
 use watchword_archive::{Archive, Defect, EraseOutcome, Error, Files, Mark, Order, Record};
-use watchword_core::format::codec;
+use watchword_core::format::LoginPreview;
 use watchword_core::history::Told;
 use watchword_core::history::record;
 use watchword_core::id::UserId;
@@ -38,8 +38,6 @@ const LOOK: Duration = Duration::from_secs(2);
 /// looks at an archive that has none left.
 const ERASE_AGAIN: Duration = Duration::from_secs(10 * 60);
 const ERASED_FOR: Duration = Duration::from_secs(24 * 60 * 60);
-/// Memory for reading one record.
-const RECORD_MEMORY_MAX: usize = 4 * 1024 * 1024;
 
 /// The folder of the archive in the data directory.
 const FOLDER: &str = "archive";
@@ -78,7 +76,7 @@ pub(crate) fn in_memory() -> Archive {
 
 /// Reads a record of the archive.
 pub fn read_record(bytes: &[u8]) -> Option<record::Record> {
-    codec::decode::<_, RECORD_MEMORY_MAX>(bytes).ok()
+    record::Record::decode(bytes).ok()
 }
 
 /// Puts records into the archive that the state machine has made.
@@ -114,7 +112,7 @@ fn about(record: &record::Record) -> Option<UserId> {
 
 /// Lists the keys of a record.
 fn keys(bytes: &[u8], keys: &mut Vec<u64>) {
-    let user = match record::Glance::at(bytes) {
+    let user = match LoginPreview::of(bytes) {
         Some(login) => login.user,
         None => match read_record(bytes) {
             Some(record::Record::WentOn { user, .. }) => user,
@@ -160,7 +158,7 @@ impl Cluster {
         numbers: std::ops::Range<u64>,
         order: Order,
         key: Option<HistoryKey>,
-        wanted: impl Fn(&record::Glance<'_>) -> bool,
+        wanted: impl Fn(&LoginPreview<'_>) -> bool,
         mut see: impl FnMut(u64, record::Record) -> ControlFlow<()>,
     ) -> Result<(), Error> {
         // Nobody sees what is about to be erased.
@@ -170,7 +168,7 @@ impl Cluster {
             until.is_some_and(|until| number < *until)
         };
         let see = |number, bytes: &[u8]| {
-            if record::Glance::at(bytes).is_some_and(|login| !wanted(&login)) {
+            if LoginPreview::of(bytes).is_some_and(|login| !wanted(&login)) {
                 return ControlFlow::Continue(());
             }
             match read_record(bytes) {

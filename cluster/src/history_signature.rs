@@ -12,7 +12,7 @@ use std::time::Duration;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::type_config::TypeConfigExt;
 use watchword_archive::Order;
-use watchword_core::Command;
+use watchword_core::command::SignHistory;
 use watchword_core::history::Digest;
 use watchword_core::history::record::Signed;
 use watchword_core::id::ClusterId;
@@ -84,12 +84,12 @@ impl Cluster {
         if status.leader != Some(status.node_id) {
             return;
         }
-        let (records, digest, signed, is_exact) = self.look(|state| {
+        let (records, digest, signed, keeps_history) = self.look(|state| {
             let history = state.history();
-            (history.next(), history.digest(), history.signed(), state.is_exact())
+            (history.next(), history.digest(), history.signed(), state.rules().keeps_history)
         });
         // The signatures are a record, too.
-        if !is_exact || records <= signed + 1 {
+        if !keeps_history || records <= signed + 1 {
             return;
         }
         let mut signatures = Vec::new();
@@ -109,9 +109,9 @@ impl Cluster {
             }
         }
         if signatures.len() > status.voters.len() / 2 {
-            let signed = Box::new(Signed { records, digest, signatures });
+            let signed = Signed { records, digest, signatures };
             // If this fails, the next signatures cover these records as well.
-            drop(self.propose(Command::SignHistory(signed)).await);
+            drop(self.propose(SignHistory(signed).into()).await);
         } else {
             tracing::warn!(
                 signatures = signatures.len(),

@@ -19,9 +19,10 @@ use openraft::type_config::TypeConfigExt;
 use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder};
 use tokio::sync::watch;
 use watchword_archive::Archive;
-use watchword_core::command::FEATURE_LEVEL;
+use watchword_core::command::Checkpoint;
+use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::mutant::Mutant;
-use watchword_core::{Applied, Command, State};
+use watchword_core::{Applied, State};
 
 use crate::blocking::off_thread;
 use crate::history;
@@ -218,7 +219,7 @@ async fn sync(archive: &Archive) -> io::Result<()> {
 }
 
 fn is_checkpoint(entry: &RaftEntry) -> bool {
-    matches!(&entry.payload, EntryPayload::Normal(logged) if logged.entry().command == Command::Checkpoint)
+    matches!(&entry.payload, EntryPayload::Normal(logged) if logged.entry().command == Checkpoint.into())
 }
 
 fn check_feature_level(state: &State) -> io::Result<()> {

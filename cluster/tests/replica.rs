@@ -19,6 +19,7 @@ use watchword_cluster::dump;
 use watchword_cluster::{
     Cluster, EntryContent, MemoryDisk, OpenError, Options, ProposeError, Role,
 };
+use watchword_core::command::BlockUser;
 use watchword_core::id::UserId;
 use watchword_core::limits::ENTRY_BYTES_MAX;
 use watchword_core::time::Timestamp;
@@ -140,12 +141,13 @@ async fn readers_are_woken_by_changes() {
 async fn a_command_that_is_too_long_is_refused() {
     let dir = tempfile::tempdir().expect("a directory");
     let cluster = create(dir.path()).await;
-    let command = Command::BlockUser {
+    let command = BlockUser {
         user: UserId([1; 16]),
         reason: "x".repeat(ENTRY_BYTES_MAX).into(),
         by: "test".into(),
         for_ms: None,
-    };
+    }
+    .into();
     let refused = cluster.propose(command).await;
     assert!(matches!(refused, Err(ProposeError::TooLong { .. })), "{refused:?}");
     cluster.shutdown().await.expect("closed");
@@ -155,11 +157,14 @@ async fn a_command_that_is_too_long_is_refused() {
 async fn a_flood_is_refused_and_passes() {
     let dir = tempfile::tempdir().expect("a directory");
     let cluster = create(dir.path()).await;
-    let long = |number: u64| Command::BlockUser {
-        user: UserId([1; 16]),
-        reason: format!("{number} {}", "x".repeat(ENTRY_BYTES_MAX / 2)).into(),
-        by: "test".into(),
-        for_ms: None,
+    let long = |number: u64| {
+        BlockUser {
+            user: UserId([1; 16]),
+            reason: format!("{number} {}", "x".repeat(ENTRY_BYTES_MAX / 2)).into(),
+            by: "test".into(),
+            for_ms: None,
+        }
+        .into()
     };
     // Polled once each, in one go: all are in flight before the first is answered.
     let flood: Vec<_> = (0..2000)

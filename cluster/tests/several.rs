@@ -29,7 +29,7 @@ use watchword_cluster::{
     Cluster, Credentials, MemoryDisk, Options, ProposeError, QuorumCheck, Role, Status,
     TransferError, Transport, node_name,
 };
-use watchword_core::command::NodeChange;
+use watchword_core::command::{EditNode, NodeChange, RemoveNode};
 use watchword_core::id::ClusterId;
 use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command};
@@ -355,7 +355,7 @@ async fn leadership_is_handed_over_and_a_removed_leader_leaves() {
     let second = (first + 1) % 3;
     sites[second].until("it leads", |cluster| cluster.status().role == Role::Leader).await;
     assert_eq!(sites[first].propose_in_time(add_user(1)).await, Ok(Applied::Done));
-    let removed = sites[first].propose_in_time(Command::RemoveNode { node: successor }).await;
+    let removed = sites[first].propose_in_time(RemoveNode { node: successor }.into()).await;
     assert_eq!(removed, Ok(Applied::Done));
     let other = &sites[first];
     other.until("it has left", |cluster| cluster.status().voters.len() == 2).await;
@@ -458,7 +458,7 @@ async fn a_node_is_taken_out_only_when_those_that_stay_can_decide() {
     let other = sites[1].cluster.status().node_id;
     // The administrator meant to remove the dead one, and nobody has missed it yet.
     assert_eq!(
-        sites[0].propose_in_time(Command::RemoveNode { node: other }).await,
+        sites[0].propose_in_time(RemoveNode { node: other }.into()).await,
         Ok(Applied::Done)
     );
     for user in 0..5 {
@@ -558,7 +558,7 @@ async fn a_follower_that_does_not_reach_the_leader_is_not_ready() {
     let node = leader.cluster.status().node_id;
     let address = own_address().to_string();
     let change = NodeChange { address: Some(address.as_str().into()), priority: None };
-    let told = leader.cluster.propose(Command::EditNode { node, change }).await;
+    let told = leader.cluster.propose(EditNode { node, change }.into()).await;
     assert_eq!(told, Ok(Applied::Done));
     for site in &sites {
         site.until("it says so", |cluster| {

@@ -19,7 +19,7 @@
 use std::hint::black_box;
 use std::time::{Duration, Instant};
 
-use watchword_core::command::{Conclude, Finding, FirstProof, NewDevice, NewUser, Proof};
+use watchword_core::command::{AddUser, Finding, FirstProof, LoginClaim, NewDevice, Proof};
 use watchword_core::factor::Algorithm;
 use watchword_core::id::{DeviceId, RequestId, UserId};
 use watchword_core::login::attempt::{Asker, Verdict};
@@ -57,14 +57,16 @@ fn state() -> State {
             label: "token".into(),
             kind: Kind::hotp(Sealed::new(&[7; 49]), Algorithm::Sha1, 6, 0),
         };
-        let command = Command::AddUser(Box::new(NewUser {
+        let command = AddUser {
             id: UserId(scattered(n)),
             name: UserName::canonical(&name(n)).expect("a name"),
             profile: Profile::default(),
             password: None,
             enabled: true,
             devices: vec![device],
-        }));
+            aliases: Vec::new(),
+        }
+        .into();
         assert_eq!(state.apply(n, &Entry { time: NOW, command }), Applied::Done);
     }
     state
@@ -77,9 +79,9 @@ fn login(n: u64) -> (UserName, Entry) {
     let user = n.wrapping_mul(7_919) % USERS;
     let passcode =
         Proof::Passcode { device: DeviceId(scattered(user + USERS)), moving_factor: round };
-    let command = Command::Conclude(Conclude {
+    let command = Command::from(LoginClaim {
         request: RequestId(scattered(n + 2 * USERS)),
-        asker: Asker::Console,
+        asker: Asker::AdminTest,
         client_revision: 0,
         username: name(user).into(),
         user: Some(UserId(scattered(user))),
@@ -94,7 +96,7 @@ fn login(n: u64) -> (UserName, Entry) {
 
 fn examine(state: &State, name: &UserName, entry: &Entry) {
     let Command::Conclude(conclude) = &entry.command else { return };
-    black_box(state.attempts().decision(conclude.request, NOW).is_some());
+    black_box(state.attempts().decision(conclude.claim.request, NOW).is_some());
     let (_, user) = state.user_by_name(name).expect("known");
     for (_, device) in state.devices_of(user) {
         black_box(device.key().map(|key| key.as_bytes().first()));

@@ -4,14 +4,12 @@
 //! the state takes no secret that is sealed under another key, and the nodes drop a key that
 //! nothing needs any more.
 
-use serde::{Deserialize, Serialize};
-
 use crate::id::{ClientId, DeviceId, DirectoryId, ProviderId, UserId};
 use crate::sealed::{KeyId, Sealed};
 use crate::state::State;
 
 /// What the state knows about the data keys of the cluster.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DataKeys {
     /// New secrets must be sealed under this key. `None` before the cluster is founded: then
     /// nothing is checked.
@@ -39,7 +37,7 @@ impl DataKeys {
 }
 
 /// One of the secrets that the state holds.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Secret {
     /// The password hash of a user.
     UserPassword(UserId),
@@ -62,7 +60,7 @@ pub enum Secret {
     UserPin(UserId, u8),
     /// The hash of the answer to one of a user's questions, by its number.
     Answer(DeviceId, u8),
-    /// The key by which an app makes passcodes. From feature level 2 on.
+    /// The key by which an app makes passcodes.
     AppToken(DeviceId),
 }
 
@@ -89,8 +87,8 @@ impl State {
             let questions = device.questions().unwrap_or_default();
             (0u8..).zip(questions).map(move |(n, one)| (Secret::Answer(id, n), &one.answer))
         });
-        let tokens = self.app_tokens.iter();
-        let tokens = tokens.filter_map(|(&id, one)| Some((Secret::AppToken(id), one.key()?)));
+        let tokens =
+            self.app_tokens().filter_map(|(id, one)| Some((Secret::AppToken(id), one.key()?)));
         let keys = keys.chain(answers).chain(tokens);
         let secrets = self
             .clients

@@ -12,7 +12,7 @@ use crate::client::Requirement;
 use crate::sealed::Sealed;
 
 /// One identity source.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Directory {
     /// Unique name, for people.
     pub name: Arc<str>,
@@ -23,7 +23,7 @@ pub struct Directory {
 }
 
 /// The protocol of a directory.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DirectoryKind {
     /// LDAP, and Active Directory by LDAP.
     Ldap(Ldap),
@@ -34,7 +34,7 @@ pub enum DirectoryKind {
 }
 
 /// A directory that checks a password by a bind (RFC 4513 section 5.1).
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ldap {
     /// The servers, the preferred one first. All of them hold the same.
     pub servers: Arc<[LdapServer]>,
@@ -47,7 +47,7 @@ pub struct Ldap {
 }
 
 /// A RADIUS server that checks passwords, or what a client sends instead of one.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RadiusTarget {
     /// The servers, the preferred one first. All of them know the same users.
     pub servers: Arc<[RadiusServer]>,
@@ -64,7 +64,7 @@ pub struct RadiusTarget {
 }
 
 /// The transport of RADIUS to a target, and its protection.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RadiusTransport {
     /// UDP, with the secret that the servers share with Watchword, sealed for the directory's id.
     Udp(Sealed),
@@ -73,7 +73,7 @@ pub enum RadiusTransport {
 }
 
 /// One server of a RADIUS target.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RadiusServer {
     /// Name or address, without brackets.
     pub host: Arc<str>,
@@ -97,7 +97,7 @@ pub enum Probe {
 
 /// A Windows domain that every node's host is a member of. Samba's winbind knows the domain's
 /// controllers. Nodes ask winbind through `ntlm_auth`, the helper that comes with it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Winbind {
     /// Absolute path of `ntlm_auth`, the same on every node.
     pub program: Arc<str>,
@@ -110,7 +110,7 @@ pub struct Winbind {
 }
 
 /// One server of a directory.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LdapServer {
     /// Name or address, without brackets.
     pub host: Arc<str>,
@@ -145,7 +145,7 @@ pub enum Trust {
 }
 
 /// The name under which a user binds.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Bind {
     /// A name made from this template, in which `{user}` stands for the user's name.
     Template(Arc<str>),
@@ -154,7 +154,7 @@ pub enum Bind {
 }
 
 /// How to find the entry of a user.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Search {
     /// The entry below which to search.
     pub base: Arc<str>,

@@ -3,11 +3,9 @@
 use std::fmt;
 use std::str::FromStr;
 
-use serde::{Deserialize, Serialize};
-
 /// A language by its two letters (ISO 639-1): `de`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct Language([u8; 2]);
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Language(pub(crate) [u8; 2]);
 
 /// The text names no language.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]

@@ -6,8 +6,6 @@
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 use crate::id::{ClusterId, TokenId};
 use crate::persistent_map::OrdMap;
 use crate::sealed::Sealed;
@@ -24,7 +22,7 @@ pub const FOUNDER: NodeId = 1;
 pub const PRIORITY_DEFAULT: u8 = 100;
 
 /// The authority that certifies the cluster's nodes.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Authority {
     /// The cluster that it belongs to.
     pub cluster: ClusterId,
@@ -35,7 +33,7 @@ pub struct Authority {
 }
 
 /// Permission to join, made by an administrator. Somebody who knows the token has its private key.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JoinToken {
     /// The token's public key: a DER SubjectPublicKeyInfo.
     pub public_key: Arc<[u8]>,
@@ -53,7 +51,7 @@ impl JoinToken {
 }
 
 /// One node that was admitted.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Node {
     /// Its address for its peers: host and port.
     pub address: Arc<str>,
@@ -168,31 +166,4 @@ impl Nodes {
             |token: &JoinToken| JoinToken { expires: shift.moment(token.expires), ..token.clone() };
         self.tokens = self.tokens.iter().map(|(&id, token)| (id, moved(token))).collect();
     }
-
-    pub(crate) fn to_parts(&self) -> NodesParts {
-        NodesParts {
-            epoch: self.epoch,
-            authority: self.authority.clone(),
-            nodes: self.nodes.iter().map(|(&id, node)| (id, node.clone())).collect(),
-            tokens: self.tokens.iter().map(|(&id, token)| (id, token.clone())).collect(),
-        }
-    }
-
-    pub(crate) fn from_parts(parts: NodesParts) -> Self {
-        Self {
-            epoch: parts.epoch,
-            authority: parts.authority,
-            nodes: parts.nodes.into_iter().collect(),
-            tokens: parts.tokens.into_iter().collect(),
-        }
-    }
-}
-
-/// [`Nodes`] in a snapshot.
-#[derive(Serialize, Deserialize)]
-pub(crate) struct NodesParts {
-    epoch: u64,
-    authority: Option<Arc<Authority>>,
-    nodes: Vec<(NodeId, Arc<Node>)>,
-    tokens: Vec<(TokenId, JoinToken)>,
 }

@@ -8,7 +8,6 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::command::{EXACT_FEATURE_LEVEL, FIRST_FEATURE_LEVEL};
 use crate::directory::{Security, Trust};
 use crate::id::ProviderId;
 use crate::sealed::Sealed;
@@ -16,7 +15,7 @@ use crate::state::State;
 use crate::user::device::Contact;
 
 /// One provider.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Provider {
     /// Log index of the entry that has added it.
     pub added: u64,
@@ -27,7 +26,7 @@ pub struct Provider {
 }
 
 /// How nodes ask a provider.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProviderFields {
     /// Unique name, for people.
     pub name: Arc<str>,
@@ -126,7 +125,7 @@ pub enum Gateway {
         /// The certificates to trust.
         trust: Trust,
     },
-    /// HTTP, for texts, with a rule that says which answers mean success. From feature level 2 on.
+    /// HTTP, for texts, with a rule that says which answers mean success.
     HttpSaying {
         /// The address, with [`PLACEHOLDERS`].
         url: Arc<str>,
@@ -180,21 +179,6 @@ pub const PLACEHOLDERS: [&str; 7] =
     ["{to}", "{from}", "{text}", "{account}", "{password}", "{coding}", "{lost}"];
 
 impl Gateway {
-    /// The lowest feature level at which the log may contain it.
-    pub(crate) fn feature_level(&self) -> u32 {
-        match self {
-            Self::Smpp { .. }
-            | Self::Http { .. }
-            | Self::Sip { .. }
-            | Self::Voice { .. }
-            | Self::WebPush { .. }
-            | Self::Smtp { .. }
-            | Self::Apns { .. }
-            | Self::Fcm { .. } => FIRST_FEATURE_LEVEL,
-            Self::HttpSaying { .. } => EXACT_FEATURE_LEVEL,
-        }
-    }
-
     /// Returns how it reaches users.
     pub fn medium(&self) -> Medium {
         match self {

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize, Serializer};
+use serde::{Deserialize, Serialize};
 
 use crate::language::Language;
 
@@ -70,8 +70,8 @@ impl Prompt {
 }
 
 /// The sound of a prompt in one language: G.711 µ-law, 8,000 bytes a second.
-#[derive(Clone, PartialEq, Eq, Deserialize)]
-pub struct Recording(Arc<[u8]>);
+#[derive(Clone, PartialEq, Eq)]
+pub struct Recording(pub(crate) Arc<[u8]>);
 
 impl Recording {
     /// A recording of these bytes.
@@ -88,18 +88,7 @@ impl AsRef<[u8]> for Recording {
 
 impl fmt::Debug for Recording {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} octets", self.0.len())
-    }
-}
-
-impl Serialize for Recording {
-    /// A format for people gets only the length, as `Debug` writes it.
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        if serializer.is_human_readable() {
-            serializer.collect_str(&format_args!("{self:?}"))
-        } else {
-            self.0.serialize(serializer)
-        }
+        write!(f, "{} bytes", self.0.len())
     }
 }
 

@@ -9,8 +9,6 @@
 use std::fmt;
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 /// First byte of everything sealed: HKDF-SHA-256, AES-256-GCM.
 const FORMAT: u8 = 1;
 /// The format and the id of the key.
@@ -19,7 +17,7 @@ pub const HEADER_BYTES: usize = 1 + KEY_ID_BYTES;
 pub const KEY_ID_BYTES: usize = 4;
 
 /// Identifies a key. It is a part of a hash of the key and reveals nothing about it.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct KeyId(pub [u8; KEY_ID_BYTES]);
 
 impl KeyId {
@@ -50,8 +48,8 @@ impl fmt::Debug for KeyId {
 }
 
 /// Ciphertext of one secret. Only the crate `keys` knows what follows the header.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Sealed(Arc<[u8]>);
+#[derive(Clone, PartialEq, Eq)]
+pub struct Sealed(pub(crate) Arc<[u8]>);
 
 impl Sealed {
     /// Wraps ciphertext.

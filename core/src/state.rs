@@ -12,9 +12,10 @@ use crate::access::role::{Grant, Role};
 use crate::client::capabilities::Habits;
 use crate::client::dictionary::Dictionary;
 use crate::client::{CONSOLE, Client, PORTAL, built_in};
-use crate::command::{Applied, Entry, FIRST_FEATURE_LEVEL, Moment};
+use crate::command::{Applied, Entry, Moment};
 use crate::data_key::DataKeys;
 use crate::directory::Directory;
+use crate::format::Format;
 use crate::history::History;
 use crate::history::event::Events;
 use crate::history::record::Record;
@@ -49,7 +50,7 @@ pub struct State {
     pub(crate) feature_level: u32,
     pub(crate) users: OrdMap<UserId, Arc<User>>,
     pub(crate) user_names: OrdMap<UserName, UserId>,
-    /// Further names. Empty below feature level 2.
+    /// Who has each of the users' [`User::names`].
     pub(crate) names: Names,
     /// Names that the first release stored, as later releases fold them. Empty from feature level 2
     /// on.
@@ -79,15 +80,10 @@ pub struct State {
     pub(crate) events: Events,
     pub(crate) nodes: Nodes,
     pub(crate) data_keys: DataKeys,
-    /// This field and those below came with feature level 2. Below that level they are empty.
+
     pub(crate) unfinished: UnfinishedLogins,
-    /// Numbers of attempts that a later attempt of the same login continued.
-    pub(crate) steps: OrdMap<u64, ()>,
-    /// What programs have told the users of attempts, by the numbers of these.
-    pub(crate) explanations: OrdMap<u64, Arc<str>>,
     pub(crate) heard_texts: HeardTexts,
-    /// For each client that was edited: the log index from which on its requests count.
-    pub(crate) taken_since: OrdMap<ClientId, u64>,
+
     /// For each TOTP token: the first and the last time step whose passcodes may have been accepted
     /// while the clock ran ahead.
     pub(crate) spent_steps: OrdMap<DeviceId, (u64, u64)>,
@@ -100,8 +96,7 @@ pub struct State {
     pub(crate) accesses: Accesses,
     pub(crate) enrolments: Enrolments,
     pub(crate) notices: Notices,
-    /// The tokens inside apps that show passcodes, by the ids of these apps.
-    pub(crate) app_tokens: OrdMap<DeviceId, Arc<Device>>,
+
     /// The first record of the history that the syslog server lacks.
     pub(crate) forwarded: Option<u64>,
 }
@@ -110,7 +105,7 @@ impl Default for State {
     fn default() -> Self {
         Self {
             time: Timestamp(0),
-            feature_level: FIRST_FEATURE_LEVEL,
+            feature_level: Format::OLDEST.level(),
             users: OrdMap::default(),
             user_names: OrdMap::default(),
             names: Names::default(),
@@ -136,10 +131,9 @@ impl Default for State {
             nodes: Nodes::default(),
             data_keys: DataKeys::default(),
             unfinished: UnfinishedLogins::default(),
-            steps: OrdMap::default(),
-            explanations: OrdMap::default(),
+
             heard_texts: HeardTexts::default(),
-            taken_since: OrdMap::default(),
+
             spent_steps: OrdMap::default(),
             accepted_logins: AcceptedLogins::default(),
             habits: Habits::default(),
@@ -151,7 +145,6 @@ impl Default for State {
             enrolments: Enrolments::default(),
             notices: Notices::default(),
             forwarded: None,
-            app_tokens: OrdMap::default(),
         }
     }
 }
@@ -188,7 +181,7 @@ impl State {
 
     /// Returns the user with the presented `name`, by the rules of the current feature level.
     pub(crate) fn presented(&self, name: &str) -> Result<Option<UserId>, NameError> {
-        match self.is_exact() {
+        match self.rules().has_full_names {
             true => self.find_user(name),
             false => {
                 UserName::first_canonical(name).map(|name| self.user_names.get(&name).copied())
@@ -196,26 +189,26 @@ impl State {
         }
     }
 
-    /// Records that the user `id` has the name `name`.
+    /// Records that the user `id`, who is in the state, has the name `name`.
     pub(crate) fn insert_name(&mut self, name: &UserName, id: UserId) {
         self.user_names.insert(name.clone(), id);
-        if !self.is_exact() {
+        if !self.rules().has_full_names {
             let folded = name.folded_anew();
             if folded != *name {
                 self.respelled.insert(folded, id);
             }
         } else if let Some(whole) = with_domain(name) {
-            self.names.insert(whole, id);
+            self.give_full_name(id, whole);
         }
     }
 
     /// Removes `name`, which no user has any more.
     pub(crate) fn remove_name(&mut self, name: &UserName) {
         self.user_names.remove(name);
-        if !self.is_exact() {
+        if !self.rules().has_full_names {
             self.respelled.remove(&name.folded_anew());
         } else if let Some(whole) = with_domain(name) {
-            self.names.remove(&whole);
+            self.drop_full_name(&whole);
         }
     }
 
@@ -245,6 +238,11 @@ impl State {
     /// The device with this id.
     pub fn device(&self, id: DeviceId) -> Option<&Arc<Device>> {
         self.devices.get(&id)
+    }
+
+    /// The user who has this device.
+    pub(crate) fn owner_of(&self, id: DeviceId) -> Option<UserId> {
+        self.device(id)?.user
     }
 
     pub(crate) fn device_mut(&mut self, id: DeviceId) -> Option<&mut Device> {
@@ -286,7 +284,7 @@ impl State {
         let device = self.devices.remove(&id)?;
         self.serials.remove(&device.serial);
         self.spent_steps.remove(&id);
-        self.app_tokens.remove(&id);
+
         Some(device)
     }
 
@@ -310,7 +308,7 @@ impl State {
 
     /// The client with this id.
     pub fn client(&self, id: ClientId) -> Option<&Client> {
-        let own = || built_in(id).filter(|_| self.is_exact());
+        let own = || built_in(id).filter(|_| self.rules().has_sessions);
         self.clients.get(&id).or_else(own).map(Arc::as_ref)
     }
 
@@ -330,16 +328,6 @@ impl State {
             built_in.find_map(|id| Some((id, self.client(id).filter(|own| *own.name == *name)?)))
         };
         self.clients().find(|(_, client)| *client.name == *name).or_else(own)
-    }
-
-    /// Whether a request still counts that a node took from `client` at `revision`: no change since
-    /// then has replaced the client's secret or removed its address. `apply` checks all other
-    /// changes for each login.
-    pub fn still_takes(&self, id: ClientId, client: &Client, revision: u64) -> bool {
-        match self.taken_since.get(&id) {
-            Some(&since) => revision >= since,
-            None => revision == client.revision,
-        }
     }
 
     /// Log index of the last change of any client.
@@ -463,37 +451,26 @@ impl State {
     /// Whether the login of attempt `number` went on with another request. The attempt of that
     /// request says how it ended.
     pub fn went_on(&self, number: u64) -> bool {
-        self.steps.contains_key(&number)
+        self.attempts.steps.contains_key(&number)
             || self.attempts.get(number).is_some_and(Attempt::is_superseded)
     }
 
     pub(crate) fn note_step(&mut self, number: u64) {
-        self.steps.insert(number, ());
+        self.attempts.note_step(number);
         let user = self.attempts.get(number).and_then(|attempt| attempt.user);
         self.tell(Record::WentOn { attempt: number, user });
-        // A step is forgotten together with its attempt.
-        while let Some(&oldest) = self.steps.first().map(|(number, ())| number)
-            && oldest < self.attempts.first()
-        {
-            self.steps.remove(&oldest);
-        }
     }
 
     /// What a program has told the user of attempt `number`.
     pub fn explanation(&self, number: u64) -> Option<&Arc<str>> {
-        self.explanations.get(&number)
+        self.attempts.explanations.get(&number)
     }
 
     pub(crate) fn note_explanation(&mut self, number: u64, text: Arc<str>) {
         let Some(attempt) = self.attempts.get(number) else { return };
         let (user, request) = (attempt.user, attempt.request);
         self.tell(Record::Explained { attempt: number, user, request, text: text.clone() });
-        self.explanations.insert(number, text);
-        while let Some(&oldest) = self.explanations.first().map(|(number, _)| number)
-            && oldest < self.attempts.first()
-        {
-            self.explanations.remove(&oldest);
-        }
+        self.attempts.explain(number, text);
     }
 }
 

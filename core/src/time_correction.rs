@@ -94,9 +94,7 @@ impl State {
             unfinished,
             spent_steps: _,
             accepted_logins,
-            steps: _,
-            explanations: _,
-            taken_since: _,
+
             heard_texts,
             habits: _,
             feature_level: _,
@@ -111,7 +109,7 @@ impl State {
             accesses,
             enrolments,
             notices,
-            app_tokens,
+
             respelled: _,
             serials: _,
             clients_revision: _,
@@ -126,13 +124,11 @@ impl State {
         let ahead = *time;
         *time = now;
         change(users, |user| is_user_ahead(user, shift), |user| put_user_back(user, shift));
-        for devices in [devices, app_tokens] {
-            change(
-                devices,
-                |device| shift.is_ahead(device.created) || device.exported.is_some(),
-                |device| put_device_back(device, shift),
-            );
-        }
+        change(
+            devices,
+            |device| is_device_ahead(device, shift),
+            |device| put_device_back(device, shift),
+        );
         // An end that lies after the latest entry moves back with it. An earlier end may have been
         // set before the clock ran ahead, so it stays as the administrator set it.
         let outlasts = |previous: &PreviousSecret| previous.until > ahead;
@@ -171,9 +167,7 @@ impl State {
             return;
         }
         let open = open_challenges.iter().filter(|open| !shift.is_ahead(open.opened)).cloned();
-        let explanations = open_challenges.explanations().iter();
-        let explanations = explanations.map(|(id, text)| (*id, text.clone())).collect();
-        *open_challenges = OpenChallenges::from_records(open.collect(), explanations);
+        *open_challenges = OpenChallenges::from_records(open.collect());
         let recent = recent_logins.iter().filter(|login| !shift.is_ahead(login.since)).cloned();
         *recent_logins = RecentLogins::from_records(recent.collect());
         // Nobody knows when these began. A user who needs one gets a new one.
@@ -260,7 +254,15 @@ fn put_user_back(user: &mut User, shift: Shift) {
     user.passcode_lockout.put_back(shift);
 }
 
+fn is_device_ahead(device: &Device, shift: Shift) -> bool {
+    let is_token_ahead = device.token.as_ref().is_some_and(|token| is_device_ahead(token, shift));
+    shift.is_ahead(device.created) || device.exported.is_some() || is_token_ahead
+}
+
 fn put_device_back(device: &mut Device, shift: Shift) {
+    if let Some(token) = &mut device.token {
+        put_device_back(Arc::make_mut(token), shift);
+    }
     device.created = shift.moment(device.created);
     if let Some(export) = &mut device.exported {
         Arc::make_mut(export).at = shift.moment(export.at);

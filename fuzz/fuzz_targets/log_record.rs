@@ -7,16 +7,15 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use watchword_core::limits::ENTRY_BYTES_MAX;
+use watchword_core::format::Format;
 use watchword_core::{Entry, State};
-use watchword_core::format::codec;
 
 fuzz_target!(|bytes: &[u8]| {
-    if let Ok(entry) = codec::decode::<Entry, ENTRY_BYTES_MAX>(bytes) {
-        let again = codec::encode(&entry).expect("what decoded encodes");
-        // Another bound: the encoding that comes out may be longer than the one that went in.
-        let same = codec::decode::<Entry, { 2 * ENTRY_BYTES_MAX }>(&again).expect("decodes");
-        assert_eq!(same, entry);
+    if let Ok(entry) = Entry::decode(bytes) {
+        for format in [Format::of_bytes(bytes).expect("it has a format"), Format::NEWEST] {
+            let again = entry.encode(format).expect("what decoded encodes");
+            assert_eq!(Entry::decode(&again).expect("decodes"), entry);
+        }
         let mut state = State::default();
         state.apply(1, &entry);
         check_state(&state);

@@ -19,7 +19,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use watchword_core::State;
-use watchword_core::format::snapshot::SnapshotError;
+use watchword_core::format::SnapshotError;
 use zeroize::Zeroizing;
 
 use watchword_base::random::{self, RandomError};

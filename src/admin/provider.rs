@@ -7,9 +7,8 @@ use data_encoding::HEXLOWER;
 use watchword_api::{
     GatewaySpec, PhoneSpec, ProviderReport, ProviderSpec, ProviderTest, ProviderView, parse_phone,
 };
-use watchword_core::Command;
 use watchword_core::access::permission::Permission;
-use watchword_core::command::{PutProvider, Seen};
+use watchword_core::command::{AddProvider, EditProvider, PutProvider, RemoveProvider, Seen};
 use watchword_core::directory::{Security, Trust};
 use watchword_core::id::ProviderId;
 use watchword_core::provider::{Body, Gateway, Medium, Provider, ProviderEntry, ProviderFields};
@@ -96,10 +95,10 @@ impl Admin {
         let fits = self.reach.deliveries.check(id, &fields);
         fits.map_err(|error| AdminError::Invalid(chain(&error)))?;
         let needs = fields.gateway.clone();
-        let put = Box::new(PutProvider { id, fields });
+        let put = PutProvider { id, fields };
         let command = match old {
-            Some(_) => Command::EditProvider(put),
-            None => Command::AddProvider(put),
+            Some(_) => EditProvider(put).into(),
+            None => AddProvider(put).into(),
         };
         let proposed = self.propose(guarded(&state, Seen::provider(&state, id), command)).await;
         proposed.map_err(|error| validation_hint::of_provider(error, &needs))?;
@@ -133,7 +132,7 @@ impl Admin {
     /// When there is no such provider.
     pub async fn remove_provider(&self, name: &str) -> Result<(), AdminError> {
         let (provider, _) = find_provider(&self.state().await?, name)?;
-        self.propose(Command::RemoveProvider { provider }).await
+        self.propose(RemoveProvider { provider }.into()).await
     }
 
     /// Tries a provider with a text, a mail or a call.

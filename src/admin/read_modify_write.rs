@@ -2,7 +2,7 @@
 //! same moment.
 
 use watchword_core::Command;
-use watchword_core::command::{Guarded, Refusal, Seen};
+use watchword_core::command::{IfUnchanged, Refusal, Seen};
 use watchword_core::state::State;
 
 use super::{Admin, AdminError};
@@ -32,8 +32,8 @@ impl Admin {
 /// A command that is carried out only if the record is still as it was `seen`. Nodes of the first
 /// release do not know such commands.
 pub(super) fn guarded(state: &State, seen: Seen, command: Command) -> Command {
-    match state.is_exact() {
-        true => Command::IfUnchanged(Box::new(Guarded { seen, command })),
+    match state.rules().guards_changes {
+        true => IfUnchanged { seen, command: Box::new(command) }.into(),
         false => command,
     }
 }

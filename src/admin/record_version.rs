@@ -5,7 +5,7 @@
 
 use data_encoding::HEXLOWER;
 use watchword_core::access::permission::Permission;
-use watchword_core::command::{Guarded, RecordDigest, Seen};
+use watchword_core::command::{IfUnchanged, RecordDigest, Seen};
 use watchword_core::{Command, Refusal};
 
 use super::client::find_client;
@@ -57,28 +57,12 @@ impl Admin {
 
 /// The command, to be carried out only if its record still has this version.
 pub(super) fn expecting(command: Command, version: RecordDigest) -> Result<Command, AdminError> {
-    let version = Some(version);
-    let seen = match &command {
-        Command::IfUnchanged(guarded) if guarded.seen.digest().is_some() => {
-            return match guarded.seen.digest() == version {
-                true => Ok(command),
-                false => Err(Refusal::ChangedMeanwhile.into()),
-            };
-        }
-        Command::ChangeUser { user, .. }
-        | Command::ChangeNames { user, .. }
-        | Command::DeleteUser { user }
-        | Command::ErasePerson { user }
-        | Command::BlockUser { user, .. }
-        | Command::UnblockUser { user, .. }
-        | Command::GrantBypass { user, .. }
-        | Command::GrantRoles { user, .. } => Seen::User(*user, version),
-        Command::RemoveClient { client } => Seen::Client(*client, version),
-        Command::RemoveDirectory { directory } => Seen::Directory(*directory, version),
-        _ => {
-            let reason = "this changes no record that has a version: leave If-Match out";
-            return Err(AdminError::Invalid(reason.to_owned()));
-        }
-    };
-    Ok(Command::IfUnchanged(Box::new(Guarded { seen, command })))
+    if let Command::IfUnchanged(guarded) = &command
+        && let Some(seen) = guarded.seen.digest()
+    {
+        return if seen == version { Ok(command) } else { Err(Refusal::ChangedMeanwhile.into()) };
+    }
+    let reason = "this changes no record that has a version: leave If-Match out";
+    let seen = command.expecting(version).ok_or_else(|| AdminError::Invalid(reason.to_owned()))?;
+    Ok(IfUnchanged { seen, command: Box::new(command) }.into())
 }

@@ -5,8 +5,8 @@ use std::io::Cursor;
 use data_encoding::BASE64;
 use hound::{SampleFormat, WavReader, WavSpec};
 use watchword_api::{RecordingSpec, RecordingView};
-use watchword_core::Command;
 use watchword_core::access::permission::Permission;
+use watchword_core::command::{PutRecording, RemoveRecording};
 use watchword_core::limits::RECORDING_BYTES_MAX;
 use watchword_core::recording::{Prompt, Recording, Spoken};
 
@@ -23,7 +23,7 @@ impl Admin {
         let file = BASE64.decode(spec.wav.as_bytes());
         let file = file.map_err(|_| AdminError::Invalid("the file is not base64".to_owned()))?;
         let sound = Recording::new(read_wav(&file)?);
-        self.propose(Command::PutRecording { spoken, sound: sound.clone() }).await?;
+        self.propose(PutRecording { spoken, sound: sound.clone() }.into()).await?;
         Ok(view(spoken, &sound))
     }
 
@@ -42,7 +42,7 @@ impl Admin {
     /// When there is none.
     pub async fn remove_recording(&self, language: &str, prompt: &str) -> Result<(), AdminError> {
         let spoken = spoken(language, prompt)?;
-        self.propose(Command::RemoveRecording { spoken }).await
+        self.propose(RemoveRecording { spoken }.into()).await
     }
 }
 

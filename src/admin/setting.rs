@@ -10,7 +10,7 @@ use watchword_api::{
 use watchword_base::clock;
 use watchword_core::Command;
 use watchword_core::access::permission::Permission;
-use watchword_core::command::Entry;
+use watchword_core::command::{ChangeSettings, Entry};
 use watchword_core::settings::{Kind, Setting, Settings, SettingsChange, Value, table};
 
 use super::certificate::parse_digests;
@@ -202,11 +202,8 @@ impl Admin {
         if is_expected && changes.iter().all(is_so) {
             return Ok(None);
         }
-        let rows = changes.iter().filter_map(|(key, _)| Setting::find(key).ok());
-        let level = rows.map(Setting::feature_level).max().unwrap_or_default();
-        if level > state.feature_level() {
-            return Err(watchword_core::Refusal::FeatureDisabled(level).into());
-        }
+        let mut rows = changes.iter().filter_map(|(key, _)| Setting::find(key).ok());
+        rows.try_for_each(|row| state.check_setting_level(row))?;
         Ok(Some(changes))
     }
 
@@ -276,6 +273,6 @@ impl Admin {
             self.check_clocks(limit.as_ref()).await?;
         }
         let by = self.cluster.look(|state| self.shown_as(state));
-        Ok(Command::ChangeSettings { by, if_revision, changes })
+        Ok(ChangeSettings { by, if_revision, changes }.into())
     }
 }

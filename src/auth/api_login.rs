@@ -12,7 +12,7 @@ use std::time::Duration;
 use data_encoding::BASE64;
 use smol_str::SmolStr;
 use watchword_base::clock;
-use watchword_core::command::{Decision, Finding, Opened, Report};
+use watchword_core::command::{AnswerChallenge, Decision, Finding, Opened, Report};
 use watchword_core::factor::Factor;
 use watchword_core::id::{RequestId, UserId};
 use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
@@ -254,7 +254,8 @@ impl Logins {
         };
         self.cluster.catch_up().await?;
         if let Some(open) = self.open_challenge_of(asker, id) {
-            let cancel = Command::AnswerChallenge { challenge: open.id, answer: Report::Cancelled };
+            let cancel =
+                AnswerChallenge { challenge: open.id, answer: Report::Cancelled, sms: None }.into();
             // If somebody has answered meanwhile, the answer counts.
             let _decided: Applied = self.propose(cancel).await?;
         }
@@ -292,7 +293,7 @@ impl Logins {
         };
         let (user, challenge) = (Some(login.user), Some(login.challenge));
         let finding = Finding::Failed(Reason::Cancelled);
-        let cancel = Command::Conclude(conclusion_of(&request, user, challenge, finding, None));
+        let cancel = Command::from(conclusion_of(&request, user, challenge, finding, None));
         match self.propose(cancel).await? {
             Applied::Concluded(decision) => Ok(Some(status_of(decision))),
             // The client or the user was changed at this moment.
@@ -632,7 +633,7 @@ impl Logins {
                 asker: login.asker,
                 revision: client.revision,
                 policy: client.policy_for(login.asker).into_owned(),
-                timeout: Duration::from_millis(client.pace.patience_ms),
+                timeout: Duration::from_millis(client.pace.timeout_ms),
             })
         })?;
         let mut request = Request::new(login.id, requester, login.username.clone(), credential);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use smol_str::SmolStr;
 use tokio::time::timeout_at;
 use watchword_base::{clock, compiled_here};
-use watchword_core::command::{Conclude, Decision, Finding};
+use watchword_core::command::{Conclude, Decision, Finding, LoginClaim};
 use watchword_core::id::UserId;
 use watchword_core::limits::{TEXT_BYTES_MAX, USER_NAME_BYTES_MAX};
 use watchword_core::login::attempt::{Acceptance, Reason, Verdict};
@@ -164,14 +164,16 @@ impl Logins {
                 }
             };
             let applied = match self.session_of(request, &conclude)? {
-                Some(mark) => self.propose(Command::ConcludeLogin { conclude, mark }).await?,
+                Some(mark) => {
+                    self.propose(Conclude { claim: conclude, mark: Some(mark) }.into()).await?
+                }
                 // A relayed reply may be long, so a refusal with one gets an entry of its own.
                 None if matches!(conclude.finding, Finding::Failed(_))
                     && conclude.reply.is_none() =>
                 {
                     self.propose_refusal(conclude).await?
                 }
-                None => self.propose(Command::Conclude(conclude)).await?,
+                None => self.propose(Command::from(conclude)).await?,
             };
             match applied {
                 Applied::Concluded(decision) => {
@@ -212,10 +214,11 @@ impl Logins {
         let Some(id) = request.asker.client() else { return Ok(()) };
         self.cluster.look(|state| match state.client(id) {
             Some(client) if client.revision != request.client_revision => {
-                if !state.still_takes(id, client, request.client_revision) {
+                if !client.accepts_revision(request.client_revision) {
                     return Err(Error::ClientChanged);
                 }
                 request.policy = client.policy_for(request.asker).into_owned();
+                request.reply_policy = client.kind.reply().cloned().unwrap_or_default();
                 request.client_revision = client.revision;
                 Ok(())
             }
@@ -255,7 +258,7 @@ impl Logins {
         Ok(match verdict {
             Verdict::Refused(Reason::Superseded) => return Err(Error::Superseded),
             Verdict::Accepted(by) => {
-                let (policy, groups) = (request.policy.clone(), self.groups(request, by));
+                let (policy, groups) = (request.reply_policy.clone(), self.groups(request, by));
                 let grant = Box::new(Grant { policy, groups, reply_attributes });
                 Outcome::Accept { by, attempt, repeated, grant }
             }
@@ -270,7 +273,7 @@ impl Logins {
     fn groups(&self, request: &Request, by: Acceptance) -> Arc<[Arc<str>]> {
         // A user who was unknown at the decision is in no group, even if a user has that name by
         // now.
-        let is_asked = request.policy.reply_rules.iter().any(|rule| rule.group.is_some());
+        let is_asked = request.reply_policy.rules.iter().any(|rule| rule.group.is_some());
         if !is_asked || by == Acceptance::UnknownUser {
             return Arc::default();
         }
@@ -301,11 +304,11 @@ pub(crate) fn conclusion_of(
     challenge: Option<ChallengeRef>,
     finding: Finding,
     reply: Option<Arc<[u8]>>,
-) -> Conclude {
+) -> LoginClaim {
     let cut = |text: &SmolStr, max: usize| {
         if text.len() <= max { text.clone() } else { text[..text.floor_char_boundary(max)].into() }
     };
-    Conclude {
+    LoginClaim {
         request: request.id,
         asker: request.asker,
         client_revision: request.client_revision,

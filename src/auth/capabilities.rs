@@ -3,8 +3,8 @@
 use std::net::IpAddr;
 
 use watchword_cluster::ProposeError;
-use watchword_core::Command;
 use watchword_core::client::RadiusHabits;
+use watchword_core::command::{LearnClient, LearnServer, LoginOrigin};
 use watchword_core::id::{ClientId, DirectoryId};
 use watchword_core::state::State;
 
@@ -23,11 +23,9 @@ impl Logins {
         address: IpAddr,
         habits: RadiusHabits,
     ) -> Result<(), ProposeError> {
-        let learn = match self.cluster.look(State::is_exact) {
-            true => Command::LearnAddress { client, revision, address, habits },
-            false => Command::LearnClient { client, habits },
-        };
-        self.cluster.propose(learn).await.map(drop)
+        let by_address = self.cluster.look(State::rules).learns_by_address;
+        let origin = by_address.then_some(LoginOrigin { revision, address });
+        self.cluster.propose(LearnClient { client, habits, origin }.into()).await.map(drop)
     }
 
     /// Records that a directory's server signs its replies, so that all nodes demand signatures. No
@@ -36,7 +34,7 @@ impl Logins {
         let Some(server) = server else { return };
         let cluster = self.cluster.clone();
         tokio::spawn(async move {
-            let learn = Command::LearnServer { directory, revision, server };
+            let learn = LearnServer { directory, revision, server }.into();
             if let Err(error) = cluster.propose(learn).await {
                 tracing::warn!(%directory, %error, "cannot record that a server of the directory signs its replies");
             }

@@ -4,9 +4,10 @@
 
 use std::sync::Arc;
 
+use watchword_core::Applied;
+use watchword_core::command::HoldReply;
 use watchword_core::id::RequestId;
 use watchword_core::login::held_reply::HeldReply;
-use watchword_core::{Applied, Command};
 use watchword_keys::Owner;
 
 use crate::challenge::PendingLogin;
@@ -26,7 +27,7 @@ impl Logins {
         };
         let expires = login.challenge.expires;
         let held = HeldReply { request: request.id, expires, sealed };
-        match self.propose(Command::HoldReply(held)).await? {
+        match self.propose(HoldReply(held).into()).await? {
             Applied::Done => Ok(PendingLogin { reply: Some(request.id), ..login }),
             _ => Err(Error::ReplyLost),
         }

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use smol_str::SmolStr;
 use watchword_cluster::{ProposeError, ReadError};
+use watchword_core::client::reply_rule::ReplyPolicy;
 use watchword_core::client::{ClientPolicy, FirstFactor};
 use watchword_core::command::FirstProof;
 use watchword_core::factor::TYPED_BYTES_MAX;
@@ -32,6 +33,8 @@ pub struct Request {
     pub client_revision: u64,
     /// How this client's users are authenticated.
     pub policy: ClientPolicy,
+    /// What an accept carries, if the client speaks RADIUS.
+    pub reply_policy: ReplyPolicy,
     /// The user name as the client has sent it.
     pub username: SmolStr,
     /// What the user shows.
@@ -130,6 +133,7 @@ impl Request {
             asker: requester.asker,
             client_revision: requester.revision,
             policy: requester.policy,
+            reply_policy: ReplyPolicy::default(),
             username: username.into(),
             credential,
             relayed: Relayed::default(),
@@ -164,7 +168,7 @@ impl Request {
     /// client has checked the password itself, it must have signed the name. Otherwise nothing may
     /// replace the second factor.
     pub(crate) fn is_name_authentic(&self, first: FirstProof) -> bool {
-        !first.is_vouched() || self.is_signed || self.asker == Asker::Console
+        !first.is_vouched() || self.is_signed || self.asker == Asker::AdminTest
     }
 
     /// Whether the request contains something that can be checked as the first factor. A password
@@ -272,9 +276,8 @@ pub enum Outcome {
 /// client's protocol.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Grant {
-    /// The policy by which the login was decided. The client may have been changed since it sent
-    /// the request.
-    pub policy: ClientPolicy,
+    /// What the accept carries. The client may have been changed since it sent the request.
+    pub policy: ReplyPolicy,
     /// The user's groups, if a reply rule of the policy is for a group. Empty for a user whom
     /// Watchword does not know.
     pub groups: Arc<[Arc<str>]>,

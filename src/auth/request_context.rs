@@ -108,7 +108,7 @@ impl<'a> UserLookup<'a> {
                 Asker::Client(client) => {
                     policy::remembers(state, now, &request.policy, id, client, request.place())
                 }
-                Asker::Console | Asker::Event(_) | Asker::Again(_) | Asker::Trial(_) => false,
+                Asker::AdminTest | Asker::Event(_) | Asker::StepUp(_) | Asker::Trial(_) => false,
             },
             directories: directories(state, &request.policy.first_factor),
             settings: state.settings().clone(),
@@ -200,7 +200,7 @@ impl RequestContext<'_> {
 /// The proof of a first factor that the client has checked. From feature level 2 on, it says
 /// whether the client has signed the name.
 pub(crate) fn client_proof(state: &State, request: &Request) -> FirstProof {
-    match request.is_signed && state.is_exact() {
+    match request.is_signed && state.rules().distrusts_unsigned_names {
         true => FirstProof::Signed,
         false => FirstProof::Client,
     }

@@ -490,7 +490,7 @@ impl Directories {
 /// The revision of the dictionaries. `None` before feature level 2: nodes of the first release
 /// would send decrypted attributes in the clear.
 fn dictionaries_of(state: &State) -> Option<u64> {
-    state.is_exact().then(|| state.dictionaries_revision())
+    state.rules().reencrypts_attributes.then(|| state.dictionaries_revision())
 }
 
 /// Converts a password for a server that expects UTF-8. RADIUS servers get the bytes that the

@@ -14,10 +14,11 @@ use rustls::ServerConfig;
 use rustls::pki_types::PrivateKeyDer;
 use sha2::{Digest, Sha256};
 use tokio::time::sleep;
-use watchword_core::command::{Admit, FEATURE_LEVEL, Found};
+use watchword_core::Applied;
+use watchword_core::command::{AdmitNode, CreateToken, EnableFeature, Found};
+use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::id::TokenId;
 use watchword_core::node::{Authority as Replicated, NodeId};
-use watchword_core::{Applied, Command};
 use watchword_keys::config::KeySource;
 use watchword_keys::pki::{Authority, PrivateKey};
 use watchword_keys::{Keyring, Owner};
@@ -106,14 +107,15 @@ impl Office {
         wait_until(|| founder.running.borrow().is_some()).await?;
         let made = founder.run(async move |node| {
             node.admin.found(found).await?;
-            let newest = Command::EnableFeature { level: FEATURE_LEVEL };
+            let newest = EnableFeature { level: FEATURE_LEVEL }.into();
             ensure!(node.cluster.propose(newest).await? == Applied::Done);
-            let token = Command::CreateToken {
+            let token = CreateToken {
                 token: TOKEN,
                 public_key: [100].into(),
                 for_ms: 24 * 60 * 60 * 1000,
                 uses: 60,
-            };
+            }
+            .into();
             ensure!(node.cluster.propose(token).await? == Applied::Done);
             Ok(())
         });
@@ -133,8 +135,8 @@ pub async fn admit(at: &Host, host: &Host, start: u64) -> anyhow::Result<Option<
     let public_key: Arc<[u8]> =
         format!("key of {} after {start} starts", host.name).as_bytes().into();
     let admitted = at.run(async move |node| {
-        let admit = Admit { token: TOKEN, address: address.into(), public_key, votes: true };
-        node.cluster.propose(Command::AdmitNode(Box::new(admit))).await
+        let admit = AdmitNode { token: TOKEN, address: address.into(), public_key, votes: true };
+        node.cluster.propose(admit.into()).await
     });
     match admitted.await {
         Some(Ok(Applied::Admitted(node))) => Ok(Some(node)),

@@ -53,10 +53,7 @@ fn core_names_nothing_of_the_outside_world_and_nothing_that_differs_between_node
         // What breaks a rule for a control is named in the environment; in a release it is nothing.
         let code = match file.name() {
             name if name == "core/src/mutant.rs" => file.code().replace("std::env::var(", ""),
-            // serde has methods for floats, and asks for all of them. No record holds one.
-            name if name == "core/src/history/field_values.rs" => {
-                file.code().replace("serialize_f32: f32, serialize_f64: f64", "")
-            }
+
             _ => file.code(),
         };
         for module in outside {

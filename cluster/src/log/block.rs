@@ -226,6 +226,8 @@ impl<'a> BlockReader<'a> {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
+    use watchword_core::command::BlockUser;
+    use watchword_core::format::Format;
     use watchword_core::id::UserId;
     use watchword_core::time::Timestamp;
     use watchword_core::{Command, Entry};
@@ -233,13 +235,15 @@ mod tests {
     use super::*;
 
     fn command(index: u64, reason: &str) -> RaftEntry {
-        let command = Command::BlockUser {
+        let command = BlockUser {
             user: UserId([7; 16]),
             reason: reason.into(),
             by: "test".into(),
             for_ms: None,
-        };
-        let logged = EncodedCommand::new(Entry { time: Timestamp(1), command }).expect("encodes");
+        }
+        .into();
+        let logged = EncodedCommand::new(Entry { time: Timestamp(1), command }, Format::OLDEST)
+            .expect("encodes");
         RaftEntry::new(log_id(3, 1, index), EntryPayload::Normal(logged))
     }
 

@@ -10,13 +10,10 @@ use std::sync::Arc;
 use serde::de::{Deserializer, Error, Visitor};
 use serde::{Deserialize, Serialize, Serializer};
 use watchword_core::Entry;
-use watchword_core::format::codec::{self, DecodeError, EncodeError};
-use watchword_core::limits::ENTRY_BYTES_MAX;
-use watchword_core::time::Timestamp;
+use watchword_core::format::Format;
+use watchword_core::format::codec::{DecodeError, EncodeError};
 
-/// Memory that decoding one entry may claim. Decoded values are larger than their bytes. The limit
-/// is generous, because every node must be able to decode each entry that the log has accepted.
-const ENTRY_MEMORY_MAX: usize = 32 * ENTRY_BYTES_MAX;
+use watchword_core::time::Timestamp;
 
 /// One command with its time, in both forms.
 #[derive(Clone)]
@@ -25,26 +22,27 @@ pub(crate) struct EncodedCommand(Arc<CommandAndBytes>);
 #[derive(Clone)]
 struct CommandAndBytes {
     entry: Entry,
+    format: Format,
     bytes: Box<[u8]>,
 }
 
 impl EncodedCommand {
-    /// Encodes `entry`.
-    pub(crate) fn new(entry: Entry) -> Result<Self, EncodeError> {
-        let bytes = codec::encode(&entry)?.into_boxed_slice();
-        Ok(Self(Arc::new(CommandAndBytes { entry, bytes })))
+    /// Encodes `entry` in `format`.
+    pub(crate) fn new(entry: Entry, format: Format) -> Result<Self, EncodeError> {
+        let bytes = entry.encode(format)?.into_boxed_slice();
+        Ok(Self(Arc::new(CommandAndBytes { entry, format, bytes })))
     }
 
     /// The inverse: reads what [`EncodedCommand::bytes`] gave.
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
-        let entry = codec::decode::<Entry, ENTRY_MEMORY_MAX>(bytes)?;
-        Ok(Self(Arc::new(CommandAndBytes { entry, bytes: bytes.into() })))
+        let (entry, format) = (Entry::decode(bytes)?, Format::of_bytes(bytes)?);
+        Ok(Self(Arc::new(CommandAndBytes { entry, format, bytes: bytes.into() })))
     }
 
-    /// Returns the same command with another time.
+    /// Returns the same command with another time, in the format that its proposer chose.
     pub(crate) fn restamped(self, time: Timestamp) -> Result<Self, EncodeError> {
-        let command = Arc::unwrap_or_clone(self.0).entry.command;
-        Self::new(Entry { time, command })
+        let CommandAndBytes { entry, format, .. } = Arc::unwrap_or_clone(self.0);
+        Self::new(Entry { time, ..entry }, format)
     }
 
     /// Returns the entry for `apply`.

@@ -15,8 +15,8 @@ use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::type_config::TypeConfigExt;
-use watchword_core::command::NodeChange;
-use watchword_core::{Applied, Command};
+use watchword_core::Applied;
+use watchword_core::command::{EditNode, NodeChange};
 
 use crate::Cluster;
 use crate::peer::transport::Transport;
@@ -94,7 +94,7 @@ impl Cluster {
             return tracing::debug!(node, %error, "cannot record a node's new address yet");
         }
         let change = NodeChange { address: Some(address.into()), priority: None };
-        match self.propose(Command::EditNode { node, change }).await {
+        match self.propose(EditNode { node, change }.into()).await {
             Ok(Applied::Refused(refusal)) => {
                 tracing::warn!(node, address, %refusal, "a node's new address was refused");
             }

@@ -20,7 +20,7 @@ use openraft::type_config::TypeConfigExt;
 use serde::{Deserialize, Serialize};
 use watchword_base::compiled_here;
 use watchword_core::State;
-use watchword_core::command::FEATURE_LEVEL;
+use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::time::Timestamp;
 use watchword_proto::Frame;
 

@@ -14,8 +14,9 @@ use openraft::async_runtime::watch::WatchReceiver;
 use openraft::type_config::TypeConfigExt;
 use openraft::{BasicNode, ChangeMembers, RaftMetrics};
 
+use watchword_core::State;
+use watchword_core::command::Checkpoint;
 use watchword_core::mutant::Mutant;
-use watchword_core::{Command, State};
 
 use crate::Cluster;
 use crate::member::leader_transfer::successors;
@@ -71,7 +72,7 @@ const LEAVE_PAUSE: Duration = Duration::from_millis(50);
 /// Takes steps for as long as the replica runs.
 pub(crate) async fn keep(cluster: Cluster, pace: MembershipTiming) {
     let mut followers = Followers::new(pace.settle);
-    let mut checkpoint = Checkpoint { due: TypeConfig::now() + pace.checkpoint, index: 0 };
+    let mut checkpoint = CheckpointSchedule { due: TypeConfig::now() + pace.checkpoint, index: 0 };
     let mut preferred_from = TypeConfig::now();
     let mut waited = None;
     loop {
@@ -136,12 +137,12 @@ async fn end(cluster: &Cluster) {
 const ENTRY_AGE_MS_MAX: u64 = 60 * 60 * 1000;
 
 /// The time of the next comparison of the members' states, and the index of the last one.
-struct Checkpoint {
+struct CheckpointSchedule {
     due: Instant,
     index: u64,
 }
 
-impl Checkpoint {
+impl CheckpointSchedule {
     /// Makes all members take the digest of their state at the same entry, if anything has changed
     /// or the latest entry is old.
     async fn take(&mut self, cluster: &Cluster) {
@@ -149,7 +150,7 @@ impl Checkpoint {
         if cluster.inner.view.applied() <= self.index && age_ms < ENTRY_AGE_MS_MAX {
             return;
         }
-        match cluster.propose_indexed(Command::Checkpoint).await {
+        match cluster.propose_indexed(Checkpoint.into()).await {
             Ok(proposed) => self.index = proposed.index,
             Err(error) => {
                 tracing::warn!(%error, "cannot start a comparison of the members' states")

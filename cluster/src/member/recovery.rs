@@ -9,7 +9,8 @@ use std::path::Path;
 use openraft::entry::RaftEntry as _;
 use openraft::{BasicNode, EntryPayload};
 use watchword_base::compiled_here;
-use watchword_core::command::Command;
+use watchword_core::command::Recover;
+use watchword_core::format::Format;
 use watchword_core::time::Timestamp;
 use watchword_core::{Entry, State};
 
@@ -95,13 +96,18 @@ async fn recover_alone(
     let term = voted.max(last.leader_id.term) + 1;
     disk.call(|done| StoreRequest::Vote { vote: Vote::new(term, node_id), done }).await?;
     // No other node has confirmed this node's clock, so the state's time stays as it is.
-    let command = Entry { time: Timestamp(0), command: Command::Recover { node: node_id } };
+    let command = Entry { time: Timestamp(0), command: Recover { node: node_id }.into() };
     let entry =
         |offset: u64, payload| RaftEntry::new(log_id(term, node_id, last.index + offset), payload);
     let alone = Membership::from(BTreeMap::from([(node_id, address.clone())]));
     let entries = vec![
         entry(1, EntryPayload::Membership(alone)),
-        entry(2, EntryPayload::Normal(EncodedCommand::new(command).map_err(io::Error::other)?)),
+        entry(
+            2,
+            EntryPayload::Normal(
+                EncodedCommand::new(command, Format::OLDEST).map_err(io::Error::other)?,
+            ),
+        ),
     ];
     disk.append(entries).await
 }

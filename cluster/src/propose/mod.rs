@@ -35,7 +35,7 @@ use tokio::sync::{mpsc, oneshot};
 use watchword_core::format::codec::EncodeError;
 use watchword_core::limits::ENTRY_BYTES_MAX;
 use watchword_core::time::Timestamp;
-use watchword_core::{Applied, Command, Entry};
+use watchword_core::{Applied, Command, Entry, State};
 
 use route::BATCH_MAX;
 pub(crate) use route::Route;
@@ -251,7 +251,10 @@ impl Cluster {
     }
 
     fn stamp(&self, command: Command) -> Result<EncodedCommand, ProposeError> {
-        checked(EncodedCommand::new(Entry { time: (self.inner.clock)(), command }))
+        checked(EncodedCommand::new(
+            Entry { time: (self.inner.clock)(), command },
+            self.look(State::format),
+        ))
     }
 
     /// Whether the sender's time agrees with this node's: no further away than clocks may be apart,

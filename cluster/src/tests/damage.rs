@@ -7,6 +7,8 @@ use proptest::prelude::*;
 
 use super::*;
 use crate::raft_types::Vote;
+use watchword_core::command::BlockUser;
+use watchword_core::format::Format;
 
 /// The content of a store, for comparisons.
 #[derive(PartialEq)]
@@ -243,13 +245,15 @@ fn the_longest_records_stay_in_the_database_file() {
     let (mut storage, _) = storage::open(dir.path(), Some(1)).expect("opens");
     let reason = "x".repeat(watchword_core::limits::ENTRY_BYTES_MAX - 64);
     for index in 0..120 {
-        let command = Command::BlockUser {
+        let command = BlockUser {
             user: watchword_core::id::UserId([1; 16]),
             reason: reason.as_str().into(),
             by: "test".into(),
             for_ms: None,
-        };
-        let logged = EncodedCommand::new(Entry { time: Timestamp(1), command }).expect("encodes");
+        }
+        .into();
+        let logged = EncodedCommand::new(Entry { time: Timestamp(1), command }, Format::OLDEST)
+            .expect("encodes");
         assert!(logged.bytes().len() > watchword_core::limits::ENTRY_BYTES_MAX - 64);
         let entry = RaftEntry::new(log_id(1, 1, index), EntryPayload::Normal(logged));
         storage.append(&entry).expect("appended");

@@ -25,6 +25,7 @@ use std::sync::Arc;
 use futures::executor::block_on;
 use openraft::EntryPayload;
 use openraft::entry::RaftEntry as _;
+use watchword_core::format::Format;
 use watchword_core::time::Timestamp;
 use watchword_core::{Command, Entry};
 
@@ -43,7 +44,7 @@ fn entry(term: u64, index: u64) -> RaftEntry {
     let entry = Entry { time: Timestamp(index), command: add_user(index) };
     RaftEntry::new(
         log_id(term, 1, index),
-        EntryPayload::Normal(EncodedCommand::new(entry).expect("encodes")),
+        EntryPayload::Normal(EncodedCommand::new(entry, Format::OLDEST).expect("encodes")),
     )
 }
 

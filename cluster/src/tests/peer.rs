@@ -7,6 +7,7 @@ use openraft::async_runtime::watch::WatchReceiver;
 use tonic::metadata::MetadataValue;
 use tonic::{Code, Request, Status};
 use watchword_core::Applied;
+use watchword_core::command::RemoveNode;
 use watchword_core::id::TokenId;
 use watchword_proto::Frame;
 use watchword_proto::peer_server::Peer;
@@ -128,7 +129,7 @@ async fn a_node_that_was_removed_can_announce_no_later_epoch() {
     cluster.propose(founding("a:1")).await.expect("founded");
     cluster.propose(token()).await.expect("a token");
     assert_eq!(cluster.propose(admission(2, "a:2")).await, Ok(Applied::Admitted(2)));
-    assert_eq!(cluster.propose(Command::RemoveNode { node: 2 }).await, Ok(Applied::Done));
+    assert_eq!(cluster.propose(RemoveNode { node: 2 }.into()).await, Ok(Applied::Done));
     let service = PeerService(cluster.clone());
     let mut membership = cluster.inner.raft.metrics();
     let left = tokio::time::timeout(Duration::from_secs(10), async {

@@ -10,6 +10,7 @@ use std::time::Duration;
 use openraft::Instant as _;
 use openraft::type_config::TypeConfigExt;
 use watchword_base::compiled_here;
+use watchword_core::command::{Checkpoint, CorrectTime};
 use watchword_core::limits::TIME_AHEAD_MS;
 use watchword_core::time::Timestamp;
 use watchword_core::{Command, State};
@@ -84,7 +85,7 @@ impl Cluster {
         time.trust().map_err(|reason| ProposeError::Unfit { reason })?;
         self.note_fitness();
         loop {
-            let command = self.correction().unwrap_or(Command::Checkpoint);
+            let command = self.correction().unwrap_or(Checkpoint.into());
             match self.propose(command).await {
                 // The leader may have to hand over first, because it does not use this time.
                 Err(ProposeError::NoLeader) if begun.elapsed() < TIMEOUT => {
@@ -106,7 +107,10 @@ impl Cluster {
 
     /// Returns the problem with the state's time, if it cannot be corrected yet.
     pub fn time_problem(&self) -> Option<String> {
-        let days = self.time_ahead_ms().filter(|_| !self.look(State::is_exact))?.div_ceil(LEAP_MS);
+        let days = self
+            .time_ahead_ms()
+            .filter(|_| !self.look(State::rules).corrects_time)?
+            .div_ceil(LEAP_MS);
         Some(format!(
             "entries were stamped by a clock that was ahead, by up to {days} days, and until then no lock, block or bypass expires; to fix that, run: watchword upgrade --finish"
         ))
@@ -114,7 +118,9 @@ impl Cluster {
 
     /// Returns the command that corrects the state's time, if it is ahead and can be corrected.
     pub(crate) fn correction(&self) -> Option<Command> {
-        self.time_ahead_ms().filter(|_| self.look(State::is_exact)).map(|_| Command::CorrectTime)
+        self.time_ahead_ms()
+            .filter(|_| self.look(State::rules).corrects_time)
+            .map(|_| CorrectTime.into())
     }
 
     /// Puts the state's time right if it is ahead. For the leader.

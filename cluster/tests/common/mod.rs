@@ -1,7 +1,7 @@
 //! The commands that the tests inside and outside the crate propose.
 
 use watchword_core::Command;
-use watchword_core::command::NewUser;
+use watchword_core::command::AddUser;
 use watchword_core::id::UserId;
 use watchword_core::user::Profile;
 use watchword_core::user::name::UserName;
@@ -10,12 +10,14 @@ use watchword_core::user::name::UserName;
 pub(crate) fn add_user(number: u64) -> Command {
     let mut id = [0; 16];
     id[8..].copy_from_slice(&number.to_be_bytes());
-    Command::AddUser(Box::new(NewUser {
+    AddUser {
+        aliases: Vec::new(),
         id: UserId(id),
         name: UserName::canonical(&format!("user-{number}")).expect("a name"),
         profile: Profile::default(),
         password: None,
         enabled: true,
         devices: Vec::new(),
-    }))
+    }
+    .into()
 }

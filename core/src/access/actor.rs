@@ -1,13 +1,12 @@
 //! Who has changed something.
 
-use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 use crate::id::{AccessId, ClientId, UserId};
 use crate::node::NodeId;
 
 /// Who changes something.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Actor {
     /// A node, by itself.
     Node(NodeId),

@@ -12,8 +12,6 @@ pub mod role;
 use std::ops::Bound::Included;
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 use crate::access::permission::Permission;
 use crate::id::{AccessId, ClientId, UserId};
 use crate::limits::{DECISION_MS, SESSIONS_MAX};
@@ -23,7 +21,7 @@ use crate::time::Timestamp;
 use crate::time_correction::Shift;
 
 /// A key or a session.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Access {
     /// SHA-256 of the secret. The secret is random and long, so it needs no slow hash.
     pub digest: [u8; 32],
@@ -42,7 +40,7 @@ pub struct Access {
 }
 
 /// Who has a key or a session.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Holder {
     /// A program, which has a key.
     Application {
@@ -211,8 +209,8 @@ impl Accesses {
         *self = Self::from_records(self.iter().map(moved).collect());
     }
 
-    pub(crate) fn records(&self) -> Vec<(AccessId, &Access)> {
-        self.iter().collect()
+    pub(crate) fn records(&self) -> &OrdMap<AccessId, Arc<Access>> {
+        &self.by_id
     }
 
     pub(crate) fn from_records(records: Vec<(AccessId, Arc<Access>)>) -> Self {

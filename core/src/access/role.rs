@@ -6,8 +6,6 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::access::{Access, Holder};
@@ -33,7 +31,7 @@ const BUILT_IN: [(&str, &str); 4] = [
 ];
 
 /// A role that an administrator has made.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Role {
     /// What it allows, sorted.
     pub permissions: Arc<[Permission]>,
@@ -48,7 +46,7 @@ impl Role {
 }
 
 /// A role that somebody has.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Grant {
     /// The name of the role.
     pub role: Arc<str>,

@@ -7,7 +7,6 @@ use core::net::{IpAddr, Ipv4Addr};
 use std::ops::Bound;
 
 use ipnet::IpNet;
-use serde::{Deserialize, Serialize};
 
 use crate::client::{Client, RadiusClient, RadiusHabits};
 use crate::id::ClientId;
@@ -16,7 +15,7 @@ use crate::persistent_map::OrdMap;
 use crate::state::State;
 
 /// The habits of one address of a client.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct AddressHabits {
     pub(crate) client: ClientId,
     pub(crate) address: IpAddr,
@@ -96,7 +95,7 @@ impl State {
     /// Returns what accepted logins have shown about the device that sends from `address` as the
     /// client `id`. Before feature level 2, all addresses of a client share its habits.
     pub fn habits(&self, id: ClientId, address: IpAddr) -> RadiusHabits {
-        match self.is_exact() {
+        match self.rules().learns_by_address {
             true => self.habits.of(id, address),
             false => {
                 let radius = self.client(id).and_then(Client::radius);
@@ -107,7 +106,7 @@ impl State {
 
     /// Returns the habits of the client `id` by address, or before feature level 2 by range.
     pub fn habits_of(&self, id: ClientId) -> Vec<(IpNet, RadiusHabits)> {
-        if self.is_exact() {
+        if self.rules().learns_by_address {
             let all = self.habits.of_client(id);
             return all.map(|known| (known.address.into(), known.habits)).collect();
         }

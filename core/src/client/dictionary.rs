@@ -5,10 +5,8 @@
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 /// One dictionary.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Dictionary {
     /// Its text, in the syntax of FreeRADIUS.
     pub text: Arc<str>,

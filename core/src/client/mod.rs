@@ -10,7 +10,7 @@ use std::sync::{Arc, LazyLock};
 use ipnet::IpNet;
 use serde::{Deserialize, Serialize};
 
-use crate::client::reply_rule::{ReplyFilter, ReplyRule};
+use crate::client::reply_rule::ReplyPolicy;
 use crate::factor::Factor;
 use crate::id::{ClientId, DirectoryId, UserId};
 use crate::login::attempt::Asker;
@@ -21,7 +21,7 @@ use crate::user::User;
 use crate::user::device::Device;
 
 /// One client.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Client {
     /// Unique name, for people.
     pub name: Arc<str>,
@@ -33,13 +33,15 @@ pub struct Client {
     pub pace: Pace,
     /// The protocol it speaks.
     pub kind: ClientKind,
+    /// The oldest revision whose requests still count. `None`: only those of the present one do.
+    pub valid_since: Option<u64>,
 }
 
 /// How long a client waits, and how often it may ask.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Pace {
     /// How long it waits for an answer, in milliseconds.
-    pub patience_ms: u64,
+    pub timeout_ms: u64,
     /// How many requests per second one node accepts from it; `None`: no limit.
     pub rate_per_second: Option<u32>,
 }
@@ -47,12 +49,12 @@ pub struct Pace {
 impl Default for Pace {
     /// Time for a client that sends a request three times, some seconds apart, and no limit.
     fn default() -> Self {
-        Self { patience_ms: 10_000, rate_per_second: None }
+        Self { timeout_ms: 10_000, rate_per_second: None }
     }
 }
 
 /// How the users of one client are authenticated.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientPolicy {
     /// Who checks the password.
     pub first_factor: FirstFactor,
@@ -72,11 +74,7 @@ pub struct ClientPolicy {
     /// Whether a user who has shown both factors recently needs only the first one. `None`: the
     /// user always needs both.
     pub remembering: Option<Remembering>,
-    /// Attributes that accepted users get in addition, from all rules that match the user, in
-    /// order.
-    pub reply_rules: Arc<[ReplyRule]>,
-    /// Which attributes of a RADIUS target's accept go on to the client.
-    pub reply_filter: ReplyFilter,
+
     /// Whether the login shows a number that the user must repeat in the app. For this, the client
     /// must support challenges.
     pub number_matching: bool,
@@ -85,7 +83,7 @@ pub struct ClientPolicy {
 }
 
 /// The users who need only the first factor although the client demands a second one.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Exemptions {
     /// Disabled users. Without this exemption, the client refuses them.
     pub disabled: bool,
@@ -99,7 +97,7 @@ pub struct Exemptions {
 pub type GroupFactor = (Arc<str>, SecondFactor);
 
 /// The second factor that a client demands.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SecondFactor {
     /// Nothing.
     None,
@@ -124,7 +122,7 @@ impl SecondFactor {
 }
 
 /// How long, and where, a login with both factors counts for later logins.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Remembering {
     /// How long it counts, in milliseconds. The logins that it helps do not extend this time.
     pub for_ms: u64,
@@ -168,8 +166,7 @@ impl ClientPolicy {
             second_factor_of: [].into(),
             trusted_networks: [].into(),
             remembering: None,
-            reply_rules: [].into(),
-            reply_filter: ReplyFilter::All,
+
             number_matching: false,
             exemptions: Exemptions::default(),
         }
@@ -214,7 +211,7 @@ impl ClientPolicy {
 }
 
 /// Who checks the first factor.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FirstFactor {
     /// The client. It sends only the passcode.
     None,
@@ -223,7 +220,7 @@ pub enum FirstFactor {
 }
 
 /// Something that can check a user's password.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Source {
     /// Watchword itself.
     Local,
@@ -266,18 +263,55 @@ pub enum PasscodeInput {
 }
 
 /// The protocol a client speaks.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClientKind {
     /// RADIUS over UDP.
     Radius(RadiusClient),
     /// RADIUS over TLS (RFC 6614).
-    Radsec(ClientCertificate),
-    /// The API for programs. Its keys are in [`crate::access`]. From feature level 2 on.
+    Radsec(RadsecClient),
+    /// The API for programs. Its keys are in [`crate::access`].
     Sdk,
 }
 
+impl ClientKind {
+    /// What an accept carries, if the client speaks RADIUS.
+    pub fn reply(&self) -> Option<&ReplyPolicy> {
+        match self {
+            Self::Radius(RadiusClient { reply, .. }) | Self::Radsec(RadsecClient { reply, .. }) => {
+                Some(reply)
+            }
+            Self::Sdk => None,
+        }
+    }
+
+    pub(crate) fn reply_mut(&mut self) -> Option<&mut ReplyPolicy> {
+        match self {
+            Self::Radius(RadiusClient { reply, .. }) | Self::Radsec(RadsecClient { reply, .. }) => {
+                Some(reply)
+            }
+            Self::Sdk => None,
+        }
+    }
+}
+
+/// The part of a client that only RADIUS over TLS needs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RadsecClient {
+    /// How nodes recognise it.
+    pub certificate: ClientCertificate,
+    /// What an accept carries.
+    pub reply: ReplyPolicy,
+}
+
+impl RadsecClient {
+    /// A client whose accepts carry what a RADIUS target has sent, and nothing else.
+    pub fn new(certificate: ClientCertificate) -> Self {
+        Self { certificate, reply: ReplyPolicy::default() }
+    }
+}
+
 /// How nodes recognise the certificate of a client.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClientCertificate {
     /// Its SHA-256 digest is in this list. Its content does not matter.
     Fingerprints(Arc<[[u8; 32]]>),
@@ -291,7 +325,7 @@ pub enum ClientCertificate {
 }
 
 /// The part of a client that only RADIUS over UDP needs.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RadiusClient {
     /// The addresses from which it sends. If ranges of several clients contain an address, the
     /// smallest range counts.
@@ -307,6 +341,8 @@ pub struct RadiusClient {
     /// What accepted logins from any of its addresses have shown. From feature level 2 on, `auto`
     /// looks at each address for itself: see [`crate::State::habits`].
     pub habits: RadiusHabits,
+    /// What an accept carries.
+    pub reply: ReplyPolicy,
 }
 
 impl RadiusClient {
@@ -318,7 +354,7 @@ impl RadiusClient {
 }
 
 /// A replaced shared secret. It stays valid while some devices do not know the new one yet.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PreviousSecret {
     /// The secret, sealed for the client's id.
     pub secret: Sealed,
@@ -351,7 +387,7 @@ impl Requirement {
 
 /// What accepted logins have shown about a RADIUS client. Only an accepted login proves that the
 /// request came from somebody who knows the shared secret.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RadiusHabits {
     /// It signs requests with Message-Authenticator.
     pub signs: bool,
@@ -389,6 +425,7 @@ pub(crate) static CONSOLE_CLIENT: LazyLock<Arc<Client>> = LazyLock::new(|| {
         },
         pace: Pace::default(),
         kind: ClientKind::Sdk,
+        valid_since: None,
     })
 });
 
@@ -435,6 +472,12 @@ static EVENT_POLICY: LazyLock<ClientPolicy> = LazyLock::new(|| ClientPolicy {
 });
 
 impl Client {
+    /// Whether a request still counts that a node took from this client at `revision`: no change since then
+    /// has replaced its secret or removed its address. `apply` checks all other changes for each login.
+    pub fn accepts_revision(&self, revision: u64) -> bool {
+        self.valid_since.map_or(revision == self.revision, |since| revision >= since)
+    }
+
     /// How users are authenticated for `asker`, who is this client.
     pub fn policy_for(&self, asker: Asker) -> Cow<'_, ClientPolicy> {
         match asker {
@@ -444,8 +487,8 @@ impl Client {
             }
             Asker::Event(_) => Cow::Borrowed(&EVENT_POLICY),
             Asker::Trial(_) => Cow::Borrowed(&TRIAL_POLICY),
-            Asker::Again(_) => Cow::Owned(self.policy.second_alone()),
-            Asker::Client(_) | Asker::Console => Cow::Borrowed(&self.policy),
+            Asker::StepUp(_) => Cow::Owned(self.policy.second_alone()),
+            Asker::Client(_) | Asker::AdminTest => Cow::Borrowed(&self.policy),
         }
     }
 
@@ -467,7 +510,7 @@ impl Client {
     /// Returns how nodes recognise its certificate, if it uses RADIUS over TLS.
     pub fn certificate(&self) -> Option<&ClientCertificate> {
         match &self.kind {
-            ClientKind::Radsec(certificate) => Some(certificate),
+            ClientKind::Radsec(radsec) => Some(&radsec.certificate),
             ClientKind::Radius(_) | ClientKind::Sdk => None,
         }
     }

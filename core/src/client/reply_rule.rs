@@ -11,8 +11,6 @@
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 /// Vendor-Specific, RFC 2865 section 5.26.
 const VENDOR_SPECIFIC: u8 = 26;
 /// Octets in front of an attribute's value: type and length.
@@ -29,8 +27,17 @@ const OF_AUTHENTICATION: [u8; 5] = [18, 24, 33, 79, 80];
 /// CHAP-Challenge, EAP-Message, Message-Authenticator.
 const RESERVED: [u8; 7] = [2, 3, 24, 33, 60, 79, 80];
 
+/// What the Access-Accept of a client carries.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ReplyPolicy {
+    /// Attributes that accepted users get in addition, from all rules that match the user, in order.
+    pub rules: Arc<[ReplyRule]>,
+    /// Which attributes of a RADIUS target's accept go on to the client.
+    pub filter: ReplyFilter,
+}
+
 /// Attributes for some of the users who are accepted.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReplyRule {
     /// The group whose users it is for; `None`: everybody.
     pub group: Option<Arc<str>>,
@@ -47,9 +54,10 @@ impl ReplyRule {
 }
 
 /// The attributes of a RADIUS target's Access-Accept that the client gets.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum ReplyFilter {
     /// All.
+    #[default]
     All,
     /// These, and all that belong to the authentication itself.
     Only(Arc<[AttributeId]>),
@@ -58,7 +66,7 @@ pub enum ReplyFilter {
 }
 
 /// An attribute.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum AttributeId {
     /// An attribute of the RFCs themselves.
     Standard(u8),

@@ -43,7 +43,7 @@ pub enum Factor {
     Recovery,
     /// Questions that only the user can answer.
     Questions,
-    /// A passkey or a security key, in a browser. From feature level 2 on.
+    /// A passkey or a security key, in a browser.
     Passkey,
 }
 

@@ -1,18 +1,26 @@
-//! Bytes as stored and sent.
+//! Encodes what other crates store and send by themselves: Raft's messages, markers, sealed tokens.
 //!
-//! One leading byte names the format; bincode follows. bincode does not describe itself, so nobody
-//! may edit a released variant or struct: new ones are appended. Each encoding that was ever
-//! released is kept as a golden file, which a test decodes.
+//! One leading byte names the format; bincode follows. bincode does not describe itself, so nobody may
+//! edit such a type after its release: new variants are appended. The state's own types have layouts
+//! instead, and the errors here are theirs, too.
 
 use serde::{Serialize, de::DeserializeOwned};
 
-/// The only format so far: bincode 2, variable-length integers, little endian.
+use super::bytes::Malformed;
+
+/// The only format of these messages: bincode 2, variable-length integers, little endian.
 const FORMAT: u8 = 1;
 
 /// The value could not be encoded.
 #[derive(Debug, thiserror::Error)]
-#[error("encoding failed")]
-pub struct EncodeError(#[source] bincode::error::EncodeError);
+pub enum EncodeError {
+    /// A part of it has no encoding.
+    #[error("encoding failed")]
+    Bincode(#[source] bincode::error::EncodeError),
+    /// The format that was asked for cannot hold it.
+    #[error("feature level {0} is not enabled")]
+    FeatureDisabled(u32),
+}
 
 /// The bytes are not an encoded value.
 #[derive(Debug, thiserror::Error)]
@@ -21,11 +29,14 @@ pub enum DecodeError {
     #[error("the record is empty")]
     Empty,
     /// Written by a newer release.
-    #[error("the record has format {0}; this release reads format {FORMAT}")]
+    #[error("the record has format {0}, which this release does not know")]
     UnknownFormat(u8),
     /// The content does not match the format.
     #[error("the record is malformed")]
     Malformed(#[source] bincode::error::DecodeError),
+    /// The content does not match the layout of its type.
+    #[error("the record is malformed")]
+    Layout(#[from] Malformed),
     /// Something follows the value.
     #[error("{0} bytes follow the record")]
     TrailingBytes(usize),
@@ -38,19 +49,10 @@ pub enum DecodeError {
 pub fn encode<T: Serialize>(value: &T) -> Result<Vec<u8>, EncodeError> {
     // Most entries fit, so the vector need not grow.
     let mut bytes = Vec::with_capacity(256);
-    encode_into(value, &mut bytes)?;
-    Ok(bytes)
-}
-
-/// Appends the encoding of `value` to `bytes`.
-///
-/// # Errors
-/// As [`encode`].
-pub fn encode_into<T: Serialize>(value: &T, bytes: &mut Vec<u8>) -> Result<(), EncodeError> {
     bytes.push(FORMAT);
-    bincode::serde::encode_into_std_write(value, bytes, bincode::config::standard())
-        .map(drop)
-        .map_err(EncodeError)
+    bincode::serde::encode_into_std_write(value, &mut bytes, bincode::config::standard())
+        .map_err(EncodeError::Bincode)?;
+    Ok(bytes)
 }
 
 /// Decodes a value that claims at most `LIMIT` bytes of memory while it is read.
@@ -68,16 +70,6 @@ pub fn decode<T: DeserializeOwned, const LIMIT: usize>(bytes: &[u8]) -> Result<T
     }
 }
 
-/// Decodes the small value at the beginning of `bytes` and ignores what follows.
-///
-/// # Errors
-/// As [`decode`].
-pub(crate) fn decode_beginning<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, DecodeError> {
-    let config = bincode::config::standard().with_limit::<1_024>();
-    let read = bincode::serde::decode_from_slice(content(bytes)?, config);
-    read.map(|(value, _)| value).map_err(DecodeError::Malformed)
-}
-
 /// Returns the content after the format byte.
 fn content(bytes: &[u8]) -> Result<&[u8], DecodeError> {
     match bytes.split_first() {
@@ -87,42 +79,19 @@ fn content(bytes: &[u8]) -> Result<&[u8], DecodeError> {
     }
 }
 
-/// Decodes a value of any length. The memory stays in proportion to `bytes`: a few damaged bytes
-/// that claim a huge value are refused before memory is allocated for it.
-///
-/// # Errors
-/// As [`decode`].
-pub fn decode_in_proportion<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, DecodeError> {
-    const SMALL: usize = 1 << 20;
-    const MIDDLE: usize = 32 << 20;
-    const LARGE: usize = 1 << 30;
-    const HUGE: usize = 128 << 30;
-    // The limit is a constant of the type, so there is one call for each size. No type here takes
-    // more than 32 times the memory of its encoding.
-    let limit = bytes.len().saturating_mul(32);
-    if limit <= SMALL {
-        decode::<T, SMALL>(bytes)
-    } else if limit <= MIDDLE {
-        decode::<T, MIDDLE>(bytes)
-    } else if limit <= LARGE {
-        decode::<T, LARGE>(bytes)
-    } else {
-        decode::<T, HUGE>(bytes)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
 
     use super::*;
     use crate::command::Entry;
-    use crate::limits::ENTRY_BYTES_MAX;
 
     proptest! {
         #[test]
         fn decoding_never_panics(bytes in any::<Vec<u8>>()) {
-            let _ = decode::<Entry, ENTRY_BYTES_MAX>(&bytes);
+            for mark in [1, 3] {
+                let _ = Entry::decode(&[&[mark], &bytes[..]].concat());
+            }
             let _ = decode::<Vec<String>, 4096>(&bytes);
         }
 

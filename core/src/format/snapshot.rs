@@ -1,52 +1,38 @@
 //! The state as bytes.
 //!
-//! Equal states give equal bytes, whatever history led to them: maps are written in order, and what
-//! can be derived (the index of names, the index of decisions) is not written. The bytes are the
-//! unit of the snapshot, and their digest is how nodes compare states.
+//! Equal states give equal bytes, whatever history led to them: tables are written in order, and what
+//! can be derived (the indexes of names, serial numbers and decisions) is not written. The bytes are the
+//! unit of the snapshot, and their digest is how nodes compare states. Records are written straight
+//! from the state, which is never copied.
 
-use std::sync::Arc;
+use sha2::{Digest, Sha256};
 
-use serde::ser::SerializeSeq;
-use serde::{Deserialize, Serialize, Serializer};
-
+use super::Format;
+use super::bytes::{Malformed, Reader, Writer};
+use super::codec::{DecodeError, EncodeError};
+use super::describe::Description;
+use super::stored::Stored;
+use super::v2::SideTables;
+use crate::access::Accesses;
 use crate::access::idempotency::Requests;
-use crate::access::role::{Grant, Role};
-use crate::access::{Access, Accesses};
-use crate::client::Client;
-use crate::client::capabilities::{AddressHabits, Habits};
-use crate::client::dictionary::Dictionary;
-use crate::command::EXACT_FEATURE_LEVEL;
-use crate::data_key::DataKeys;
-use crate::directory::Directory;
-use crate::format::codec::{self, DecodeError, EncodeError};
-use crate::history::event::{Event, Events};
-use crate::history::{History, HistoryParts};
-use crate::id::{
-    AccessId, ChallengeId, ClientId, DeviceId, DirectoryId, EnrolmentId, ProviderId, RequestId,
-    UserId,
-};
-use crate::login::attempt::{Attempts, AttemptsParts, AttemptsRef};
-use crate::login::challenge::{AnsweredChallenges, ChallengeRef};
-use crate::login::held_reply::{HeldReplies, HeldReply};
-use crate::login::open_challenge::{OpenChallenge, OpenChallenges};
-use crate::login::recent_accepts::{AcceptedLogin, AcceptedLogins};
-use crate::login::remembered::{RecentLogin, RecentLogins};
-use crate::login::sms_dedup::{HeardText, HeardTexts};
-use crate::login::unfinished::{Unfinished, UnfinishedLogins};
+use crate::client::capabilities::Habits;
+use crate::history::History;
+use crate::history::event::Events;
+use crate::login::attempt::Attempts;
+use crate::login::challenge::AnsweredChallenges;
+use crate::login::held_reply::HeldReplies;
+use crate::login::open_challenge::OpenChallenges;
+use crate::login::recent_accepts::AcceptedLogins;
+use crate::login::remembered::RecentLogins;
+use crate::login::sms_dedup::HeardTexts;
+use crate::login::unfinished::UnfinishedLogins;
 use crate::mutant::Mutant;
-use crate::node::{Nodes, NodesParts};
 use crate::persistent_map::OrdMap;
-use crate::provider::Provider;
-use crate::recording::{Recording, Spoken};
-use crate::settings::{Settings, SettingsParts};
 use crate::state::State;
-use crate::time::Timestamp;
-use crate::user::User;
-use crate::user::activation::{Activation, Activations, CodeDigest};
-use crate::user::device::Device;
-use crate::user::enrolment::{Enrolment, Enrolments};
-use crate::user::name_index::{FullName, Names};
-use crate::user::notice::{Notice, Notices};
+use crate::user::activation::Activations;
+use crate::user::device::{Device, Oath};
+use crate::user::enrolment::Enrolments;
+use crate::user::notice::Notices;
 
 /// The bytes are no state.
 #[derive(Debug, thiserror::Error)]
@@ -59,191 +45,104 @@ pub enum SnapshotError {
     Contradiction(&'static str),
 }
 
-/// The first released form, as it is read. Never edited; a new form is a new struct and a new
-/// format.
-#[derive(Deserialize)]
-struct SnapshotV1 {
-    time: Timestamp,
-    feature_level: u32,
-    users: Vec<(UserId, Arc<User>)>,
-    devices: Vec<(DeviceId, Arc<Device>)>,
-    clients: Vec<(ClientId, Arc<Client>)>,
-    clients_revision: u64,
-    directories: Vec<(DirectoryId, Arc<Directory>)>,
-    directories_revision: u64,
-    dictionaries: Vec<(Arc<str>, Arc<Dictionary>)>,
-    dictionaries_revision: u64,
-    providers: Vec<(ProviderId, Arc<Provider>)>,
-    recordings: Vec<(Spoken, Recording)>,
-    settings: SettingsParts,
-    answered_challenges: Vec<ChallengeRef>,
-    open_challenges: Vec<OpenChallenge>,
-    activations: Vec<Activation>,
-    held_replies: Vec<HeldReply>,
-    recent_logins: Vec<RecentLogin>,
-    attempts: AttemptsParts,
-    events: Vec<Event>,
-    nodes: NodesParts,
-    data_keys: DataKeys,
-}
-
-/// The same form for writing. It refers to the maps, so that a snapshot of a large state needs no
-/// copy of it.
-#[derive(Serialize)]
-struct SnapshotV1Ref<'a> {
-    time: Timestamp,
-    feature_level: u32,
-    users: Pairs<'a, UserId, Arc<User>>,
-    devices: Pairs<'a, DeviceId, Arc<Device>>,
-    clients: Pairs<'a, ClientId, Arc<Client>>,
-    clients_revision: u64,
-    directories: Pairs<'a, DirectoryId, Arc<Directory>>,
-    directories_revision: u64,
-    dictionaries: Pairs<'a, Arc<str>, Arc<Dictionary>>,
-    dictionaries_revision: u64,
-    providers: Pairs<'a, ProviderId, Arc<Provider>>,
-    recordings: Pairs<'a, Spoken, Recording>,
-    settings: SettingsParts,
-    answered_challenges: Vec<ChallengeRef>,
-    open_challenges: Vec<&'a OpenChallenge>,
-    activations: Vec<&'a Activation>,
-    held_replies: Vec<&'a HeldReply>,
-    recent_logins: Vec<&'a RecentLogin>,
-    attempts: AttemptsRef<'a>,
-    events: Vec<&'a Event>,
-    nodes: NodesParts,
-    data_keys: DataKeys,
-}
-
-/// The tables of feature level 2. From that level on they follow the first form.
-#[derive(Default, Deserialize)]
-struct TablesV2 {
-    unfinished: Vec<Unfinished>,
-    steps: Vec<(u64, ())>,
-    taken_since: Vec<(ClientId, u64)>,
-    heard_texts: Vec<HeardText>,
-    spent_steps: Vec<(DeviceId, (u64, u64))>,
-    accepted_logins: Vec<AcceptedLogin>,
-    habits: Vec<AddressHabits>,
-    names: Vec<(FullName, UserId)>,
-    requests: (u64, Vec<(u64, RequestId)>),
-    roles: Vec<(Arc<str>, Arc<Role>)>,
-    administrators: Vec<(UserId, Arc<[Grant]>)>,
-    history: HistoryParts,
-    accesses: Vec<(AccessId, Arc<Access>)>,
-    open_explanations: Vec<(ChallengeId, Arc<str>)>,
-    explanations: Vec<(u64, Arc<str>)>,
-    enrolments: Vec<(EnrolmentId, Enrolment)>,
-    notices: Vec<(u64, Arc<Notice>)>,
-    app_tokens: Vec<(DeviceId, Arc<Device>)>,
-    replaced: Vec<(CodeDigest, DeviceId)>,
-    forwarded: Option<u64>,
-}
-
-/// The same for writing.
-#[derive(Serialize)]
-struct TablesV2Ref<'a> {
-    unfinished: Vec<&'a Unfinished>,
-    steps: Pairs<'a, u64, ()>,
-    taken_since: Pairs<'a, ClientId, u64>,
-    heard_texts: Vec<HeardText>,
-    spent_steps: Pairs<'a, DeviceId, (u64, u64)>,
-    accepted_logins: Vec<&'a AcceptedLogin>,
-    habits: Vec<&'a AddressHabits>,
-    names: Vec<(&'a FullName, UserId)>,
-    requests: (u64, Vec<(u64, RequestId)>),
-    roles: Pairs<'a, Arc<str>, Arc<Role>>,
-    administrators: Pairs<'a, UserId, Arc<[Grant]>>,
-    history: HistoryParts,
-    accesses: Vec<(AccessId, &'a Access)>,
-    open_explanations: Pairs<'a, ChallengeId, Arc<str>>,
-    explanations: Pairs<'a, u64, Arc<str>>,
-    enrolments: Vec<(EnrolmentId, &'a Enrolment)>,
-    notices: Vec<(u64, &'a Notice)>,
-    app_tokens: Pairs<'a, DeviceId, Arc<Device>>,
-    replaced: Pairs<'a, CodeDigest, DeviceId>,
-    forwarded: Option<u64>,
-}
-
-/// The beginning of every form. The level says which form it is.
-type Beginning = (Timestamp, u32);
-
-/// A map that is written as a sequence of pairs, in order.
-struct Pairs<'a, K, V>(&'a OrdMap<K, V>);
-
-impl<K: Ord + Clone + Serialize, V: Clone + Serialize> Serialize for Pairs<'_, K, V> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut sequence = serializer.serialize_seq(Some(self.0.len()))?;
-        for pair in self.0.iter() {
-            sequence.serialize_element(&pair)?;
+/// Lists the parts of a snapshot in their order, each with the formats that have it. `state` is the
+/// state and `side` are the [`SideTables`].
+macro_rules! parts {
+    (|$state:ident, $side:ident| $($formats:pat => $($part:expr),+;)*) => {
+        fn write_parts($state: &State, $side: &SideTables, out: &mut Writer) {
+            $(if matches!($state.format().level(), $formats) {
+                $($part.write(out);)+
+            })*
         }
-        sequence.end()
-    }
+
+        fn read_parts(input: &mut Reader<'_>) -> Result<(State, SideTables), Malformed> {
+            let (mut $state, mut $side) = (State::default(), SideTables::default());
+            $(if matches!($state.format().level(), $formats) {
+                $($part = input.read()?;)+
+            })*
+            Ok(($state, $side))
+        }
+    };
 }
+
+parts! { |state, side|
+    1.. => state.time, state.feature_level, state.users, state.devices;
+    1.. => state.clients, state.clients_revision, state.directories, state.directories_revision;
+    1.. => state.dictionaries, state.dictionaries_revision, state.providers, state.recordings;
+    1.. => state.settings, state.answered_challenges, state.open_challenges, state.activations;
+    1.. => state.held_replies, state.recent_logins, state.attempts, state.events;
+    1.. => state.nodes, state.data_keys;
+    2.. => state.unfinished, state.attempts.steps;
+    2 => side.valid_since;
+    2.. => state.heard_texts, state.spent_steps, state.accepted_logins, state.habits;
+    2 => side.names;
+    2.. => state.requests, state.roles, state.administrators, state.history, state.accesses;
+    2 => side.explanations;
+    2.. => state.attempts.explanations, state.enrolments, state.notices;
+    2 => side.app_tokens, side.replaces;
+    2.. => state.forwarded;
+}
+
+/// Makes the compiler ask about each new part of the state: list it above, unless it is derived.
+const _: fn(State) = |state| {
+    let State {
+        time: _,
+        feature_level: _,
+        users: _,
+        devices: _,
+        clients: _,
+        clients_revision: _,
+        directories: _,
+        directories_revision: _,
+        dictionaries: _,
+        dictionaries_revision: _,
+        providers: _,
+        recordings: _,
+        settings: _,
+        answered_challenges: _,
+        open_challenges: _,
+        activations: _,
+        held_replies: _,
+        recent_logins: _,
+        attempts: _,
+        events: _,
+        nodes: _,
+        data_keys: _,
+        unfinished: _,
+        heard_texts: _,
+        spent_steps: _,
+        accepted_logins: _,
+        habits: _,
+        requests: _,
+        roles: _,
+        administrators: _,
+        history: _,
+        accesses: _,
+        enrolments: _,
+        notices: _,
+        forwarded: _,
+        // Derived.
+        user_names: _,
+        names: _,
+        respelled: _,
+        serials: _,
+    } = state;
+};
 
 impl State {
-    /// The state as bytes.
+    /// The state as bytes, in the format of its feature level.
     ///
     /// # Errors
-    /// When a part cannot be encoded.
+    /// When it holds something that this format lacks. Then `apply` has ignored a rule's level.
     pub fn encode(&self) -> Result<Vec<u8>, EncodeError> {
         // Taking the memory at once saves the copies of a growing vector; typical records are a
         // little smaller.
         let records = self.users.len() + self.devices.len();
         let attempts = usize::try_from(self.attempts.next() - self.attempts.first()).unwrap_or(0);
-        let mut bytes = Vec::with_capacity(4_096 + 160 * records + 96 * attempts);
-        let snapshot = SnapshotV1Ref {
-            time: self.time,
-            feature_level: self.feature_level,
-            users: Pairs(&self.users),
-            devices: Pairs(&self.devices),
-            clients: Pairs(&self.clients),
-            clients_revision: self.clients_revision,
-            directories: Pairs(&self.directories),
-            directories_revision: self.directories_revision,
-            dictionaries: Pairs(&self.dictionaries),
-            dictionaries_revision: self.dictionaries_revision,
-            providers: Pairs(&self.providers),
-            recordings: Pairs(&self.recordings),
-            settings: self.settings.to_parts(),
-            answered_challenges: self.answered_challenges.iter().collect(),
-            open_challenges: self.open_challenges.iter().collect(),
-            activations: self.activations.iter().collect(),
-            held_replies: self.held_replies.iter().collect(),
-            recent_logins: self.recent_logins.iter().collect(),
-            attempts: AttemptsRef(&self.attempts),
-            events: self.events.iter().collect(),
-            nodes: self.nodes.to_parts(),
-            data_keys: self.data_keys,
-        };
-        if self.is_exact() {
-            let tables = TablesV2Ref {
-                unfinished: self.unfinished.iter().collect(),
-                steps: Pairs(&self.steps),
-                taken_since: Pairs(&self.taken_since),
-                heard_texts: self.heard_texts.iter().collect(),
-                spent_steps: Pairs(&self.spent_steps),
-                accepted_logins: self.accepted_logins.iter().collect(),
-                habits: self.habits.iter().collect(),
-                names: self.names.iter().collect(),
-                requests: self.requests.to_parts(),
-                roles: Pairs(&self.roles),
-                administrators: Pairs(&self.administrators),
-                history: self.history.to_parts(),
-                accesses: self.accesses.records(),
-                open_explanations: Pairs(self.open_challenges.explanations()),
-                explanations: Pairs(&self.explanations),
-                enrolments: self.enrolments.records(),
-                notices: self.notices.records(),
-                app_tokens: Pairs(&self.app_tokens),
-                replaced: Pairs(self.activations.replaced()),
-                forwarded: self.forwarded,
-            };
-            codec::encode_into(&(snapshot, tables), &mut bytes)?;
-        } else {
-            codec::encode_into(&snapshot, &mut bytes)?;
-        }
-        Ok(bytes)
+        let mut out = Writer::new(self.format(), 4_096 + 160 * records + 96 * attempts);
+        let side = (self.format() == Format::V2).then(|| SideTables::of(self));
+        write_parts(self, &side.unwrap_or_default(), &mut out);
+        out.finish_whole()
     }
 
     /// The inverse of [`State::encode`].
@@ -251,93 +150,130 @@ impl State {
     /// # Errors
     /// When `bytes` are no state.
     pub fn decode(bytes: &[u8]) -> Result<Self, SnapshotError> {
-        let (_, feature_level): Beginning =
-            codec::decode_beginning(bytes).map_err(SnapshotError::Decode)?;
-        let (parts, tables): (SnapshotV1, TablesV2) = match feature_level {
-            ..EXACT_FEATURE_LEVEL => {
-                codec::decode_in_proportion(bytes).map(|parts| (parts, TablesV2::default()))
-            }
-            _ => codec::decode_in_proportion(bytes),
-        }
-        .map_err(SnapshotError::Decode)?;
-        let names: Vec<_> = parts.users.iter().map(|(id, user)| (user.name.clone(), *id)).collect();
-        let numbered = parts.devices.iter().filter(|(_, device)| !device.serial.is_empty());
-        let serials = numbered.map(|(id, device)| (device.serial.clone(), *id)).collect();
-        let mut state = Self {
-            serials,
-            time: parts.time,
-            feature_level: parts.feature_level,
-            user_names: OrdMap::default(),
-            names: Names::default(),
-            respelled: OrdMap::default(),
-            users: parts.users.into_iter().collect(),
-            devices: parts.devices.into_iter().collect(),
-            clients: parts.clients.into_iter().collect(),
-            clients_revision: parts.clients_revision,
-            directories: parts.directories.into_iter().collect(),
-            directories_revision: parts.directories_revision,
-            dictionaries: parts.dictionaries.into_iter().collect(),
-            dictionaries_revision: parts.dictionaries_revision,
-            providers: parts.providers.into_iter().collect(),
-            recordings: parts.recordings.into_iter().collect(),
-            settings: Settings::from_parts(parts.settings),
-            answered_challenges: AnsweredChallenges::from_records(parts.answered_challenges),
-            open_challenges: OpenChallenges::from_records(
-                parts.open_challenges,
-                tables.open_explanations,
-            ),
-            activations: Activations::from_records(parts.activations, tables.replaced),
-            held_replies: HeldReplies::from_records(parts.held_replies),
-            recent_logins: RecentLogins::from_records(parts.recent_logins),
-            attempts: Attempts::from_parts(parts.attempts)
-                .ok_or(SnapshotError::Contradiction("attempts"))?,
-            events: Events::from_records(parts.events),
-            nodes: Nodes::from_parts(parts.nodes),
-            data_keys: parts.data_keys,
-            unfinished: UnfinishedLogins::from_records(tables.unfinished),
-            steps: tables.steps.into_iter().collect(),
-            explanations: tables.explanations.into_iter().collect(),
-            taken_since: tables.taken_since.into_iter().collect(),
-            heard_texts: HeardTexts::from_records(tables.heard_texts),
-            spent_steps: tables.spent_steps.into_iter().collect(),
-            accepted_logins: AcceptedLogins::from_records(tables.accepted_logins),
-            habits: Habits::from_records(tables.habits),
-            requests: Requests::from_parts(tables.requests),
-            roles: tables.roles.into_iter().collect(),
-            administrators: tables.administrators.into_iter().collect(),
-            history: History::from_parts(tables.history),
-            accesses: Accesses::from_records(tables.accesses),
-            enrolments: Enrolments::from_records(tables.enrolments),
-            notices: Notices::from_records(tables.notices),
-            app_tokens: tables.app_tokens.into_iter().collect(),
-            forwarded: tables.forwarded,
-        };
-        names.iter().for_each(|(name, id)| state.insert_name(name, *id));
-        tables.names.into_iter().for_each(|(name, id)| state.names.insert(name, id));
+        let (mut state, side) = Reader::whole(bytes, read_parts).map_err(SnapshotError::Decode)?;
+        side.fold_into(&mut state);
+        state.build_indexes();
         if state.user_names.len() != state.users.len() {
             return Err(SnapshotError::Contradiction("user names"));
         }
         Ok(if Mutant::SnapshotWithoutUsed.is_active() { state.without_used() } else { state })
     }
 
+    /// SHA-256 of [`State::encode`]: nodes with equal digests hold equal states.
+    ///
+    /// # Errors
+    /// As [`State::encode`].
+    pub fn digest(&self) -> Result<[u8; 32], EncodeError> {
+        Ok(Sha256::digest(self.encode()?).into())
+    }
+
+    fn build_indexes(&mut self) {
+        for (&id, user) in self.users.clone().iter() {
+            self.insert_name(&user.name, id);
+            user.names.iter().for_each(|name| self.names.insert(name.clone(), id));
+        }
+        let numbered = self.devices().filter(|(_, device)| !device.serial.is_empty());
+        self.serials = numbered.map(|(id, device)| (device.serial.clone(), id)).collect();
+    }
+
     fn without_used(mut self) -> Self {
         let devices: Vec<_> = self.devices.iter().map(|(id, _)| *id).collect();
         for id in devices {
             match self.token_mut(id).and_then(Device::oath_mut) {
-                Some(crate::user::device::Oath::Totp(totp)) => totp.last_step = None,
-                Some(crate::user::device::Oath::Hotp(hotp)) => hotp.next_counter = 0,
+                Some(Oath::Totp(totp)) => totp.last_step = None,
+                Some(Oath::Hotp(hotp)) => hotp.next_counter = 0,
                 None => {}
             }
         }
         self
     }
+}
 
-    /// SHA-256 of [`State::encode`]: nodes with equal digests hold equal states.
-    ///
-    /// # Errors
-    /// When a part cannot be encoded.
-    pub fn digest(&self) -> Result<[u8; 32], EncodeError> {
-        use sha2::Digest;
-        Ok(sha2::Sha256::digest(self.encode()?).into())
+/// Implements [`Stored`] for tables. The history describes single records, never a table.
+macro_rules! tables {
+    ($($(<$($param:ident: $bound:path),*>)? for $type:ty {
+        write($table:pat, $out:pat) => $write:expr,
+        read($input:pat) => $read:expr,
+    })*) => {$(
+        impl $(<$($param: Stored + Clone + $bound),*>)? Stored for $type {
+            fn write(&self, $out: &mut Writer) {
+                let $table = self;
+                $write;
+            }
+
+            fn read($input: &mut Reader<'_>) -> Result<Self, Malformed> {
+                $read
+            }
+
+            fn describe(&self, _: Format) -> Description {
+                Description::Nothing
+            }
+        }
+    )*};
+}
+
+/// Tables that are a sequence of records, from which they build their indexes.
+macro_rules! sequences {
+    ($($type:ty),*) => {
+        tables! {$(
+            for $type {
+                write(table, out) => {
+                    out.length(table.iter().count());
+                    table.iter().for_each(|record| record.write(out))
+                },
+                read(input) => input.read::<Vec<_>>().map(Self::from_records),
+            }
+        )*}
+    };
+}
+
+sequences!(AnsweredChallenges, OpenChallenges, Activations, HeldReplies, RecentLogins, Events);
+sequences!(UnfinishedLogins, HeardTexts, AcceptedLogins, Habits);
+
+tables! {
+    <K: Ord, V: Sized> for OrdMap<K, V> {
+        write(map, out) => {
+            out.length(map.len());
+            map.iter().for_each(|(key, value)| { key.write(out); value.write(out) })
+        },
+        read(input) => (0..input.length()?).map(|_| input.read::<(K, V)>()).collect(),
+    }
+    for Attempts {
+        write(attempts, out) => {
+            attempts.first().write(out);
+            (attempts.next() - attempts.first()).write(out);
+            attempts.iter_from(0).for_each(|(_, attempt)| attempt.write(out))
+        },
+        read(input) => {
+            Self::from_records(input.read()?, input.read()?).ok_or(Malformed::Invalid("first attempt"))
+        },
+    }
+    for History {
+        write(Self { next, digest, segments, signed, erased, told: _ }, out) => {
+            (*next, *digest).write(out);
+            segments.write(out);
+            signed.write(out);
+            erased.write(out)
+        },
+        read(input) => {
+            let ((next, digest), segments, (signed, erased)) = input.read()?;
+            Ok(Self { next, digest, segments, signed, erased, told: Vec::new() })
+        },
+    }
+    for Requests {
+        write(requests, out) => requests.to_parts().write(out),
+        read(input) => input.read().map(Self::from_parts),
+    }
+    for Accesses {
+        write(accesses, out) => accesses.records().write(out),
+        read(input) => input.read().map(Self::from_records),
+    }
+    for Enrolments {
+        write(enrolments, out) => enrolments.records().write(out),
+        read(input) => input.read().map(Self::from_records),
+    }
+    for Notices {
+        write(notices, out) => notices.records().write(out),
+        read(input) => input.read().map(Self::from_records),
     }
 }

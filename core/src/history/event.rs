@@ -6,8 +6,6 @@
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 use crate::id::UserId;
 use crate::limits::EVENTS_MAX;
 use crate::persistent_map::OrdMap;
@@ -16,15 +14,15 @@ use crate::time::Timestamp;
 use crate::time_correction::Shift;
 use crate::user::name::UserName;
 
-/// [`Event::by`] for things that only the user can do.
+/// [`UserEvent::by`] for things that only the user can do.
 pub const BY_USER: &str = "the user";
 
-/// [`Event::by`] for an administrator who tests a login as the user.
+/// [`UserEvent::by`] for an administrator who tests a login as the user.
 pub const BY_TEST: &str = "a test by an administrator";
 
 /// Something that was done about a user.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Event {
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UserEvent {
     /// The time.
     pub time: Timestamp,
     /// The user.
@@ -38,7 +36,7 @@ pub struct Event {
 }
 
 /// An event about a user.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Deed {
     /// Every login is refused.
     Blocked {
@@ -75,18 +73,18 @@ pub enum Deed {
 /// The latest events.
 #[derive(Clone, Default)]
 pub struct Events {
-    by_number: OrdMap<u64, Arc<Event>>,
+    by_number: OrdMap<u64, Arc<UserEvent>>,
     /// Number of the next event. Numbers only give the order.
     next: u64,
 }
 
 impl Events {
     /// All that are kept, the oldest first.
-    pub fn iter(&self) -> impl Iterator<Item = &Event> {
+    pub fn iter(&self) -> impl Iterator<Item = &UserEvent> {
         self.by_number.iter().map(|(_, event)| event.as_ref())
     }
 
-    fn record(&mut self, event: Event) {
+    fn record(&mut self, event: UserEvent) {
         self.by_number.insert(self.next, Arc::new(event));
         self.next += 1;
         if self.by_number.len() > EVENTS_MAX
@@ -103,11 +101,12 @@ impl Events {
     }
 
     pub(crate) fn put_back(&mut self, shift: Shift) {
-        let moved = |event: &Event| Event { time: shift.moment(event.time), ..event.clone() };
+        let moved =
+            |event: &UserEvent| UserEvent { time: shift.moment(event.time), ..event.clone() };
         *self = Self::from_records(self.iter().map(moved).collect());
     }
 
-    pub(crate) fn from_records(records: Vec<Event>) -> Self {
+    pub(crate) fn from_records(records: Vec<UserEvent>) -> Self {
         let mut events = Self::default();
         records.into_iter().for_each(|event| events.record(event));
         events
@@ -129,6 +128,6 @@ impl State {
         deed: Deed,
     ) {
         let Some(username) = self.user(user).map(|user| user.name.clone()) else { return };
-        self.events.record(Event { time, user, username, by: by.clone(), deed });
+        self.events.record(UserEvent { time, user, username, by: by.clone(), deed });
     }
 }

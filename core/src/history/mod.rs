@@ -8,7 +8,7 @@
 //! Records of one day are a segment, unless there are too many for one.
 
 pub mod event;
-pub(crate) mod field_values;
+
 pub mod record;
 
 use std::fmt;
@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use crate::command::Refusal;
-use crate::format::codec;
+use crate::format::Format;
 use crate::history::record::{Record, Signed};
 use crate::id::UserId;
 use crate::limits::{NODES_MAX, SEGMENT_RECORDS_MAX, SIGNATURE_BYTES_MAX};
@@ -51,21 +51,21 @@ impl fmt::Debug for Digest {
 #[derive(Clone, Default)]
 pub struct History {
     /// Number of the next record.
-    next: u64,
+    pub(crate) next: u64,
     /// Digest of all records.
-    digest: Digest,
+    pub(crate) digest: Digest,
     /// The segments, by the number of their first record.
-    segments: OrdMap<u64, Segment>,
+    pub(crate) segments: OrdMap<u64, Segment>,
     /// How many of the records were signed.
-    signed: u64,
+    pub(crate) signed: u64,
     /// People whose records the nodes erase, each with the number of the first record that stays.
-    erased: OrdMap<UserId, u64>,
+    pub(crate) erased: OrdMap<UserId, u64>,
     /// Records that the archive does not have yet. They are no part of the state.
-    told: Vec<Told>,
+    pub(crate) told: Vec<Told>,
 }
 
 /// The beginning of a segment.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Segment {
     /// The time of its first record.
     pub since: Timestamp,
@@ -84,16 +84,6 @@ pub struct Told {
     pub begins_segment: bool,
     /// The record, encoded.
     pub bytes: Vec<u8>,
-}
-
-/// [`History`] for a snapshot.
-#[derive(Default, Serialize, Deserialize)]
-pub(crate) struct HistoryParts {
-    next: u64,
-    digest: Digest,
-    segments: Vec<(u64, Segment)>,
-    signed: u64,
-    erased: Vec<(UserId, u64)>,
 }
 
 impl History {
@@ -132,9 +122,8 @@ impl History {
         self.erased.insert(user, self.next);
     }
 
-    fn tell(&mut self, record: &Record, now: Timestamp, attempts: u64) {
-        // Records are made of values that each snapshot has.
-        let Ok(bytes) = codec::encode(record) else { return };
+    fn tell(&mut self, record: &Record, format: Format, now: Timestamp, attempts: u64) {
+        let bytes = record.encode(format);
         let day = |time: Timestamp| time.0 / DAY_MS;
         let begins_segment = self.last_segment().is_none_or(|(first, segment)| {
             self.next - first >= SEGMENT_RECORDS_MAX || day(segment.since) != day(now)
@@ -183,18 +172,6 @@ impl History {
             }
         }
     }
-
-    pub(crate) fn to_parts(&self) -> HistoryParts {
-        let Self { next, digest, signed, .. } = *self;
-        let (segments, erased) = (self.segments().collect(), self.erased().collect());
-        HistoryParts { next, digest, segments, signed, erased }
-    }
-
-    pub(crate) fn from_parts(parts: HistoryParts) -> Self {
-        let HistoryParts { next, digest, segments, signed, erased } = parts;
-        let (segments, erased) = (segments.into_iter().collect(), erased.into_iter().collect());
-        Self { next, digest, segments, signed, erased, told: Vec::new() }
-    }
 }
 
 impl State {
@@ -235,13 +212,13 @@ impl State {
         }
     }
 
-    /// Adds a record to the history. Below feature level 2 there is none.
+    /// Adds a record to the history. The first release keeps none.
     pub(crate) fn tell(&mut self, record: Record) {
-        if !self.is_exact() {
+        if !self.rules().keeps_history {
             return;
         }
         let (now, before) = (self.time, self.history.last_segment());
-        self.history.tell(&record, now, self.attempts.next());
+        self.history.tell(&record, self.format(), now, self.attempts.next());
         if self.history.last_segment() != before {
             let kept_ms = self.settings.history_days().saturating_mul(DAY_MS);
             self.history.forget_before(Timestamp(now.0.saturating_sub(kept_ms)));

@@ -6,8 +6,6 @@
 use std::fmt;
 use std::sync::Arc;
 
-use serde::ser::{SerializeSeq, SerializeStruct};
-use serde::{Deserialize, Serialize, Serializer};
 use smol_str::SmolStr;
 
 use crate::client::{CONSOLE, PORTAL};
@@ -19,7 +17,7 @@ use crate::time::Timestamp;
 use crate::time_correction::Shift;
 
 /// One decided attempt.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Attempt {
     /// The leader's time of the entry that decided it.
     pub time: Timestamp,
@@ -48,19 +46,18 @@ impl Attempt {
 }
 
 /// The sender of a request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Asker {
     /// A client.
     Client(ClientId),
     /// An administrator who tests a login.
-    Console,
+    AdminTest,
     /// A client that has its user confirm something else, such as a payment. This lets nobody in.
-    /// From feature level 2 on.
     Event(ClientId),
     /// Somebody who has signed in at this client, and shows the second factor once more. This lets
-    /// nobody in. From feature level 2 on.
-    Again(ClientId),
-    /// A user who tries a method before it counts. This lets nobody in. From feature level 2 on.
+    /// nobody in.
+    StepUp(ClientId),
+    /// A user who tries a method before it counts. This lets nobody in.
     Trial(EnrolmentId),
 }
 
@@ -68,23 +65,23 @@ impl Asker {
     /// The client, if it is one.
     pub fn client(self) -> Option<ClientId> {
         match self {
-            Self::Client(client) | Self::Event(client) | Self::Again(client) => Some(client),
+            Self::Client(client) | Self::Event(client) | Self::StepUp(client) => Some(client),
             Self::Trial(_) => Some(PORTAL),
-            Self::Console => None,
+            Self::AdminTest => None,
         }
     }
 
     /// Whether it is a login. Everything else only confirms something.
     pub fn is_login(self) -> bool {
-        matches!(self, Self::Client(_) | Self::Console)
+        matches!(self, Self::Client(_) | Self::AdminTest)
     }
 
     /// Whether it is one of the nodes' own pages, or the command line.
     pub fn is_at_own_pages(self) -> bool {
         match self {
-            Self::Client(client) | Self::Again(client) => [CONSOLE, PORTAL].contains(&client),
+            Self::Client(client) | Self::StepUp(client) => [CONSOLE, PORTAL].contains(&client),
             Self::Trial(_) => true,
-            Self::Console | Self::Event(_) => false,
+            Self::AdminTest | Self::Event(_) => false,
         }
     }
 
@@ -95,7 +92,7 @@ impl Asker {
 }
 
 /// The decision about a request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
     /// The user may enter.
     Accepted(Acceptance),
@@ -104,7 +101,7 @@ pub enum Verdict {
 }
 
 /// The basis of an accept.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Acceptance {
     /// A passcode of this device.
     Passcode(DeviceId),
@@ -134,14 +131,14 @@ pub enum Acceptance {
     Exempt(Exemption),
     /// A new PIN, after an attempt in which everything was right but the PIN had to be changed.
     NewPin,
-    /// A passkey. From feature level 2 on.
+    /// A passkey.
     Passkey(DeviceId),
-    /// The code of an invitation, at the portal. From feature level 2 on.
+    /// The code of an invitation, at the portal.
     Invited,
 }
 
 /// Why a user was exempt from the second factor.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exemption {
     /// The user is disabled.
     Disabled,
@@ -219,7 +216,7 @@ impl Acceptance {
 }
 
 /// Why an attempt was refused.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, thiserror::Error)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum Reason {
     /// No user has this name.
     #[error("unknown user")]
@@ -357,13 +354,13 @@ pub enum Reason {
     /// The user has not answered earlier questions yet.
     #[error("too many logins wait for the user's answer")]
     TooManyQuestions,
-    /// The user approved the login, but the client did not continue it. From feature level 2 on.
+    /// The user approved the login, but the client did not continue it.
     #[error("approved, but the login did not go on")]
     Abandoned,
-    /// Several users have the name, and the domain is missing. From feature level 2 on.
+    /// Several users have the name, and the domain is missing.
     #[error("several users have this name; the domain is missing")]
     NameShared,
-    /// The application does not need the login any more. From feature level 2 on.
+    /// The application does not need the login any more.
     #[error("cancelled by the application")]
     Cancelled,
 }
@@ -405,6 +402,11 @@ pub struct Attempts {
     /// Number of the next attempt.
     next: u64,
     decisions: Decisions,
+    /// Numbers of attempts that a later attempt of the same login continued.
+    pub(crate) steps: OrdMap<u64, ()>,
+    /// What programs have told the users of attempts. Few attempts have a step or a text, so these are no
+    /// fields of each. Both outlive their attempts until the next one is noted, and digests depend on that.
+    pub(crate) explanations: OrdMap<u64, Arc<str>>,
 }
 
 impl Attempts {
@@ -499,6 +501,24 @@ impl Attempts {
             self.blocks.get_mut(&number).into_iter().for_each(forget);
         }
         forget(&mut self.tail);
+        let explained = self.explanations.iter().map(|(&number, _)| number);
+        let explained: Vec<_> =
+            explained.filter(|&number| self.get(number).is_some_and(is_theirs)).collect();
+        explained.iter().for_each(|number| drop(self.explanations.remove(number)));
+    }
+
+    /// Notes that a later attempt has continued the login of attempt `number`.
+    pub(crate) fn note_step(&mut self, number: u64) {
+        let first = self.first();
+        self.steps.insert(number, ());
+        forget_before(&mut self.steps, first);
+    }
+
+    /// Notes what a program has told the user of attempt `number`.
+    pub(crate) fn explain(&mut self, number: u64, text: Arc<str>) {
+        let first = self.first();
+        self.explanations.insert(number, text);
+        forget_before(&mut self.explanations, first);
     }
 
     fn append(&mut self, attempt: Attempt) {
@@ -511,9 +531,8 @@ impl Attempts {
         }
     }
 
-    /// The record that [`AttemptsRef`] wrote; `None` when the parts contradict each other.
-    pub(crate) fn from_parts(parts: AttemptsParts) -> Option<Self> {
-        let AttemptsParts { first, attempts } = parts;
+    /// The record whose oldest attempt has the number `first`; `None` if no record can begin there.
+    pub(crate) fn from_records(first: u64, attempts: Vec<Attempt>) -> Option<Self> {
         first.checked_add(attempts.len() as u64)?;
         if !first.is_multiple_of(BLOCK as u64) {
             return None;
@@ -527,39 +546,13 @@ impl Attempts {
     }
 }
 
-/// [`Attempts`] for a snapshot, in the form that [`AttemptsParts`] reads.
-pub(crate) struct AttemptsRef<'a>(pub(crate) &'a Attempts);
-
-impl Serialize for AttemptsRef<'_> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut parts = serializer.serialize_struct("AttemptsParts", 2)?;
-        parts.serialize_field("first", &self.0.first())?;
-        parts.serialize_field("attempts", &AttemptsInOrder(self.0))?;
-        parts.end()
+/// Drops the notes about attempts that are no longer kept.
+fn forget_before<T: Clone>(notes: &mut OrdMap<u64, T>, first: u64) {
+    while let Some(&oldest) = notes.first().map(|(number, _)| number)
+        && oldest < first
+    {
+        notes.remove(&oldest);
     }
-}
-
-struct AttemptsInOrder<'a>(&'a Attempts);
-
-impl Serialize for AttemptsInOrder<'_> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let Attempts { blocks, tail, .. } = self.0;
-        let kept = blocks.len() * BLOCK + tail.len();
-        let mut sequence = serializer.serialize_seq(Some(kept))?;
-        for attempt in
-            blocks.iter().map(|(_, block)| block).chain([tail]).flat_map(|block| block.iter())
-        {
-            sequence.serialize_element(attempt)?;
-        }
-        sequence.end()
-    }
-}
-
-/// [`Attempts`] as read from a snapshot.
-#[derive(Deserialize)]
-pub(crate) struct AttemptsParts {
-    first: u64,
-    attempts: Vec<Attempt>,
 }
 
 #[cfg(test)]
@@ -572,7 +565,7 @@ mod tests {
         Attempt {
             time: Timestamp(time),
             request: RequestId(request),
-            asker: Asker::Console,
+            asker: Asker::AdminTest,
             username: "alice".into(),
             user: None,
             remote: "".into(),
@@ -621,9 +614,9 @@ mod tests {
         for number in 0..1_500 {
             record.record(attempt(number, number * 100), 700);
         }
-        let bytes = crate::format::codec::encode(&AttemptsRef(&record)).expect("encodes");
-        let parts = crate::format::codec::decode_in_proportion(&bytes).expect("decodes");
-        let copy = Attempts::from_parts(parts).expect("consistent parts");
+        let state = crate::State { attempts: record.clone(), ..Default::default() };
+        let copy =
+            crate::State::decode(&state.encode().expect("encodes")).expect("decodes").attempts;
         assert_eq!((copy.first(), copy.next()), (record.first(), record.next()));
         let request = attempt(copy.first(), 0).request;
         assert!(copy.decision(request, Timestamp(0)).is_some());

@@ -3,8 +3,6 @@
 //! Asking needs no log entry: the question travels in a sealed token that expires and that any node
 //! can open. The log records that a challenge was answered, so that nobody can answer it again.
 
-use serde::{Deserialize, Serialize};
-
 use crate::id::{ChallengeId, RequestId};
 use crate::limits::{CHALLENGE_MS_MAX, CHALLENGES_MAX};
 use crate::login::attempt::Attempt;
@@ -12,7 +10,7 @@ use crate::persistent_map::OrdMap;
 use crate::time::Timestamp;
 
 /// The challenge that an answer names.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ChallengeRef {
     /// The id of the challenge.
     pub id: ChallengeId,

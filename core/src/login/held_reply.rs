@@ -7,15 +7,13 @@
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 use crate::id::RequestId;
 use crate::limits::HELD_BYTES_MAX;
 use crate::persistent_map::OrdMap;
 use crate::time::Timestamp;
 
 /// One reply that is held.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HeldReply {
     /// The request that led to it.
     pub request: RequestId,

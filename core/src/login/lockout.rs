@@ -12,8 +12,6 @@
 //! the order of the log. So the limit is exact for all nodes together, and for parallel tries: if a
 //! right passcode comes after the limit in the log, it is refused.
 
-use serde::{Deserialize, Serialize};
-
 use crate::time::Timestamp;
 use crate::time_correction::Shift;
 
@@ -29,11 +27,11 @@ pub struct Limits {
 }
 
 /// Failures of one user with one kind of proof.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Lockout {
-    failures: u32,
-    last_failure: Timestamp,
-    locked_until: Timestamp,
+    pub(crate) failures: u32,
+    pub(crate) last_failure: Timestamp,
+    pub(crate) locked_until: Timestamp,
 }
 
 impl Lockout {

@@ -1,7 +1,7 @@
 //! Logins that wait until their user has answered elsewhere: in an app, by text or in a call.
 //!
 //! ```text
-//!   OpenChallenge ──► open ──► AnswerChallenge ──► decided, like any attempt
+//!   StartChallenge ─► open ──► AnswerChallenge ──► decided, like any attempt
 //!                      │  nobody answers in time
 //!                      └──────────────────────────► refused
 //! ```
@@ -16,9 +16,7 @@
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
-use crate::command::{Conclude, FirstProof};
+use crate::command::{FirstProof, LoginClaim};
 use crate::id::{ChallengeId, DeviceId, RequestId, UserId};
 use crate::persistent_map::OrdMap;
 use crate::time::Timestamp;
@@ -37,7 +35,7 @@ pub type LoginMark = [u8; 16];
 pub type TextDigest = [u8; 16];
 
 /// How a user is asked.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Asked {
     /// In the user's apps.
     App {
@@ -89,7 +87,7 @@ impl Asked {
 }
 
 /// A user's approval.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Approval {
     /// The app that has signed it, or the telephone that was called.
     pub device: DeviceId,
@@ -98,12 +96,12 @@ pub struct Approval {
 }
 
 /// A login that waits for its user.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OpenChallenge {
     /// The id of the challenge.
     pub id: ChallengeId,
     /// The conclusion if nobody answers in time. Its request is the latest of this login.
-    pub unanswered: Conclude,
+    pub unanswered: LoginClaim,
     /// How the first factor was shown.
     pub first: FirstProof,
     /// How the user is asked.
@@ -125,6 +123,8 @@ pub struct OpenChallenge {
     /// Phones that could not be reached, each with the random number of the node that reported it.
     /// Also the phone whose text was lost, with 0.
     pub missed: Arc<[(DeviceId, u64)]>,
+    /// What a program tells the user about the login.
+    pub explanation: Option<Arc<str>>,
 }
 
 impl OpenChallenge {
@@ -156,8 +156,6 @@ pub struct OpenChallenges {
     by_expiry: OrdMap<(Timestamp, ChallengeId), ()>,
     /// The latest requests that have turned, by the time at which they did.
     turned: OrdMap<(Timestamp, RequestId), ()>,
-    /// What programs tell the users.
-    explanations: OrdMap<ChallengeId, Arc<str>>,
 }
 
 impl OpenChallenges {
@@ -230,19 +228,15 @@ impl OpenChallenges {
 
     /// Changes a login that waits.
     pub(crate) fn replace(&mut self, open: OpenChallenge) {
-        let text = self.explanation(open.id).cloned();
         self.take(open.id);
-        text.into_iter().for_each(|text| self.explain(open.id, text));
         self.insert(open);
     }
 
-    /// What the program of this login tells the user.
-    pub fn explanation(&self, id: ChallengeId) -> Option<&Arc<str>> {
-        self.explanations.get(&id)
-    }
-
+    /// Sets what the program of a login tells the user.
     pub(crate) fn explain(&mut self, id: ChallengeId, text: Arc<str>) {
-        self.explanations.insert(id, text);
+        if let Some(open) = self.by_id.get_mut(&id) {
+            Arc::make_mut(open).explanation = Some(text);
+        }
     }
 
     /// Makes the node that waits for `request` look at it.
@@ -257,7 +251,6 @@ impl OpenChallenges {
 
     /// Removes a login, so that nobody answers it again.
     pub(crate) fn take(&mut self, id: ChallengeId) -> Option<Arc<OpenChallenge>> {
-        self.explanations.remove(&id);
         let open = self.by_id.remove(&id)?;
         self.by_request.remove(&open.unanswered.request);
         self.by_mark.remove(&open.mark);
@@ -273,21 +266,12 @@ impl OpenChallenges {
         self.by_id.iter().map(|(_, open)| open.as_ref())
     }
 
-    pub(crate) fn explanations(&self) -> &OrdMap<ChallengeId, Arc<str>> {
-        &self.explanations
-    }
-
-    pub(crate) fn from_records(
-        records: Vec<OpenChallenge>,
-        explanations: Vec<(ChallengeId, Arc<str>)>,
-    ) -> Self {
+    pub(crate) fn from_records(records: Vec<OpenChallenge>) -> Self {
         let mut challenges = Self::default();
         for open in records {
             challenges.take(open.id);
             challenges.insert(open);
         }
-        let is_open = |(id, _): &(ChallengeId, _)| challenges.by_id.contains_key(id);
-        let explanations = explanations.into_iter().filter(is_open).collect();
-        Self { explanations, ..challenges }
+        challenges
     }
 }

@@ -4,8 +4,6 @@
 //! then the passcode is used up. So the entry that uses it up also notes the session. The same
 //! passcode for the same session is the same login. For any other session it is a used passcode.
 
-use serde::{Deserialize, Serialize};
-
 use crate::command::Proof;
 use crate::limits::{ACCEPTED_LOGINS_MAX, DECISION_MS};
 use crate::login::open_challenge::LoginMark;
@@ -14,7 +12,7 @@ use crate::persistent_map::OrdMap;
 use crate::time::Timestamp;
 
 /// A login that was accepted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AcceptedLogin {
     /// A keyed hash of the client, the user and everything that the client says about the session.
     pub mark: LoginMark,

@@ -4,7 +4,6 @@
 //! A login that is remembered here replaces a second factor. So only the entry that accepts a
 //! second factor adds it.
 
-use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 use crate::id::{ClientId, DeviceId, UserId};
@@ -13,7 +12,7 @@ use crate::persistent_map::OrdMap;
 use crate::time::Timestamp;
 
 /// Shows for which later logins this one counts; see [`crate::client::Scope`].
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct LoginKey {
     /// The user.
     pub user: UserId,
@@ -24,7 +23,7 @@ pub struct LoginKey {
 }
 
 /// A login that is remembered.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecentLogin {
     /// The key under which it is remembered.
     pub key: LoginKey,

@@ -3,15 +3,13 @@
 //! Providers deliver some texts twice. Somebody can also send a provider's signed request again, to
 //! another node. Such a copy must not count for a login that waits by then.
 
-use serde::{Deserialize, Serialize};
-
 use crate::limits::{HEARD_TEXT_MS, HEARD_TEXTS_MAX};
 use crate::login::open_challenge::TextDigest;
 use crate::persistent_map::OrdMap;
 use crate::time::Timestamp;
 
 /// An answer that was considered.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct HeardText {
     /// A keyed digest of the sender and the text.
     pub(crate) text: TextDigest,

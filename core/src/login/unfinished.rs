@@ -8,8 +8,6 @@
 //!
 //! The record then has one final attempt for the login; the earlier ones are steps to it.
 
-use serde::{Deserialize, Serialize};
-
 use crate::command::FirstProof;
 use crate::id::{ChallengeId, DeviceId};
 use crate::limits::CHALLENGES_MAX;
@@ -19,7 +17,7 @@ use crate::persistent_map::OrdMap;
 use crate::time::Timestamp;
 
 /// A login that may go on.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Unfinished {
     /// The challenge that its next request answers.
     pub challenge: ChallengeId,
@@ -32,7 +30,7 @@ pub struct Unfinished {
 }
 
 /// The result of the attempt so far.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SoFar {
     /// Both factors were right, but the PIN must be changed.
     Shown {
@@ -56,7 +54,7 @@ pub(crate) fn texts_of(id: ChallengeId) -> ChallengeId {
 }
 
 /// A text that nobody has typed or answered before the next one was sent.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TextBefore {
     /// The challenge that it was sent for. The digest of its passcode depends on it.
     pub challenge: ChallengeId,

@@ -5,11 +5,9 @@
 
 mod message;
 mod portal;
-mod released;
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
 use sha2::Digest;
 
 use crate::language::Language;
@@ -72,7 +70,7 @@ pub enum Kind {
 }
 
 /// The value of a setting.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Value {
     /// For [`Kind::Integer`].
     Integer(u64),
@@ -242,7 +240,7 @@ pub fn table() -> impl Iterator<Item = &'static Setting> {
 }
 
 /// Why a setting cannot have a value.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SettingError {
     /// No such setting.
     #[error("there is no setting {0:?}")]
@@ -290,7 +288,7 @@ pub enum SettingError {
         /// The missing part.
         needs: Arc<str>,
     },
-    /// The value is no picture, or too large. From feature level 2 on.
+    /// The value is no picture, or too large.
     #[error("{0} takes a PNG or SVG picture of {kilobytes} KB at most", kilobytes = PICTURE_BYTES_MAX / 1024)]
     NotAPicture(Arc<str>),
 }
@@ -432,12 +430,12 @@ fn is_order(among: &[&str], text: &str) -> bool {
 /// The replicated values and their history.
 #[derive(Clone, Default)]
 pub struct Settings {
-    values: OrdMap<Arc<str>, Value>,
-    history: Arc<Vec<SettingsChange>>,
+    pub(crate) values: OrdMap<Arc<str>, Value>,
+    pub(crate) history: Arc<Vec<SettingsChange>>,
 }
 
 /// One change of one or more settings.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SettingsChange {
     /// Log index: the revision of the settings from here on.
     pub revision: u64,
@@ -606,24 +604,6 @@ impl Settings {
         target.retain(|key, value| self.values.get(key) != value.as_ref());
         Some(target.into_iter().collect())
     }
-
-    pub(crate) fn to_parts(&self) -> SettingsParts {
-        SettingsParts {
-            values: self.values.iter().map(|(key, value)| (key.clone(), value.clone())).collect(),
-            history: self.history.to_vec(),
-        }
-    }
-
-    pub(crate) fn from_parts(parts: SettingsParts) -> Self {
-        Self { values: parts.values.into_iter().collect(), history: parts.history.into() }
-    }
-}
-
-/// [`Settings`] as stored in a snapshot.
-#[derive(Serialize, Deserialize)]
-pub(crate) struct SettingsParts {
-    values: Vec<(Arc<str>, Value)>,
-    history: Vec<SettingsChange>,
 }
 
 #[cfg(test)]

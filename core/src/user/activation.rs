@@ -3,8 +3,6 @@
 //! Only the user gets the code itself; the state keeps a digest. A code works once, and for the
 //! time that [`crate::limits::ACTIVATION_MS`] allows.
 
-use serde::{Deserialize, Serialize};
-
 use crate::id::{DeviceId, UserId};
 use crate::limits::ACTIVATIONS_MAX;
 use crate::persistent_map::OrdMap;
@@ -14,7 +12,7 @@ use crate::time::Timestamp;
 pub type CodeDigest = [u8; 32];
 
 /// One code that can be used.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Activation {
     /// The digest of the code.
     pub digest: CodeDigest,
@@ -22,6 +20,8 @@ pub struct Activation {
     pub user: UserId,
     /// When it expires.
     pub expires: Timestamp,
+    /// The device that ends when the code has enrolled an app.
+    pub replaces: Option<DeviceId>,
 }
 
 /// All codes that can be used: one for each user at most.
@@ -30,8 +30,6 @@ pub struct Activations {
     by_digest: OrdMap<CodeDigest, Activation>,
     by_user: OrdMap<UserId, CodeDigest>,
     by_expiry: OrdMap<(Timestamp, CodeDigest), ()>,
-    /// The devices that end when these codes have enrolled an app.
-    replaced: OrdMap<CodeDigest, DeviceId>,
 }
 
 impl Activations {
@@ -59,6 +57,8 @@ impl Activations {
             if expires > now && self.by_digest.len() <= ACTIVATIONS_MAX {
                 break;
             }
+            // If two users had got the same code, the index would have an entry without a record.
+            self.by_expiry.remove(&(expires, digest));
             self.forget(&digest);
         }
     }
@@ -71,7 +71,7 @@ impl Activations {
     }
 
     fn insert(&mut self, activation: Activation) {
-        let Activation { digest, user, expires } = activation;
+        let Activation { digest, user, expires, .. } = activation;
         self.by_user.insert(user, digest);
         self.by_expiry.insert((expires, digest), ());
         self.by_digest.insert(digest, activation);
@@ -80,28 +80,15 @@ impl Activations {
     pub(crate) fn forget(&mut self, digest: &CodeDigest) {
         let Some(activation) = self.by_digest.remove(digest) else { return };
         self.by_user.remove(&activation.user);
-        self.replaced.remove(digest);
+
         self.by_expiry.remove(&(activation.expires, *digest));
     }
 
-    /// The app of this code takes the place of `old`.
-    pub(crate) fn note_replaced(&mut self, digest: CodeDigest, old: DeviceId) {
-        if self.by_digest.get(&digest).is_some() {
-            self.replaced.insert(digest, old);
+    /// Sets the device that ends when this code has enrolled an app.
+    pub(crate) fn set_replaced(&mut self, digest: &CodeDigest, old: DeviceId) {
+        if let Some(activation) = self.by_digest.get_mut(digest) {
+            activation.replaces = Some(old);
         }
-    }
-
-    pub(crate) fn replaced_by(&self, digest: &CodeDigest) -> Option<DeviceId> {
-        self.replaced.get(digest).copied()
-    }
-
-    /// The device that the open invitation of `user` replaces.
-    pub(crate) fn replaced_for(&self, user: UserId, now: Timestamp) -> Option<DeviceId> {
-        self.replaced_by(&self.of_user(user, now)?.digest)
-    }
-
-    pub(crate) fn replaced(&self) -> &OrdMap<CodeDigest, DeviceId> {
-        &self.replaced
     }
 
     /// Returns all codes, by digest.
@@ -109,11 +96,8 @@ impl Activations {
         self.by_digest.iter().map(|(_, activation)| activation)
     }
 
-    pub(crate) fn from_records(
-        records: Vec<Activation>,
-        replaced: Vec<(CodeDigest, DeviceId)>,
-    ) -> Self {
-        let mut activations = Self { replaced: replaced.into_iter().collect(), ..Self::default() };
+    pub(crate) fn from_records(records: Vec<Activation>) -> Self {
+        let mut activations = Self::default();
         for activation in records {
             activations.forget(&activation.digest);
             activations.insert(activation);
@@ -128,7 +112,7 @@ mod tests {
 
     fn activation(n: u8, user: u8, expires: u64) -> Activation {
         let (digest, user) = ([n; 32], UserId([user; 16]));
-        Activation { digest, user, expires: Timestamp(expires) }
+        Activation { digest, user, expires: Timestamp(expires), replaces: None }
     }
 
     #[test]
@@ -146,7 +130,7 @@ mod tests {
         activations.invite(activation(4, 3, 40), Timestamp(20));
         let kept: Vec<_> = activations.iter().map(|one| one.digest[0]).collect();
         assert_eq!(kept, [3, 4]);
-        let same = Activations::from_records(activations.iter().copied().collect(), Vec::new());
+        let same = Activations::from_records(activations.iter().copied().collect());
         assert!(same.iter().eq(activations.iter()) && same.by_expiry.len() == 2);
     }
 }

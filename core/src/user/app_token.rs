@@ -7,15 +7,11 @@
 
 use std::sync::Arc;
 
-use crate::command::{Moment, Refusal};
-use crate::factor::{Algorithm, DIGITS_MIN};
 use crate::id::DeviceId;
-use crate::limits::SEALED_BYTES_MAX;
 use crate::login::attempt::{Acceptance, Asker};
-use crate::sealed::Sealed;
 use crate::state::State;
 use crate::user::User;
-use crate::user::device::{Device, Kind};
+use crate::user::device::Device;
 
 /// How long an app shows a passcode, in seconds.
 pub const APP_PERIOD_SECONDS: u32 = 30;
@@ -23,7 +19,7 @@ pub const APP_PERIOD_SECONDS: u32 = 30;
 impl State {
     /// The token inside the app `id`, if it shows passcodes.
     pub fn app_token(&self, id: DeviceId) -> Option<&Arc<Device>> {
-        self.app_tokens.get(&id)
+        self.device(id)?.token.as_ref()
     }
 
     /// The tokens inside the apps by which `user` may answer a request of `asker`.
@@ -43,9 +39,10 @@ impl State {
 
     /// The same for a change.
     pub(crate) fn token_mut(&mut self, id: DeviceId) -> Option<&mut Device> {
-        match self.app_tokens.contains_key(&id) {
-            true => self.app_tokens.get_mut(&id).map(Arc::make_mut),
-            false => self.device_mut(id),
+        let device = self.device_mut(id)?;
+        match device.token {
+            Some(ref mut token) => Some(Arc::make_mut(token)),
+            None => Some(device),
         }
     }
 
@@ -61,27 +58,11 @@ impl State {
 
     /// All devices, and the tokens inside apps.
     pub(crate) fn devices_and_tokens(&self) -> impl Iterator<Item = (DeviceId, &Arc<Device>)> {
-        self.devices().chain(self.app_tokens.iter().map(|(&id, token)| (id, token)))
+        self.devices().chain(self.app_tokens())
     }
-}
 
-/// Stores the key by which an app makes passcodes. The first one stays: the app keeps it as long as it
-/// keeps its own key.
-pub(crate) fn give(
-    state: &mut State,
-    at: Moment,
-    id: DeviceId,
-    key: &Sealed,
-) -> Result<(), Refusal> {
-    if key.as_bytes().len() > SEALED_BYTES_MAX {
-        return Err(Refusal::KeyMalformed);
+    /// The tokens inside apps, by the ids of these apps.
+    pub(crate) fn app_tokens(&self) -> impl Iterator<Item = (DeviceId, &Arc<Device>)> {
+        self.devices().filter_map(|(id, app)| Some((id, app.token.as_ref()?)))
     }
-    let app = state.device(id).filter(|device| matches!(device.kind, Kind::App { .. }));
-    let app = app.ok_or(Refusal::DeviceUnknown)?;
-    if state.app_token(id).is_none() {
-        let kind = Kind::totp(key.clone(), Algorithm::Sha1, DIGITS_MIN, APP_PERIOD_SECONDS);
-        let token = Device { kind, created: at.now, ..Device::clone(app) };
-        state.app_tokens.insert(id, Arc::new(token));
-    }
-    Ok(())
 }

@@ -9,19 +9,17 @@ use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::User;
-use crate::user::name_index::FullName;
 
-/// All users with their names, as they were at some moment.
+/// All users, as they were at some moment.
 #[derive(Clone)]
 pub struct People {
     users: OrdMap<UserId, Arc<User>>,
-    names: OrdMap<(UserId, FullName), ()>,
 }
 
 impl State {
     /// All users, to find out later who has changed.
     pub fn people(&self) -> People {
-        People { users: self.users.clone(), names: self.names.by_user().clone() }
+        People { users: self.users.clone() }
     }
 }
 
@@ -32,8 +30,8 @@ impl People {
         let mut changed = BTreeSet::new();
         self.users.for_each_change(&earlier.users, |id, before, after| {
             let is_same = before.zip(after).is_some_and(|(before, after)| {
-                (&before.name, &before.profile, &before.devices)
-                    == (&after.name, &after.profile, &after.devices)
+                (&before.name, &before.names, &before.profile, &before.devices)
+                    == (&after.name, &after.names, &after.profile, &after.devices)
                     && (before.enabled, &before.block, &before.bypass)
                         == (after.enabled, &after.block, &after.bypass)
                     && locks(before) == locks(after)
@@ -42,9 +40,7 @@ impl People {
                 changed.insert(*id);
             }
         });
-        self.names.for_each_change(&earlier.names, |(id, _), _, _| {
-            changed.insert(*id);
-        });
+
         changed
     }
 }

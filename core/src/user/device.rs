@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::command::{EXACT_FEATURE_LEVEL, FIRST_FEATURE_LEVEL};
 use crate::factor::recovery::RecoveryDigest;
 use crate::factor::{Algorithm, Factor};
 use crate::id::UserId;
@@ -14,7 +13,7 @@ use crate::time::Timestamp;
 
 /// One enrolled device of one user, or a token that lies in stock. It is removed when revoked:
 /// nothing can rely on it afterwards.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Device {
     /// The owner. `None` if the device is in stock.
     pub user: Option<UserId>,
@@ -28,10 +27,12 @@ pub struct Device {
     pub created: Timestamp,
     /// The last export of its key, with the administrator who got it.
     pub exported: Option<Arc<Export>>,
+    /// The token inside an app that shows passcodes; see [`super::app_token`].
+    pub token: Option<Arc<Device>>,
 }
 
 /// The last export of a device's key.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Export {
     /// The time.
     pub at: Timestamp,
@@ -40,7 +41,7 @@ pub struct Export {
 }
 
 /// The kind of a device, with the data for recognising it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// An OATH token.
     Oath {
@@ -64,12 +65,12 @@ pub enum Kind {
     Codes(Arc<[RecoveryDigest]>),
     /// Questions that only the user can answer.
     Questions(Arc<[Question]>),
-    /// A passkey or a security key. From feature level 2 on.
+    /// A passkey or a security key.
     Passkey(Passkey),
 }
 
 /// A credential of WebAuthn.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct Passkey {
     /// Its id, by which browsers find it.
     pub credential: Arc<[u8]>,
@@ -100,7 +101,7 @@ impl std::fmt::Debug for Passkey {
 }
 
 /// A question, and the hash of its answer.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Question {
     /// The question as the user reads it.
     pub text: Arc<str>,
@@ -155,8 +156,8 @@ impl Phone {
 }
 
 /// An uncompressed point of P-256: 65 bytes.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PublicKey(Arc<[u8]>);
+#[derive(Clone, PartialEq, Eq)]
+pub struct PublicKey(pub(crate) Arc<[u8]>);
 
 impl PublicKey {
     /// Octets of such a point.
@@ -261,11 +262,6 @@ impl Device {
 }
 
 impl Kind {
-    /// The feature level from which on there is such a device.
-    pub(crate) fn feature_level(&self) -> u32 {
-        if matches!(self, Self::Passkey(_)) { EXACT_FEATURE_LEVEL } else { FIRST_FEATURE_LEVEL }
-    }
-
     /// A time-based token (RFC 6238) that has not been used yet.
     pub fn totp(key: Sealed, algorithm: Algorithm, digits: u8, period_seconds: u32) -> Self {
         let totp = Totp { algorithm, digits, period_seconds, drift: 0, last_step: None };
@@ -297,7 +293,7 @@ impl Kind {
 }
 
 /// The moving part of an OATH token: its parameters, and what was used up.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Oath {
     /// RFC 6238.
     Totp(Totp),
@@ -306,7 +302,7 @@ pub enum Oath {
 }
 
 /// A time-based token.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Totp {
     /// Hash function.
     pub algorithm: Algorithm,
@@ -321,7 +317,7 @@ pub struct Totp {
 }
 
 /// An event-based token.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hotp {
     /// Hash function.
     pub algorithm: Algorithm,

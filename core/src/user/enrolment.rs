@@ -7,8 +7,6 @@
 use std::ops::Bound::Included;
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 use crate::id::{AccessId, DeviceId, EnrolmentId, UserId};
 use crate::limits::{ENROLMENTS_MAX, USER_ENROLMENTS_MAX};
 use crate::login::attempt::Asker;
@@ -21,7 +19,7 @@ use crate::user::activation::CodeDigest;
 use crate::user::device::{Device, Kind};
 
 /// A method that its user is trying.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Enrolment {
     /// The user.
     pub user: UserId,
@@ -134,8 +132,8 @@ impl Enrolments {
         Arc::make_mut(enrolment).method.as_mut().map(|(_, device)| Arc::make_mut(device))
     }
 
-    pub(crate) fn records(&self) -> Vec<(EnrolmentId, &Enrolment)> {
-        self.by_id.iter().map(|(id, enrolment)| (*id, enrolment.as_ref())).collect()
+    pub(crate) fn records(&self) -> &OrdMap<EnrolmentId, Arc<Enrolment>> {
+        &self.by_id
     }
 
     pub(crate) fn from_records(records: Vec<(EnrolmentId, Enrolment)>) -> Self {
@@ -160,7 +158,7 @@ impl State {
     ) -> impl Iterator<Item = (DeviceId, &'a Arc<Device>)> {
         let (held, tried) = match asker {
             Asker::Trial(id) => (&[][..], self.tried(id)),
-            Asker::Client(_) | Asker::Console | Asker::Event(_) | Asker::Again(_) => {
+            Asker::Client(_) | Asker::AdminTest | Asker::Event(_) | Asker::StepUp(_) => {
                 (&user.devices[..], None)
             }
         };
@@ -173,7 +171,7 @@ impl State {
             Asker::Trial(trial) => {
                 self.tried(trial).filter(|(tried, _)| *tried == id).map(|(_, device)| device)
             }
-            Asker::Client(_) | Asker::Console | Asker::Event(_) | Asker::Again(_) => {
+            Asker::Client(_) | Asker::AdminTest | Asker::Event(_) | Asker::StepUp(_) => {
                 self.device(id)
             }
         }

@@ -41,11 +41,7 @@ impl State {
     pub(crate) fn forget_person(&mut self, id: UserId) {
         self.attempts.forget_names_of(id);
         self.events.forget(id);
-        let attempts = &self.attempts;
-        let is_theirs = |number: u64| attempts.get(number).is_some_and(|one| one.user == Some(id));
-        let told = self.explanations.iter().filter(|(number, _)| is_theirs(**number));
-        let told: Vec<_> = told.map(|(number, _)| *number).collect();
-        told.iter().for_each(|number| drop(self.explanations.remove(number)));
+
         self.history.erase(id);
     }
 }

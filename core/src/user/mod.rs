@@ -23,13 +23,16 @@ use crate::sealed::Sealed;
 use crate::settings::Settings;
 use crate::time::Timestamp;
 use crate::user::name::UserName;
+use crate::user::name_index::FullName;
 
 /// One user. A change makes a new value, which shares its texts with the old one. Fields that few
 /// users need are boxed, because there are many users.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct User {
     /// Canonical name; unique.
     pub name: UserName,
+    /// The aliases, and `name` itself if it has a domain, in order; see [`name_index`].
+    pub names: Arc<[FullName]>,
     /// The fields that an administrator can edit.
     pub profile: Profile,
     /// False for a disabled user, whom all clients refuse unless they exempt disabled users.
@@ -57,7 +60,7 @@ pub struct User {
 }
 
 /// The descriptive part of a user.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Profile {
     /// Full name, for people.
     pub full_name: Arc<str>,
@@ -116,7 +119,7 @@ impl Method {
 }
 
 /// A local password.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Password {
     /// The argon2id hash in PHC format, sealed for the user's id.
     pub hash: Sealed,
@@ -128,7 +131,7 @@ pub struct Password {
 }
 
 /// Digits that only the user knows, in case a telephone or token is stolen.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pin {
     /// The argon2id hash in PHC format, sealed for the user's id.
     pub hash: Sealed,
@@ -148,7 +151,7 @@ pub struct Pin {
 }
 
 /// Every attempt of a blocked user is refused.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Block {
     /// The reason.
     pub reason: Arc<str>,
@@ -161,7 +164,7 @@ pub struct Block {
 }
 
 /// Permission for one login without second factor.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bypass {
     /// The reason.
     pub reason: Arc<str>,
@@ -187,6 +190,31 @@ impl Pin {
 }
 
 impl User {
+    /// An enabled user who has nothing but a name.
+    pub(crate) fn new(name: UserName, created: Timestamp) -> Self {
+        Self {
+            name,
+            names: Arc::default(),
+            profile: Profile::default(),
+            enabled: true,
+            password: None,
+            pin: None,
+            devices: Arc::default(),
+            has_enrolled: false,
+            method: None,
+            block: None,
+            bypass: None,
+            password_lockout: Lockout::default(),
+            passcode_lockout: Lockout::default(),
+            created,
+        }
+    }
+
+    /// The further names, in order.
+    pub fn aliases(&self) -> impl Iterator<Item = &FullName> {
+        self.names.iter().filter(|name| name.to_user_name() != self.name)
+    }
+
     /// The block that is active at `now`.
     pub fn block_at(&self, now: Timestamp) -> Option<&Block> {
         self.block.as_deref().filter(|block| block.until.is_none_or(|until| until > now))

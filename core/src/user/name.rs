@@ -10,7 +10,6 @@
 
 use std::fmt;
 
-use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 use unicode_normalization::UnicodeNormalization;
 
@@ -19,8 +18,8 @@ use crate::normalize::{digit, is_blank, is_mark};
 
 /// A user name in its one canonical form: NFKC, case folded, without domain, accents and invisible
 /// marks, with ASCII digits and single blanks.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct UserName(SmolStr);
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct UserName(pub(crate) SmolStr);
 
 /// Why a text cannot be a user name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -50,7 +49,10 @@ impl UserName {
 
     /// Folds a name as the first release does. At its feature level, an entry must mean what it
     /// means there.
-    pub(crate) fn first_canonical(presented: &str) -> Result<Self, NameError> {
+    ///
+    /// # Errors
+    /// As [`UserName::canonical`].
+    pub fn first_canonical(presented: &str) -> Result<Self, NameError> {
         Self::folded(presented, |name| name)
     }
 

@@ -9,12 +9,12 @@
 //! part of the other, so `CORP\ann` is `ann@corp.example` unless somebody has that very name.
 //!
 //! [`User::name`](crate::user::User::name) is the name by which others see a person. It has a domain
-//! only if somebody else had the bare name first. All further names are here.
+//! only if somebody else had the bare name first. All further names are in
+//! [`User::names`](crate::user::User::names).
 
 use std::fmt;
 use std::ops::Bound;
 
-use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 use unicode_normalization::UnicodeNormalization;
 
@@ -28,12 +28,12 @@ use crate::user::UserEntry;
 use crate::user::name::{NameError, UserName};
 
 /// A name in canonical form, with its domain if it has one.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct FullName {
     /// The name without the domain.
-    user: UserName,
+    pub(crate) user: UserName,
     /// The domain of `DOMAIN\user` or `user@domain`; empty if there is none.
-    domain: SmolStr,
+    pub(crate) domain: SmolStr,
 }
 
 impl FullName {
@@ -124,11 +124,10 @@ fn domain_of(presented: &str) -> SmolStr {
     if domain.contains('\\') { SmolStr::default() } else { domain.into() }
 }
 
-/// The names of people besides those of their records.
+/// Finds people by their [`User::names`](crate::user::User::names).
 #[derive(Clone, Default)]
 pub(crate) struct Names {
     holders: OrdMap<FullName, UserId>,
-    by_user: OrdMap<(UserId, FullName), ()>,
 }
 
 impl Names {
@@ -137,26 +136,8 @@ impl Names {
         self.holders.iter().map(|(name, id)| (name, *id))
     }
 
-    pub(crate) fn by_user(&self) -> &OrdMap<(UserId, FullName), ()> {
-        &self.by_user
-    }
-
     pub(crate) fn insert(&mut self, name: FullName, id: UserId) {
-        self.by_user.insert((id, name.clone()), ());
         self.holders.insert(name, id);
-    }
-
-    pub(crate) fn remove(&mut self, name: &FullName) {
-        if let Some(id) = self.holders.remove(name) {
-            self.by_user.remove(&(id, name.clone()));
-        }
-    }
-
-    /// The names of one person, in order.
-    fn of(&self, id: UserId) -> impl Iterator<Item = &FullName> {
-        let first = FullName { user: UserName::whole(SmolStr::default()), domain: "".into() };
-        let names = self.by_user.range_from(Bound::Included(&(id, first)));
-        names.take_while(move |((user, _), ())| *user == id).map(|((_, name), ())| name)
     }
 
     /// All names that are `user` without their domain, and who has them.
@@ -199,16 +180,10 @@ impl State {
         self.user_id(user).into_iter().chain(self.names.like(user).map(|(_, id)| id))
     }
 
-    /// The further names of a user, in order.
-    pub fn other_names(&self, id: UserId) -> impl Iterator<Item = &FullName> {
-        let shown = self.user(id).map(|user| user.name.clone());
-        self.names.of(id).filter(move |name| Some(name.to_user_name()) != shown)
-    }
-
     /// Whether `id` has this name, but is known to be from another domain. A domain may have one name
     /// for Windows and others for the Internet, so only names of the same kind tell it.
     pub fn is_from_elsewhere(&self, id: UserId, name: &FullName) -> bool {
-        let theirs = || self.names.of(id).filter(|one| one.user == name.user && one.has_domain());
+        let theirs = || self.names_of(id).filter(|one| one.user == name.user && one.has_domain());
         let is_alike = |one: &FullName| one.domain.contains('.') == name.domain.contains('.');
         name.has_domain() && theirs().any(is_alike) && !theirs().any(|one| one.is_beside(name))
     }
@@ -219,7 +194,7 @@ impl State {
         if only(self.holders(&user.name)).is_ok() {
             return user.name.text();
         }
-        let whole = self.names.of(id).find(|one| one.user == user.name && one.has_domain());
+        let whole = self.names_of(id).find(|one| one.user == user.name && one.has_domain());
         whole.map_or_else(|| user.name.text(), |name| name.to_string().into())
     }
 
@@ -235,7 +210,7 @@ impl State {
     /// only the bare name may then mean the other one.
     pub fn shares_name(&self, id: UserId) -> bool {
         let shown = self.user(id).and_then(|user| FullName::canonical(user.name.as_str()).ok());
-        let mut names = shown.iter().chain(self.names.of(id));
+        let mut names = shown.iter().chain(self.names_of(id));
         names.any(|name| self.holders(&name.user).any(|other| other != id))
     }
 
@@ -263,7 +238,7 @@ impl State {
 
     /// Whether `id`, who has the bare name, may be the person whom `name` means.
     fn may_be_called(&self, id: UserId, name: &FullName) -> bool {
-        let mut theirs = self.names.of(id).filter(|one| one.user == name.user);
+        let mut theirs = self.names_of(id).filter(|one| one.user == name.user);
         !name.has_domain()
             || !self.has_domain(id, &name.user)
             || theirs.any(|one| one.has_domain() && one.is_beside(name))
@@ -271,7 +246,7 @@ impl State {
 
     /// Whether `id` has the bare name with a domain, too.
     fn has_domain(&self, id: UserId, bare: &UserName) -> bool {
-        self.names.of(id).any(|one| one.user == *bare && one.has_domain())
+        self.names_of(id).any(|one| one.user == *bare && one.has_domain())
     }
 
     /// Gives `id` a further name.
@@ -281,9 +256,9 @@ impl State {
         if is_shown && !name.has_domain() {
             return Ok(());
         }
-        let names = self.names.of(id).filter(|other| *other != name).count();
+        let names = self.names_of(id).filter(|other| *other != name).count();
         check_count(names + 1, USER_NAMES_MAX, Countable::Names)?;
-        self.names.insert(name.clone(), id);
+        self.give_full_name(id, name.clone());
         Ok(())
     }
 
@@ -293,18 +268,40 @@ impl State {
         if self.names.holders.get(name) != Some(&id) || user.name == name.to_user_name() {
             return Err(Refusal::NameUnknown(name.to_string().into()));
         }
-        let has_another = self.names.of(id).any(|other| other != name && other.has_domain());
+        let has_another = self.names_of(id).any(|other| other != name && other.has_domain());
         if name.has_domain() && !has_another && self.shares_name(id) {
             return Err(Refusal::NameNeeded(name.to_string().into()));
         }
-        self.names.remove(name);
+        self.drop_full_name(name);
         Ok(())
     }
 
     /// Forgets the names of a user who is gone.
     pub(crate) fn forget_names(&mut self, id: UserId) {
-        let names: Vec<_> = self.names.of(id).cloned().collect();
-        names.iter().for_each(|name| self.names.remove(name));
+        let names: Vec<_> = self.names_of(id).cloned().collect();
+        names.iter().for_each(|name| self.drop_full_name(name));
+    }
+
+    fn names_of(&self, id: UserId) -> impl Iterator<Item = &FullName> {
+        self.user(id).into_iter().flat_map(|user| user.names.iter())
+    }
+
+    /// Adds a name to a user and to the index, without a check.
+    pub(crate) fn give_full_name(&mut self, id: UserId, name: FullName) {
+        let Some(user) = self.user_mut(id) else { return };
+        if let Err(place) = user.names.binary_search(&name) {
+            let mut names = user.names.to_vec();
+            names.insert(place, name.clone());
+            user.names = names.into();
+        }
+        self.names.insert(name, id);
+    }
+
+    /// Removes a name from its user and from the index, without a check.
+    pub(crate) fn drop_full_name(&mut self, name: &FullName) {
+        if let Some(user) = self.names.holders.remove(name).and_then(|id| self.user_mut(id)) {
+            user.names = user.names.iter().filter(|other| *other != name).cloned().collect();
+        }
     }
 }
 

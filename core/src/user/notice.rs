@@ -8,8 +8,6 @@
 use std::ops::Bound::Included;
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 use crate::id::{DeviceId, UserId};
 use crate::limits::{NOTICE_MS, NOTICES_MAX};
 use crate::persistent_map::OrdMap;
@@ -19,7 +17,7 @@ use crate::time_correction::Shift;
 use crate::user::device::Device;
 
 /// A change that its person is told of.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Notice {
     /// The person.
     pub user: UserId,
@@ -36,7 +34,7 @@ pub struct Notice {
 }
 
 /// What somebody has changed about the own account.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum News {
     /// A method was added.
     Added {
@@ -102,10 +100,10 @@ impl Notices {
     }
 
     pub(crate) fn put_back(&mut self, shift: Shift) {
-        let moved = |(number, notice): (u64, &Notice)| {
-            (number, Arc::new(Notice { time: shift.moment(notice.time), ..notice.clone() }))
+        let moved = |(&number, notice): (&u64, &Arc<Notice>)| {
+            (number, Arc::new(Notice { time: shift.moment(notice.time), ..Notice::clone(notice) }))
         };
-        *self = Self::from_records(self.records().into_iter().map(moved).collect());
+        *self = Self::from_records(self.by_number.iter().map(moved).collect());
     }
 
     /// Forgets the notices of `user`.
@@ -113,8 +111,8 @@ impl Notices {
         drop(self.take_from(0, user));
     }
 
-    pub(crate) fn records(&self) -> Vec<(u64, &Notice)> {
-        self.by_number.iter().map(|(number, notice)| (*number, notice.as_ref())).collect()
+    pub(crate) fn records(&self) -> &OrdMap<u64, Arc<Notice>> {
+        &self.by_number
     }
 
     pub(crate) fn from_records(records: Vec<(u64, Arc<Notice>)>) -> Self {

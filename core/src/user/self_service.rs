@@ -6,9 +6,7 @@
 
 use crate::access::Access;
 use crate::client::CONSOLE;
-use crate::command::{
-    Command, Countable, NewEnrolment, NewMethod, Refusal, UserChange, check_count,
-};
+use crate::command::{Countable, Refusal, check_count};
 use crate::id::{AccessId, DeviceId, UserId};
 use crate::limits::{ENROLMENT_MS, SECOND_FACTOR_MS, USER_DEVICES_MAX};
 use crate::login::attempt::Acceptance;
@@ -16,7 +14,8 @@ use crate::login::policy;
 use crate::mutant::Mutant;
 use crate::state::State;
 use crate::user::User;
-use crate::user::device::{Contact, Device, Kind};
+use crate::user::device::{Device, Kind};
+use crate::user::notice::News;
 
 macro_rules! offers {
     ($($variant:ident = $name:literal: $doc:literal,)*) => {
@@ -57,16 +56,20 @@ offers! {
     Bypass = "bypass": "Log in once without second factor",
 }
 
-/// A change of the own account.
-struct Own {
+/// The terms on which people may make a change of their own accounts.
+pub(crate) struct SelfService {
     /// What must be offered for it.
-    offer: Option<Offer>,
-    needs: Needs,
+    pub(crate) offer: Option<Offer>,
+    pub(crate) needs: Needs,
+    /// Why it goes further than people may go by themselves, if it does.
+    pub(crate) refusal: Option<Refusal>,
+    /// What the person is told of it.
+    pub(crate) news: Option<News>,
 }
 
 /// What somebody must have shown for a change.
 #[derive(PartialEq)]
-enum Needs {
+pub(crate) enum Needs {
     Session,
     /// A second factor, lately.
     Second,
@@ -74,15 +77,67 @@ enum Needs {
     SecondIfEnrolled,
 }
 
-impl Own {
-    /// A change that could help somebody else to get in.
-    fn of(offer: Offer) -> Self {
-        Self { offer: Some(offer), needs: Needs::Second }
+impl SelfService {
+    /// A change that could not help somebody else to get in.
+    pub(crate) fn harmless(offer: Option<Offer>) -> Self {
+        Self { offer, needs: Needs::Session, refusal: None, news: None }
     }
 
-    /// One that could not.
-    fn harmless(offer: Option<Offer>) -> Self {
-        Self { offer, needs: Needs::Session }
+    /// One that could.
+    pub(crate) fn of(offer: Offer) -> Self {
+        Self { needs: Needs::Second, ..Self::harmless(Some(offer)) }
+    }
+
+    /// One that adds a method, which may be the first.
+    pub(crate) fn enrolling(offer: Offer) -> Self {
+        Self { needs: Needs::SecondIfEnrolled, ..Self::of(offer) }
+    }
+
+    /// One that removes a lost device. `None`: it is not the user's.
+    pub(crate) fn losing(state: &State, user: UserId, device: DeviceId) -> Option<Self> {
+        let device = state.device(device).filter(|device| device.user == Some(user))?;
+        let news = News::Removed { label: device.shown_name() };
+        Some(Self { needs: Needs::Second, ..Self::harmless(None) }.announcing(news))
+    }
+
+    /// The same for a device that is not lost. It must not be the last.
+    pub(crate) fn giving_up(state: &State, user: UserId, device: DeviceId) -> Option<Self> {
+        let is_last = state.user(user).is_some_and(|user| state.is_last(user, device));
+        Some(Self {
+            refusal: is_last.then_some(Refusal::LastMethod),
+            ..Self::losing(state, user, device)?
+        })
+    }
+
+    /// The same change, of which the person is told.
+    pub(crate) fn announcing(self, news: News) -> Self {
+        Self { news: Some(news), ..self }
+    }
+
+    /// Checks the terms for `user` in this session. Returns what the person is told.
+    pub(crate) fn check(
+        self,
+        state: &State,
+        user: UserId,
+        session: AccessId,
+    ) -> Result<Option<News>, Refusal> {
+        let access = state.own_access(user, session).ok_or(Refusal::AccessUnknown)?;
+        let record = state.user(user).ok_or(Refusal::AccessUnknown)?;
+        if self.needs != Needs::Session && !state.settings.is_portal_open(record) {
+            return Err(Refusal::PortalClosed);
+        }
+        if self.offer.is_some_and(|offer| !state.settings.offers(record).contains(&offer)) {
+            return Err(Refusal::NotOffered);
+        }
+        let is_enough = match self.needs {
+            Needs::Session => true,
+            Needs::Second => state.has_shown(access),
+            Needs::SecondIfEnrolled => state.may_change_methods(user, session),
+        };
+        if !is_enough && !Mutant::TrustSession.is_active() {
+            return Err(Refusal::SecondFactorNeeded);
+        }
+        self.refusal.map_or(Ok(self.news), Err)
     }
 }
 
@@ -94,93 +149,6 @@ impl Device {
 }
 
 impl State {
-    /// Whether somebody may make this change of the own account. `None`: it is no such change.
-    pub(crate) fn check_own(
-        &self,
-        user: UserId,
-        session: AccessId,
-        command: &Command,
-    ) -> Option<Result<(), Refusal>> {
-        let own = self.own(user, session, command)?;
-        Some(self.check_offered(user, session, own).and_then(|()| self.check_limits(user, command)))
-    }
-
-    fn own(&self, user: UserId, session: AccessId, command: &Command) -> Option<Own> {
-        let is_own = |id| self.device(id).is_some_and(|device| device.user == Some(user));
-        Some(match command.unguarded() {
-            Command::BeginEnrolment(new) if (new.user, new.session) == (user, session) => {
-                Own { offer: Some(offer_of(new)?), needs: Needs::SecondIfEnrolled }
-            }
-            Command::CancelEnrolment { enrolment } => {
-                let enrolment = self.enrolments.get(*enrolment)?;
-                (enrolment.user == user).then_some(Own::harmless(None))?
-            }
-            Command::RenewSheet { user: whose, device } if *whose == user => match device.kind {
-                Kind::Codes(_) => Own::of(Offer::Codes),
-                _ => Own::of(Offer::Questions),
-            },
-            _ if command.removed_device().is_some_and(is_own) => {
-                Own { offer: None, needs: Needs::Second }
-            }
-            Command::ChangeUser { user: whose, change } if *whose == user => own_change(change)?,
-            Command::GrantBypass { user: whose, for_ms: 0, .. } if *whose == user => {
-                Own::harmless(None)
-            }
-            Command::GrantBypass { user: whose, .. } if *whose == user => Own::of(Offer::Bypass),
-            Command::EndAccess { access } => {
-                let is_theirs = self.accesses.get(*access)?.person() == Some(user);
-                is_theirs.then_some(Own::harmless(None))?
-            }
-            Command::DisownLogin { user: whose, session: there, .. }
-                if (*whose, *there) == (user, session) =>
-            {
-                Own::harmless(None)
-            }
-            Command::EndSessions { user: whose } if *whose == user => Own::harmless(None),
-            _ => return None,
-        })
-    }
-
-    fn check_offered(&self, user: UserId, session: AccessId, own: Own) -> Result<(), Refusal> {
-        let access = self.own_access(user, session).ok_or(Refusal::AccessUnknown)?;
-        let record = self.user(user).ok_or(Refusal::AccessUnknown)?;
-        if own.needs != Needs::Session && !self.settings.is_portal_open(record) {
-            return Err(Refusal::PortalClosed);
-        }
-        if own.offer.is_some_and(|offer| !self.settings.offers(record).contains(&offer)) {
-            return Err(Refusal::NotOffered);
-        }
-        let is_enough = match own.needs {
-            Needs::Session => true,
-            Needs::Second => self.has_shown(access),
-            Needs::SecondIfEnrolled => self.may_change_methods(user, session),
-        };
-        if is_enough || Mutant::TrustSession.is_active() {
-            Ok(())
-        } else {
-            Err(Refusal::SecondFactorNeeded)
-        }
-    }
-
-    /// Refuses to go further than people may go by themselves.
-    fn check_limits(&self, user: UserId, command: &Command) -> Result<(), Refusal> {
-        let user = self.user(user).ok_or(Refusal::AccessUnknown)?;
-        match command.unguarded() {
-            // If the last method is lost, its user says so by another command.
-            Command::RevokeDevice { device } | Command::AssignDevice { device, .. }
-                if self.is_last(user, *device) =>
-            {
-                Err(Refusal::LastMethod)
-            }
-            Command::GrantBypass { for_ms, .. }
-                if *for_ms > self.settings.own_bypass_seconds_max(user) * 1000 =>
-            {
-                Err(Refusal::NotOffered)
-            }
-            _ => Ok(()),
-        }
-    }
-
     fn is_last(&self, user: &User, device: DeviceId) -> bool {
         let everyday = self.devices_of(user).filter(|(_, device)| device.is_everyday());
         everyday.map(|(id, _)| id).eq([device])
@@ -235,38 +203,5 @@ impl State {
                     || console.is_some_and(|(console, user)| console.policy.allows(user, device))
             }),
         }
-    }
-}
-
-/// What must be offered to a user who adds this method.
-fn offer_of(new: &NewEnrolment) -> Option<Offer> {
-    Some(match &new.method {
-        NewMethod::App(_) => Offer::App,
-        NewMethod::Stock(_) => Offer::Token,
-        NewMethod::Device(device) => match &device.kind {
-            Kind::Oath { .. } => Offer::Authenticator,
-            Kind::Passkey(_) => Offer::Passkey,
-            Kind::Phone(phone) if phone.contact == Contact::Call => Offer::Call,
-            Kind::Phone(_) => Offer::Text,
-            Kind::App { .. } | Kind::Codes(_) | Kind::Questions(_) => return None,
-        },
-    })
-}
-
-/// `None`: people cannot change this themselves.
-fn own_change(change: &UserChange) -> Option<Own> {
-    let is_only = |rest: UserChange| rest == UserChange::default();
-    match change {
-        UserChange { pin: Some(Some(_)), .. } => {
-            is_only(UserChange { pin: None, ..change.clone() }).then_some(Own::of(Offer::Pin))
-        }
-        UserChange { method: Some(_), .. } => {
-            is_only(UserChange { method: None, ..change.clone() }).then_some(Own::of(Offer::Method))
-        }
-        UserChange { language: Some(_), .. } => {
-            let is_only = is_only(UserChange { language: None, ..change.clone() });
-            is_only.then_some(Own::harmless(Some(Offer::Language)))
-        }
-        _ => None,
     }
 }

@@ -7,8 +7,9 @@ use watchword_core::client::{
     CONSOLE, CONSOLE_NAME, ClientPolicy, FirstFactor, Remembering, Scope, SecondFactor,
 };
 use watchword_core::command::{
-    Change, ClientFields, Conclude, Finding, FirstProof, NewKey, NewPassword, NewSession,
-    PutClient, UserChange,
+    AddClient, AddKey, Change, ChangeUser, ClientFields, EditClient, EndAccess, EndSessions,
+    Finding, FirstProof, GrantRoles, LoginClaim, NewPassword, OpenSession, PutClient, RemoveClient,
+    UserChange,
 };
 use watchword_core::login::attempt::{Asker, Verdict};
 use watchword_core::sealed::Sealed;
@@ -19,7 +20,7 @@ use crate::common::*;
 
 fn by(actor: Actor, request: u64, command: Command) -> Command {
     let request = request_id(request);
-    Command::Change(Box::new(Change { request, since: 0, actor, from: "".into(), command }))
+    Change { request, since: 0, actor, from: "".into(), command: Box::new(command) }.into()
 }
 
 fn refused(refusal: Refusal) -> Applied {
@@ -29,7 +30,7 @@ fn refused(refusal: Refusal) -> Applied {
 /// A program with a key for `permissions`, besides Alice.
 fn with_key(permissions: Vec<Permission>) -> Replica {
     let mut replica = Replica::with_alice();
-    assert_eq!(replica.apply(Command::AddClient(put_program(41))), Applied::Done);
+    assert_eq!(replica.apply(AddClient(put_program(41)).into()), Applied::Done);
     assert_eq!(replica.apply(Command::AddKey(new_key(42, 41, permissions))), Applied::Done);
     replica
 }
@@ -42,14 +43,14 @@ fn program() -> Actor {
 fn a_key_allows_what_it_was_made_for_until_it_ends() {
     let mut replica = with_key(vec![Permission::EditUsers]);
     assert_eq!(replica.apply(by(program(), 1, new_user(7, "eve", vec![]))), Applied::Done);
-    let remove = by(program(), 2, Command::RemoveClient { client: client_id(41) });
+    let remove = by(program(), 2, RemoveClient { client: client_id(41) }.into());
     let missing = refused(Refusal::NotPermitted(Permission::EditClients));
     assert_eq!(replica.apply(remove), missing);
-    assert_eq!(replica.apply(Command::EndAccess { access: access_id(42) }), Applied::Done);
+    assert_eq!(replica.apply(EndAccess { access: access_id(42) }.into()), Applied::Done);
     let add = by(program(), 3, new_user(8, "kim", vec![]));
     assert_eq!(replica.apply(add), refused(Refusal::AccessUnknown));
     // A key that has an end counts until then.
-    let key = NewKey { for_ms: Some(60_000), ..new_key(42, 41, vec![Permission::EditUsers]) };
+    let key = AddKey { for_ms: Some(60_000), ..new_key(42, 41, vec![Permission::EditUsers]) };
     assert_eq!(replica.apply(Command::AddKey(key)), Applied::Done);
     assert_eq!(replica.apply(by(program(), 4, new_user(8, "kim", vec![]))), Applied::Done);
     replica.now += 60_000;
@@ -66,7 +67,7 @@ fn nobody_makes_a_key_for_what_they_may_not_do() {
     let modest = Command::AddKey(new_key(43, 41, vec![Permission::SeeClients]));
     assert_eq!(replica.apply(by(program(), 2, modest)), Applied::Done);
     // The keys go with the program.
-    assert_eq!(replica.apply(Command::RemoveClient { client: client_id(41) }), Applied::Done);
+    assert_eq!(replica.apply(RemoveClient { client: client_id(41) }.into()), Applied::Done);
     assert_eq!(replica.state.accesses().iter().count(), 0);
 }
 
@@ -74,7 +75,7 @@ fn nobody_makes_a_key_for_what_they_may_not_do() {
 fn a_session_needs_a_login_and_ends_with_its_user() {
     let mut replica = with_key(Vec::new());
     let session = |n: u8, attempt| {
-        Command::OpenSession(NewSession {
+        OpenSession {
             id: access_id(n),
             digest: [n; 32],
             user: user_id(1),
@@ -82,7 +83,8 @@ fn a_session_needs_a_login_and_ends_with_its_user() {
             from: "192.0.2.7".into(),
             for_ms: 60_000,
             client: CONSOLE,
-        })
+        }
+        .into()
     };
     assert_eq!(replica.apply(session(50, 0)), refused(Refusal::SignInUnknown));
     // She has shown both factors to a gateway, not to the nodes.
@@ -96,7 +98,7 @@ fn a_session_needs_a_login_and_ends_with_its_user() {
     assert_eq!(replica.state.accesses().sessions_of(user_id(1)).count(), 1);
     assert_eq!(replica.apply(session(50, attempt)), Applied::Done);
     let role = Grant { role: "administrator".into(), groups: [].into() };
-    let grant = Command::GrantRoles { user: user_id(1), grants: vec![role] };
+    let grant = GrantRoles { user: user_id(1), grants: vec![role] }.into();
     assert_eq!(replica.apply(grant), Applied::Done);
     let alice = || Actor::Session { user: user_id(1), session: access_id(50) };
     assert_eq!(replica.apply(by(alice(), 1, new_user(7, "eve", vec![]))), Applied::Done);
@@ -104,11 +106,11 @@ fn a_session_needs_a_login_and_ends_with_its_user() {
     let other = Actor::Session { user: user_id(7), session: access_id(50) };
     let add = by(other, 2, new_user(8, "kim", vec![]));
     assert_eq!(replica.apply(add), refused(Refusal::AccessUnknown));
-    assert_eq!(replica.apply(Command::EndSessions { user: user_id(1) }), Applied::Done);
+    assert_eq!(replica.apply(EndSessions { user: user_id(1) }.into()), Applied::Done);
     let add = by(alice(), 3, new_user(8, "kim", vec![]));
     assert_eq!(replica.apply(add), refused(Refusal::AccessUnknown));
     assert_eq!(replica.apply(session(52, attempt)), refused(Refusal::SignInUnknown));
-    let end = Command::EndAccess { access: access_id(50) };
+    let end = EndAccess { access: access_id(50) }.into();
     assert_eq!(replica.apply(end), refused(Refusal::AccessUnknown), "it has ended");
     // A login lets in once, and not an hour later.
     replica.now += 3_600_000;
@@ -119,12 +121,12 @@ fn a_session_needs_a_login_and_ends_with_its_user() {
 fn sign_in(replica: &mut Replica) -> u64 {
     let hash = NewPassword { hash: Sealed::new(b"sealed"), nt_hash: None };
     let change = UserChange { password: Some(Some(hash)), ..UserChange::default() };
-    assert_eq!(replica.apply(Command::ChangeUser { user: user_id(1), change }), Applied::Done);
+    assert_eq!(replica.apply(ChangeUser { user: user_id(1), change }.into()), Applied::Done);
     let password = replica.state.user(user_id(1)).and_then(|user| user.password.clone());
     let first = FirstProof::Password { revision: password.expect("a password").revision };
     let Finding::Proven { second, .. } = passcode(1, 4) else { panic!("a passcode") };
     let login = conclude(2, Finding::proven(first, second));
-    let decision = replica.decide(Conclude { asker: Asker::Client(CONSOLE), ..login });
+    let decision = replica.decide(LoginClaim { asker: Asker::Client(CONSOLE), ..login });
     assert!(matches!(decision.verdict, Verdict::Accepted(_)), "{decision:?}");
     decision.attempt
 }
@@ -141,23 +143,19 @@ fn only_who_may_change_administrators_decides_how_they_sign_in() {
     let mut replica = Replica::with_alice();
     let grant = |role: &str| {
         let grants = vec![Grant { role: role.into(), groups: [].into() }];
-        Command::GrantRoles { user: user_id(1), grants }
+        GrantRoles { user: user_id(1), grants }.into()
     };
     assert_eq!(replica.apply(grant("administrator")), Applied::Done);
     let alice = || Actor::Administrator { user: user_id(1), through: "".into() };
     let missing = refused(Refusal::NotPermitted(Permission::EditAdministrators));
     let put = || put_console(FirstFactor::local());
     let changes = || {
-        [
-            Command::EditClient(put()),
-            Command::RemoveClient { client: CONSOLE },
-            Command::AddClient(put()),
-        ]
+        [EditClient(put()).into(), RemoveClient { client: CONSOLE }.into(), AddClient(put()).into()]
     };
     for (request, change) in (1..).zip(changes()) {
         assert_eq!(replica.apply(by(alice(), request, change)), missing);
     }
-    assert_eq!(replica.apply(by(alice(), 4, Command::AddClient(put_program(41)))), Applied::Done);
+    assert_eq!(replica.apply(by(alice(), 4, AddClient(put_program(41)).into())), Applied::Done);
     assert_eq!(replica.apply(grant("owner")), Applied::Done);
     for (request, change) in (5..).zip(changes()) {
         assert_eq!(replica.apply(by(alice(), request, change)), Applied::Done);
@@ -168,7 +166,7 @@ fn only_who_may_change_administrators_decides_how_they_sign_in() {
 fn no_program_stands_between_administrators_and_the_nodes() {
     let mut replica = Replica::with_alice();
     // Nobody else could have checked the password.
-    let edit = Command::EditClient(put_console(FirstFactor::None));
+    let edit = EditClient(put_console(FirstFactor::None)).into();
     assert_eq!(replica.apply(edit), refused(Refusal::ConsoleNeedsBoth));
     // Nor does anything replace the second factor: somebody else may be able to change that.
     let changes: [fn(&mut ClientPolicy); 6] = [
@@ -182,9 +180,9 @@ fn no_program_stands_between_administrators_and_the_nodes() {
     for change in changes {
         let mut put = put_console(FirstFactor::local());
         change(&mut put.policy);
-        assert_eq!(replica.apply(Command::EditClient(put)), refused(Refusal::ConsoleNeedsBoth));
+        assert_eq!(replica.apply(EditClient(put).into()), refused(Refusal::ConsoleNeedsBoth));
     }
-    let key = NewKey { client: CONSOLE, ..new_key(42, 41, vec![Permission::LogUsersIn]) };
+    let key = AddKey { client: CONSOLE, ..new_key(42, 41, vec![Permission::LogUsersIn]) };
     let no_keys = refused(Refusal::ClientHasNoKeys(CONSOLE_NAME.into()));
     assert_eq!(replica.apply(Command::AddKey(key)), no_keys);
 }
@@ -193,7 +191,7 @@ fn no_program_stands_between_administrators_and_the_nodes() {
 fn a_restored_cluster_keeps_the_keys_and_ends_the_access_of_people() {
     let mut replica = with_key(vec![Permission::EditUsers]);
     let attempt = sign_in(&mut replica);
-    let session = NewSession {
+    let session = OpenSession {
         id: access_id(50),
         digest: [50; 32],
         user: user_id(1),

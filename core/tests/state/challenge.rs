@@ -2,9 +2,12 @@
 
 use watchword_core::client::FirstFactor;
 use watchword_core::command::{
-    ActivateApp, Conclude, Decision, FEATURE_LEVEL, Finding, FirstProof, NewPassword, NewPin, Open,
-    Opened, Proof, Report, ShownBy, Unreached, UserChange,
+    ActivateApp, AddClient, AddDevice, AnswerChallenge, BlockUser, ChangeSettings, ChangeUser,
+    Decision, DeleteUser, Finding, FirstProof, InviteApp, LoginClaim, NewPassword, NewPin, Opened,
+    Proof, RenewPin, Report, RevokeDevice, ShownBy, StartChallenge, SubscribeApp, Unreached,
+    UnsubscribeApp, UserChange,
 };
+use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::id::{ChallengeId, DeviceId};
 use watchword_core::login::attempt::{Acceptance, Asker, Decided, Reason, Verdict};
 use watchword_core::login::challenge::ChallengeRef;
@@ -24,17 +27,18 @@ pub(crate) fn public_key() -> PublicKey {
 }
 
 pub(crate) fn activate(code: u8, device: u8) -> Command {
-    Command::ActivateApp(Box::new(ActivateApp {
+    ActivateApp {
         digest: [code; 32],
         device: device_id(device),
         label: "phone".into(),
         public_key: public_key(),
-    }))
+    }
+    .into()
 }
 
 pub(crate) fn invite(code: u8) -> Command {
     let (digest, user, by) = ([code; 32], user_id(1), "test".into());
-    Command::InviteApp { digest, user, by, for_ms: 600_000 }
+    InviteApp { digest, user, by, for_ms: 600_000, replaces: None }.into()
 }
 
 /// Alice, with an app (device 9) beside her tokens.
@@ -50,8 +54,8 @@ fn with_app_at(level: u32) -> Replica {
 }
 
 /// Request `n` of the login `mark`.
-pub(crate) fn open(n: u8, mark: u8) -> Open {
-    Open {
+pub(crate) fn open(n: u8, mark: u8) -> StartChallenge {
+    StartChallenge {
         id: ChallengeId([n; 16]),
         unanswered: conclude(n.into(), Finding::Failed(Reason::Unanswered)),
         first: FirstProof::Client,
@@ -60,6 +64,7 @@ pub(crate) fn open(n: u8, mark: u8) -> Open {
         received: Timestamp(START + u64::from(n)),
         for_ms: SECONDS * 1000,
         exempts_undelivered: false,
+        explanation: None,
     }
 }
 
@@ -67,17 +72,17 @@ pub(crate) fn open(n: u8, mark: u8) -> Open {
 pub(crate) const CALL: Asked = Asked::Call { by: 7 };
 
 /// The same, but with a text to device 10.
-pub(crate) fn texted(n: u8, mark: u8) -> Open {
+pub(crate) fn texted(n: u8, mark: u8) -> StartChallenge {
     let asked = Asked::Text { phone: device_id(10), passcode: [3; 16], is_due: true };
-    Open { asked, ..open(n, mark) }
+    StartChallenge { asked, ..open(n, mark) }
 }
 
 fn asks(replica: &mut Replica, n: u8, mark: u8) -> Applied {
-    replica.apply(Command::OpenChallenge(Box::new(open(n, mark))))
+    replica.apply(Command::StartChallenge(open(n, mark)))
 }
 
 fn answers(replica: &mut Replica, n: u8, answer: Report) -> Applied {
-    replica.apply(Command::AnswerChallenge { challenge: ChallengeId([n; 16]), answer })
+    replica.apply(AnswerChallenge { challenge: ChallengeId([n; 16]), answer, sms: None }.into())
 }
 
 /// The challenge that the login waits for. The node that opened it asks the user.
@@ -111,8 +116,8 @@ fn unknown() -> Applied {
 fn an_approval_decides_the_login_that_waits_and_its_copies() {
     let mut replica = with_app();
     assert_eq!(opened(&asks(&mut replica, 1, 1)), id(1));
-    let copy = Open { id: ChallengeId([2; 16]), ..open(1, 1) };
-    let copy = replica.apply(Command::OpenChallenge(Box::new(copy)));
+    let copy = StartChallenge { id: ChallengeId([2; 16]), ..open(1, 1) };
+    let copy = replica.apply(Command::StartChallenge(copy));
     assert_eq!(opened(&copy), id(1), "a copy, at another node, asks nobody again");
     let approved = answers(&mut replica, 1, approval());
     assert_eq!(verdict(&approved), Some(APPROVED));
@@ -131,7 +136,7 @@ fn shows(replica: &mut Replica, request: u64, goes_on: Option<Timestamp>) -> App
         None => open.asked = Asked::App { number: Some(42) },
         Some(expires) => open.unanswered.challenge = Some(ChallengeRef { id: open.id, expires }),
     }
-    replica.apply(Command::OpenChallenge(Box::new(open)))
+    replica.apply(Command::StartChallenge(open))
 }
 
 fn expiry(applied: &Applied) -> Option<Timestamp> {
@@ -179,10 +184,10 @@ fn what_answers_a_challenge_goes_on_though_another_clock_is_ahead() {
     let mut replica = with_app_at(1);
     let expires = expiry(&shows(&mut replica, 1, None)).expect("it waits");
     let goes_on = |replica: &mut Replica, request, received| {
-        let mut open = Open { received: Timestamp(received), ..open(1, 1) };
+        let mut open = StartChallenge { received: Timestamp(received), ..open(1, 1) };
         open.unanswered.request = request_id(request);
         open.unanswered.challenge = Some(ChallengeRef { id: open.id, expires });
-        replica.apply(Command::OpenChallenge(Box::new(open)))
+        replica.apply(Command::StartChallenge(open))
     };
     assert_eq!(opened(&goes_on(&mut replica, 2, START - 5_000)), id(1));
     // Of two requests that answer the challenge, the delayed one does not end the login.
@@ -258,14 +263,14 @@ fn asks_at_client(replica: &mut Replica, n: u8) -> Applied {
     let (_, client) = replica.state.clients().next().expect("a client");
     let mut open = open(n, 1);
     let client_revision = client.revision;
-    open.unanswered = Conclude { asker, client_revision, ..open.unanswered };
-    replica.apply(Command::OpenChallenge(Box::new(open)))
+    open.unanswered = LoginClaim { asker, client_revision, ..open.unanswered };
+    replica.apply(Command::StartChallenge(open))
 }
 
 fn with_client() -> Replica {
     let mut replica = with_app();
     let put = put_client(7, "vpn", "10.0.0.0/8", policy(FirstFactor::None, true));
-    assert_eq!(replica.apply(Command::AddClient(put)), Applied::Done);
+    assert_eq!(replica.apply(AddClient(put).into()), Applied::Done);
     replica
 }
 
@@ -316,7 +321,7 @@ fn a_request_that_still_waits_is_woken_for_a_late_approval() {
 fn a_copy_that_gets_in_another_way_ends_the_question() {
     let mut replica = with_app();
     asks(&mut replica, 1, 1);
-    let accepted = replica.apply(Command::Conclude(conclude(1, passcode(1, 0))));
+    let accepted = replica.apply(Command::from(conclude(1, passcode(1, 0))));
     assert!(matches!(verdict(&accepted), Some(Verdict::Accepted(_))));
     assert_eq!(answers(&mut replica, 1, Report::Declined(device_id(9))), unknown());
 }
@@ -325,8 +330,8 @@ fn a_copy_that_gets_in_another_way_ends_the_question() {
 fn an_approval_is_worth_nothing_once_things_have_changed() {
     let disable = UserChange { enabled: Some(false), ..UserChange::default() };
     for (change, reason) in [
-        (Command::ChangeUser { user: user_id(1), change: disable }, Reason::UserDisabled),
-        (Command::RevokeDevice { device: device_id(9) }, Reason::DeviceRevoked),
+        (ChangeUser { user: user_id(1), change: disable }.into(), Reason::UserDisabled),
+        (RevokeDevice { device: device_id(9) }.into(), Reason::DeviceRevoked),
     ] {
         let mut replica = with_app();
         asks(&mut replica, 1, 1);
@@ -339,11 +344,11 @@ fn an_approval_is_worth_nothing_once_things_have_changed() {
     let mut replica = with_app();
     let alice = replica.state.user(user_id(1)).expect("alice");
     let revision = alice.password.as_ref().expect("a password").revision;
-    let open = Open { first: FirstProof::Password { revision }, ..open(1, 1) };
-    assert_eq!(opened(&replica.apply(Command::OpenChallenge(Box::new(open)))), id(1));
+    let open = StartChallenge { first: FirstProof::Password { revision }, ..open(1, 1) };
+    assert_eq!(opened(&replica.apply(Command::StartChallenge(open))), id(1));
     let password = Some(Some(NewPassword::new(Sealed::new(b"other"))));
     let change = UserChange { password, ..UserChange::default() };
-    replica.apply(Command::ChangeUser { user: user_id(1), change });
+    replica.apply(ChangeUser { user: user_id(1), change }.into());
     let approved = answers(&mut replica, 1, approval());
     assert_eq!(verdict(&approved), Some(Verdict::Refused(Reason::ChallengeExpired)));
     // Another device of the user is not an app.
@@ -408,7 +413,7 @@ fn with_phones() -> Replica {
     for (n, contact) in [(10, Contact::Text), (11, Contact::Call)] {
         let device = phone_device(n, contact);
         assert_eq!(
-            replica.apply(Command::AddDevice { user: Some(user_id(1)), device }),
+            replica.apply(AddDevice { user: Some(user_id(1)), device }.into()),
             Applied::Done
         );
     }
@@ -422,11 +427,11 @@ fn types(replica: &mut Replica, n: u8, request: u64, digest: u8) -> Option<Verdi
     let second = Proof::Texted { passcode: [digest; 16] };
     let mut answer = conclude(request, Finding::proven(FirstProof::Client, second));
     answer.challenge = Some(ChallengeRef { id: ChallengeId([n; 16]), expires });
-    verdict(&replica.apply(Command::Conclude(answer)))
+    verdict(&replica.apply(Command::from(answer)))
 }
 
 fn text(replica: &mut Replica, n: u8, mark: u8) -> Applied {
-    replica.apply(Command::OpenChallenge(Box::new(texted(n, mark))))
+    replica.apply(Command::StartChallenge(texted(n, mark)))
 }
 
 #[test]
@@ -445,7 +450,7 @@ fn a_passcode_that_was_texted_is_good_once_for_its_challenge_and_for_a_while() {
     let expires = replica.state.open_challenges().get(ChallengeId([3; 16])).expect("open").expires;
     replica.now = expires.0;
     assert_eq!(types(&mut replica, 3, 105, 3), refused(Reason::ChallengeExpired));
-    replica.apply(Command::RevokeDevice { device: device_id(10) });
+    replica.apply(RevokeDevice { device: device_id(10) }.into());
     text(&mut replica, 4, 4);
     assert_eq!(types(&mut replica, 4, 106, 3), refused(Reason::DeviceRevoked));
     // A user who is asked in the app has no texted passcode.
@@ -459,7 +464,7 @@ fn a_used_passcode_that_is_typed_while_the_app_asks_counts_as_a_failure() {
     let expires = expiry(&shows(&mut replica, 1, None)).expect("open");
     let mut typed = conclude(2, Finding::Failed(Reason::PasscodeUsed));
     typed.challenge = Some(ChallengeRef { id: ChallengeId([1; 16]), expires });
-    replica.apply(Command::Conclude(typed));
+    replica.apply(Command::from(typed));
     assert_eq!(failures(&replica), 1, "else there could be one push after the other");
 }
 
@@ -480,7 +485,7 @@ fn an_empty_answer_to_a_text_counts_as_a_failure() {
         let finding = Finding::Failed(Reason::PasscodeMissing);
         let mut answer = conclude(100 + u64::from(request), finding);
         answer.challenge = Some(ChallengeRef { id: ChallengeId([request; 16]), expires });
-        replica.apply(Command::Conclude(answer));
+        replica.apply(Command::from(answer));
         assert_eq!(failures(&replica), request.into());
     }
     let locked = Some(Verdict::Refused(Reason::PasscodeLocked));
@@ -524,8 +529,8 @@ fn of_two_texts_either_passcode_counts_while_it_is_good() {
         text(&mut replica, 1, 1);
         replica.now += 30_000;
         let asked = Asked::Text { phone: device_id(10), passcode: [4; 16], is_due: true };
-        let again = Open { asked, ..open(2, 1) };
-        assert_eq!(opened(&replica.apply(Command::OpenChallenge(Box::new(again)))), id(2));
+        let again = StartChallenge { asked, ..open(2, 1) };
+        assert_eq!(opened(&replica.apply(Command::StartChallenge(again))), id(2));
         replica.now += after_ms;
         assert_eq!(types(&mut replica, 2, 100, typed), expected, "{typed} after {after_ms} ms");
         assert!(replica.state.went_on(0), "it is one login");
@@ -545,7 +550,7 @@ fn asking_for_another_way_uses_up_the_question_before() {
         let mut anew = open(n, mark);
         anew.unanswered.request = request_id(request.into());
         anew.unanswered.challenge = Some(ChallengeRef { id: ChallengeId([1; 16]), expires });
-        replica.apply(Command::OpenChallenge(Box::new(anew)))
+        replica.apply(Command::StartChallenge(anew))
     };
     assert_eq!(opened(&wishes(2, 2, 2)), id(2));
     assert_eq!(opened(&wishes(3, 2, 2)), id(2), "a copy asks nobody again");
@@ -559,7 +564,7 @@ fn asking_for_another_way_uses_up_the_question_before() {
 #[test]
 fn a_login_turns_to_the_next_way_and_is_the_same_one() {
     let mut replica = with_phones();
-    let call = |n: u8| Command::OpenChallenge(Box::new(Open { asked: CALL, ..open(n, 1) }));
+    let call = |n: u8| StartChallenge { asked: CALL, ..open(n, 1) }.into();
     assert_eq!(opened(&replica.apply(call(1))), id(1));
     let to = texted(1, 1).asked;
     let turned = Report::Turned { from: CALL, to, for_ms: 300_000 };
@@ -592,8 +597,8 @@ fn a_text_may_be_lost_before_its_login_is_told_of_it() {
     let due = texted(1, 1).asked;
     let Asked::Text { phone, passcode, .. } = due else { panic!("a text") };
     let sending = Asked::Text { phone, passcode, is_due: false };
-    let first = Open { asked: sending, ..open(1, 1) };
-    replica.apply(Command::OpenChallenge(Box::new(first)));
+    let first = StartChallenge { asked: sending, ..open(1, 1) };
+    replica.apply(Command::StartChallenge(first));
     assert_eq!(answers(&mut replica, 1, Report::Unreached(Unreached::TextLost)), Applied::Done);
     answers(&mut replica, 1, Report::Turned { from: sending, to: due, for_ms: 300_000 });
     assert_eq!(opened(&text(&mut replica, 2, 1)), id(2), "another text, at once");
@@ -614,7 +619,7 @@ fn nobody_waits_for_a_user_who_was_deleted() {
     shows(&mut replica, 1, None);
     assert_eq!(answers(&mut replica, 1, approval()), Applied::Done);
     asks(&mut replica, 2, 2);
-    assert_eq!(replica.apply(Command::DeleteUser { user: user_id(1) }), Applied::Done);
+    assert_eq!(replica.apply(DeleteUser { user: user_id(1) }.into()), Applied::Done);
     assert!(replica.state.open_challenges().is_empty());
     let decided = replica.state.attempts().decision(request_id(2), Timestamp(replica.now));
     let unknown = Verdict::Refused(Reason::UserUnknown);
@@ -624,7 +629,7 @@ fn nobody_waits_for_a_user_who_was_deleted() {
 #[test]
 fn a_login_that_turns_to_a_number_shows_it_to_nobody_else() {
     let mut replica = with_phones();
-    let call = |n: u8| Command::OpenChallenge(Box::new(Open { asked: CALL, ..open(n, 9) }));
+    let call = |n: u8| StartChallenge { asked: CALL, ..open(n, 9) }.into();
     replica.apply(call(1));
     let turned = Report::Turned { from: CALL, to: Asked::App { number: Some(42) }, for_ms: 1_000 };
     answers(&mut replica, 1, turned);
@@ -633,7 +638,7 @@ fn a_login_that_turns_to_a_number_shows_it_to_nobody_else() {
 
 #[test]
 fn a_call_is_answered_by_the_telephone_or_tells_why_not() {
-    let call = |n: u8| Command::OpenChallenge(Box::new(Open { asked: CALL, ..open(n, n) }));
+    let call = |n: u8| StartChallenge { asked: CALL, ..open(n, n) }.into();
     for (n, (why, reason)) in (1..).zip([
         (Unreached::Undelivered, Reason::Undelivered),
         (Unreached::Busy, Reason::PhoneBusy),
@@ -663,8 +668,8 @@ fn a_call_is_answered_by_the_telephone_or_tells_why_not() {
 #[test]
 fn after_a_telephone_that_rang_in_vain_one_node_alone_calls_the_next() {
     let mut replica = with_phones();
-    let call = Open { asked: CALL, ..open(1, 1) };
-    replica.apply(Command::OpenChallenge(Box::new(call)));
+    let call = StartChallenge { asked: CALL, ..open(1, 1) };
+    replica.apply(Command::StartChallenge(call));
     let mut in_vain =
         |phone, by| answers(&mut replica, 1, Report::RangInVain { phone: device_id(phone), by });
     assert_eq!((in_vain(11, 1), in_vain(11, 2)), (Applied::Done, unknown()));
@@ -678,8 +683,9 @@ fn after_a_telephone_that_rang_in_vain_one_node_alone_calls_the_next() {
 fn a_request_that_is_asked_on_another_way_than_before_is_one_login() {
     let mut replica = with_phones();
     assert_eq!(opened(&asks(&mut replica, 1, 1)), id(1));
-    let copy = Open { id: ChallengeId([2; 16]), mark: [2; 16], asked: CALL, ..open(1, 1) };
-    assert_eq!(opened(&replica.apply(Command::OpenChallenge(Box::new(copy)))), id(1));
+    let copy =
+        StartChallenge { id: ChallengeId([2; 16]), mark: [2; 16], asked: CALL, ..open(1, 1) };
+    assert_eq!(opened(&replica.apply(Command::StartChallenge(copy))), id(1));
     assert_eq!(replica.state.open_challenges().len(), 1);
 }
 
@@ -687,15 +693,14 @@ fn a_request_that_is_asked_on_another_way_than_before_is_one_login() {
 fn a_text_lets_in_a_user_who_was_asked_to_answer_by_text() {
     let mut replica = with_phones();
     let device = phone_device(14, Contact::Reply);
-    replica.apply(Command::AddDevice { user: Some(user_id(1)), device });
+    replica.apply(AddDevice { user: Some(user_id(1)), device }.into());
     for (n, phone, expected) in [
         (1, 14, Verdict::Accepted(Acceptance::Replied(device_id(14)))),
         // This telephone gets passcodes that the user types into the login.
         (2, 10, Verdict::Refused(Reason::DeviceRevoked)),
     ] {
         let asked = Asked::Reply { phone: device_id(phone), passcode: [3; 16] };
-        let opened_as =
-            replica.apply(Command::OpenChallenge(Box::new(Open { asked, ..open(n, n) })));
+        let opened_as = replica.apply(StartChallenge { asked, ..open(n, n) }.into());
         assert_eq!(opened(&opened_as), id(n));
         let approval = Approval { device: device_id(phone), pin: None };
         let said = answers(&mut replica, n, Report::Approved(approval));
@@ -707,7 +712,7 @@ fn a_text_lets_in_a_user_who_was_asked_to_answer_by_text() {
 fn set_pin(replica: &mut Replica) -> u64 {
     let pin = Some(Some(new_pin()));
     let change = UserChange { pin, ..UserChange::default() };
-    assert_eq!(replica.apply(Command::ChangeUser { user: user_id(1), change }), Applied::Done);
+    assert_eq!(replica.apply(ChangeUser { user: user_id(1), change }.into()), Applied::Done);
     replica.index()
 }
 
@@ -718,7 +723,7 @@ fn a_user_with_a_pin_must_have_shown_the_current_one() {
     let pin = set_pin(&mut replica);
     let shown = |request: u64, counter: u64, pin: Option<u64>| {
         let Finding::Proven { first, second, .. } = passcode(1, counter) else { panic!("proven") };
-        Command::Conclude(conclude(request, Finding::Proven { first, second, pin }))
+        Command::from(conclude(request, Finding::Proven { first, second, pin }))
     };
     assert_eq!(replica.apply(shown(1, 0, None)), Applied::Stale);
     assert_eq!(replica.apply(shown(1, 0, Some(old))), Applied::Stale);
@@ -738,7 +743,7 @@ fn a_pin_that_has_expired_lets_in_when_it_was_changed_and_once() {
     let mut replica = with_phones();
     let pin = Some(Some(NewPin { is_temporary: true, ..new_pin() }));
     let change = UserChange { pin, ..UserChange::default() };
-    replica.apply(Command::ChangeUser { user: user_id(1), change });
+    replica.apply(ChangeUser { user: user_id(1), change }.into());
     let old = replica.index();
     let Finding::Proven { first, second, .. } = passcode(1, 0) else { panic!("proven") };
     let shown = |request| conclude(request, Finding::Proven { first, second, pin: Some(old) });
@@ -750,16 +755,16 @@ fn a_pin_that_has_expired_lets_in_when_it_was_changed_and_once() {
     let renewed = |request: u64, pin: u64| {
         let finding = Finding::Renewed { attempt: first.attempt, pin };
         let challenge = Some(ChallengeRef::of_renewal(&earlier));
-        watchword_core::command::Conclude { challenge, ..conclude(request, finding) }
+        watchword_core::command::LoginClaim { challenge, ..conclude(request, finding) }
     };
     let expired = Verdict::Refused(Reason::ChallengeExpired);
     assert_eq!(replica.clone().verdict(renewed(3, old)), expired, "it is the same PIN");
     let attempt = first.attempt;
     let shown_by = ShownBy::Attempt(attempt);
-    let renew = |old| Command::RenewPin { user: user_id(1), old, shown_by, pin: new_pin() };
+    let renew = |old| RenewPin { user: user_id(1), old, shown_by, pin: new_pin() }.into();
     assert_eq!(replica.apply(renew(old + 1)), Applied::Refused(Refusal::PinReplaced));
     let mut without = replica.clone();
-    without.apply(Command::RevokeDevice { device: device_id(1) });
+    without.apply(RevokeDevice { device: device_id(1) }.into());
     assert_eq!(without.apply(renew(old)), Applied::Refused(Refusal::PinReplaced), "it was stolen");
     assert_eq!(replica.apply(renew(old)), Applied::Done);
     let new = replica.index();
@@ -774,8 +779,8 @@ fn a_pin_that_has_expired_lets_in_when_it_was_changed_and_once() {
     let password = Some(Some(NewPassword::new(Sealed::new(b"other"))));
     let change = UserChange { password, ..UserChange::default() };
     for taken in [
-        Command::ChangeUser { user: user_id(1), change },
-        Command::RevokeDevice { device: device_id(1) },
+        ChangeUser { user: user_id(1), change }.into(),
+        RevokeDevice { device: device_id(1) }.into(),
     ] {
         let mut without = replica.clone();
         assert_eq!(without.apply(taken), Applied::Done);
@@ -794,7 +799,7 @@ fn a_pin_is_changed_on_the_telephone_while_the_login_waits() {
     let renew = |challenge: u8, phone: u8| {
         let shown_by =
             ShownBy::Call { challenge: ChallengeId([challenge; 16]), phone: device_id(phone) };
-        Command::RenewPin { user: user_id(1), old, shown_by, pin: new_pin() }
+        RenewPin { user: user_id(1), old, shown_by, pin: new_pin() }.into()
     };
     let refused = Applied::Refused(Refusal::PinReplaced);
     assert_eq!(replica.apply(renew(3, 9)), refused, "nobody is called about that");
@@ -803,12 +808,14 @@ fn a_pin_is_changed_on_the_telephone_while_the_login_waits() {
     let change = UserChange { password, ..UserChange::default() };
     let disabled = UserChange { enabled: Some(false), ..UserChange::default() };
     for taken in [
-        Command::ChangeUser { user: user_id(1), change: disabled },
-        Command::RevokeDevice { device: device_id(9) },
-        Command::AnswerChallenge {
+        Command::from(ChangeUser { user: user_id(1), change: disabled }),
+        RevokeDevice { device: device_id(9) }.into(),
+        AnswerChallenge {
             challenge: ChallengeId([2; 16]),
             answer: Report::Declined(device_id(9)),
-        },
+            sms: None,
+        }
+        .into(),
     ] {
         let mut without = replica.clone();
         without.apply(taken.clone());
@@ -818,7 +825,7 @@ fn a_pin_is_changed_on_the_telephone_while_the_login_waits() {
     late.now += SECONDS * 1000;
     assert_eq!(late.apply(renew(2, 9)), refused);
     // The client has checked the first factor itself, so the password here does not matter.
-    assert_eq!(replica.apply(Command::ChangeUser { user: user_id(1), change }), Applied::Done);
+    assert_eq!(replica.apply(ChangeUser { user: user_id(1), change }.into()), Applied::Done);
     assert_eq!(verdict(&replica.apply(renew(2, 9))), Some(APPROVED), "the same entry lets him in");
     assert_eq!(replica.apply(renew(2, 9)), refused);
 }
@@ -828,7 +835,7 @@ fn a_pin_lasts_as_long_as_the_settings_say() {
     let mut replica = Replica::with_alice();
     let pin = set_pin(&mut replica);
     let changes = vec![("pin.days".into(), Some(watchword_core::settings::Value::Integer(30)))];
-    replica.apply(Command::ChangeSettings { by: "test".into(), if_revision: None, changes });
+    replica.apply(ChangeSettings { by: "test".into(), if_revision: None, changes }.into());
     let mut log_in = |counter: u64, days: u64| {
         replica.now += days * 86_400_000;
         let Finding::Proven { first, second, .. } = passcode(1, counter) else { panic!("proven") };
@@ -842,9 +849,8 @@ fn a_pin_lasts_as_long_as_the_settings_say() {
 fn an_app_is_woken_by_what_it_has_said_last() {
     let mut replica = with_app();
     let push = |n: u8| Sealed::new(&[n; 40]);
-    let says =
-        |device: u8, n: u8| Command::SubscribeApp { device: device_id(device), push: push(n) };
-    let gone = |n: u8| Command::UnsubscribeApp { device: device_id(9), push: push(n) };
+    let says = |device: u8, n: u8| SubscribeApp { device: device_id(device), push: push(n) }.into();
+    let gone = |n: u8| UnsubscribeApp { device: device_id(9), push: push(n) }.into();
     assert_eq!(replica.apply(says(1, 1)), Applied::Refused(Refusal::DeviceUnknown), "no app");
     assert_eq!(
         [replica.apply(says(9, 1)), replica.apply(says(9, 2))],
@@ -886,7 +892,7 @@ fn wrong_pins_count_one_by_one_until_they_lock() {
 fn a_recovery_code_is_good_once() {
     let mut replica = Replica::with_alice();
     set_pin(&mut replica);
-    replica.apply(Command::AddDevice { user: Some(user_id(1)), device: codes_device(12) });
+    replica.apply(AddDevice { user: Some(user_id(1)), device: codes_device(12) }.into());
     let tries = |replica: &mut Replica, request: u64, code: u8| {
         let second = Proof::Recovery { device: device_id(12), code: [code; 32] };
         replica.verdict(conclude(request, Finding::proven(FirstProof::Client, second)))
@@ -906,7 +912,7 @@ fn a_fraud_blocks_the_user_if_the_settings_say_so() {
         let change =
             ("fraud.block_days".into(), days.map(watchword_core::settings::Value::Integer));
         let by = "test".into();
-        replica.apply(Command::ChangeSettings { by, if_revision: None, changes: vec![change] });
+        replica.apply(ChangeSettings { by, if_revision: None, changes: vec![change] }.into());
         let until = |replica: &Replica| {
             let alice = replica.state.user(user_id(1)).expect("alice");
             alice.block_at(Timestamp(replica.now)).and_then(|block| block.until)
@@ -920,7 +926,7 @@ fn a_fraud_blocks_the_user_if_the_settings_say_so() {
         // An administrator's block that lasts longer stays.
         let (user, reason, by) = (user_id(1), "left".into(), "admin".into());
         let for_ms = Some(90 * 86_400_000);
-        replica.apply(Command::BlockUser { user, reason, by, for_ms });
+        replica.apply(BlockUser { user, reason, by, for_ms }.into());
         answers(&mut replica, 2, Report::Fraud(device_id(9)));
         assert_eq!(until(&replica), Some(days(90)));
     }
@@ -929,16 +935,18 @@ fn a_fraud_blocks_the_user_if_the_settings_say_so() {
 #[test]
 fn an_answer_by_text_counts_once() {
     let mut replica = with_app();
-    let add =
-        Command::AddDevice { user: Some(user_id(1)), device: phone_device(10, Contact::Reply) };
+    let add = AddDevice { user: Some(user_id(1)), device: phone_device(10, Contact::Reply) }.into();
     assert_eq!(replica.apply(add), Applied::Done);
     asks(&mut replica, 1, 1);
     let says = |replica: &mut Replica, text: u8| {
-        replica.apply(Command::AnswerByText {
-            challenge: ChallengeId([1; 16]),
-            answer: Report::WrongPin(device_id(10)),
-            text: [text; 16],
-        })
+        replica.apply(
+            AnswerChallenge {
+                challenge: ChallengeId([1; 16]),
+                answer: Report::WrongPin(device_id(10)),
+                sms: Some([text; 16]),
+            }
+            .into(),
+        )
     };
     let failures = |replica: &Replica| {
         let limits = replica.state.settings().passcode_limits();

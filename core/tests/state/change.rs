@@ -1,12 +1,18 @@
 //! The changes of administrators: each refusal, and the effect of each change.
 
 use watchword_core::client::{FirstFactor, RadiusHabits, Source};
-use watchword_core::command::{Guarded, NewDevice, NewPassword, PutClient, Seen, UserChange};
+use watchword_core::command::{
+    AddClient, AddDevice, AddDirectory, AddProvider, AssignDevice, BlockUser, ChangeSettings,
+    ChangeUser, DeleteUser, EditClient, EditDirectory, EditProvider, EnableFeature, ExportDevices,
+    IfUnchanged, LearnClient, LearnServer, NewDevice, NewPassword, PutClient, PutRecording,
+    RemoveClient, RemoveDictionary, RemoveDirectory, RemoveProvider, RemoveRecording, RevokeDevice,
+    Seen, UserChange,
+};
 use watchword_core::directory::{
     Bind, DirectoryKind, Ldap, RadiusTarget, RadiusTransport, Search, Trust, Winbind,
 };
 use watchword_core::factor::Algorithm;
-use watchword_core::format::codec;
+use watchword_core::format::Format;
 use watchword_core::id::ProviderId;
 use watchword_core::language::Language;
 use watchword_core::limits::{
@@ -47,9 +53,12 @@ fn a_name_belongs_to_one_user_in_any_spelling() {
 fn a_renamed_user_keeps_everything_and_frees_the_old_name() {
     let mut replica = Replica::with_alice();
     let name = |text| UserName::canonical(text).expect("a name");
-    let rename = |text| Command::ChangeUser {
-        user: user_id(1),
-        change: UserChange { name: Some(name(text)), ..UserChange::default() },
+    let rename = |text| {
+        ChangeUser {
+            user: user_id(1),
+            change: UserChange { name: Some(name(text)), ..UserChange::default() },
+        }
+        .into()
     };
     assert_eq!(replica.apply(rename("alicia")), Applied::Done);
     assert_eq!(replica.state.user_id(&name("alice")), None);
@@ -62,16 +71,16 @@ fn a_renamed_user_keeps_everything_and_frees_the_old_name() {
 #[test]
 fn a_deleted_user_leaves_nothing_behind() {
     let mut replica = Replica::with_alice();
-    assert_eq!(replica.apply(Command::DeleteUser { user: user_id(1) }), Applied::Done);
+    assert_eq!(replica.apply(DeleteUser { user: user_id(1) }.into()), Applied::Done);
     assert_eq!((replica.state.user_count(), replica.state.device_count()), (0, 0));
-    refuses(&mut replica, Command::DeleteUser { user: user_id(1) }, Refusal::UserUnknown);
+    refuses(&mut replica, DeleteUser { user: user_id(1) }.into(), Refusal::UserUnknown);
     assert_eq!(replica.apply(new_user(1, "alice", vec![hotp_device(1)])), Applied::Done);
 }
 
 #[test]
 fn texts_and_numbers_are_bounded() {
     let mut replica = Replica::with_alice();
-    let add = |device| Command::AddDevice { user: Some(user_id(1)), device };
+    let add = |device| AddDevice { user: Some(user_id(1)), device }.into();
     let key = || Sealed::new(&[9; 49]);
     let phone = |number: &str, extension: &str| {
         let (number, extension) = (number.into(), extension.into());
@@ -99,19 +108,16 @@ fn texts_and_numbers_are_bounded() {
     let dials = NewDevice { kind: phone("+493012345678", ",,42*1#"), ..hotp_device(3) };
     assert_eq!(replica.apply(add(dials.clone())), Applied::Done);
     refuses(&mut replica, add(NewDevice { id: device_id(9), ..dials }), Refusal::NumberTaken);
-    assert_eq!(replica.apply(Command::RevokeDevice { device: device_id(3) }), Applied::Done);
+    assert_eq!(replica.apply(RevokeDevice { device: device_id(3) }.into()), Applied::Done);
     for n in 3..=16 {
         assert_eq!(replica.apply(add(hotp_device(n))), Applied::Done);
     }
     let applied = replica.apply(add(hotp_device(17)));
     assert!(matches!(applied, Applied::Refused(Refusal::TooMany { max: 16, .. })), "{applied:?}");
     for reason in ["", "  ", "a\nb", &"x".repeat(257)] {
-        let block = Command::BlockUser {
-            user: user_id(1),
-            reason: reason.into(),
-            by: "test".into(),
-            for_ms: None,
-        };
+        let block =
+            BlockUser { user: user_id(1), reason: reason.into(), by: "test".into(), for_ms: None }
+                .into();
         assert!(matches!(replica.apply(block), Applied::Refused(Refusal::TextMalformed(_))));
     }
 }
@@ -121,7 +127,7 @@ fn groups_are_sorted_and_single() {
     let mut replica = Replica::with_alice();
     let groups = ["vpn".into(), "staff".into(), "vpn".into()].into();
     let change = UserChange { groups: Some(groups), ..UserChange::default() };
-    let command = Command::ChangeUser { user: user_id(1), change };
+    let command = ChangeUser { user: user_id(1), change }.into();
     assert_eq!(replica.apply(command), Applied::Done);
     let user = replica.state.user(user_id(1)).expect("alice");
     assert_eq!(*user.profile.groups, ["staff".into(), "vpn".into()]);
@@ -131,14 +137,14 @@ fn groups_are_sorted_and_single() {
 fn two_clients_cannot_share_a_name_or_a_range() {
     let mut replica = Replica::default();
     let put = |n, name, address| put_client(n, name, address, policy(FirstFactor::local(), true));
-    let add = |n, name, address| Command::AddClient(put(n, name, address));
+    let add = |n, name, address| AddClient(put(n, name, address)).into();
     assert_eq!(replica.apply(add(1, "vpn", "10.0.0.1/8")), Applied::Done);
     refuses(&mut replica, add(2, "vpn", "10.1.0.0/16"), Refusal::ClientExists("vpn".into()));
     let taken = Refusal::AddressTaken { address: "10.0.0.0/8".into(), client: "vpn".into() };
     refuses(&mut replica, add(2, "wifi", "10.9.9.9/8"), taken);
     assert_eq!(replica.apply(add(2, "wifi", "10.1.0.0/16")), Applied::Done);
     refuses(&mut replica, add(1, "x", "10.2.0.0/16"), Refusal::IdTaken);
-    let edit = Command::EditClient(put(3, "x", "10.2.0.0/16"));
+    let edit = EditClient(put(3, "x", "10.2.0.0/16")).into();
     refuses(&mut replica, edit, Refusal::ClientUnknown);
 }
 
@@ -147,20 +153,20 @@ fn a_directory_stays_while_a_client_asks_it() {
     let mut replica = Replica::default();
     let sources = FirstFactor::Sources([Source::Local, Source::Directory(directory_id(5))].into());
     let put = put_client(1, "vpn", "10.0.0.0/8", policy(sources, true));
-    refuses(&mut replica, Command::AddClient(put.clone()), Refusal::DirectoryUnknown);
-    let add = |n, name| Command::AddDirectory(put_directory(n, name));
+    refuses(&mut replica, AddClient(put.clone()).into(), Refusal::DirectoryUnknown);
+    let add = |n, name| AddDirectory(put_directory(n, name)).into();
     assert_eq!(replica.apply(add(5, "corp")), Applied::Done);
     refuses(&mut replica, add(6, "corp"), Refusal::DirectoryExists("corp".into()));
     refuses(&mut replica, add(6, "local"), Refusal::DirectoryNameReserved);
     refuses(&mut replica, add(6, "a,b"), Refusal::DirectoryNameReserved);
     refuses(&mut replica, add(5, "other"), Refusal::IdTaken);
-    let edit = Command::EditDirectory(put_directory(6, "other"));
+    let edit = EditDirectory(put_directory(6, "other")).into();
     refuses(&mut replica, edit, Refusal::DirectoryUnknown);
 
-    assert_eq!(replica.apply(Command::AddClient(put)), Applied::Done);
-    let remove = || Command::RemoveDirectory { directory: directory_id(5) };
+    assert_eq!(replica.apply(AddClient(put).into()), Applied::Done);
+    let remove = || RemoveDirectory { directory: directory_id(5) }.into();
     refuses(&mut replica, remove(), Refusal::DirectoryInUse("vpn".into()));
-    assert_eq!(replica.apply(Command::RemoveClient { client: client_id(1) }), Applied::Done);
+    assert_eq!(replica.apply(RemoveClient { client: client_id(1) }.into()), Applied::Done);
     assert_eq!(replica.apply(remove()), Applied::Done);
     refuses(&mut replica, remove(), Refusal::DirectoryUnknown);
 }
@@ -185,7 +191,7 @@ fn a_directory_that_could_not_be_asked_is_refused() {
         let mut put = put_directory(5, "corp");
         let DirectoryKind::Ldap(ldap) = &mut put.kind else { panic!("asked by LDAP") };
         breaks(ldap);
-        let add = Command::AddDirectory(put);
+        let add = AddDirectory(put).into();
         refuses(&mut Replica::default(), add, Refusal::DirectoryMalformed);
     }
 }
@@ -203,7 +209,7 @@ fn a_target_that_could_not_be_asked_is_refused() {
         let mut put = put_target(5, "nps");
         let DirectoryKind::Radius(target) = &mut put.kind else { panic!("asked by RADIUS") };
         breaks(target);
-        let add = Command::AddDirectory(put);
+        let add = AddDirectory(put).into();
         refuses(&mut Replica::default(), add, Refusal::DirectoryMalformed);
     }
 }
@@ -211,7 +217,7 @@ fn a_target_that_could_not_be_asked_is_refused() {
 #[test]
 fn a_node_runs_no_other_program_for_winbind() {
     let mut replica = Replica::default();
-    assert_eq!(replica.apply(Command::AddDirectory(put_winbind(5, "corp"))), Applied::Done);
+    assert_eq!(replica.apply(AddDirectory(put_winbind(5, "corp")).into()), Applied::Done);
     let broken: [fn(&mut Winbind); 8] = [
         |winbind| winbind.program = "/bin/sh".into(),
         |winbind| winbind.program = "ntlm_auth".into(),
@@ -226,7 +232,7 @@ fn a_node_runs_no_other_program_for_winbind() {
         let mut put = put_winbind(5, "corp");
         let DirectoryKind::Winbind(winbind) = &mut put.kind else { panic!("asked by winbind") };
         breaks(winbind);
-        let add = Command::AddDirectory(put);
+        let add = AddDirectory(put).into();
         refuses(&mut Replica::default(), add, Refusal::DirectoryMalformed);
     }
 }
@@ -235,14 +241,14 @@ fn a_node_runs_no_other_program_for_winbind() {
 fn what_a_server_has_shown_lasts_as_long_as_its_address_and_secret() {
     let mut replica = Replica::default();
     let mut put = put_target(5, "nps");
-    assert_eq!(replica.apply(Command::AddDirectory(put.clone())), Applied::Done);
+    assert_eq!(replica.apply(AddDirectory(put.clone()).into()), Applied::Done);
     let signs = |replica: &Replica| {
         let directory = replica.state.directory(directory_id(5)).expect("there");
         let DirectoryKind::Radius(target) = &directory.kind else { panic!("asked by RADIUS") };
         (directory.revision, target.servers.iter().map(|server| server.signs).collect::<Vec<_>>())
     };
     let learn =
-        |revision, server| Command::LearnServer { directory: directory_id(5), revision, server };
+        |revision, server| LearnServer { directory: directory_id(5), revision, server }.into();
     let (revision, _) = signs(&replica);
     for (revision, server) in [(revision + 1, 0), (revision, 1), (revision, 7)] {
         assert_eq!(replica.apply(learn(revision, server)), Applied::Done);
@@ -252,15 +258,15 @@ fn what_a_server_has_shown_lasts_as_long_as_its_address_and_secret() {
     let mut servers = target.servers.to_vec();
     servers.reverse();
     target.servers = servers.into();
-    assert_eq!(replica.apply(Command::EditDirectory(put.clone())), Applied::Done);
+    assert_eq!(replica.apply(EditDirectory(put.clone()).into()), Applied::Done);
     assert_eq!(signs(&replica).1, [true, false], "wherever it stands");
     let DirectoryKind::Radius(target) = &mut put.kind else { panic!("asked by RADIUS") };
     target.transport = RadiusTransport::Udp(Sealed::new(b"another"));
-    assert_eq!(replica.apply(Command::EditDirectory(put)), Applied::Done);
+    assert_eq!(replica.apply(EditDirectory(put).into()), Applied::Done);
     assert_eq!(signs(&replica).1, [false, false]);
     refuses(
         &mut replica,
-        Command::LearnServer { directory: directory_id(9), revision, server: 0 },
+        LearnServer { directory: directory_id(9), revision, server: 0 }.into(),
         Refusal::DirectoryUnknown,
     );
 }
@@ -272,7 +278,7 @@ fn dictionaries_are_bounded_and_change_only_at_the_expected_revision() {
     let revision = replica.state.dictionaries_revision();
     refuses(&mut replica, put_dictionary("acme", "two", 0), Refusal::DictionariesChanged);
     let remove =
-        |name: &str, if_revision| Command::RemoveDictionary { name: name.into(), if_revision };
+        |name: &str, if_revision| RemoveDictionary { name: name.into(), if_revision }.into();
     refuses(&mut replica, remove("acme", 0), Refusal::DictionariesChanged);
     refuses(&mut replica, remove("other", revision), Refusal::DictionaryUnknown);
     let nameless = Refusal::TextMalformed(watchword_core::command::Text::DictionaryName);
@@ -306,13 +312,13 @@ fn the_longest_texts_and_recordings_fit_into_an_entry() {
     let dictionary = put_dictionary(&name, &"x".repeat(DICTIONARY_BYTES_MAX), u64::MAX);
     for command in [dictionary, put_recording("de", Prompt::UnfitPin, RECORDING_BYTES_MAX)] {
         let entry = Entry { time: Timestamp(START), command };
-        assert!(codec::encode(&entry).expect("encodes").len() <= ENTRY_BYTES_MAX);
+        assert!(entry.encode(Format::NEWEST).expect("encodes").len() <= ENTRY_BYTES_MAX);
     }
 }
 
 fn put_recording(language: &str, prompt: Prompt, bytes: usize) -> Command {
     let language = language.parse().expect("a language");
-    Command::PutRecording { spoken: (language, prompt), sound: Recording::new(vec![0xff; bytes]) }
+    PutRecording { spoken: (language, prompt), sound: Recording::new(vec![0xff; bytes]) }.into()
 }
 
 #[test]
@@ -339,7 +345,7 @@ fn a_recording_is_replaced_and_removed_and_there_are_not_too_many() {
     };
     refuses(&mut replica, put_recording("sv", Prompt::Again, 1), many);
     assert_eq!(replica.apply(put_recording("de", Prompt::Again, 8)), Applied::Done);
-    let remove = Command::RemoveRecording { spoken: german };
+    let remove = Command::from(RemoveRecording { spoken: german });
     assert_eq!(replica.apply(remove.clone()), Applied::Done);
     assert_eq!(length(&replica), None);
     refuses(&mut replica, remove, Refusal::RecordingUnknown);
@@ -349,32 +355,35 @@ fn a_recording_is_replaced_and_removed_and_there_are_not_too_many() {
 fn a_clients_habits_last_as_long_as_its_secret() {
     let mut replica = Replica::default();
     let mut put = put_client(1, "vpn", "10.0.0.0/8", policy(FirstFactor::local(), true));
-    assert_eq!(replica.apply(Command::AddClient(put.clone())), Applied::Done);
+    assert_eq!(replica.apply(AddClient(put.clone()).into()), Applied::Done);
     let habits = RadiusHabits { signs: true, is_no_proxy: false };
-    let learn = Command::LearnClient { client: client_id(1), habits };
+    let learn = LearnClient { client: client_id(1), habits, origin: None }.into();
     assert_eq!(replica.apply(learn), Applied::Done);
     let habits_now = |replica: &Replica| {
         let client = replica.state.client(client_id(1)).expect("client");
         client.radius().expect("RADIUS").habits
     };
     put.name = "gateway".into();
-    assert_eq!(replica.apply(Command::EditClient(put.clone())), Applied::Done);
+    assert_eq!(replica.apply(EditClient(put.clone()).into()), Applied::Done);
     assert_eq!(habits_now(&replica), habits);
     radius_fields(&mut put).secret = Sealed::new(b"another");
-    assert_eq!(replica.apply(Command::EditClient(put)), Applied::Done);
+    assert_eq!(replica.apply(EditClient(put).into()), Applied::Done);
     assert_eq!(habits_now(&replica), RadiusHabits::default());
 }
 
 #[test]
 fn settings_change_all_or_none_and_only_at_the_expected_revision() {
     let mut replica = Replica::default();
-    let change = |if_revision, changes: &[(&str, u64)]| Command::ChangeSettings {
-        by: "test".into(),
-        if_revision,
-        changes: changes
-            .iter()
-            .map(|&(key, value)| (key.into(), Some(Value::Integer(value))))
-            .collect(),
+    let change = |if_revision, changes: &[(&str, u64)]| {
+        ChangeSettings {
+            by: "test".into(),
+            if_revision,
+            changes: changes
+                .iter()
+                .map(|&(key, value)| (key.into(), Some(Value::Integer(value))))
+                .collect(),
+        }
+        .into()
     };
     let bad = change(None, &[("lockout.minutes", 30), ("hotp.look_ahead", 0)]);
     let error = SettingError::OutOfRange { key: "hotp.look_ahead".into(), min: 1, max: 100 };
@@ -394,7 +403,7 @@ fn a_feature_level_rises_and_never_falls() {
     assert_eq!(replica.state.feature_level(), 1);
     // Whether this release understands the level does not matter to the state.
     for (level, then) in [(9, 9), (2, 9)] {
-        assert_eq!(replica.apply(Command::EnableFeature { level }), Applied::Done);
+        assert_eq!(replica.apply(EnableFeature { level }.into()), Applied::Done);
         assert_eq!(replica.state.feature_level(), then);
     }
 }
@@ -406,7 +415,7 @@ fn the_nt_hash_goes_with_its_password_or_before_it() {
         let user = replica.state.user(user_id(1)).expect("alice is there");
         user.password.clone().expect("a password")
     };
-    let change = |change| Command::ChangeUser { user: user_id(1), change };
+    let change = |change| ChangeUser { user: user_id(1), change }.into();
     let first = password(&replica);
     assert!(first.nt_hash.is_some());
     let forget = || change(UserChange { forget_nt_hash: true, ..UserChange::default() });
@@ -429,7 +438,7 @@ fn providers_are_tried_in_the_order_in_which_they_were_added() {
     let mut replica = Replica::default();
     let sip = Gateway::Sip { host: "pbx".into(), port: 5060, registers: false };
     for (n, name, gateway) in [(3, "first", smpp()), (1, "second", smpp()), (2, "pbx", sip)] {
-        let added = replica.apply(Command::AddProvider(put_provider(n, name, gateway)));
+        let added = replica.apply(AddProvider(put_provider(n, name, gateway)).into());
         assert_eq!(added, Applied::Done);
     }
     let names = |replica: &Replica, medium| -> Vec<_> {
@@ -439,18 +448,18 @@ fn providers_are_tried_in_the_order_in_which_they_were_added() {
     assert_eq!(names(&replica, Medium::Text), ["first", "second"]);
     assert_eq!(names(&replica, Medium::Call), ["pbx"]);
     // An edited provider keeps its place in the order.
-    let edited = replica.apply(Command::EditProvider(put_provider(3, "renamed", smpp())));
+    let edited = replica.apply(EditProvider(put_provider(3, "renamed", smpp())).into());
     assert_eq!(edited, Applied::Done);
     assert_eq!(names(&replica, Medium::Text), ["renamed", "second"]);
-    let taken = Command::EditProvider(put_provider(3, "second", smpp()));
+    let taken = EditProvider(put_provider(3, "second", smpp())).into();
     refuses(&mut replica, taken, Refusal::ProviderExists("second".into()));
-    refuses(&mut replica, Command::AddProvider(put_provider(3, "third", smpp())), Refusal::IdTaken);
+    refuses(&mut replica, AddProvider(put_provider(3, "third", smpp())).into(), Refusal::IdTaken);
     let silent = Gateway::Http {
         url: "https://texts.example.org/?to={to}".into(),
         body: Body::None,
         trust: Trust::System,
     };
-    let silent = Command::AddProvider(put_provider(4, "silent", silent));
+    let silent = AddProvider(put_provider(4, "silent", silent)).into();
     refuses(&mut replica, silent, Refusal::ProviderMalformed);
     // Without such texts, no answer could mean success.
     let mute = Gateway::HttpSaying {
@@ -459,18 +468,18 @@ fn providers_are_tried_in_the_order_in_which_they_were_added() {
         trust: Trust::System,
         taken: [].into(),
     };
-    let mute = Command::AddProvider(put_provider(4, "mute", mute));
+    let mute = AddProvider(put_provider(4, "mute", mute)).into();
     refuses(&mut replica, mute, Refusal::ProviderMalformed);
     // The push service could not know who sends the push.
     let mut unsigned = put_provider(4, "browsers", push());
     unsigned.fields.account = None;
-    refuses(&mut replica, Command::AddProvider(unsigned), Refusal::ProviderMalformed);
+    refuses(&mut replica, AddProvider(unsigned).into(), Refusal::ProviderMalformed);
     let pinned = smtp(Trust::Fingerprints([[7; 32]].into()));
-    let pinned = Command::AddProvider(put_provider(4, "mail", pinned));
+    let pinned = AddProvider(put_provider(4, "mail", pinned)).into();
     refuses(&mut replica, pinned, Refusal::ProviderMalformed);
-    let unknown = Command::RemoveProvider { provider: ProviderId([9; 16]) };
+    let unknown = RemoveProvider { provider: ProviderId([9; 16]) }.into();
     refuses(&mut replica, unknown, Refusal::ProviderUnknown);
-    replica.apply(Command::RemoveProvider { provider: ProviderId([3; 16]) });
+    replica.apply(RemoveProvider { provider: ProviderId([3; 16]) }.into());
     assert_eq!(names(&replica, Medium::Text), ["second"]);
 }
 
@@ -479,7 +488,7 @@ fn a_device_shows_when_its_key_was_handed_out_and_to_whom() {
     let mut replica = Replica::with_alice();
     let export = |n: &[u8]| {
         let devices = n.iter().map(|n| device_id(*n)).collect();
-        Command::ExportDevices { devices, by: "root".into() }
+        ExportDevices { devices, by: "root".into() }.into()
     };
     refuses(&mut replica, export(&[1, 9]), Refusal::DeviceUnknown);
     assert_eq!(replica.apply(export(&[1])), Applied::Done);
@@ -493,12 +502,12 @@ fn a_device_shows_when_its_key_was_handed_out_and_to_whom() {
 fn a_token_with_a_serial_number_goes_from_hand_to_hand_and_is_never_twice() {
     let mut replica = Replica::with_alice();
     replica.apply(new_user(2, "bob", vec![]));
-    let stock = |n, serial| Command::AddDevice { user: None, device: numbered(n, serial) };
+    let stock = |n, serial| AddDevice { user: None, device: numbered(n, serial) }.into();
     assert_eq!(replica.apply(stock(5, "1001")), Applied::Done);
     refuses(&mut replica, stock(6, "1001"), Refusal::SerialTaken("1001".into()));
     refuses(&mut replica, stock(6, ""), Refusal::SerialMissing);
     let assign =
-        |user: Option<u8>| Command::AssignDevice { device: device_id(5), user: user.map(user_id) };
+        |user: Option<u8>| AssignDevice { device: device_id(5), user: user.map(user_id) }.into();
     let owner = |replica: &Replica| replica.state.device(device_id(5)).expect("there").user;
     assert_eq!(replica.apply(assign(Some(1))), Applied::Done);
     assert_eq!(replica.apply(assign(Some(1))), Applied::Done, "asked twice, it is still so");
@@ -518,23 +527,19 @@ fn a_token_with_a_serial_number_goes_from_hand_to_hand_and_is_never_twice() {
     assert_eq!(replica.apply(assign(Some(2))), Applied::Done);
     let token = replica.state.device(device_id(5)).and_then(|token| token.oath()).cloned();
     assert!(matches!(token, Some(Oath::Hotp(hotp)) if hotp.next_counter == 4));
-    replica.apply(Command::DeleteUser { user: user_id(2) });
+    replica.apply(DeleteUser { user: user_id(2) }.into());
     assert_eq!((owner(&replica), replica.state.stock().count()), (None, 1), "not thrown away");
     let copy = State::decode(&replica.state.encode().expect("encodes")).expect("decodes");
     assert_eq!(copy.device_by_serial("1001").map(|(id, _)| id), Some(device_id(5)));
-    assert_eq!(replica.apply(Command::RevokeDevice { device: device_id(5) }), Applied::Done);
+    assert_eq!(replica.apply(RevokeDevice { device: device_id(5) }.into()), Applied::Done);
     assert_eq!(replica.apply(stock(6, "1001")), Applied::Done, "the number is free again");
-    let other = Command::AssignDevice { device: device_id(1), user: None };
+    let other = AssignDevice { device: device_id(1), user: None }.into();
     refuses(&mut replica, other, Refusal::SerialMissing);
 }
 
 #[test]
 fn users_get_the_names_that_directories_know_them_by() {
-    let name = |text: &str| {
-        // The name as the first release folded it.
-        let bytes = watchword_core::format::codec::encode(&text).expect("encodes");
-        watchword_core::format::codec::decode::<UserName, 64>(&bytes).expect("decodes")
-    };
+    let name = |text: &str| UserName::first_canonical(text).expect("a name");
     let add = |replica: &mut Replica, n: u8, text: &str| {
         let Command::AddUser(mut new) = new_user(n, "somebody", Vec::new()) else { panic!("adds") };
         new.name = name(text);
@@ -550,7 +555,7 @@ fn users_get_the_names_that_directories_know_them_by() {
     assert_eq!(copy.user_id(&name("jo doe")), Some(user_id(1)));
     let mut two = replica.clone();
     add(&mut two, 2, "jo doe");
-    let enable = || Command::EnableFeature { level: 2 };
+    let enable = || EnableFeature { level: 2 }.into();
     let (one, other) = ("jo doe".into(), "jo  doe".into());
     assert_eq!(two.apply(enable()), Applied::Refused(Refusal::OnePerson { name: one, other }));
     assert_eq!((two.state.feature_level(), found(&two, "jo doe")), (1, Some(user_id(2))));
@@ -563,22 +568,22 @@ fn users_get_the_names_that_directories_know_them_by() {
 fn a_change_that_somebody_has_overtaken_is_made_anew() {
     let mut replica = Replica::with_alice();
     let put = put_client(7, "vpn", "10.0.0.0/8", policy(FirstFactor::local(), true));
-    assert_eq!(replica.apply(Command::AddClient(put.clone())), Applied::Done);
-    assert_eq!(replica.apply(Command::AddDirectory(put_directory(5, "corp"))), Applied::Done);
-    assert_eq!(replica.apply(Command::AddProvider(put_provider(1, "smsc", smpp()))), Applied::Done);
+    assert_eq!(replica.apply(AddClient(put.clone()).into()), Applied::Done);
+    assert_eq!(replica.apply(AddDirectory(put_directory(5, "corp")).into()), Applied::Done);
+    assert_eq!(replica.apply(AddProvider(put_provider(1, "smsc", smpp())).into()), Applied::Done);
     let renamed = PutClient { name: "gateway".into(), ..put };
     let provider = || put_provider(1, "centre", smpp());
-    let add = |n| Command::AddDevice { user: Some(user_id(1)), device: hotp_device(n) };
+    let add = |n| AddDevice { user: Some(user_id(1)), device: hotp_device(n) }.into();
     let state = replica.state.clone();
     for (seen, command) in [
-        (Seen::client(&state, client_id(7)), Command::EditClient(renamed)),
-        (Seen::directory(&state, directory_id(5)), Command::EditDirectory(put_target(5, "nps"))),
-        (Seen::provider(&state, ProviderId([1; 16])), Command::EditProvider(provider())),
+        (Seen::client(&state, client_id(7)), EditClient(renamed).into()),
+        (Seen::directory(&state, directory_id(5)), EditDirectory(put_target(5, "nps")).into()),
+        (Seen::provider(&state, ProviderId([1; 16])), EditProvider(provider()).into()),
         (Seen::devices(&state, user_id(1)), add(3)),
     ] {
         let guarded = |command: &Command| {
             let (seen, command) = (seen.clone(), command.clone());
-            Command::IfUnchanged(Box::new(Guarded { seen, command }))
+            IfUnchanged { seen, command: Box::new(command) }.into()
         };
         assert_eq!(replica.apply(guarded(&command)), Applied::Done);
         // The other administrator has read the same record.

@@ -3,9 +3,11 @@
 use std::net::IpAddr;
 
 use watchword_core::client::{FirstFactor, RadiusHabits};
-use watchword_core::command::PutClient;
+use watchword_core::command::{
+    AddClient, EditClient, EnableFeature, LearnClient, LoginOrigin, PutClient, RemoveClient,
+};
 use watchword_core::sealed::Sealed;
-use watchword_core::{Applied, Command, Refusal};
+use watchword_core::{Applied, Refusal};
 
 use crate::common::*;
 
@@ -26,7 +28,9 @@ fn address(text: &str) -> IpAddr {
 fn learn(replica: &mut Replica, n: u8, from: &str, habits: RadiusHabits) -> Applied {
     let revision = replica.state.client(client_id(n)).map_or(0, |client| client.revision);
     let (client, address) = (client_id(n), address(from));
-    replica.apply(Command::LearnAddress { client, revision, address, habits })
+    replica.apply(
+        LearnClient { client, habits, origin: Some(LoginOrigin { revision, address }) }.into(),
+    )
 }
 
 #[track_caller]
@@ -40,7 +44,7 @@ fn assert_habits(replica: &Replica, n: u8, expected: &[(&str, RadiusHabits)]) {
 fn what_one_address_has_shown_is_held_against_no_other() {
     let mut replica = Replica::default();
     for put in [client(1, "vpn", "192.0.2.0/24"), client(2, "wifi", "2001:db8::/32")] {
-        assert_eq!(replica.apply(Command::AddClient(put)), Applied::Done);
+        assert_eq!(replica.apply(AddClient(put).into()), Applied::Done);
     }
     for (n, from, habits) in [
         (1, "192.0.2.7", SIGNS),
@@ -65,28 +69,28 @@ fn what_one_address_has_shown_is_held_against_no_other() {
 fn what_an_address_has_shown_lasts_as_long_as_it_has_the_secret() {
     let mut replica = Replica::default();
     let mut put = client(1, "vpn", "192.0.2.0/24");
-    assert_eq!(replica.apply(Command::AddClient(put.clone())), Applied::Done);
+    assert_eq!(replica.apply(AddClient(put.clone()).into()), Applied::Done);
     let added = replica.index();
     for from in ["192.0.2.7", "192.0.2.200"] {
         learn(&mut replica, 1, from, SIGNS);
     }
     radius_fields(&mut put).addresses = ["192.0.2.0/25".parse().expect("a range")].into();
-    assert_eq!(replica.apply(Command::EditClient(put.clone())), Applied::Done);
+    assert_eq!(replica.apply(EditClient(put.clone()).into()), Applied::Done);
     assert_habits(&replica, 1, &[("192.0.2.7", SIGNS), ("192.0.2.200", NOTHING)]);
     radius_fields(&mut put).secret = Sealed::new(b"another");
-    assert_eq!(replica.apply(Command::EditClient(put)), Applied::Done);
+    assert_eq!(replica.apply(EditClient(put).into()), Applied::Done);
     assert_habits(&replica, 1, &[("192.0.2.7", NOTHING)]);
     // This login began before the change, so it says something about the earlier equipment.
-    let late = Command::LearnAddress {
+    let late = LearnClient {
         client: client_id(1),
-        revision: added,
-        address: address("192.0.2.7"),
         habits: SIGNS,
-    };
+        origin: Some(LoginOrigin { revision: added, address: address("192.0.2.7") }),
+    }
+    .into();
     assert_eq!(replica.apply(late), Applied::Done);
     assert_habits(&replica, 1, &[("192.0.2.7", NOTHING)]);
     learn(&mut replica, 1, "192.0.2.7", SIGNS);
-    replica.apply(Command::RemoveClient { client: client_id(1) });
+    replica.apply(RemoveClient { client: client_id(1) }.into());
     assert!(replica.state.habits_of(client_id(1)).is_empty());
 }
 
@@ -94,12 +98,12 @@ fn what_an_address_has_shown_lasts_as_long_as_it_has_the_secret() {
 fn before_feature_level_2_one_address_speaks_for_all() {
     let mut replica = Replica::at_level(1);
     for put in [client(1, "vpn", "192.0.2.0/24"), client(2, "wifi", "198.51.100.1/32")] {
-        assert_eq!(replica.apply(Command::AddClient(put)), Applied::Done);
+        assert_eq!(replica.apply(AddClient(put).into()), Applied::Done);
     }
     let refused = learn(&mut replica, 1, "192.0.2.7", SIGNS);
     assert_eq!(refused, Applied::Refused(Refusal::FeatureDisabled(2)));
     for n in [1, 2] {
-        let learn = Command::LearnClient { client: client_id(n), habits: SIGNS };
+        let learn = LearnClient { client: client_id(n), habits: SIGNS, origin: None }.into();
         assert_eq!(replica.apply(learn), Applied::Done);
     }
     assert_habits(&replica, 1, &[("192.0.2.7", SIGNS), ("192.0.2.8", SIGNS)]);
@@ -107,7 +111,7 @@ fn before_feature_level_2_one_address_speaks_for_all() {
     assert_eq!(replica.state.habits_of(client_id(1)), [(range, SIGNS)]);
     // Nobody knows which address of the range has shown the habits. But a client with one address
     // has no other.
-    assert_eq!(replica.apply(Command::EnableFeature { level: 2 }), Applied::Done);
+    assert_eq!(replica.apply(EnableFeature { level: 2 }.into()), Applied::Done);
     assert_habits(&replica, 1, &[("192.0.2.7", NOTHING)]);
     assert_habits(&replica, 2, &[("198.51.100.1", SIGNS)]);
 }

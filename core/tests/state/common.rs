@@ -3,11 +3,13 @@
 use std::sync::Arc;
 
 use watchword_core::access::permission::Permission;
-use watchword_core::client::{ClientCertificate, ClientPolicy, FirstFactor, Pace, Requirement};
+use watchword_core::client::{
+    ClientCertificate, ClientPolicy, FirstFactor, Pace, RadsecClient, Requirement,
+};
 use watchword_core::command::{
-    Admit, ClientFields, Conclude, Decision, FEATURE_LEVEL, Finding, FirstProof, Found, NewDevice,
-    NewKey, NewPassword, NewPin, NewUser, Proof, PutClient, PutDictionary, PutDirectory,
-    PutProvider, RadiusFields, Resealed,
+    AddKey, AddUser, AdmitNode, ClientFields, CreateToken, Decision, EnableFeature, Finding,
+    FirstProof, Found, LoginClaim, NewDevice, NewPassword, NewPin, Proof, PutClient, PutDictionary,
+    PutDirectory, PutProvider, RadiusFields, Resealed, UnblockUser, UseKey,
 };
 use watchword_core::data_key::Secret;
 use watchword_core::directory::{
@@ -15,6 +17,7 @@ use watchword_core::directory::{
     Search, Security, Trust, Winbind,
 };
 use watchword_core::factor::Algorithm;
+use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::id::{
     AccessId, ChallengeId, ClientId, ClusterId, DeviceId, DirectoryId, ProviderId, RequestId,
     TokenId, UserId,
@@ -70,7 +73,7 @@ pub(crate) fn hotp_device(n: u8) -> NewDevice {
 }
 
 pub(crate) fn unblock(user: u8) -> Command {
-    Command::UnblockUser { user: user_id(user), reason: "found".into(), by: "test".into() }
+    UnblockUser { user: user_id(user), reason: "found".into(), by: "test".into() }.into()
 }
 
 /// A token with a serial number.
@@ -95,7 +98,7 @@ pub(crate) fn questions_device(n: u8) -> NewDevice {
     NewDevice { kind: Kind::Questions(questions.into()), ..totp_device(n) }
 }
 
-pub(crate) fn put_provider(n: u8, name: &str, gateway: Gateway) -> Box<PutProvider> {
+pub(crate) fn put_provider(n: u8, name: &str, gateway: Gateway) -> PutProvider {
     let fields = ProviderFields {
         name: name.into(),
         sender: "Example".into(),
@@ -104,7 +107,7 @@ pub(crate) fn put_provider(n: u8, name: &str, gateway: Gateway) -> Box<PutProvid
         through: [].into(),
         gateway,
     };
-    Box::new(PutProvider { id: ProviderId([n; 16]), fields })
+    PutProvider { id: ProviderId([n; 16]), fields }
 }
 
 pub(crate) fn smpp() -> Gateway {
@@ -146,7 +149,8 @@ pub(crate) fn new_pin() -> NewPin {
 }
 
 pub(crate) fn new_user(n: u8, name: &str, devices: Vec<NewDevice>) -> Command {
-    Command::AddUser(Box::new(NewUser {
+    AddUser {
+        aliases: Vec::new(),
         id: user_id(n),
         name: UserName::canonical(name).expect("a name"),
         profile: Profile::default(),
@@ -156,7 +160,8 @@ pub(crate) fn new_user(n: u8, name: &str, devices: Vec<NewDevice>) -> Command {
         }),
         enabled: true,
         devices,
-    }))
+    }
+    .into()
 }
 
 pub(crate) fn put_client(n: u8, name: &str, address: &str, policy: ClientPolicy) -> PutClient {
@@ -173,7 +178,7 @@ pub(crate) fn put_client(n: u8, name: &str, address: &str, policy: ClientPolicy)
 }
 
 pub(crate) fn put_dictionary(name: &str, text: &str, if_revision: u64) -> Command {
-    Command::PutDictionary(PutDictionary { name: name.into(), text: text.into(), if_revision })
+    PutDictionary { name: name.into(), text: text.into(), if_revision }.into()
 }
 
 pub(crate) fn put_directory(n: u8, name: &str) -> PutDirectory {
@@ -202,7 +207,7 @@ pub(crate) fn put_radsec(n: u8, name: &str) -> PutClient {
         names: [name.into()].into(),
     };
     let put = put_client(n, &format!("client {n}"), "::/0", policy(FirstFactor::local(), true));
-    PutClient { fields: ClientFields::Radsec(certificate), ..put }
+    PutClient { fields: ClientFields::Radsec(RadsecClient::new(certificate)), ..put }
 }
 
 /// Returns the part that only RADIUS over UDP needs.
@@ -247,10 +252,10 @@ pub(crate) fn policy(first_factor: FirstFactor, require_user_match: bool) -> Cli
 }
 
 /// A conclusion of the console about user 1, called alice.
-pub(crate) fn conclude(request: u64, finding: Finding) -> Conclude {
-    Conclude {
+pub(crate) fn conclude(request: u64, finding: Finding) -> LoginClaim {
+    LoginClaim {
         request: request_id(request),
-        asker: Asker::Console,
+        asker: Asker::AdminTest,
         client_revision: 0,
         username: "alice".into(),
         user: Some(user_id(1)),
@@ -292,7 +297,7 @@ impl Replica {
     /// refused one changes nothing at all.
     pub(crate) fn at_level(level: u32) -> Self {
         let mut replica = Self { state: State::default(), log: Vec::new(), now: START };
-        assert_eq!(replica.apply(Command::EnableFeature { level }), Applied::Done);
+        assert_eq!(replica.apply(EnableFeature { level }.into()), Applied::Done);
         replica
     }
 
@@ -319,14 +324,14 @@ impl Replica {
         self.state.apply(self.log.len() as u64, &entry)
     }
 
-    pub(crate) fn decide(&mut self, conclude: Conclude) -> Decision {
-        match self.apply(Command::Conclude(conclude)) {
+    pub(crate) fn decide(&mut self, conclude: LoginClaim) -> Decision {
+        match self.apply(Command::from(conclude)) {
             Applied::Concluded(decision) => decision,
             other => panic!("no decision but {other:?}"),
         }
     }
 
-    pub(crate) fn verdict(&mut self, conclude: Conclude) -> Verdict {
+    pub(crate) fn verdict(&mut self, conclude: LoginClaim) -> Verdict {
         self.decide(conclude).verdict
     }
 
@@ -346,7 +351,7 @@ pub(crate) fn public_key(n: u8) -> Arc<[u8]> {
 }
 
 pub(crate) fn found() -> Command {
-    Command::Found(Box::new(Found {
+    Found {
         authority: Authority {
             cluster: ClusterId([7; 16]),
             certificate: [1, 2, 3].into(),
@@ -354,25 +359,28 @@ pub(crate) fn found() -> Command {
         },
         address: "node1.example.org:7400".into(),
         public_key: public_key(1),
-    }))
+    }
+    .into()
 }
 
 pub(crate) fn create_token(token: u8, uses: u32) -> Command {
-    Command::CreateToken {
+    CreateToken {
         token: token_id(token),
         public_key: public_key(100 + token),
         for_ms: 3_600_000,
         uses,
     }
+    .into()
 }
 
 pub(crate) fn admit(token: u8, key: u8, address: &str) -> Command {
-    Command::AdmitNode(Box::new(Admit {
+    AdmitNode {
         token: token_id(token),
         address: address.into(),
         public_key: public_key(key),
         votes: true,
-    }))
+    }
+    .into()
 }
 
 /// Something sealed under key `n`.
@@ -381,7 +389,7 @@ pub(crate) fn sealed_under(n: u8) -> Sealed {
 }
 
 pub(crate) fn use_key(n: u8, generation: u64, holders: &[u64]) -> Command {
-    Command::UseKey { key: KeyId([n; 4]), generation, holders: holders.to_vec() }
+    UseKey { key: KeyId([n; 4]), generation, holders: holders.to_vec() }.into()
 }
 
 /// A secret that is sealed again under key `n`.
@@ -400,8 +408,8 @@ pub(crate) fn access_id(n: u8) -> AccessId {
 }
 
 /// A key of the program `client`.
-pub(crate) fn new_key(n: u8, client: u8, permissions: Vec<Permission>) -> NewKey {
-    NewKey {
+pub(crate) fn new_key(n: u8, client: u8, permissions: Vec<Permission>) -> AddKey {
+    AddKey {
         id: access_id(n),
         digest: [n; 32],
         client: client_id(client),

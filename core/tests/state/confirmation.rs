@@ -2,7 +2,10 @@
 
 use watchword_core::access::Holder;
 use watchword_core::client::CONSOLE;
-use watchword_core::command::{Conclude, Finding, FirstProof, NewSession, Open, Proof, Report};
+use watchword_core::command::{
+    AddClient, AnswerChallenge, BlockUser, ErasePerson, Finding, FirstProof, GrantBypass,
+    LoginClaim, OpenSession, Proof, Report, StartChallenge,
+};
 use watchword_core::id::ChallengeId;
 use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
 use watchword_core::login::open_challenge::Approval;
@@ -15,20 +18,20 @@ use crate::common::*;
 const REVISION: u64 = 5;
 
 /// Request `n` of program 41, which has Alice confirm a payment.
-pub(crate) fn payment(n: u8) -> Open {
+pub(crate) fn payment(n: u8) -> StartChallenge {
     let event = open(n, n);
     let (asker, client_revision) = (Asker::Event(client_id(41)), REVISION);
-    let unanswered = Conclude { asker, client_revision, ..event.unanswered };
-    Open { first: FirstProof::Signed, unanswered, ..event }
+    let unanswered = LoginClaim { asker, client_revision, ..event.unanswered };
+    StartChallenge { first: FirstProof::Signed, unanswered, ..event }
 }
 
-fn ask(replica: &mut Replica, open: Open) -> Applied {
-    replica.apply(Command::OpenExplained { open: Box::new(open), text: "Pay 12 EUR".into() })
+fn ask(replica: &mut Replica, open: StartChallenge) -> Applied {
+    replica.apply(StartChallenge { explanation: Some("Pay 12 EUR".into()), ..open }.into())
 }
 
 fn answer(replica: &mut Replica, n: u8, answer: Report) -> Verdict {
     let challenge = ChallengeId([n; 16]);
-    match replica.apply(Command::AnswerChallenge { challenge, answer }) {
+    match replica.apply(AnswerChallenge { challenge, answer, sms: None }.into()) {
         Applied::Concluded(decision) => decision.verdict,
         other => panic!("{other:?}"),
     }
@@ -36,7 +39,7 @@ fn answer(replica: &mut Replica, n: u8, answer: Report) -> Verdict {
 
 fn with_program() -> Replica {
     let mut replica = with_app();
-    assert_eq!(replica.apply(Command::AddClient(put_program(41))), Applied::Done);
+    assert_eq!(replica.apply(AddClient(put_program(41)).into()), Applied::Done);
     let program = replica.state.client(client_id(41)).expect("a program");
     assert_eq!(program.revision, REVISION);
     replica
@@ -46,7 +49,8 @@ fn with_program() -> Replica {
 fn an_event_is_confirmed_in_the_app_and_lets_nobody_in() {
     let mut replica = with_program();
     assert!(matches!(ask(&mut replica, payment(1)), Applied::Opened(_)));
-    let text = |state: &State| state.open_challenges().explanation(ChallengeId([1; 16])).cloned();
+    let text =
+        |state: &State| state.open_challenges().get(ChallengeId([1; 16]))?.explanation.clone();
     let copy = State::decode(&replica.state.encode().expect("encoded")).expect("decoded");
     assert_eq!(text(&copy).as_deref(), Some("Pay 12 EUR"));
     let approval = Report::Approved(Approval { device: device_id(9), pin: None });
@@ -57,7 +61,7 @@ fn an_event_is_confirmed_in_the_app_and_lets_nobody_in() {
     assert_eq!(attempt.asker, Asker::Event(client_id(41)));
     assert_eq!(replica.state.explanation(number).map(|text| &**text), Some("Pay 12 EUR"));
     assert_eq!(text(&replica.state), None);
-    let session = NewSession {
+    let session = OpenSession {
         id: access_id(50),
         digest: [50; 32],
         user: user_id(1),
@@ -77,20 +81,20 @@ fn an_event_is_confirmed_in_the_app_and_lets_nobody_in() {
 fn nothing_replaces_the_approval_of_an_event() {
     let mut replica = with_program();
     let (user, reason, by) = (user_id(1), "lost".into(), "test".into());
-    let bypass = Command::GrantBypass { user, reason, by, for_ms: 60_000 };
+    let bypass = GrantBypass { user, reason, by, for_ms: 60_000 }.into();
     assert_eq!(replica.apply(bypass), Applied::Done);
     let revision = replica.state.user(user).and_then(|user| user.bypass.clone());
     let revision = revision.expect("a bypass").revision;
     for second in [Proof::Bypass { revision }, Proof::NotDemanded, Proof::Remembered] {
         let finding = Finding::proven(FirstProof::Signed, second);
-        let event = Conclude { finding, ..payment(1).unanswered };
-        assert_eq!(replica.apply(Command::Conclude(event)), Applied::Stale, "{second:?}");
+        let event = LoginClaim { finding, ..payment(1).unanswered };
+        assert_eq!(replica.apply(Command::from(event)), Applied::Stale, "{second:?}");
     }
     // A token's passcode says nothing about what is confirmed.
     let finding = passcode(1, 3);
     let Finding::Proven { second, .. } = finding else { panic!("a passcode") };
     let finding = Finding::proven(FirstProof::Signed, second);
-    let event = Conclude { finding, ..payment(2).unanswered };
+    let event = LoginClaim { finding, ..payment(2).unanswered };
     let decision = replica.decide(event);
     assert_eq!(decision.verdict, Verdict::Refused(Reason::FactorNotAllowed));
 }
@@ -111,8 +115,8 @@ fn who_declines_events_can_still_log_in() {
 fn a_text_that_cannot_be_shown_is_refused() {
     let mut replica = with_program();
     for text in ["", "Pay\n12 EUR", &"12".repeat(200)] {
-        let open = Box::new(payment(1));
-        let applied = replica.apply(Command::OpenExplained { open, text: text.into() });
+        let applied =
+            replica.apply(StartChallenge { explanation: Some(text.into()), ..payment(1) }.into());
         assert!(matches!(applied, Applied::Refused(Refusal::TextMalformed(_))), "{applied:?}");
     }
 }
@@ -132,7 +136,7 @@ fn an_erased_person_is_named_nowhere_in_the_state() {
     let names = ["alice", "203.0.113.77", "Pay 12 EUR"];
     assert!(names.iter().all(|name| contains(&replica.state, name)));
     let next = replica.state.history().next();
-    assert_eq!(replica.apply(Command::ErasePerson { user: user_id(1) }), Applied::Done);
+    assert_eq!(replica.apply(ErasePerson { user: user_id(1) }.into()), Applied::Done);
     for name in names {
         assert!(!contains(&replica.state, name), "{name}");
     }
@@ -140,20 +144,23 @@ fn an_erased_person_is_named_nowhere_in_the_state() {
     assert_eq!(erased, [(user_id(1), next)]);
     // Copies of the login still get its answer.
     assert!(replica.state.attempts().of_request(request_id(2)).is_some());
-    assert_eq!(replica.apply(Command::ErasePerson { user: user_id(1) }), Applied::Done, "again");
+    assert_eq!(replica.apply(ErasePerson { user: user_id(1) }.into()), Applied::Done, "again");
 }
 
 #[test]
 fn a_help_desk_verifies_a_blocked_caller_who_stays_blocked() {
     let mut replica = with_program();
     let (reason, by) = ("stolen".into(), "test".into());
-    replica.apply(Command::BlockUser { user: user_id(1), reason, by, for_ms: None });
+    replica.apply(BlockUser { user: user_id(1), reason, by, for_ms: None }.into());
     let Applied::Concluded(decision) = ask(&mut replica, payment(1)) else { panic!("it is asked") };
     assert_eq!(decision.verdict, Verdict::Refused(Reason::UserBlocked));
     let event = payment(2);
     let unanswered =
-        Conclude { asker: Asker::Event(CONSOLE), client_revision: 0, ..event.unanswered };
-    assert!(matches!(ask(&mut replica, Open { unanswered, ..event }), Applied::Opened(_)));
+        LoginClaim { asker: Asker::Event(CONSOLE), client_revision: 0, ..event.unanswered };
+    assert!(matches!(
+        ask(&mut replica, StartChallenge { unanswered, ..event }),
+        Applied::Opened(_)
+    ));
     let approval = Report::Approved(Approval { device: device_id(9), pin: None });
     assert!(matches!(answer(&mut replica, 2, approval), Verdict::Accepted(_)));
     assert!(replica.state.user(user_id(1)).expect("alice").block.is_some());

@@ -1,7 +1,7 @@
 //! Puts the state's time back after a clock ran ahead. Whatever that clock has granted or taken
 //! away ends at the right time.
 
-use watchword_core::command::Finding;
+use watchword_core::command::{BlockUser, CorrectTime, Finding, GrantBypass, InviteApp};
 use watchword_core::login::attempt::{Acceptance, Reason, Verdict};
 use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command, State};
@@ -14,12 +14,12 @@ const BY_TOTP: Verdict =
     Verdict::Accepted(Acceptance::Passcode(watchword_core::id::DeviceId([2; 16])));
 
 fn block(user: u8, for_ms: Option<u64>) -> Command {
-    Command::BlockUser { user: user_id(user), reason: "x".into(), by: "test".into(), for_ms }
+    BlockUser { user: user_id(user), reason: "x".into(), by: "test".into(), for_ms }.into()
 }
 
 fn bypass(user: u8) -> Command {
     let (reason, by) = ("x".into(), "test".into());
-    Command::GrantBypass { user: user_id(user), reason, by, for_ms: 60 * MINUTE }
+    GrantBypass { user: user_id(user), reason, by, for_ms: 60 * MINUTE }.into()
 }
 
 /// alice, bob and carol (users 1, 2 and 3), who were added at the right time.
@@ -44,12 +44,14 @@ fn what_a_clock_that_was_ahead_has_given_ends_when_it_would_have() {
     }
     assert_eq!(replica.apply(create_token(1, 1)), Applied::Done);
     replica.now += 10 * MINUTE;
-    let invite = Command::InviteApp {
+    let invite = InviteApp {
         digest: [1; 32],
         user: user_id(1),
         by: "test".into(),
         for_ms: 10 * MINUTE,
-    };
+        replaces: None,
+    }
+    .into();
     for command in [block(2, Some(60 * MINUTE)), bypass(1), invite] {
         assert_eq!(replica.apply(command), Applied::Done);
     }
@@ -62,7 +64,7 @@ fn what_a_clock_that_was_ahead_has_given_ends_when_it_would_have() {
 
     replica.now = START + 15 * MINUTE;
     let now = replica.now;
-    assert_eq!(replica.apply(Command::CorrectTime), Applied::Done);
+    assert_eq!(replica.apply(CorrectTime.into()), Applied::Done);
     let state = &replica.state;
     assert_eq!(state.time(), Timestamp(now));
     assert_eq!(lock(state, now), Some(now + 5 * MINUTE), "15 minutes, of which 10 were over");
@@ -89,7 +91,7 @@ fn a_passcode_of_the_time_ahead_is_accepted_once_and_keeps_nobody_out_until_then
     let ahead = replica.step();
     assert_eq!(replica.verdict(conclude(2, passcode(2, ahead))), BY_TOTP);
     replica.now = START + MINUTE;
-    assert_eq!(replica.apply(Command::CorrectTime), Applied::Done);
+    assert_eq!(replica.apply(CorrectTime.into()), Applied::Done);
     let used = Verdict::Refused(Reason::PasscodeUsed);
     assert_eq!(replica.verdict(conclude(3, passcode(2, before))), used, "it stays used");
     // The state does not know by how many steps the token was ahead when it was used. So it refuses
@@ -112,7 +114,7 @@ fn a_token_that_was_used_at_the_time_ahead_alone_goes_on_at_once() {
     let step = replica.step();
     assert_eq!(replica.verdict(conclude(1, passcode(2, step))), BY_TOTP);
     replica.now = START + MINUTE;
-    assert_eq!(replica.apply(Command::CorrectTime), Applied::Done);
+    assert_eq!(replica.apply(CorrectTime.into()), Applied::Done);
     let step = replica.step();
     assert_eq!(replica.verdict(conclude(2, passcode(2, step))), BY_TOTP);
 }
@@ -123,17 +125,17 @@ fn a_time_that_is_right_stays_and_the_first_release_never_goes_back() {
     let (now, granted) = (replica.now, bypass(1));
     assert_eq!(replica.apply(granted), Applied::Done);
     replica.now += 1;
-    assert_eq!(replica.apply(Command::CorrectTime), Applied::Done);
+    assert_eq!(replica.apply(CorrectTime.into()), Applied::Done);
     assert_eq!(replica.state.time(), Timestamp(now + 1));
     // An entry that was stamped earlier than the entries before it.
     replica.now -= MINUTE;
-    assert_eq!(replica.apply(Command::CorrectTime), Applied::Done);
+    assert_eq!(replica.apply(CorrectTime.into()), Applied::Done);
     assert_eq!(replica.state.time(), Timestamp(now + 1));
     let alice = replica.state.user(user_id(1)).expect("alice");
     assert!(alice.bypass.is_some());
 
     let mut old = Replica::at_level(1);
     old.now -= DAY;
-    assert!(matches!(old.apply(Command::CorrectTime), Applied::Refused(_)));
+    assert!(matches!(old.apply(CorrectTime.into()), Applied::Refused(_)));
     assert_eq!(old.state.time(), Timestamp(START));
 }

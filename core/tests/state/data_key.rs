@@ -1,7 +1,10 @@
 //! The data key is replaced: which secrets can enter at which time, and when a key can be dropped.
 
 use watchword_core::client::FirstFactor;
-use watchword_core::command::{Finding, FirstProof, NewDevice, NewPassword, Proof, UserChange};
+use watchword_core::command::{
+    AddClient, AddDevice, ChangeUser, EditClient, Finding, FirstProof, NewDevice, NewPassword,
+    Proof, RemoveNode, Reseal, RetireKeys, RevokeDevice, UserChange,
+};
 use watchword_core::data_key::Secret;
 use watchword_core::factor::Algorithm;
 use watchword_core::limits::{RESEALED_MAX, SEALED_BYTES_MAX};
@@ -35,7 +38,7 @@ fn client_under(client: u8, n: u8, add: bool) -> Command {
         policy(FirstFactor::local(), true),
     );
     radius_fields(&mut put).secret = sealed_under(n);
-    if add { Command::AddClient(put) } else { Command::EditClient(put) }
+    if add { AddClient(put).into() } else { EditClient(put).into() }
 }
 
 /// Two nodes whose data key is number 1, with alice (user and device 1) and client 7.
@@ -66,7 +69,7 @@ fn rotating() -> Replica {
 fn reseal(secrets: &[Secret], old: u8, new: u8) -> Command {
     let old = sealed_under(old);
     let item = |&secret| resealed(secret, old.as_bytes(), new);
-    Command::Reseal { items: secrets.iter().map(item).collect() }
+    Reseal { items: secrets.iter().map(item).collect() }.into()
 }
 
 fn all() -> [Secret; 5] {
@@ -100,7 +103,7 @@ fn a_key_that_not_every_node_holds_is_not_used() {
     refuses(&mut replica, use_key(2, 1, &[1]), Refusal::NodesChanged(2));
     replica.apply(admit(1, 3, "c:7400"));
     refuses(&mut replica, use_key(2, 1, &[1, 2]), Refusal::NodesChanged(3));
-    replica.apply(Command::RemoveNode { node: 2 });
+    replica.apply(RemoveNode { node: 2 }.into());
     refuses(&mut replica, use_key(2, 1, &[1, 2, 3]), Refusal::NodesChanged(2));
     assert_eq!(replica.apply(use_key(2, 1, &[3, 1])), Applied::Done);
 }
@@ -114,7 +117,7 @@ fn one_key_is_replaced_after_the_other() {
     let mut replica = rotating();
     refuses(&mut replica, use_key(3, 2, &[1, 2]), Refusal::RotationUnfinished);
     replica.apply(reseal(&all(), 1, 2));
-    assert_eq!(replica.apply(Command::RetireKeys { generation: 1 }), Applied::Done);
+    assert_eq!(replica.apply(RetireKeys { generation: 1 }.into()), Applied::Done);
     // A node that hands out a key for a generation that exists already is too late.
     refuses(&mut replica, use_key(3, 1, &[1, 2]), Refusal::DataKeyReplaced);
     assert_eq!(replica.apply(use_key(3, 2, &[1, 2])), Applied::Done);
@@ -122,16 +125,19 @@ fn one_key_is_replaced_after_the_other() {
 
 #[test]
 fn nothing_enters_that_is_sealed_under_another_key() {
-    let change = |n| Command::ChangeUser {
-        user: user_id(1),
-        change: UserChange {
-            password: Some(Some(NewPassword::new(sealed_under(n)))),
-            ..UserChange::default()
-        },
+    let change = |n| {
+        ChangeUser {
+            user: user_id(1),
+            change: UserChange {
+                password: Some(Some(NewPassword::new(sealed_under(n)))),
+                ..UserChange::default()
+            },
+        }
+        .into()
     };
     let commands: [fn(u8) -> Command; 4] = [
         |n| user_under(3, "carol", n),
-        |n| Command::AddDevice { user: Some(user_id(1)), device: device_under(4, n) },
+        |n| AddDevice { user: Some(user_id(1)), device: device_under(4, n) }.into(),
         |n| client_under(8, n, true),
         |n| client_under(7, n, false),
     ];
@@ -148,11 +154,11 @@ fn nothing_enters_that_is_sealed_under_another_key() {
     refuses(&mut replica, change(1), Refusal::DataKeyReplaced);
     let password = NewPassword { hash: sealed_under(2), nt_hash: Some(sealed_under(1)) };
     let half = UserChange { password: Some(Some(password)), ..UserChange::default() };
-    let half = Command::ChangeUser { user: user_id(1), change: half };
+    let half = ChangeUser { user: user_id(1), change: half }.into();
     refuses(&mut replica, half, Refusal::DataKeyReplaced);
     refuses(&mut replica, reseal(&all(), 1, 1), Refusal::DataKeyReplaced);
     assert_eq!(replica.apply(change(2)), Applied::Done);
-    let plain = Command::ChangeUser { user: user_id(1), change: UserChange::default() };
+    let plain = ChangeUser { user: user_id(1), change: UserChange::default() }.into();
     assert_eq!(replica.apply(plain), Applied::Done, "what carries no secret is not affected");
 }
 
@@ -169,14 +175,17 @@ fn an_edit_that_keeps_the_secret_goes_on_during_the_replacement() {
 fn a_secret_that_was_changed_meanwhile_stays_as_it_is() {
     let mut replica = rotating();
     let newer = Sealed::new(&[&KeyId([2; 4]).header()[..], b"newer"].concat());
-    replica.apply(Command::ChangeUser {
-        user: user_id(1),
-        change: UserChange {
-            password: Some(Some(NewPassword::new(newer.clone()))),
-            ..UserChange::default()
-        },
-    });
-    replica.apply(Command::RevokeDevice { device: device_id(1) });
+    replica.apply(
+        ChangeUser {
+            user: user_id(1),
+            change: UserChange {
+                password: Some(Some(NewPassword::new(newer.clone()))),
+                ..UserChange::default()
+            },
+        }
+        .into(),
+    );
+    replica.apply(RevokeDevice { device: device_id(1) }.into());
     assert_eq!(replica.apply(reseal(&all(), 1, 2)), Applied::Done);
     let state = &replica.state;
     assert_eq!(state.secret(Secret::UserPassword(user_id(1))), Some(&newer));
@@ -212,13 +221,13 @@ fn a_login_under_way_is_not_disturbed_and_no_table_of_clients_is_rebuilt() {
 #[test]
 fn a_key_is_given_up_when_nothing_is_sealed_under_it() {
     let mut replica = rotating();
-    let retire = Command::RetireKeys { generation: 1 };
+    let retire = Command::from(RetireKeys { generation: 1 });
     for (left, secret) in (1..).zip(all()).collect::<Vec<_>>().into_iter().rev() {
         refuses(&mut replica, retire.clone(), Refusal::SealedOtherwise(left));
         assert!(!replica.state.data_keys().is_settled);
         replica.apply(reseal(&[secret], 1, 2));
     }
-    refuses(&mut replica, Command::RetireKeys { generation: 0 }, Refusal::DataKeyReplaced);
+    refuses(&mut replica, RetireKeys { generation: 0 }.into(), Refusal::DataKeyReplaced);
     assert_eq!(replica.apply(retire.clone()), Applied::Done);
     assert!(replica.state.data_keys().is_settled);
     assert_eq!(replica.apply(retire), Applied::Done, "asked twice, it is still so");
@@ -228,11 +237,11 @@ fn a_key_is_given_up_when_nothing_is_sealed_under_it() {
 fn a_reseal_is_bounded() {
     let mut replica = rotating();
     let one = resealed(Secret::AuthorityKey, b"", 2);
-    let many = Command::Reseal { items: vec![one.clone(); RESEALED_MAX + 1] };
+    let many = Reseal { items: vec![one.clone(); RESEALED_MAX + 1] }.into();
     assert!(matches!(replica.apply(many), Applied::Refused(Refusal::TooMany { .. })));
     let mut long = one;
     long.new = Sealed::new(&[&KeyId([2; 4]).header()[..], &[0; SEALED_BYTES_MAX]].concat());
-    refuses(&mut replica, Command::Reseal { items: vec![long] }, Refusal::KeyMalformed);
+    refuses(&mut replica, Reseal { items: vec![long] }.into(), Refusal::KeyMalformed);
 }
 
 #[test]
@@ -245,7 +254,7 @@ fn a_restored_state_goes_on_with_the_replacement() {
     let restored = state.restored(now, &founding);
     assert_eq!(restored.data_keys(), replica.state.data_keys());
     let mut restored = Replica { state: restored, log: replica.log, now: replica.now };
-    refuses(&mut restored, Command::RetireKeys { generation: 1 }, Refusal::SealedOtherwise(4));
+    refuses(&mut restored, RetireKeys { generation: 1 }.into(), Refusal::SealedOtherwise(4));
     restored.apply(reseal(&all(), 1, 2));
-    assert_eq!(restored.apply(Command::RetireKeys { generation: 1 }), Applied::Done);
+    assert_eq!(restored.apply(RetireKeys { generation: 1 }.into()), Applied::Done);
 }

@@ -5,7 +5,9 @@ use crate::challenge::with_app;
 use crate::common::*;
 use watchword_core::client::{FirstFactor, PreviousSecret, Source};
 use watchword_core::command::{
-    Conclude, Finding, FirstProof, NewPassword, Proof, PutClient, UserChange,
+    AddClient, AddDirectory, BlockUser, ChangeSettings, ChangeUser, ConcludeAll, DeleteUser,
+    EditClient, EditDirectory, Finding, FirstProof, GiveAppKey, GrantBypass, HoldReply, LoginClaim,
+    NewPassword, Proof, PutClient, RemoveClient, ResyncDevice, RevokeDevice, UserChange,
 };
 use watchword_core::limits::{CHALLENGE_MS_MAX, HELD_REPLY_BYTES_MAX};
 use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
@@ -60,7 +62,7 @@ fn a_time_step_is_accepted_once_and_uses_up_those_before_it() {
 #[test]
 fn a_passcode_of_an_app_is_accepted_once() {
     let mut replica = with_app();
-    let key = || Command::GiveAppKey { device: device_id(9), key: Sealed::new(b"sealed") };
+    let key = || GiveAppKey { device: device_id(9), key: Sealed::new(b"sealed") }.into();
     let step = replica.step();
     assert_eq!(replica.verdict(conclude(1, passcode(9, step))), refused(Reason::DeviceRevoked));
     assert_eq!(replica.apply(key()), Applied::Done);
@@ -73,7 +75,7 @@ fn a_passcode_of_an_app_is_accepted_once() {
         assert_eq!(verdict, refused(Reason::PasscodeUsed));
     }
     assert_eq!(replica.verdict(conclude(3, passcode(9, step + 1))), by_app);
-    assert_eq!(replica.apply(Command::RevokeDevice { device: device_id(9) }), Applied::Done);
+    assert_eq!(replica.apply(RevokeDevice { device: device_id(9) }.into()), Applied::Done);
     assert_eq!(replica.verdict(conclude(4, passcode(9, step + 2))), refused(Reason::DeviceRevoked));
     let unknown = Applied::Refused(Refusal::DeviceUnknown);
     assert_eq!(replica.apply(key()), unknown);
@@ -107,7 +109,7 @@ fn drift_is_followed_up_to_its_limit() {
 fn a_token_that_was_resynchronised_from_far_away_is_followed_there_and_back() {
     let mut replica = Replica::with_alice();
     let first = replica.step() + 119;
-    let resync = Command::ResyncDevice { device: device_id(2), first };
+    let resync = ResyncDevice { device: device_id(2), first }.into();
     assert_eq!(replica.apply(resync), Applied::Done);
     let mut log_in = |request, ahead| {
         replica.now += 300_000;
@@ -140,8 +142,8 @@ fn refusals_that_share_an_entry_are_counted_and_recorded_one_by_one() {
     let mut all: Vec<_> = (1..=12).map(wrong).collect();
     // A copy of a request, and a request whose user was deleted.
     all.insert(1, wrong(1));
-    all.push(watchword_core::command::Conclude { user: Some(user_id(9)), ..wrong(13) });
-    let Applied::ConcludedAll(decided) = replica.apply(Command::ConcludeAll(all)) else {
+    all.push(watchword_core::command::LoginClaim { user: Some(user_id(9)), ..wrong(13) });
+    let Applied::ConcludedAll(decided) = replica.apply(ConcludeAll(all).into()) else {
         panic!("decisions")
     };
     let verdicts: Vec<_> = decided.iter().map(|one| one.map(|one| one.verdict)).collect();
@@ -232,17 +234,15 @@ fn a_used_passcode_is_no_guess_and_does_not_count_towards_the_lock() {
 
 #[test]
 fn nothing_relies_on_what_was_changed_before_it() {
-    let block = Command::BlockUser {
-        user: user_id(1),
-        reason: "left".into(),
-        by: "test".into(),
-        for_ms: None,
-    };
-    let disable = Command::ChangeUser {
+    let block =
+        BlockUser { user: user_id(1), reason: "left".into(), by: "test".into(), for_ms: None }
+            .into();
+    let disable = ChangeUser {
         user: user_id(1),
         change: UserChange { enabled: Some(false), ..UserChange::default() },
-    };
-    let revoke = Command::RevokeDevice { device: device_id(1) };
+    }
+    .into();
+    let revoke = RevokeDevice { device: device_id(1) }.into();
     for (change, reason) in [
         (block, Reason::UserBlocked),
         (disable, Reason::UserDisabled),
@@ -258,7 +258,7 @@ fn nothing_relies_on_what_was_changed_before_it() {
 fn a_block_is_over_when_its_time_is() {
     let mut replica = Replica::with_alice();
     let (reason, by, for_ms) = ("away".into(), "test".into(), Some(60_000));
-    replica.apply(Command::BlockUser { user: user_id(1), reason, by, for_ms });
+    replica.apply(BlockUser { user: user_id(1), reason, by, for_ms }.into());
     assert_eq!(replica.verdict(conclude(1, passcode(1, 0))), refused(Reason::UserBlocked));
     replica.now += 60_000;
     assert_eq!(replica.verdict(conclude(2, passcode(1, 0))), BY_HOTP);
@@ -271,37 +271,37 @@ fn a_deleted_user_or_a_changed_password_makes_the_examination_stale() {
     let with_password = |revision| {
         let first = FirstProof::Password { revision };
         let second = Proof::Passcode { device: device_id(1), moving_factor: 0 };
-        Command::Conclude(conclude(1, Finding::proven(first, second)))
+        Command::from(conclude(1, Finding::proven(first, second)))
     };
     let password = Some(Some(NewPassword::new(Sealed::new(b"other"))));
     let change = UserChange { password, ..UserChange::default() };
-    let change = Command::ChangeUser { user: user_id(1), change };
+    let change = ChangeUser { user: user_id(1), change }.into();
     assert_eq!(replica.apply(change), Applied::Done);
     assert_eq!(replica.apply(with_password(revision)), Applied::Stale);
     assert_eq!(replica.state.attempts().next(), 0, "nothing was decided");
     let accepted = replica.apply(with_password(revision + 1));
     assert!(matches!(accepted, Applied::Concluded(decision) if decision.verdict == BY_HOTP));
 
-    assert_eq!(replica.apply(Command::DeleteUser { user: user_id(1) }), Applied::Done);
-    assert_eq!(replica.apply(Command::Conclude(conclude(2, passcode(1, 1)))), Applied::Stale);
+    assert_eq!(replica.apply(DeleteUser { user: user_id(1) }.into()), Applied::Done);
+    assert_eq!(replica.apply(Command::from(conclude(2, passcode(1, 1)))), Applied::Stale);
 }
 
 #[test]
 fn a_client_that_demands_a_password_gets_no_accept_without_one() {
     let mut replica = Replica::with_alice();
     let put = put_client(7, "vpn", "10.0.0.0/8", policy(FirstFactor::local(), true));
-    assert_eq!(replica.apply(Command::AddClient(put.clone())), Applied::Done);
+    assert_eq!(replica.apply(AddClient(put.clone()).into()), Applied::Done);
     let mut command = conclude(1, passcode(1, 0));
     command.asker = Asker::Client(client_id(7));
     command.client_revision = replica.index();
-    assert_eq!(replica.apply(Command::Conclude(command.clone())), Applied::Stale);
+    assert_eq!(replica.apply(Command::from(command.clone())), Applied::Stale);
 
     // Control: the same conclusion is accepted if the client itself checks the first factor.
     let put = put_client(7, "vpn", "10.0.0.0/8", policy(FirstFactor::None, true));
-    assert_eq!(replica.apply(Command::EditClient(put)), Applied::Done);
+    assert_eq!(replica.apply(EditClient(put).into()), Applied::Done);
     assert_eq!(replica.verdict(command.clone()), BY_HOTP);
 
-    assert_eq!(replica.apply(Command::RemoveClient { client: client_id(7) }), Applied::Done);
+    assert_eq!(replica.apply(RemoveClient { client: client_id(7) }.into()), Applied::Done);
     command.request = request_id(2);
     assert_eq!(replica.verdict(command), refused(Reason::ClientRemoved));
 }
@@ -310,16 +310,16 @@ fn a_client_that_demands_a_password_gets_no_accept_without_one() {
 fn a_request_counts_as_long_as_its_client_could_still_send_it() {
     let mut replica = Replica::with_alice();
     let put = put_client(7, "vpn", "10.0.0.0/8", policy(FirstFactor::None, true));
-    assert_eq!(replica.apply(Command::AddClient(put.clone())), Applied::Done);
+    assert_eq!(replica.apply(AddClient(put.clone()).into()), Applied::Done);
     let asker = Asker::Client(client_id(7));
     let client_revision = replica.index();
-    let asked = Conclude { asker, client_revision, ..conclude(1, passcode(1, 0)) };
+    let asked = LoginClaim { asker, client_revision, ..conclude(1, passcode(1, 0)) };
     let after = |replica: &Replica, edits: &[&PutClient]| {
         let mut replica = replica.clone();
         for &edit in edits {
-            assert_eq!(replica.apply(Command::EditClient(edit.clone())), Applied::Done);
+            assert_eq!(replica.apply(EditClient(edit.clone()).into()), Applied::Done);
         }
-        match replica.apply(Command::Conclude(asked.clone())) {
+        match replica.apply(Command::from(asked.clone())) {
             Applied::Concluded(decision) => Some(decision.verdict),
             applied => {
                 assert_eq!(applied, Applied::Stale);
@@ -362,19 +362,19 @@ fn a_request_counts_as_long_as_its_client_could_still_send_it() {
 #[test]
 fn a_directorys_word_counts_while_it_is_the_same_and_the_client_asks_it() {
     let mut replica = Replica::with_alice();
-    let add = Command::AddDirectory(put_directory(5, "corp"));
+    let add = AddDirectory(put_directory(5, "corp")).into();
     assert_eq!(replica.apply(add), Applied::Done);
     let revision = replica.state.directory(directory_id(5)).expect("added").revision;
     let sources = |source| FirstFactor::Sources([source].into());
     let put = put_client(7, "vpn", "10.0.0.0/8", policy(sources(Source::Local), true));
-    assert_eq!(replica.apply(Command::AddClient(put.clone())), Applied::Done);
+    assert_eq!(replica.apply(AddClient(put.clone()).into()), Applied::Done);
     let by_directory = |revision, client_revision| {
         let first = FirstProof::Directory { directory: directory_id(5), revision };
         let second = Proof::Passcode { device: device_id(1), moving_factor: 0 };
         let mut command = conclude(1, Finding::proven(first, second));
         command.asker = Asker::Client(client_id(7));
         command.client_revision = client_revision;
-        Command::Conclude(command)
+        Command::from(command)
     };
     let client_revision =
         |replica: &Replica| replica.state.client(client_id(7)).expect("added").revision;
@@ -383,8 +383,8 @@ fn a_directorys_word_counts_while_it_is_the_same_and_the_client_asks_it() {
 
     let policy = policy(sources(Source::Directory(directory_id(5))), true);
     let put = PutClient { policy, ..put };
-    assert_eq!(replica.apply(Command::EditClient(put)), Applied::Done);
-    let edit = Command::EditDirectory(put_directory(5, "corp"));
+    assert_eq!(replica.apply(EditClient(put).into()), Applied::Done);
+    let edit = EditDirectory(put_directory(5, "corp")).into();
     assert_eq!(replica.apply(edit), Applied::Done);
     let command = by_directory(revision, client_revision(&replica));
     assert_eq!(replica.apply(command), Applied::Stale, "another directory by now");
@@ -404,14 +404,14 @@ fn an_unknown_user_passes_only_where_the_client_says_so() {
         let mut replica = Replica::with_alice();
         let policy = policy(FirstFactor::None, require_user_match);
         let put = put_client(7, "vpn", "10.0.0.0/8", policy);
-        assert_eq!(replica.apply(Command::AddClient(put)), Applied::Done);
+        assert_eq!(replica.apply(AddClient(put).into()), Applied::Done);
         let second = Proof::UnknownUser;
         let mut command = conclude(1, Finding::proven(FirstProof::Client, second));
         command.asker = Asker::Client(client_id(7));
         command.client_revision = replica.index();
         command.user = None;
         command.username = name.into();
-        let applied = replica.apply(Command::Conclude(command));
+        let applied = replica.apply(Command::from(command));
         match expected {
             Some(verdict) => {
                 let Applied::Concluded(decision) = applied else { panic!("{applied:?}") };
@@ -482,15 +482,15 @@ fn answered_challenges_are_forgotten_when_they_expire() {
 
 #[test]
 fn a_bypass_is_used_once_and_lapses() {
-    let grant = Command::GrantBypass {
+    let grant = Command::from(GrantBypass {
         user: user_id(1),
         reason: "forgot".into(),
         by: "test".into(),
         for_ms: 300_000,
-    };
+    });
     let use_it = |request, revision| {
         let (first, second) = (FirstProof::Client, Proof::Bypass { revision });
-        Command::Conclude(conclude(request, Finding::proven(first, second)))
+        Command::from(conclude(request, Finding::proven(first, second)))
     };
     let mut replica = Replica::with_alice();
     assert_eq!(replica.apply(grant.clone()), Applied::Done);
@@ -509,7 +509,7 @@ fn a_bypass_is_used_once_and_lapses() {
 #[test]
 fn resynchronisation_uses_both_passcodes_up_and_never_goes_back() {
     let mut replica = Replica::with_alice();
-    let resync = |device, first| Command::ResyncDevice { device: device_id(device), first };
+    let resync = |device, first| ResyncDevice { device: device_id(device), first }.into();
     assert_eq!(replica.apply(resync(1, 500)), Applied::Done);
     for counter in [499, 500, 501] {
         let verdict = replica.verdict(conclude(counter, passcode(1, counter)));
@@ -532,10 +532,13 @@ fn resynchronisation_uses_both_passcodes_up_and_never_goes_back() {
 #[test]
 fn limits_follow_the_settings() {
     let mut replica = Replica::with_alice();
-    let set = |key: &str, value| Command::ChangeSettings {
-        by: "test".into(),
-        if_revision: None,
-        changes: vec![(key.into(), Some(Value::Integer(value)))],
+    let set = |key: &str, value| {
+        ChangeSettings {
+            by: "test".into(),
+            if_revision: None,
+            changes: vec![(key.into(), Some(Value::Integer(value)))],
+        }
+        .into()
     };
     assert_eq!(replica.apply(set("lockout.passcode_failures", 2)), Applied::Done);
     for request in 0..2 {
@@ -573,11 +576,11 @@ fn what_was_put_right_meanwhile_is_examined_again() {
         Reason::PasscodeLocked,
         Reason::DeviceMissing,
     ]) {
-        assert_eq!(replica.apply(Command::Conclude(failed(request, reason))), Applied::Stale);
+        assert_eq!(replica.apply(Command::from(failed(request, reason))), Applied::Stale);
     }
     let mut unknown = failed(20, Reason::UserUnknown);
     unknown.user = None;
-    assert_eq!(replica.apply(Command::Conclude(unknown.clone())), Applied::Stale);
+    assert_eq!(replica.apply(Command::from(unknown.clone())), Applied::Stale);
     unknown.username = "nobody".into();
     assert_eq!(replica.verdict(unknown), refused(Reason::UserUnknown));
 }
@@ -589,7 +592,7 @@ fn no_time_step_of_before_a_restore_is_accepted_after_it() {
     for ahead in [0, 120] {
         let mut replica = Replica::with_alice();
         let first = replica.step() + ahead;
-        let resync = Command::ResyncDevice { device: device_id(2), first };
+        let resync = ResyncDevice { device: device_id(2), first }.into();
         assert_eq!(replica.apply(resync), Applied::Done);
         replica.now += 300_000;
         let state = State::decode(&replica.state.encode().expect("encodes")).expect("decodes");
@@ -640,13 +643,13 @@ fn a_reply_is_held_for_the_verdict_that_it_is_meant_for() {
 #[test]
 fn what_is_held_for_the_answer_to_a_challenge_is_bounded() {
     let mut replica = Replica::with_alice();
-    assert_eq!(replica.apply(Command::HoldReply(held_reply(7, b"granted"))), Applied::Done);
+    assert_eq!(replica.apply(HoldReply(held_reply(7, b"granted")).into()), Applied::Done);
     assert!(replica.state.held_replies().get(request_id(7)).is_some());
     let malformed = Applied::Refused(Refusal::ReplyMalformed);
     let long = held_reply(8, &[0; HELD_REPLY_BYTES_MAX + 1]);
-    assert_eq!(replica.apply(Command::HoldReply(long)), malformed);
+    assert_eq!(replica.apply(HoldReply(long).into()), malformed);
     let mut late = held_reply(8, b"granted");
     late.expires = late.expires.plus_ms(2 * CHALLENGE_MS_MAX);
-    assert_eq!(replica.apply(Command::HoldReply(late)), malformed);
+    assert_eq!(replica.apply(HoldReply(late).into()), malformed);
     assert!(replica.state.held_replies().get(request_id(8)).is_none());
 }

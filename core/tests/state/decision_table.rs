@@ -10,7 +10,9 @@ use watchword_core::client::{
     ClientPolicy, Exemptions, FirstFactor, Remembering, Scope, SecondFactor, Source,
 };
 use watchword_core::command::{
-    Conclude, Finding, FirstProof, NewPassword, NewPin, Open, Proof, PutClient, ShownBy, UserChange,
+    AddClient, AddDevice, AddDirectory, BlockUser, ChangeUser, DeleteUser, EditClient,
+    EditDirectory, Finding, FirstProof, GrantBypass, LoginClaim, NewPassword, NewPin, Proof,
+    PutClient, RenewPin, RevokeDevice, ShownBy, StartChallenge, UserChange,
 };
 use watchword_core::factor::Factor;
 use watchword_core::id::ChallengeId;
@@ -32,7 +34,7 @@ const CLIENT: u8 = 7;
 /// A login that would be accepted now.
 struct Login {
     replica: Replica,
-    claimed: Conclude,
+    claimed: LoginClaim,
     put: PutClient,
 }
 
@@ -72,14 +74,14 @@ fn corp() -> ClientPolicy {
 /// client can be like that.
 fn login(row: &str, is_vouched: bool) -> Option<Login> {
     let mut replica = Replica::with_alice();
-    assert_eq!(replica.apply(Command::AddDirectory(put_directory(1, "corp"))), Applied::Done);
+    assert_eq!(replica.apply(AddDirectory(put_directory(1, "corp")).into()), Applied::Done);
     let directory = replica.index();
     let mut policy = policy_of(row);
     if is_vouched {
         policy.first_factor = FirstFactor::None;
     }
     let put = put_client(CLIENT, "vpn", "10.0.0.0/8", policy);
-    match replica.apply(Command::AddClient(put.clone())) {
+    match replica.apply(AddClient(put.clone()).into()) {
         Applied::Done => {}
         refused => {
             assert_eq!(refused, Applied::Refused(Refusal::NothingDemanded));
@@ -87,12 +89,12 @@ fn login(row: &str, is_vouched: bool) -> Option<Login> {
         }
     }
     let enrol = |replica: &mut Replica, device| {
-        let add = Command::AddDevice { user: Some(user_id(1)), device };
+        let add = AddDevice { user: Some(user_id(1)), device }.into();
         assert_eq!(replica.apply(add), Applied::Done);
     };
     let lose_tokens = |replica: &mut Replica| {
         for n in [1, 2] {
-            replica.apply(Command::RevokeDevice { device: device_id(n) });
+            replica.apply(RevokeDevice { device: device_id(n) }.into());
         }
     };
     let first = |replica: &Replica| match (row, is_vouched) {
@@ -105,7 +107,7 @@ fn login(row: &str, is_vouched: bool) -> Option<Login> {
             FirstProof::Password { revision: alice.password.as_ref().expect("one").revision }
         }
     };
-    let claim = |replica: &Replica, request: u64, finding| Conclude {
+    let claim = |replica: &Replica, request: u64, finding| LoginClaim {
         asker: Asker::Client(client_id(CLIENT)),
         client_revision: replica.state.client(client_id(CLIENT)).expect("added").revision,
         remote: "192.0.2.9".into(),
@@ -123,7 +125,8 @@ fn login(row: &str, is_vouched: bool) -> Option<Login> {
         }
         "a texted passcode" => {
             enrol(&mut replica, phone_device(10, Contact::Text));
-            let open = Open {
+            let open = StartChallenge {
+                explanation: None,
                 id: ChallengeId([3; 16]),
                 unanswered: claim(&replica, 90, Finding::Failed(Reason::Unanswered)),
                 first: first(&replica),
@@ -133,8 +136,7 @@ fn login(row: &str, is_vouched: bool) -> Option<Login> {
                 for_ms: 60_000,
                 exempts_undelivered: false,
             };
-            let Applied::Opened(opened) = replica.apply(Command::OpenChallenge(Box::new(open)))
-            else {
+            let Applied::Opened(opened) = replica.apply(Command::StartChallenge(open)) else {
                 panic!("nobody is asked");
             };
             challenge = Some(ChallengeRef { id: opened.id, expires: opened.expires });
@@ -149,12 +151,15 @@ fn login(row: &str, is_vouched: bool) -> Option<Login> {
             Proof::Answered { device: device_id(15) }
         }
         "a bypass" => {
-            replica.apply(Command::GrantBypass {
-                user: user_id(1),
-                reason: "forgot".into(),
-                by: "test".into(),
-                for_ms: 3_600_000,
-            });
+            replica.apply(
+                GrantBypass {
+                    user: user_id(1),
+                    reason: "forgot".into(),
+                    by: "test".into(),
+                    for_ms: 3_600_000,
+                }
+                .into(),
+            );
             Proof::Bypass { revision: replica.index() }
         }
         "an earlier login" => {
@@ -167,11 +172,11 @@ fn login(row: &str, is_vouched: bool) -> Option<Login> {
         "an unknown name" => Proof::UnknownUser,
         "exempt: disabled" => {
             let change = UserChange { enabled: Some(false), ..UserChange::default() };
-            replica.apply(Command::ChangeUser { user: user_id(1), change });
+            replica.apply(ChangeUser { user: user_id(1), change }.into());
             Proof::Exempt(Exemption::Disabled)
         }
         "exempt: not enrolled" => {
-            replica.apply(Command::DeleteUser { user: user_id(1) });
+            replica.apply(DeleteUser { user: user_id(1) }.into());
             replica.apply(new_user(1, "alice", Vec::new()));
             Proof::Exempt(Exemption::Unenrolled)
         }
@@ -184,9 +189,9 @@ fn login(row: &str, is_vouched: bool) -> Option<Login> {
         other => panic!("no row {other:?}"),
     };
     let finding = Finding::proven(first(&replica), second);
-    let mut claimed = Conclude { challenge, ..claim(&replica, 99, finding) };
+    let mut claimed = LoginClaim { challenge, ..claim(&replica, 99, finding) };
     if row == "an unknown name" {
-        claimed = Conclude { user: None, username: "mallory".into(), ..claimed };
+        claimed = LoginClaim { user: None, username: "mallory".into(), ..claimed };
     }
     Some(Login { replica, claimed, put })
 }
@@ -195,12 +200,12 @@ fn login(row: &str, is_vouched: bool) -> Option<Login> {
 fn renewed(
     mut replica: Replica,
     put: PutClient,
-    claim: &dyn Fn(&Replica, u64, Finding) -> Conclude,
+    claim: &dyn Fn(&Replica, u64, Finding) -> LoginClaim,
     first: impl Fn(&Replica) -> FirstProof,
 ) -> Login {
     let pin = Some(Some(NewPin { is_temporary: true, ..new_pin() }));
     let change = UserChange { pin, ..UserChange::default() };
-    replica.apply(Command::ChangeUser { user: user_id(1), change });
+    replica.apply(ChangeUser { user: user_id(1), change }.into());
     let old = replica.index();
     let second = Proof::Passcode { device: device_id(1), moving_factor: 0 };
     let finding = Finding::Proven { first: first(&replica), second, pin: Some(old) };
@@ -208,31 +213,28 @@ fn renewed(
     let refused = replica.decide(shown);
     assert_eq!(refused.verdict, Verdict::Refused(Reason::PinExpired));
     let shown_by = ShownBy::Attempt(refused.attempt);
-    let renew = Command::RenewPin { user: user_id(1), old, shown_by, pin: new_pin() };
+    let renew = RenewPin { user: user_id(1), old, shown_by, pin: new_pin() }.into();
     assert_eq!(replica.apply(renew), Applied::Done);
     let earlier = replica.state.attempts().get(refused.attempt).expect("recorded");
     let challenge = Some(ChallengeRef::of_renewal(earlier));
     let finding = Finding::Renewed { attempt: refused.attempt, pin: replica.index() };
-    let claimed = Conclude { challenge, ..claim(&replica, 99, finding) };
+    let claimed = LoginClaim { challenge, ..claim(&replica, 99, finding) };
     Login { replica, claimed, put }
 }
 
 /// The change before the entry comes.
 fn change(column: &str, login: &mut Login) {
     let user = user_id(1);
-    let change = |change| Command::ChangeUser { user, change };
+    let change = |change| ChangeUser { user, change }.into();
     let edit = |login: &Login, policy: ClientPolicy| {
-        Command::EditClient(PutClient { policy, ..login.put.clone() })
+        EditClient(PutClient { policy, ..login.put.clone() }).into()
     };
     let policy = login.put.policy.clone();
     let commands = match column {
         "nothing" => Vec::new(),
-        "user blocked" => vec![Command::BlockUser {
-            user,
-            reason: "lost".into(),
-            by: "test".into(),
-            for_ms: None,
-        }],
+        "user blocked" => {
+            vec![BlockUser { user, reason: "lost".into(), by: "test".into(), for_ms: None }.into()]
+        }
         "name is another's" => {
             let name = UserName::canonical("alicia").expect("a name");
             let renamed = UserChange { name: Some(name), ..UserChange::default() };
@@ -242,7 +244,7 @@ fn change(column: &str, login: &mut Login) {
         "password changed" => {
             let password = NewPassword { hash: Sealed::new(b"another"), nt_hash: None };
             let password = UserChange { password: Some(Some(password)), ..UserChange::default() };
-            vec![change(password), Command::EditDirectory(put_target(1, "corp"))]
+            vec![change(password), EditDirectory(put_target(1, "corp")).into()]
         }
         "client asks others" => {
             let other = match policy.first_factor == FirstFactor::local() {
@@ -257,16 +259,16 @@ fn change(column: &str, login: &mut Login) {
         }
         "it was taken back" => {
             let devices =
-                [1, 2, 9, 10, 12, 15].map(|n| Command::RevokeDevice { device: device_id(n) });
+                [1, 2, 9, 10, 12, 15].map(|n| RevokeDevice { device: device_id(n) }.into());
             let withdrawn =
-                Command::GrantBypass { user, reason: "found".into(), by: "test".into(), for_ms: 0 };
+                GrantBypass { user, reason: "found".into(), by: "test".into(), for_ms: 0 }.into();
             let plain = ClientPolicy::new(policy.first_factor);
             devices.into_iter().chain([withdrawn, edit(login, plain)]).collect()
         }
         "client's secret replaced" => {
             let mut put = login.put.clone();
             radius_fields(&mut put).secret = Sealed::new(b"another");
-            vec![Command::EditClient(put)]
+            vec![EditClient(put).into()]
         }
         other => panic!("no column {other:?}"),
     };
@@ -277,7 +279,7 @@ fn change(column: &str, login: &mut Login) {
 
 /// Returns the outcome of the login, in the words of the table.
 fn outcome(mut login: Login) -> &'static str {
-    match login.replica.apply(Command::Conclude(login.claimed)) {
+    match login.replica.apply(Command::from(login.claimed)) {
         Applied::Concluded(decision) => match decision.verdict {
             Verdict::Accepted(_) => "accepted",
             Verdict::Refused(_) => "refused",

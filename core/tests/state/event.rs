@@ -1,7 +1,10 @@
 //! The record of events about users.
 
 use watchword_core::client::FirstFactor;
-use watchword_core::command::{Conclude, Finding, FirstProof, Proof, Report, UserChange};
+use watchword_core::command::{
+    AddClient, AnswerChallenge, BlockUser, ChangeSettings, ChangeUser, Finding, FirstProof,
+    GrantBypass, LoginClaim, Proof, Report, UserChange,
+};
 use watchword_core::history::event::{BY_TEST, BY_USER, Deed};
 use watchword_core::id::ChallengeId;
 use watchword_core::limits::EVENTS_MAX;
@@ -16,12 +19,12 @@ use crate::common::*;
 
 fn block(reason: &str) -> Command {
     let (reason, by) = (reason.into(), "test".into());
-    Command::BlockUser { user: user_id(1), reason, by, for_ms: None }
+    BlockUser { user: user_id(1), reason, by, for_ms: None }.into()
 }
 
 fn bypass(for_ms: u64) -> Command {
     let (reason, by) = ("forgot".into(), "test".into());
-    Command::GrantBypass { user: user_id(1), reason, by, for_ms }
+    GrantBypass { user: user_id(1), reason, by, for_ms }.into()
 }
 
 #[test]
@@ -37,25 +40,27 @@ fn blocks_bypasses_and_new_apps_are_remembered_with_who_and_why() {
     assert_eq!(replica.apply(bypass(300_000)), Applied::Done);
     let second = Proof::Bypass { revision: replica.index() };
     let put = put_client(7, "vpn", "10.0.0.0/8", policy(FirstFactor::None, true));
-    assert_eq!(replica.apply(Command::AddClient(put)), Applied::Done);
+    assert_eq!(replica.apply(AddClient(put).into()), Applied::Done);
     let (asker, client_revision) = (Asker::Client(client_id(7)), replica.index());
     let used = conclude(3, Finding::proven(FirstProof::Client, second));
-    let used = Conclude { asker, client_revision, ..used };
+    let used = LoginClaim { asker, client_revision, ..used };
     assert_eq!(replica.verdict(used), Verdict::Accepted(Acceptance::Bypass));
     let name = UserName::canonical("alicia").expect("a name");
     let change = UserChange { name: Some(name), ..UserChange::default() };
     let days = ("fraud.block_days".into(), Some(Value::Integer(1)));
     let settings =
-        Command::ChangeSettings { by: "test".into(), if_revision: None, changes: vec![days] };
-    let rename = Command::ChangeUser { user: user_id(1), change };
+        ChangeSettings { by: "test".into(), if_revision: None, changes: vec![days] }.into();
+    let rename = ChangeUser { user: user_id(1), change }.into();
     for command in [rename, settings, bypass(0), invite(1), activate(1, 9)] {
         assert_eq!(replica.apply(command), Applied::Done);
     }
     let mut asking = open(2, 2);
     asking.unanswered.username = "alicia".into();
-    replica.apply(Command::OpenChallenge(Box::new(asking)));
+    replica.apply(Command::StartChallenge(asking));
     let fraud = Report::Fraud(device_id(9));
-    replica.apply(Command::AnswerChallenge { challenge: ChallengeId([2; 16]), answer: fraud });
+    replica.apply(
+        AnswerChallenge { challenge: ChallengeId([2; 16]), answer: fraud, sms: None }.into(),
+    );
     let blocked = |until, reason: &str| Deed::Blocked { until, reason: reason.into() };
     let expected = [
         ("alice", "test", blocked(None, "lost")),

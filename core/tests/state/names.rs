@@ -1,6 +1,6 @@
 //! People with several names, and people with one name in two domains.
 
-use watchword_core::command::{Finding, NewUser, UserChange};
+use watchword_core::command::{AddUser, ChangeNames, ChangeUser, DeleteUser, Finding, UserChange};
 use watchword_core::id::UserId;
 use watchword_core::limits::USER_NAMES_MAX;
 use watchword_core::login::attempt::{Acceptance, Reason, Verdict};
@@ -24,13 +24,12 @@ fn named(n: u8, shown: &str, names: &[&str]) -> Command {
         name if name.has_domain() => name.to_user_name(),
         name => name.bare().clone(),
     };
-    let user = Box::new(NewUser { name, ..*user });
-    Command::AddNamedUser { user, names: names.iter().map(|name| full(name)).collect() }
+    AddUser { name, aliases: names.iter().map(|name| full(name)).collect(), ..user }.into()
 }
 
 fn rename(n: u8, add: &[&str], remove: &[&str]) -> Command {
     let all = |names: &[&str]| names.iter().map(|name| full(name)).collect();
-    Command::ChangeNames { user: user_id(n), add: all(add), remove: all(remove) }
+    ChangeNames { user: user_id(n), add: all(add), remove: all(remove) }.into()
 }
 
 /// Ann in domain a (user 1), and Ann in domain b (user 2).
@@ -70,7 +69,7 @@ fn two_people_of_one_name_are_told_apart_by_their_domains() {
 #[test]
 fn the_domain_does_not_matter_while_one_person_has_the_name() {
     let mut replica = two_anns();
-    assert_eq!(replica.apply(Command::DeleteUser { user: user_id(1) }), Applied::Done);
+    assert_eq!(replica.apply(DeleteUser { user: user_id(1) }.into()), Applied::Done);
     for typed in ["ann", "ann@a.example", "ann@b.example", "C\\ann"] {
         assert_eq!(found(&replica.state, typed), Ok(Some(user_id(2))), "{typed}");
     }
@@ -101,7 +100,7 @@ fn nobody_loses_a_name_to_somebody_else() {
         name: Some(UserName::canonical("al").expect("a name")),
         ..UserChange::default()
     };
-    let change = Command::ChangeUser { user: user_id(2), change };
+    let change = ChangeUser { user: user_id(2), change }.into();
     refuses(&mut replica, change, taken("al"));
 }
 
@@ -109,8 +108,14 @@ fn nobody_loses_a_name_to_somebody_else() {
 fn names_come_and_go() {
     let mut replica = Replica::with_alice();
     assert_eq!(replica.apply(rename(1, &["al", "CORP\\asmith"], &[])), Applied::Done);
-    let names =
-        |state: &State| state.other_names(user_id(1)).map(ToString::to_string).collect::<Vec<_>>();
+    let names = |state: &State| {
+        state
+            .user(user_id(1))
+            .expect("a user")
+            .aliases()
+            .map(ToString::to_string)
+            .collect::<Vec<_>>()
+    };
     assert_eq!(names(&replica.state), ["al", "corp\\asmith"]);
     for typed in ["alice", "al", "asmith", "asmith@corp.example"] {
         assert_eq!(found(&replica.state, typed), Ok(Some(user_id(1))), "{typed}");
@@ -124,7 +129,7 @@ fn names_come_and_go() {
     let many: Vec<_> = many.iter().map(String::as_str).collect();
     let applied = replica.apply(rename(1, &many, &[]));
     assert!(matches!(applied, Applied::Refused(Refusal::TooMany { .. })), "{applied:?}");
-    assert_eq!(replica.apply(Command::DeleteUser { user: user_id(1) }), Applied::Done);
+    assert_eq!(replica.apply(DeleteUser { user: user_id(1) }.into()), Applied::Done);
     assert_eq!(replica.apply(new_user(2, "asmith", vec![])), Applied::Done);
 }
 
@@ -153,7 +158,7 @@ fn a_login_by_a_name_that_has_become_two_peoples_is_examined_again() {
     let accepted = Verdict::Accepted(Acceptance::Passcode(device_id(1)));
     assert_eq!(replica.verdict(conclude(1, passcode(1, 0))), accepted);
     assert_eq!(replica.apply(named(2, "alice@b.example", &[])), Applied::Done);
-    let login = Command::Conclude(conclude(2, passcode(1, 1)));
+    let login = Command::from(conclude(2, passcode(1, 1)));
     assert_eq!(replica.apply(login), Applied::Stale);
     let mut login = conclude(3, passcode(1, 1));
     login.username = "alice@a.example".into();
@@ -162,9 +167,9 @@ fn a_login_by_a_name_that_has_become_two_peoples_is_examined_again() {
     let mut nobodys = conclude(4, Finding::Failed(Reason::NameShared));
     nobodys.user = None;
     assert_eq!(replica.verdict(nobodys.clone()), Verdict::Refused(Reason::NameShared));
-    assert_eq!(replica.apply(Command::DeleteUser { user: user_id(2) }), Applied::Done);
+    assert_eq!(replica.apply(DeleteUser { user: user_id(2) }.into()), Applied::Done);
     nobodys.request = request_id(5);
-    assert_eq!(replica.apply(Command::Conclude(nobodys)), Applied::Stale);
+    assert_eq!(replica.apply(Command::from(nobodys)), Applied::Stale);
 }
 
 #[test]

@@ -1,6 +1,8 @@
 //! Admission to the cluster, and nodes that can never come back.
 
-use watchword_core::command::{Countable, NodeChange};
+use watchword_core::command::{
+    Countable, CreateToken, EditNode, EnableFeature, NodeChange, Recover, RemoveNode, RevokeToken,
+};
 use watchword_core::id::TokenId;
 use watchword_core::node::FOUNDER;
 use watchword_core::{Applied, Command, Refusal};
@@ -60,9 +62,9 @@ fn a_token_lapses_and_can_be_taken_back() {
     replica.now += 3_600_000;
     replica.apply(create_token(2, 1));
     refuses(&mut replica, admit(1, 2, "b:7400"), Refusal::TokenExpired);
-    assert_eq!(replica.apply(Command::RevokeToken { token: token_id(2) }), Applied::Done);
+    assert_eq!(replica.apply(RevokeToken { token: token_id(2) }.into()), Applied::Done);
     refuses(&mut replica, admit(2, 2, "b:7400"), Refusal::TokenUnknown);
-    refuses(&mut replica, Command::RevokeToken { token: token_id(2) }, Refusal::TokenUnknown);
+    refuses(&mut replica, RevokeToken { token: token_id(2) }.into(), Refusal::TokenUnknown);
 }
 
 #[test]
@@ -79,22 +81,22 @@ fn a_removed_node_never_comes_back_under_its_id_and_frees_its_address() {
     let mut replica = founded();
     replica.apply(create_token(1, 3));
     assert_eq!(replica.apply(admit(1, 2, "b:7400")), Applied::Admitted(2));
-    assert_eq!(replica.apply(Command::RemoveNode { node: 2 }), Applied::Done);
+    assert_eq!(replica.apply(RemoveNode { node: 2 }.into()), Applied::Done);
     assert!(replica.state.nodes().is_removed(2));
     refuses(&mut replica, admit(1, 2, "b:7400"), Refusal::NodeRemoved(2));
     assert_eq!(replica.apply(admit(1, 3, "b:7400")), Applied::Admitted(3));
-    refuses(&mut replica, Command::RemoveNode { node: 9 }, Refusal::NodeUnknown(9));
+    refuses(&mut replica, RemoveNode { node: 9 }.into(), Refusal::NodeUnknown(9));
 }
 
 #[test]
 fn the_last_voter_stays() {
     let mut replica = founded();
-    let only = Command::RemoveNode { node: FOUNDER };
+    let only = Command::from(RemoveNode { node: FOUNDER });
     refuses(&mut replica, only.clone(), Refusal::LastVoter(FOUNDER));
     replica.apply(create_token(1, 1));
     replica.apply(admit(1, 2, "b:7400"));
     assert_eq!(replica.apply(only), Applied::Done);
-    refuses(&mut replica, Command::RemoveNode { node: 2 }, Refusal::LastVoter(2));
+    refuses(&mut replica, RemoveNode { node: 2 }.into(), Refusal::LastVoter(2));
 }
 
 #[test]
@@ -103,12 +105,13 @@ fn only_a_token_that_lapsed_makes_room_for_another() {
     let token = |n: u16| {
         let mut id = [0; 16];
         id[..2].copy_from_slice(&n.to_be_bytes());
-        Command::CreateToken {
+        CreateToken {
             token: TokenId(id),
             public_key: id.into(),
             for_ms: if n == 7 { 1_000 } else { 3_600_000 },
             uses: 1,
         }
+        .into()
     };
     for n in 0..256 {
         assert_eq!(replica.apply(token(n)), Applied::Done);
@@ -117,7 +120,7 @@ fn only_a_token_that_lapsed_makes_room_for_another() {
     refuses(&mut replica, token(256), too_many);
     replica.now += 1_000;
     // This command changes nothing but the time.
-    replica.apply(Command::EnableFeature { level: 0 });
+    replica.apply(EnableFeature { level: 0 }.into());
     refuses(&mut replica, token(3), Refusal::IdTaken);
     assert_eq!(replica.apply(token(256)), Applied::Done);
     assert_eq!(replica.state.nodes().tokens().count(), 256);
@@ -131,9 +134,8 @@ fn a_node_gets_another_address_and_priority() {
     let mut replica = founded();
     replica.apply(create_token(1, 1));
     replica.apply(admit(1, 2, "b:7400"));
-    let edit = |node, address: Option<&str>, priority| Command::EditNode {
-        node,
-        change: NodeChange { address: address.map(Into::into), priority },
+    let edit = |node, address: Option<&str>, priority| {
+        EditNode { node, change: NodeChange { address: address.map(Into::into), priority } }.into()
     };
     assert_eq!(replica.apply(edit(2, Some("b:7401"), Some(200))), Applied::Done);
     let node = replica.state.nodes().get(2).expect("there");
@@ -145,7 +147,7 @@ fn a_node_gets_another_address_and_priority() {
     let at = |node| replica.state.nodes().get(node).expect("there").address.clone();
     assert_eq!((&*at(FOUNDER), at(2)), ("b:7401", before));
     refuses(&mut replica, edit(9, None, None), Refusal::NodeUnknown(9));
-    replica.apply(Command::RemoveNode { node: 2 });
+    replica.apply(RemoveNode { node: 2 }.into());
     refuses(&mut replica, edit(2, None, Some(1)), Refusal::NodeRemoved(2));
 }
 
@@ -155,11 +157,11 @@ fn a_recovery_removes_everybody_else_and_begins_an_epoch() {
     replica.apply(create_token(1, 2));
     replica.apply(admit(1, 2, "b:7400"));
     replica.apply(admit(1, 3, "c:7400"));
-    assert_eq!(replica.apply(Command::Recover { node: 2 }), Applied::Done);
+    assert_eq!(replica.apply(Recover { node: 2 }.into()), Applied::Done);
     let nodes = replica.state.nodes();
     assert_eq!(nodes.epoch(), 1);
     assert!(nodes.is_removed(FOUNDER) && nodes.is_removed(3) && !nodes.is_removed(2));
-    refuses(&mut replica, Command::RemoveNode { node: 2 }, Refusal::LastVoter(2));
+    refuses(&mut replica, RemoveNode { node: 2 }.into(), Refusal::LastVoter(2));
     replica.apply(create_token(2, 1));
     assert_eq!(replica.apply(admit(2, 4, "d:7400")), Applied::Admitted(4), "ids are not reused");
 }

@@ -1,13 +1,14 @@
 //! The second factor that a client demands, and everything that can replace it.
 
-use watchword_core::client::reply_rule::{AttributeId, ReplyFilter, ReplyRule};
+use watchword_core::client::reply_rule::{AttributeId, ReplyFilter, ReplyPolicy, ReplyRule};
 use watchword_core::client::{
     ClientCertificate, ClientPolicy, Exemptions, FirstFactor, PreviousSecret, RadiusHabits,
-    Remembering, Scope, SecondFactor,
+    RadsecClient, Remembering, Scope, SecondFactor,
 };
 use watchword_core::command::{
-    ClientFields, Conclude, Countable, Finding, FirstProof, Open, Proof, PutClient, Refusal,
-    Report, Text, Unreached, UserChange,
+    AddClient, AddDevice, AddProvider, AnswerChallenge, ChangeUser, ClientFields, Countable,
+    DeleteUser, EditClient, Finding, FirstProof, GrantBypass, LearnClient, LoginClaim, Proof,
+    PutClient, Refusal, Report, RevokeDevice, StartChallenge, Text, Unreached, UserChange,
 };
 use watchword_core::data_key::Secret;
 use watchword_core::factor::Factor;
@@ -30,7 +31,7 @@ const REMEMBERED: Verdict = Verdict::Accepted(Acceptance::Remembered);
 fn at_client(policy: ClientPolicy) -> Replica {
     let mut replica = Replica::with_alice();
     let put = put_client(7, "vpn", "10.0.0.0/8", policy);
-    assert_eq!(replica.apply(Command::AddClient(put)), Applied::Done);
+    assert_eq!(replica.apply(AddClient(put).into()), Applied::Done);
     replica
 }
 
@@ -39,9 +40,9 @@ fn local() -> ClientPolicy {
 }
 
 /// Makes the claim of a node that has examined alice, or an unknown user, at client `client`.
-fn claim(replica: &Replica, client: u8, request: u64, second: Proof) -> Conclude {
+fn claim(replica: &Replica, client: u8, request: u64, second: Proof) -> LoginClaim {
     let first = FirstProof::Password { revision: password_revision(replica) };
-    Conclude {
+    LoginClaim {
         asker: Asker::Client(client_id(client)),
         client_revision: replica.state.client(client_id(client)).expect("added").revision,
         remote: "192.0.2.9".into(),
@@ -59,8 +60,8 @@ fn passcode(device: u8, moving_factor: u64) -> Proof {
 }
 
 /// The verdict, or `None` if the node must examine the login again.
-fn verdict(replica: &mut Replica, conclude: Conclude) -> Option<Verdict> {
-    match replica.apply(Command::Conclude(conclude)) {
+fn verdict(replica: &mut Replica, conclude: LoginClaim) -> Option<Verdict> {
+    match replica.apply(Command::from(conclude)) {
         Applied::Concluded(decision) => Some(decision.verdict),
         Applied::Stale => None,
         other => panic!("no decision but {other:?}"),
@@ -99,7 +100,7 @@ fn only_the_kinds_of_device_that_the_client_allows_count() {
     let mut behind = claim(&replica, 7, 3, Proof::NotDemanded);
     behind.finding = Finding::Failed(Reason::FactorNotAllowed);
     assert_eq!(verdict(&mut replica, behind.clone()), None);
-    let revoked = Command::RevokeDevice { device: device_id(2) };
+    let revoked = RevokeDevice { device: device_id(2) }.into();
     assert_eq!(replica.apply(revoked), Applied::Done);
     assert_eq!(verdict(&mut replica, behind), not_allowed);
 }
@@ -115,7 +116,7 @@ fn users_of_a_group_show_what_is_demanded_of_them() {
     let join = |replica: &mut Replica, groups: &[&str]| {
         let groups = groups.iter().map(|group| (*group).into()).collect();
         let change = UserChange { groups: Some(groups), ..UserChange::default() };
-        let change = Command::ChangeUser { user: user_id(1), change };
+        let change = ChangeUser { user: user_id(1), change }.into();
         assert_eq!(replica.apply(change), Applied::Done);
     };
     join(&mut replica, &["guests", "staff"]);
@@ -140,7 +141,7 @@ fn answers_to_questions_count_only_where_the_client_names_them() {
     ] {
         let mut replica = at_client(ClientPolicy { second_factor, ..local() });
         let device = questions_device(15);
-        replica.apply(Command::AddDevice { user: Some(user_id(1)), device });
+        replica.apply(AddDevice { user: Some(user_id(1)), device }.into());
         let claimed = claim(&replica, 7, 1, Proof::Answered { device: device_id(15) });
         assert_eq!(verdict(&mut replica, claimed), Some(expected));
         let token = claim(&replica, 7, 2, Proof::Answered { device: device_id(1) });
@@ -163,11 +164,11 @@ fn a_trusted_network_stands_in_for_the_second_factor() {
         ("aa-bb-cc-dd-ee-ff", None),
         ("", None),
     ]) {
-        let claimed = Conclude {
+        let claimed = LoginClaim {
             remote: remote.into(),
             ..claim(&replica, 7, request, Proof::TrustedNetwork)
         };
-        let unsigned = Conclude { is_remote_signed: false, ..claimed.clone() };
+        let unsigned = LoginClaim { is_remote_signed: false, ..claimed.clone() };
         assert_eq!(verdict(&mut replica, unsigned), None, "{remote:?} is anybody's word");
         assert_eq!(verdict(&mut replica, claimed), expected, "{remote:?}");
     }
@@ -189,16 +190,16 @@ fn out_of_reach_is_who_has_only_telephones_that_no_provider_reaches() {
     };
     for (n, contact) in [(11, Contact::Text), (12, Contact::Call)] {
         let device = phone_device(n, contact);
-        replica.apply(Command::AddDevice { user: Some(user_id(1)), device });
+        replica.apply(AddDevice { user: Some(user_id(1)), device }.into());
     }
     assert!(!out_of_reach(&replica, 1), "alice has tokens");
     for n in [1, 2] {
-        replica.apply(Command::RevokeDevice { device: device_id(n) });
+        replica.apply(RevokeDevice { device: device_id(n) }.into());
     }
     assert!(out_of_reach(&replica, 1));
-    replica.apply(Command::AddProvider(put_provider(1, "smsc", smpp())));
+    replica.apply(AddProvider(put_provider(1, "smsc", smpp())).into());
     assert!(!out_of_reach(&replica, 1), "alice can be texted");
-    replica.apply(Command::RevokeDevice { device: device_id(11) });
+    replica.apply(RevokeDevice { device: device_id(11) }.into());
     assert!(out_of_reach(&replica, 1), "but not called");
 }
 
@@ -210,9 +211,12 @@ fn the_first_factor_is_enough_for_those_whom_the_client_exempts() {
         let claimed = claim(replica, 7, 1, Proof::Exempt(why));
         verdict(replica, claimed)
     };
-    let disable = || Command::ChangeUser {
-        user: user_id(1),
-        change: UserChange { enabled: Some(false), ..UserChange::default() },
+    let disable = || {
+        ChangeUser {
+            user: user_id(1),
+            change: UserChange { enabled: Some(false), ..UserChange::default() },
+        }
+        .into()
     };
     for (disabled, expected) in [
         (true, accepted(Exemption::Disabled)),
@@ -230,12 +234,12 @@ fn the_first_factor_is_enough_for_those_whom_the_client_exempts() {
     let mut replica = at(grace);
     for n in [1, 2] {
         assert_eq!(exempt(&mut replica, Exemption::Unenrolled), None, "alice has had tokens");
-        replica.apply(Command::RevokeDevice { device: device_id(n) });
+        replica.apply(RevokeDevice { device: device_id(n) }.into());
     }
     assert_eq!(exempt(&mut replica, Exemption::Unenrolled), None, "alice has had tokens");
     replica.apply(new_user(2, "bob", Vec::new()));
     let first = FirstProof::Password { revision: replica.index() };
-    let claimed = Conclude {
+    let claimed = LoginClaim {
         user: Some(user_id(2)),
         username: "bob".into(),
         finding: Finding::proven(first, Proof::Exempt(Exemption::Unenrolled)),
@@ -250,7 +254,7 @@ fn the_first_factor_is_enough_for_those_whom_the_client_exempts() {
     let mut replica = at(undelivered);
     assert_eq!(exempt(&mut replica, Exemption::Undelivered), None, "alice has tokens");
     for n in [1, 2] {
-        replica.apply(Command::RevokeDevice { device: device_id(n) });
+        replica.apply(RevokeDevice { device: device_id(n) }.into());
     }
     assert_eq!(exempt(&mut at(Exemptions::default()), Exemption::Undelivered), None);
     assert_eq!(exempt(&mut replica, Exemption::Undelivered), accepted(Exemption::Undelivered));
@@ -269,7 +273,7 @@ fn the_first_factor_is_enough_only_when_nobody_could_reach_the_user() {
     ] {
         let mut replica = at_client(ClientPolicy { exemptions, ..local() });
         for n in [1, 2] {
-            replica.apply(Command::RevokeDevice { device: device_id(n) });
+            replica.apply(RevokeDevice { device: device_id(n) }.into());
         }
         if has_app {
             replica.apply(invite(1));
@@ -279,10 +283,11 @@ fn the_first_factor_is_enough_only_when_nobody_could_reach_the_user() {
         unanswered.finding = Finding::Failed(Reason::Unanswered);
         let first = FirstProof::Password { revision: password_revision(&replica) };
         let asked = CALL;
-        let open = Open { unanswered, first, asked, exempts_undelivered, ..open(1, 1) };
+        let open = StartChallenge { unanswered, first, asked, exempts_undelivered, ..open(1, 1) };
         let challenge = open.id;
-        replica.apply(Command::OpenChallenge(Box::new(open)));
-        let answer = Command::AnswerChallenge { challenge, answer: Report::Unreached(why) };
+        replica.apply(Command::StartChallenge(open));
+        let answer =
+            AnswerChallenge { challenge, answer: Report::Unreached(why), sms: None }.into();
         let Applied::Concluded(decision) = replica.apply(answer) else { panic!("decided") };
         assert_eq!(decision.verdict, expected, "{has_app} {exempts_undelivered} {why:?}");
     }
@@ -297,7 +302,7 @@ fn remembering(scope: Scope) -> ClientPolicy {
 fn remembered(scope: Scope, client: u8, remote: &str, after_ms: u64) -> Option<Verdict> {
     let mut replica = at_client(remembering(scope));
     let put = put_client(8, "wifi", "10.8.0.0/16", remembering(scope));
-    assert_eq!(replica.apply(Command::AddClient(put)), Applied::Done);
+    assert_eq!(replica.apply(AddClient(put).into()), Applied::Done);
     let login = claim(&replica, 7, 1, passcode(1, 0));
     assert!(verdict(&mut replica, login).is_some());
     replica.now += after_ms;
@@ -329,12 +334,13 @@ fn a_login_is_remembered_as_far_as_the_clients_rule_goes() {
 #[test]
 fn nobody_is_remembered_who_has_shown_no_passcode() {
     let mut replica = at_client(remembering(Scope::User));
-    let grant = Command::GrantBypass {
+    let grant = GrantBypass {
         user: user_id(1),
         reason: "forgot".into(),
         by: "test".into(),
         for_ms: 60_000,
-    };
+    }
+    .into();
     assert_eq!(replica.apply(grant), Applied::Done);
     let bypass = claim(&replica, 7, 1, Proof::Bypass { revision: replica.index() });
     assert_eq!(verdict(&mut replica, bypass), Some(Verdict::Accepted(Acceptance::Bypass)));
@@ -361,7 +367,7 @@ fn what_is_remembered_ends_with_the_device_the_rule_and_the_user() {
         replica
     };
     let mut replica = logged_in();
-    let revoke = Command::RevokeDevice { device: device_id(1) };
+    let revoke = RevokeDevice { device: device_id(1) }.into();
     assert_eq!(replica.apply(revoke), Applied::Done);
     let again = claim(&replica, 7, 2, Proof::Remembered);
     assert_eq!(verdict(&mut replica, again), None, "the device was revoked");
@@ -375,13 +381,13 @@ fn what_is_remembered_ends_with_the_device_the_rule_and_the_user() {
     ] {
         let mut replica = logged_in();
         let put = put_client(7, "vpn", "10.0.0.0/8", policy);
-        assert_eq!(replica.apply(Command::EditClient(put)), Applied::Done);
+        assert_eq!(replica.apply(EditClient(put).into()), Applied::Done);
         let again = claim(&replica, 7, 2, Proof::Remembered);
         assert_eq!(verdict(&mut replica, again), None, "the client wants something else");
     }
 
     let mut replica = logged_in();
-    let delete = Command::DeleteUser { user: user_id(1) };
+    let delete = DeleteUser { user: user_id(1) }.into();
     assert_eq!(replica.apply(delete), Applied::Done);
     let add = new_user(1, "alice", vec![hotp_device(3)]);
     assert_eq!(replica.apply(add), Applied::Done);
@@ -437,8 +443,8 @@ fn a_client_that_makes_no_sense_is_refused() {
             put(ClientPolicy { second_factor: only(&[Factor::Hotp; 2]), ..local() }, nothing),
             Refusal::ClientMalformed,
         ),
-        (put(local(), |put| put.pace.patience_ms = 999), Refusal::ClientPace),
-        (put(local(), |put| put.pace.patience_ms = 120_001), Refusal::ClientPace),
+        (put(local(), |put| put.pace.timeout_ms = 999), Refusal::ClientPace),
+        (put(local(), |put| put.pace.timeout_ms = 120_001), Refusal::ClientPace),
         (put(local(), |put| put.pace.rate_per_second = Some(0)), Refusal::ClientPace),
         (
             put(local(), |put| {
@@ -451,7 +457,7 @@ fn a_client_that_makes_no_sense_is_refused() {
     ];
     for (put, refusal) in cases {
         let mut replica = Replica::with_alice();
-        assert_eq!(replica.apply(Command::AddClient(put)), Applied::Refused(refusal));
+        assert_eq!(replica.apply(AddClient(put).into()), Applied::Refused(refusal));
     }
 }
 
@@ -461,7 +467,10 @@ fn what_a_client_is_known_by_belongs_to_no_other() {
     let digest = |n: u8, digests: &[u8]| {
         let digests = digests.iter().map(|digest| [*digest; 32]).collect();
         let certificate = ClientCertificate::Fingerprints(digests);
-        PutClient { fields: ClientFields::Radsec(certificate), ..put_radsec(n, "") }
+        PutClient {
+            fields: ClientFields::Radsec(RadsecClient::new(certificate)),
+            ..put_radsec(n, "")
+        }
     };
     let taken = |n: u8| Applied::Refused(Refusal::CertificateTaken(format!("client {n}").into()));
     let malformed = || Applied::Refused(Refusal::CertificateMalformed);
@@ -474,15 +483,16 @@ fn what_a_client_is_known_by_belongs_to_no_other() {
         (digest(4, &[]), malformed()),
         (put_client(5, "all", "::/0", local()), Applied::Done),
     ] {
-        assert_eq!(replica.apply(Command::AddClient(put)), expected);
+        assert_eq!(replica.apply(AddClient(put).into()), expected);
     }
     let nobody = ClientCertificate::Names { authorities: [].into(), names: ["a".into()].into() };
-    let put = PutClient { fields: ClientFields::Radsec(nobody), ..put_radsec(6, "") };
-    assert_eq!(replica.apply(Command::AddClient(put)), malformed());
+    let put =
+        PutClient { fields: ClientFields::Radsec(RadsecClient::new(nobody)), ..put_radsec(6, "") };
+    assert_eq!(replica.apply(AddClient(put).into()), malformed());
     // TLS protects this client. So the state learns nothing about its signatures, and it has no
     // shared secret.
     let habits = RadiusHabits { signs: true, is_no_proxy: true };
-    let learn = Command::LearnClient { client: client_id(1), habits };
+    let learn = LearnClient { client: client_id(1), habits, origin: None }.into();
     assert_eq!(replica.apply(learn), Applied::Refused(Refusal::ClientUnknown));
     assert!(replica.state.secret(Secret::ClientSecret(client_id(1))).is_none());
 }
@@ -493,14 +503,20 @@ fn reply_rules_and_filters_are_bounded_and_say_what_may_be_said() {
         group: group.map(Into::into),
         attributes: attributes.into(),
     };
-    let rules = |rules: Vec<ReplyRule>| ClientPolicy { reply_rules: rules.into(), ..local() };
+    let rules =
+        |rules: Vec<ReplyRule>| ReplyPolicy { rules: rules.into(), ..ReplyPolicy::default() };
     let long = [&[11, 255][..], &[b'x'; 253]].concat();
-    let filter = |count: usize| ClientPolicy {
-        reply_filter: ReplyFilter::Only(vec![AttributeId::Standard(11); count].into()),
-        ..local()
+    let filter = |count: usize| ReplyPolicy {
+        filter: ReplyFilter::Only(vec![AttributeId::Standard(11); count].into()),
+        ..ReplyPolicy::default()
+    };
+    let add = |reply| {
+        let mut put = put_client(7, "vpn", "10.0.0.0/8", local());
+        radius_fields(&mut put).reply = reply;
+        Replica::with_alice().apply(AddClient(put).into())
     };
     let too_many = |what, max: usize| Refusal::TooMany { what, max: max as u64 };
-    for (policy, refusal) in [
+    for (reply, refusal) in [
         (rules(vec![rule(None, &[24, 3, 1])]), Refusal::ReplyRuleMalformed),
         (rules(vec![rule(None, &[11, 3, 1]), rule(None, &[])]), Refusal::ReplyRuleMalformed),
         (rules(vec![rule(Some(" "), &[11, 3, 1])]), Refusal::TextMalformed(Text::Profile)),
@@ -514,10 +530,8 @@ fn reply_rules_and_filters_are_bounded_and_say_what_may_be_said() {
         ),
         (filter(REPLY_FILTER_MAX + 1), too_many(Countable::FilteredAttributes, REPLY_FILTER_MAX)),
     ] {
-        let mut replica = Replica::with_alice();
-        let put = put_client(7, "vpn", "10.0.0.0/8", policy);
-        assert_eq!(replica.apply(Command::AddClient(put)), Applied::Refused(refusal));
+        assert_eq!(add(reply), Applied::Refused(refusal));
     }
-    at_client(rules(vec![rule(Some("staff"), &[11, 3, 1]); REPLY_RULES_MAX]));
-    at_client(filter(REPLY_FILTER_MAX));
+    assert_eq!(add(rules(vec![rule(Some("staff"), &[11, 3, 1]); REPLY_RULES_MAX])), Applied::Done);
+    assert_eq!(add(filter(REPLY_FILTER_MAX)), Applied::Done);
 }

@@ -5,16 +5,20 @@ use std::sync::Arc;
 use crate::common::*;
 use proptest::prelude::*;
 use watchword_core::client::{FirstFactor, RadiusHabits};
-use watchword_core::command::{Finding, FirstProof, NewPassword, Proof, UserChange};
+use watchword_core::command::{
+    AddClient, AddDevice, BlockUser, ChangeSettings, ChangeUser, DeleteUser, EditClient,
+    EnableFeature, Finding, FirstProof, GrantBypass, LearnClient, LoginOrigin, NewPassword, Proof,
+    RemoveClient, Reseal, ResyncDevice, RetireKeys, RevokeDevice, UserChange,
+};
 use watchword_core::data_key::Secret;
-use watchword_core::format::codec;
+use watchword_core::format::{FEATURE_LEVEL, Format};
 use watchword_core::login::attempt::{Asker, Reason};
 use watchword_core::sealed::Sealed;
 use watchword_core::settings::Value;
 use watchword_core::time::Timestamp;
 use watchword_core::user::device::Contact;
 use watchword_core::user::name::UserName;
-use watchword_core::{Applied, Command, Entry, State, limits};
+use watchword_core::{Applied, Command, Entry, State};
 
 /// A small range of ids, so that commands often meet records that others have made.
 fn small() -> impl Strategy<Value = u8> {
@@ -70,54 +74,40 @@ fn command() -> impl Strategy<Value = Command> {
         1 => (small(), small(), any::<Option<bool>>()).prop_map(move |(user, n, enabled)| {
             let name = UserName::canonical(name(n)).expect("a name");
             let change = UserChange { name: Some(name), enabled, ..UserChange::default() };
-            Command::ChangeUser { user: user_id(user), change }
+            ChangeUser { user: user_id(user), change }.into()
         }),
-        1 => small().prop_map(|user| Command::DeleteUser { user: user_id(user) }),
-        1 => (small(), any::<Option<u32>>()).prop_map(move |(user, ms)| Command::BlockUser {
-            user: user_id(user),
+        1 => small().prop_map(|user| DeleteUser { user: user_id(user) }.into()),
+        1 => (small(), any::<Option<u32>>()).prop_map(move |(user, ms)| BlockUser { user: user_id(user),
             reason: text.clone(),
             by: text.clone(),
-            for_ms: ms.map(u64::from),
-        }),
+            for_ms: ms.map(u64::from) }.into()),
         1 => small().prop_map(unblock),
-        1 => (small(), 0..100_000u64).prop_map(move |(user, for_ms)| Command::GrantBypass {
-            user: user_id(user),
+        1 => (small(), 0..100_000u64).prop_map(move |(user, for_ms)| GrantBypass { user: user_id(user),
             reason: by.clone(),
             by: by.clone(),
-            for_ms,
-        }),
+            for_ms }.into()),
         2 => (small(), device())
-            .prop_map(|(user, device)| Command::AddDevice { user: Some(user_id(user)), device }),
-        1 => small().prop_map(|device| Command::RevokeDevice { device: device_id(device) }),
+            .prop_map(|(user, device)| AddDevice { user: Some(user_id(user)), device }.into()),
+        1 => small().prop_map(|device| RevokeDevice { device: device_id(device) }.into()),
         1 => (small(), any::<u64>())
-            .prop_map(|(device, first)| Command::ResyncDevice { device: device_id(device), first }),
+            .prop_map(|(device, first)| ResyncDevice { device: device_id(device), first }.into()),
         1 => (small(), small()).prop_map(|(id, n)| {
             let address = format!("10.0.{n}.0/24");
-            Command::AddClient(put_client(id, "vpn", &address, policy(FirstFactor::None, false)))
+            AddClient(put_client(id, "vpn", &address, policy(FirstFactor::None, false))).into()
         }),
         1 => (small(), small()).prop_map(|(id, n)| {
             let address = format!("10.0.{n}.0/24");
-            Command::EditClient(put_client(id, "wifi", &address, policy(FirstFactor::local(), true)))
+            EditClient(put_client(id, "wifi", &address, policy(FirstFactor::local(), true))).into()
         }),
-        1 => small().prop_map(|client| Command::RemoveClient { client: client_id(client) }),
-        1 => (small(), any::<bool>()).prop_map(|(client, signs)| Command::LearnClient {
-            client: client_id(client),
-            habits: RadiusHabits { signs, is_no_proxy: true },
-        }),
-        1 => (small(), 0..40u64, small()).prop_map(|(client, revision, n)| Command::LearnAddress {
-            client: client_id(client),
-            revision,
-            address: [10, 0, n, 1].into(),
-            habits: RadiusHabits { signs: true, is_no_proxy: false },
-        }),
-        1 => (0..2_000u64).prop_map(|failures| Command::ChangeSettings {
-            by: "test".into(),
+        1 => small().prop_map(|client| RemoveClient { client: client_id(client) }.into()),
+        1 => (small(), any::<bool>()).prop_map(|(client, signs)| LearnClient { client: client_id(client),
+            habits: RadiusHabits { signs, is_no_proxy: true }, origin: None }.into()),
+        1 => (small(), 0..40u64, small()).prop_map(|(client, revision, n)| LearnClient { client: client_id(client), habits: RadiusHabits { signs: true, is_no_proxy: false }, origin: Some(LoginOrigin { revision, address: [10, 0, n, 1].into() }) }.into()),
+        1 => (0..2_000u64).prop_map(|failures| ChangeSettings { by: "test".into(),
             if_revision: None,
-            changes: vec![("lockout.passcode_failures".into(), Some(Value::Integer(failures)))],
-        }),
-        1 => (0..3u32).prop_map(|level| Command::EnableFeature { level }),
-        1 => (small(), any::<bool>()).prop_map(|(user, some)| Command::ChangeUser {
-            user: user_id(user),
+            changes: vec![("lockout.passcode_failures".into(), Some(Value::Integer(failures)))] }.into()),
+        1 => (0..=FEATURE_LEVEL).prop_map(|level| EnableFeature { level }.into()),
+        1 => (small(), any::<bool>()).prop_map(|(user, some)| ChangeUser { user: user_id(user),
             change: UserChange {
                 password: Some(some.then(|| NewPassword {
                     hash: Sealed::new(b"hash"),
@@ -125,8 +115,7 @@ fn command() -> impl Strategy<Value = Command> {
                 })),
                 forget_nt_hash: !some,
                 ..UserChange::default()
-            },
-        }),
+            } }.into()),
         1 => small().prop_map(|n| {
             let Command::Found(mut founding) = found() else { unreachable!("a founding") };
             founding.authority.key = sealed_under(n);
@@ -141,9 +130,9 @@ fn command() -> impl Strategy<Value = Command> {
                 2 => (Secret::ClientSecret(client_id(n)), Sealed::new(b"sealed secret")),
                 _ => (Secret::AuthorityKey, sealed_under(n)),
             };
-            Command::Reseal { items: vec![resealed(secret, old.as_bytes(), key)] }
+            Reseal { items: vec![resealed(secret, old.as_bytes(), key)] }.into()
         }),
-        1 => (0..3u64).prop_map(|generation| Command::RetireKeys { generation }),
+        1 => (0..3u64).prop_map(|generation| RetireKeys { generation }.into()),
         12 => (0..30u64, small(), any::<bool>(), 0..40u64, finding(), any::<Option<u8>>()).prop_map(
             |(request, user, by_client, revision, finding, answers)| {
                 let mut command = conclude(request, finding);
@@ -153,7 +142,7 @@ fn command() -> impl Strategy<Value = Command> {
                     command.client_revision = revision;
                 }
                 command.challenge = answers.map(|n| challenge(n % 4, START + u64::from(n) * 1_000));
-                Command::Conclude(command)
+                Command::from(command)
             },
         ),
     ]
@@ -172,13 +161,13 @@ fn apply_all(state: &mut State, first: u64, entries: &[Entry]) -> Vec<Applied> {
 
 proptest! {
     #[test]
-    fn replicas_fed_the_same_entries_are_equal(log in log()) {
+    fn replicas_fed_the_same_entries_are_equal(log in log(), level in 1..=FEATURE_LEVEL) {
         let (mut one, mut other) = (State::default(), State::default());
         let bytes: Vec<Vec<u8>> =
-            log.iter().map(|entry| codec::encode(entry).expect("encodes")).collect();
+            log.iter().map(|entry| entry.encode(Format::of_level(level)).expect("encodes")).collect();
         let decoded: Vec<Entry> = bytes
             .iter()
-            .map(|bytes| codec::decode::<_, { limits::ENTRY_BYTES_MAX }>(bytes).expect("decodes"))
+            .map(|bytes| Entry::decode(bytes).expect("decodes"))
             .collect();
         prop_assert_eq!(&decoded, &log);
         prop_assert_eq!(apply_all(&mut one, 1, &log), apply_all(&mut other, 1, &decoded));
@@ -216,7 +205,7 @@ proptest! {
         let mut state = State::default();
         for (index, entry) in (1..).zip(&log) {
             // Let the time pass first, so that only the command can make a difference.
-            let tick = Command::EnableFeature { level: 0 };
+            let tick = EnableFeature { level: 0 }.into();
             state.apply(index, &Entry { time: entry.time, command: tick });
             let before = state.encode().expect("encodes");
             let applied = state.apply(index, entry);
@@ -230,5 +219,6 @@ proptest! {
     fn decoding_a_state_never_panics(bytes in any::<Vec<u8>>()) {
         let _ = State::decode(&bytes);
         let _ = State::decode(&[&[1], bytes.as_slice()].concat());
+        let _ = State::decode(&[&[3], bytes.as_slice()].concat());
     }
 }

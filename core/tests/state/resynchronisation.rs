@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use crate::common::*;
 use proptest::prelude::*;
 use proptest::sample::Index;
+use watchword_core::Applied;
+use watchword_core::command::ResyncDevice;
 use watchword_core::login::attempt::Verdict;
 use watchword_core::user::device::Oath;
-use watchword_core::{Applied, Command};
 
 /// Counters or time steps of alice's two tokens, each with the token's number.
 type Accepted = BTreeSet<(u8, u64)>;
@@ -84,7 +85,7 @@ proptest! {
                 }
                 Step::Resynchronise(token, shown) => {
                     let first = moving_factor(&replica, *token, shown, &accepted);
-                    let resync = Command::ResyncDevice { device: device_id(*token), first };
+                    let resync = ResyncDevice { device: device_id(*token), first }.into();
                     (*token, first, if replica.apply(resync) == Applied::Done { 2 } else { 0 })
                 }
             };

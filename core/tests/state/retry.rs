@@ -1,7 +1,10 @@
 //! A client that did not get an accept asks for the same login with a new request.
 
 use watchword_core::client::{FirstFactor, SecondFactor};
-use watchword_core::command::{Conclude, Decision, Finding, FirstProof, Proof, UserChange};
+use watchword_core::command::{
+    AddClient, AddDevice, BlockUser, ChangeUser, Conclude, ConcludeAll, CorrectTime, Decision,
+    EditClient, Finding, FirstProof, LoginClaim, Proof, RemoveClient, RevokeDevice, UserChange,
+};
 use watchword_core::factor::Factor;
 use watchword_core::id::DeviceId;
 use watchword_core::limits::DECISION_MS;
@@ -16,28 +19,28 @@ const BY_HOTP: Verdict = Verdict::Accepted(Acceptance::Passcode(DeviceId([1; 16]
 const USED: Verdict = Verdict::Refused(Reason::PasscodeUsed);
 
 /// Concludes a request of the login `mark`.
-fn login(replica: &mut Replica, conclude: Conclude, mark: u8) -> Applied {
-    replica.apply(Command::ConcludeLogin { conclude, mark: [mark; 16] })
+fn login(replica: &mut Replica, conclude: LoginClaim, mark: u8) -> Applied {
+    replica.apply(Conclude { claim: conclude, mark: Some([mark; 16]) }.into())
 }
 
-fn decision(replica: &mut Replica, conclude: Conclude, mark: u8) -> Decision {
+fn decision(replica: &mut Replica, conclude: LoginClaim, mark: u8) -> Decision {
     match login(replica, conclude, mark) {
         Applied::Concluded(decision) => decision,
         other => panic!("no decision but {other:?}"),
     }
 }
 
-fn verdict(replica: &mut Replica, conclude: Conclude, mark: u8) -> Verdict {
+fn verdict(replica: &mut Replica, conclude: LoginClaim, mark: u8) -> Verdict {
     decision(replica, conclude, mark).verdict
 }
 
 /// Alice, at a client that has checked her password.
-fn at_client() -> (Replica, impl Fn(u64, Finding) -> Conclude) {
+fn at_client() -> (Replica, impl Fn(u64, Finding) -> LoginClaim) {
     let mut replica = Replica::with_alice();
     let put = put_client(7, "vpn", "10.0.0.0/8", policy(FirstFactor::None, true));
-    assert_eq!(replica.apply(Command::AddClient(put)), Applied::Done);
+    assert_eq!(replica.apply(AddClient(put).into()), Applied::Done);
     let client_revision = replica.index();
-    let asks = move |request, finding| Conclude {
+    let asks = move |request, finding| LoginClaim {
         asker: Asker::Client(client_id(7)),
         client_revision,
         ..conclude(request, finding)
@@ -53,7 +56,7 @@ fn a_used_passcode_lets_in_once_more_for_its_own_login_alone() {
     assert_eq!(verdict(&mut replica, asks(2, passcode(1, 3)), 2), USED, "another session");
     assert_eq!(replica.verdict(asks(3, passcode(1, 3))), USED, "nothing is said of the session");
     assert_eq!(verdict(&mut replica, asks(4, passcode(1, 2)), 1), USED, "another passcode");
-    let elsewhere = Conclude { asker: Asker::Console, ..asks(5, passcode(1, 3)) };
+    let elsewhere = LoginClaim { asker: Asker::AdminTest, ..asks(5, passcode(1, 3)) };
     assert_eq!(verdict(&mut replica, elsewhere, 1), USED, "another client");
     let again = decision(&mut replica, asks(6, passcode(1, 3)), 1);
     assert_eq!((again.verdict, again.repeated), (BY_HOTP, false));
@@ -88,22 +91,22 @@ fn a_login_is_let_in_once_more_for_a_minute_in_all() {
 #[test]
 fn a_repeated_login_is_refused_if_the_user_may_no_longer_log_in() {
     let (replica, asks) = at_client();
-    let change = |change| Command::ChangeUser { user: user_id(1), change };
+    let change = |change| ChangeUser { user: user_id(1), change }.into();
     let disable = UserChange { enabled: Some(false), ..UserChange::default() };
     let (reason, by) = ("lost".into(), "test".into());
-    let block = Command::BlockUser { user: user_id(1), reason, by, for_ms: None };
+    let block = Command::from(BlockUser { user: user_id(1), reason, by, for_ms: None });
     let mut demanding = policy(FirstFactor::None, true);
     demanding.second_factor = SecondFactor::Only([Factor::Totp].into());
-    let edit = Command::EditClient(put_client(7, "vpn", "10.0.0.0/8", demanding));
+    let edit = EditClient(put_client(7, "vpn", "10.0.0.0/8", demanding)).into();
     let wrong = |request| asks(request, Finding::Failed(Reason::PasscodeWrong));
-    let lock = Command::ConcludeAll((100..110).map(wrong).collect());
+    let lock = ConcludeAll((100..110).map(wrong).collect()).into();
     for (meanwhile, expected) in [
         (change(disable), Reason::UserDisabled),
         (block, Reason::UserBlocked),
         (lock, Reason::PasscodeLocked),
         (edit, Reason::FactorNotAllowed),
-        (Command::RevokeDevice { device: device_id(1) }, Reason::DeviceRevoked),
-        (Command::RemoveClient { client: client_id(7) }, Reason::ClientRemoved),
+        (RevokeDevice { device: device_id(1) }.into(), Reason::DeviceRevoked),
+        (RemoveClient { client: client_id(7) }.into(), Reason::ClientRemoved),
     ] {
         let mut replica = replica.clone();
         assert_eq!(verdict(&mut replica, asks(1, passcode(1, 0)), 1), BY_HOTP);
@@ -135,11 +138,11 @@ fn an_answer_to_a_question_is_taken_once_more() {
     let mut replica = Replica::with_alice();
     let phone = phone_device(10, Contact::Text);
     for device in [codes_device(12), phone] {
-        let add = Command::AddDevice { user: Some(user_id(1)), device };
+        let add = AddDevice { user: Some(user_id(1)), device }.into();
         assert_eq!(replica.apply(add), Applied::Done);
     }
     let text = crate::challenge::texted(9, 9);
-    assert!(matches!(replica.apply(Command::OpenChallenge(Box::new(text))), Applied::Opened(_)));
+    assert!(matches!(replica.apply(Command::StartChallenge(text)), Applied::Opened(_)));
     let expires = replica.state.open_challenges().get(challenge(9, 0).id).expect("open").expires;
     for (number, second) in [
         (1, Proof::Passcode { device: device_id(1), moving_factor: 0 }),
@@ -176,7 +179,7 @@ fn the_minute_goes_on_when_the_time_is_put_back() {
     replica.now += 3_600_000;
     assert_eq!(verdict(&mut replica, conclude(1, passcode(1, 0)), 1), BY_HOTP);
     replica.now = right;
-    assert_eq!(replica.apply(Command::CorrectTime), Applied::Done);
+    assert_eq!(replica.apply(CorrectTime.into()), Applied::Done);
     assert_eq!(replica.state.time(), Timestamp(right));
     assert_eq!(verdict(&mut replica, conclude(2, passcode(1, 0)), 1), BY_HOTP);
     replica.now += DECISION_MS;

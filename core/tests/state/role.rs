@@ -3,8 +3,10 @@
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::Grant;
-use watchword_core::command::{Change, Finding, NewPassword, UserChange};
-use watchword_core::format::codec;
+use watchword_core::command::{
+    AddClient, BlockUser, Change, ChangeUser, DeleteUser, Finding, GrantBypass, GrantRoles,
+    NewPassword, PutRole, RemoveRole, UserChange,
+};
 use watchword_core::history::record::{Event, Record};
 use watchword_core::id::UserId;
 use watchword_core::login::attempt::{Reason, Verdict};
@@ -20,7 +22,7 @@ fn root() -> Actor {
 
 fn by(actor: &Actor, request: u64, command: Command) -> Command {
     let (request, actor) = (request_id(request), actor.clone());
-    Command::Change(Box::new(Change { request, since: 0, actor, from: "".into(), command }))
+    Change { request, since: 0, actor, from: "".into(), command: Box::new(command) }.into()
 }
 
 fn administrator(user: UserId) -> Actor {
@@ -29,16 +31,16 @@ fn administrator(user: UserId) -> Actor {
 
 fn grant(user: u8, role: &str, groups: &[&str]) -> Command {
     let groups = groups.iter().map(|group| (*group).into()).collect();
-    Command::GrantRoles { user: user_id(user), grants: vec![Grant { role: role.into(), groups }] }
+    GrantRoles { user: user_id(user), grants: vec![Grant { role: role.into(), groups }] }.into()
 }
 
 fn depose(user: u8) -> Command {
-    Command::GrantRoles { user: user_id(user), grants: Vec::new() }
+    GrantRoles { user: user_id(user), grants: Vec::new() }.into()
 }
 
 fn block(user: u8) -> Command {
     let (reason, by) = ("lost phone".into(), "test".into());
-    Command::BlockUser { user: user_id(user), reason, by, for_ms: None }
+    BlockUser { user: user_id(user), reason, by, for_ms: None }.into()
 }
 
 /// Alice (user 1) and three others, in groups.
@@ -47,7 +49,7 @@ fn office() -> Replica {
     for (n, name, group) in [(2, "bob", "sales"), (3, "carol", "sales"), (4, "dave", "lab")] {
         assert_eq!(replica.apply(new_user(n, name, vec![])), Applied::Done);
         let change = UserChange { groups: Some([group.into()].into()), ..UserChange::default() };
-        let change = Command::ChangeUser { user: user_id(n), change };
+        let change = ChangeUser { user: user_id(n), change }.into();
         assert_eq!(replica.apply(change), Applied::Done);
     }
     replica
@@ -56,7 +58,7 @@ fn office() -> Replica {
 /// The events that were told since the last call.
 fn events(state: &mut State) -> Vec<Event> {
     let told = state.take_told().into_iter();
-    let records = told.map(|one| codec::decode::<Record, 65_536>(&one.bytes).expect("a record"));
+    let records = told.map(|one| Record::decode(&one.bytes).expect("a record"));
     records
         .filter_map(|record| match record {
             Record::Event(event) => Some(*event),
@@ -71,7 +73,7 @@ fn a_change_happens_once_whoever_asks_again() {
     events(&mut replica.state);
     let add = || by(&root(), 7, new_user(9, "eve", vec![]));
     assert_eq!(replica.apply(add()), Applied::Done);
-    assert_eq!(replica.apply(Command::DeleteUser { user: user_id(9) }), Applied::Done);
+    assert_eq!(replica.apply(DeleteUser { user: user_id(9) }.into()), Applied::Done);
     assert_eq!(replica.apply(add()), Applied::Done, "as before");
     assert_eq!(replica.state.user(user_id(9)), None);
     assert_eq!(events(&mut replica.state).len(), 1);
@@ -108,7 +110,7 @@ fn a_role_for_groups_covers_their_users_and_nothing_else() {
     let denied = |permission| Refusal::NotPermitted(permission);
     refuses(&mut replica, by(&alice, 2, block(4)), denied(Permission::HelpUsers));
     let regroup = UserChange { groups: Some(["lab".into()].into()), ..UserChange::default() };
-    let regroup = Command::ChangeUser { user: user_id(2), change: regroup };
+    let regroup = ChangeUser { user: user_id(2), change: regroup }.into();
     refuses(&mut replica, by(&alice, 3, regroup), denied(Permission::EditUsers));
     let client = put_client(
         1,
@@ -116,11 +118,7 @@ fn a_role_for_groups_covers_their_users_and_nothing_else() {
         "192.0.2.1/32",
         policy(watchword_core::client::FirstFactor::local(), true),
     );
-    refuses(
-        &mut replica,
-        by(&alice, 4, Command::AddClient(client)),
-        denied(Permission::EditClients),
-    );
+    refuses(&mut replica, by(&alice, 4, AddClient(client).into()), denied(Permission::EditClients));
 }
 
 #[test]
@@ -140,8 +138,8 @@ fn there_is_always_an_owner_once_there_was_one() {
     let mut replica = office();
     assert_eq!(replica.apply(grant(1, "owner", &[])), Applied::Done);
     let disable = UserChange { enabled: Some(false), ..UserChange::default() };
-    let disable = Command::ChangeUser { user: user_id(1), change: disable };
-    let delete = Command::DeleteUser { user: user_id(1) };
+    let disable = ChangeUser { user: user_id(1), change: disable }.into();
+    let delete = Command::from(DeleteUser { user: user_id(1) });
     for last in [depose(1), grant(1, "auditor", &[]), disable, delete.clone()] {
         refuses(&mut replica, last, Refusal::LastOwner);
     }
@@ -154,17 +152,15 @@ fn there_is_always_an_owner_once_there_was_one() {
 #[test]
 fn roles_of_ones_own_can_be_made_and_removed() {
     let mut replica = office();
-    let put = |name: &str| Command::PutRole {
-        name: name.into(),
-        permissions: vec![Permission::EditUsers],
-    };
+    let put =
+        |name: &str| PutRole { name: name.into(), permissions: vec![Permission::EditUsers] }.into();
     refuses(&mut replica, put("owner"), Refusal::RoleBuiltIn("owner".into()));
     refuses(&mut replica, grant(1, "hr", &[]), Refusal::RoleUnknown("hr".into()));
     assert_eq!(replica.apply(put("hr")), Applied::Done);
     let allowed = replica.state.role("hr").expect("a role");
     assert!(allowed.contains(&Permission::SeeUsers), "who changes users may see them");
     assert_eq!(replica.apply(grant(1, "hr", &[])), Applied::Done);
-    let remove = Command::RemoveRole { name: "hr".into() };
+    let remove = Command::from(RemoveRole { name: "hr".into() });
     refuses(&mut replica, remove.clone(), Refusal::RoleInUse("hr".into()));
     assert_eq!(replica.apply(depose(1)), Applied::Done);
     assert_eq!(replica.apply(remove), Applied::Done);
@@ -180,7 +176,7 @@ fn the_history_names_who_what_and_the_values_and_no_secret() {
         password: Some(Some(NewPassword::new(secret))),
         ..UserChange::default()
     };
-    let change = Command::ChangeUser { user: user_id(1), change };
+    let change = ChangeUser { user: user_id(1), change }.into();
     assert_eq!(replica.apply(by(&root(), 1, change)), Applied::Done);
     let [event] = &events(&mut replica.state)[..] else { panic!("one event") };
     assert_eq!((&*event.by, &*event.action, &*event.about), ("root", "user.edit", "alice"));
@@ -229,7 +225,7 @@ fn a_help_desk_helps_no_administrator_and_not_itself() {
     assert_eq!(replica.apply(grant(1, "helpdesk", &[])), Applied::Done);
     let bypass = |user| {
         let (reason, by) = ("forgot".into(), "test".into());
-        Command::GrantBypass { user: user_id(user), reason, by, for_ms: 60_000 }
+        GrantBypass { user: user_id(user), reason, by, for_ms: 60_000 }.into()
     };
     assert_eq!(replica.apply(by(&alice, 1, bypass(2))), Applied::Done);
     let denied = Refusal::NotPermitted(Permission::EditAdministrators);

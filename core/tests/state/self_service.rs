@@ -7,8 +7,12 @@ use watchword_core::client::{
     CONSOLE, ClientPolicy, FirstFactor, PORTAL, Remembering, Scope, SecondFactor,
 };
 use watchword_core::command::{
-    Change, Conclude, Finding, FirstProof, Guarded, NewDevice, NewEnrolment, NewMethod, NewSession,
-    Open, Proof, PutClient, Report, Seen, UserChange,
+    AddClient, AddDevice, AnswerChallenge, AssignDevice, BeginEnrolment, BlockUser,
+    CancelEnrolment, Change, ChangeSettings, ChangeUser, DisownLogin, DisputeChange, EditClient,
+    EndSessions, Finding, FirstProof, GiveAppKey, GrantBypass, GrantRoles, IfUnchanged, InviteApp,
+    LoginClaim, LoseDevice, NewDevice, NewMethod, NoteNotified, OpenSession, Proof, PutClient,
+    ReplaceCodes, Report, RevokeDevice, Seen, StartChallenge, StepUp, UserChange,
+    WithdrawInvitation,
 };
 use watchword_core::factor::Factor;
 use watchword_core::id::{ChallengeId, EnrolmentId};
@@ -36,25 +40,25 @@ fn refused(refusal: Refusal) -> Applied {
 fn own(n: u64, command: Command) -> Command {
     let actor = Actor::Session { user: user_id(1), session: access_id(SESSION) };
     let request = request_id(1_000 + n);
-    Command::Change(Box::new(Change { request, since: 0, actor, from: "".into(), command }))
+    Change { request, since: 0, actor, from: "".into(), command: Box::new(command) }.into()
 }
 
 fn begin(method: NewMethod, replaces: &[u8]) -> Command {
     let replaces = replaces.iter().map(|&n| device_id(n)).collect();
     let (user, session) = (user_id(1), access_id(SESSION));
-    Command::BeginEnrolment(Box::new(NewEnrolment { user, session, method, replaces }))
+    BeginEnrolment { user, session, method, replaces }.into()
 }
 
-fn portal_login(state: &State, request: u64, second: Proof) -> Conclude {
+fn portal_login(state: &State, request: u64, second: Proof) -> LoginClaim {
     let password = state.user(user_id(1)).and_then(|user| user.password.clone());
     let first = FirstProof::Password { revision: password.expect("a password").revision };
     let asker = Asker::Client(PORTAL);
-    Conclude { asker, ..conclude(request, Finding::proven(first, second)) }
+    LoginClaim { asker, ..conclude(request, Finding::proven(first, second)) }
 }
 
 /// Opens Alice's session at the portal, after a login.
 fn open_session(attempt: u64) -> Command {
-    Command::OpenSession(NewSession {
+    OpenSession {
         id: access_id(SESSION),
         digest: [SESSION; 32],
         user: user_id(1),
@@ -62,7 +66,8 @@ fn open_session(attempt: u64) -> Command {
         from: "192.0.2.7".into(),
         for_ms: 3_600_000,
         client: PORTAL,
-    })
+    }
+    .into()
 }
 
 /// Signs Alice in to the portal.
@@ -84,7 +89,7 @@ fn with_session() -> Replica {
 
 fn set(key: &str, text: &str) -> Command {
     let changes = vec![(key.into(), Some(Setting::parse(key, text).expect("a value")))];
-    Command::ChangeSettings { by: "test".into(), if_revision: None, changes }
+    ChangeSettings { by: "test".into(), if_revision: None, changes }.into()
 }
 
 fn only(factor: Factor) -> ClientPolicy {
@@ -94,7 +99,7 @@ fn only(factor: Factor) -> ClientPolicy {
 
 fn make_auditor() -> Command {
     let grants = vec![Grant { role: "auditor".into(), groups: [].into() }];
-    Command::GrantRoles { user: user_id(1), grants }
+    GrantRoles { user: user_id(1), grants }.into()
 }
 
 fn devices(replica: &Replica) -> Vec<u8> {
@@ -103,10 +108,10 @@ fn devices(replica: &Replica) -> Vec<u8> {
 }
 
 /// The passcode of the token `device`, shown to try it.
-fn tries(request: u64, device: u8, moving_factor: u64) -> Conclude {
+fn tries(request: u64, device: u8, moving_factor: u64) -> LoginClaim {
     let second = Proof::Passcode { device: device_id(device), moving_factor };
     let asker = Asker::Trial(EnrolmentId([device; 16]));
-    Conclude { asker, ..conclude(request, Finding::proven(FirstProof::Signed, second)) }
+    LoginClaim { asker, ..conclude(request, Finding::proven(FirstProof::Signed, second)) }
 }
 
 #[test]
@@ -125,7 +130,7 @@ fn a_method_counts_when_it_has_worked_and_the_one_before_ends_then() {
     // Another device is not the one that she tries.
     let other = Proof::Passcode { device: device_id(2), moving_factor: replica.step() };
     let finding = Finding::proven(FirstProof::Signed, other);
-    let wrong = replica.verdict(Conclude { finding, ..tries(4, 9, 0) });
+    let wrong = replica.verdict(LoginClaim { finding, ..tries(4, 9, 0) });
     assert_eq!(wrong, Verdict::Refused(Reason::DeviceRevoked));
     let verdict = replica.verdict(tries(5, 9, 3));
     assert_eq!(verdict, Verdict::Accepted(Acceptance::Passcode(device_id(9))));
@@ -150,7 +155,7 @@ fn a_method_that_was_not_tried_is_forgotten() {
     replica.apply(own(1, begin(NewMethod::Device(hotp_device(9)), &[])));
     for n in 0..u64::from(ENROLMENT_FAILURES_MAX) {
         let finding = Finding::Failed(Reason::PasscodeWrong);
-        let wrong = Conclude { finding, ..tries(100 + n, 9, 0) };
+        let wrong = LoginClaim { finding, ..tries(100 + n, 9, 0) };
         assert_eq!(replica.verdict(wrong), Verdict::Refused(Reason::PasscodeWrong));
     }
     assert_eq!(replica.verdict(tries(5, 9, 3)), Verdict::Refused(Reason::DeviceRevoked));
@@ -167,13 +172,13 @@ fn an_app_counts_when_its_user_has_approved_in_it() {
     let (asker, first) = (Asker::Trial(EnrolmentId([7; 16])), FirstProof::Signed);
     let asked = Asked::App { number: None };
     let login = open(3, 3);
-    let unanswered = Conclude { asker, ..login.unanswered };
-    let opened = Command::OpenChallenge(Box::new(Open { first, asked, unanswered, ..login }));
+    let unanswered = LoginClaim { asker, ..login.unanswered };
+    let opened = StartChallenge { first, asked, unanswered, ..login }.into();
     assert!(matches!(replica.apply(opened), Applied::Opened(_)));
     let answer = Report::Approved(Approval { device: device_id(9), pin: None });
     let challenge = ChallengeId([3; 16]);
     let Applied::Concluded(decision) =
-        replica.apply(Command::AnswerChallenge { challenge, answer })
+        replica.apply(AnswerChallenge { challenge, answer, sms: None }.into())
     else {
         panic!("it is not decided");
     };
@@ -186,7 +191,7 @@ fn a_change_of_the_own_methods_needs_a_second_factor_that_was_shown_lately() {
     let mut replica = with_session();
     let pin = |n| {
         let change = UserChange { pin: Some(Some(new_pin())), ..UserChange::default() };
-        own(n, Command::ChangeUser { user: user_id(1), change })
+        own(n, ChangeUser { user: user_id(1), change }.into())
     };
     assert_eq!(replica.apply(pin(1)), Applied::Done);
     replica.now += SECOND_FACTOR_MS;
@@ -195,7 +200,7 @@ fn a_change_of_the_own_methods_needs_a_second_factor_that_was_shown_lately() {
     assert_eq!(replica.apply(begun), refused(Refusal::SecondFactorNeeded));
     // What helps nobody to get in needs none.
     let language = UserChange { language: Some(Some(Language::GERMAN)), ..UserChange::default() };
-    let change = Command::ChangeUser { user: user_id(1), change: language };
+    let change = ChangeUser { user: user_id(1), change: language }.into();
     assert_eq!(replica.apply(own(4, change)), Applied::Done);
     // She shows it again. An attempt elsewhere does not count.
     let pin_revision = replica.state.user(user_id(1)).and_then(|user| user.pin.clone());
@@ -203,13 +208,13 @@ fn a_change_of_the_own_methods_needs_a_second_factor_that_was_shown_lately() {
     let second = |moving_factor| Proof::Passcode { device: device_id(1), moving_factor };
     let shown = |second, asker| {
         let finding = Finding::Proven { first: FirstProof::Signed, second, pin: pin_revision };
-        move |request| Conclude { asker, ..conclude(request, finding) }
+        move |request| LoginClaim { asker, ..conclude(request, finding) }
     };
-    let elsewhere = replica.decide(shown(second(5), Asker::Console)(20)).attempt;
+    let elsewhere = replica.decide(shown(second(5), Asker::AdminTest)(20)).attempt;
     let session = access_id(SESSION);
-    let again = |attempt| Command::ShowAgain { session, attempt };
+    let again = |attempt| StepUp { session, attempt }.into();
     assert_eq!(replica.apply(again(elsewhere)), refused(Refusal::SignInUnknown));
-    let here = replica.decide(shown(second(6), Asker::Again(PORTAL))(21));
+    let here = replica.decide(shown(second(6), Asker::StepUp(PORTAL))(21));
     assert!(matches!(here.verdict, Verdict::Accepted(_)), "{here:?}");
     assert_eq!(replica.apply(again(here.attempt)), Applied::Done);
     assert_eq!(replica.apply(pin(5)), Applied::Done);
@@ -226,12 +231,12 @@ fn nobody_changes_others_or_what_an_administrator_decides() {
         ..UserChange::default()
     };
     for (n, command) in (1..).zip([
-        Command::RevokeDevice { device: device_id(5) },
-        Command::ChangeUser { user: user_id(2), change: UserChange::default() },
-        Command::ChangeUser { user: user_id(1), change: rename },
-        Command::ChangeUser { user: user_id(1), change: mixed },
-        Command::AddDevice { user: Some(user_id(1)), device: hotp_device(9) },
-        Command::GrantRoles { user: user_id(1), grants: Vec::new() },
+        Command::from(RevokeDevice { device: device_id(5) }),
+        ChangeUser { user: user_id(2), change: UserChange::default() }.into(),
+        ChangeUser { user: user_id(1), change: rename }.into(),
+        ChangeUser { user: user_id(1), change: mixed }.into(),
+        AddDevice { user: Some(user_id(1)), device: hotp_device(9) }.into(),
+        GrantRoles { user: user_id(1), grants: Vec::new() }.into(),
     ]) {
         let applied = replica.apply(own(n, command.clone()));
         assert!(matches!(applied, Applied::Refused(Refusal::NotPermitted(_))), "{command:?}");
@@ -239,27 +244,27 @@ fn nobody_changes_others_or_what_an_administrator_decides() {
     // A bypass is not offered, until an administrator says so for her group.
     let bypass = |n| {
         let (user, reason, by) = (user_id(1), "phone at home".into(), "alice".into());
-        own(n, Command::GrantBypass { user, reason, by, for_ms: 60_000 })
+        own(n, GrantBypass { user, reason, by, for_ms: 60_000 }.into())
     };
     assert_eq!(replica.apply(bypass(10)), refused(Refusal::NotOffered));
     assert_eq!(replica.apply(set("portal.offers:staff", "bypass")), Applied::Done);
     let staff = UserChange { groups: Some(["staff".into()].into()), ..UserChange::default() };
-    replica.apply(Command::ChangeUser { user: user_id(1), change: staff });
+    replica.apply(ChangeUser { user: user_id(1), change: staff }.into());
     assert_eq!(replica.apply(bypass(11)), Applied::Done);
 }
 
 #[test]
 fn the_last_method_is_replaced_or_lost_but_not_removed() {
     let mut replica = with_session();
-    let remove = |n: u64, device| own(n, Command::RevokeDevice { device: device_id(device) });
+    let remove = |n: u64, device| own(n, RevokeDevice { device: device_id(device) }.into());
     assert_eq!(
-        replica.apply(own(1, Command::RenewSheet { user: user_id(1), device: codes_device(12) })),
+        replica.apply(own(1, ReplaceCodes { user: user_id(1), device: codes_device(12) }.into())),
         Applied::Done
     );
     assert_eq!(replica.apply(remove(2, 1)), Applied::Done);
     assert_eq!(replica.apply(remove(3, 2)), refused(Refusal::LastMethod));
     assert_eq!(replica.apply(remove(4, 12)), Applied::Done, "codes are for emergencies");
-    let lost = own(5, Command::LoseDevice { device: device_id(2) });
+    let lost = own(5, LoseDevice { device: device_id(2) }.into());
     assert_eq!((replica.apply(lost), devices(&replica)), (Applied::Done, vec![]));
     // She can still add another now, but no longer get in with the password alone.
     let begun = own(6, begin(NewMethod::Device(hotp_device(9)), &[]));
@@ -269,7 +274,7 @@ fn the_last_method_is_replaced_or_lost_but_not_removed() {
         9,
         Proof::Exempt(watchword_core::login::attempt::Exemption::Unenrolled),
     );
-    assert_eq!(replica.apply(Command::Conclude(login)), Applied::Stale);
+    assert_eq!(replica.apply(Command::from(login)), Applied::Stale);
 }
 
 #[test]
@@ -284,14 +289,14 @@ fn somebody_without_a_method_gets_the_first_one_by_the_password_but_no_administr
     let mut replica = with_nothing();
     // Nothing stands in for the second factor but this.
     let trusting = portal_login(&replica.state, 1, Proof::TrustedNetwork);
-    assert_eq!(replica.apply(Command::Conclude(trusting)), Applied::Stale);
+    assert_eq!(replica.apply(Command::from(trusting)), Applied::Stale);
     assert!(matches!(sign_in(&mut replica, 2, exempt), Verdict::Accepted(_)));
-    let early = Command::RenewSheet { user: user_id(1), device: codes_device(12) };
+    let early = ReplaceCodes { user: user_id(1), device: codes_device(12) }.into();
     assert_eq!(replica.apply(own(9, early)), refused(Refusal::SecondFactorNeeded));
     assert_eq!(replica.apply(begun()), Applied::Done);
     assert!(matches!(replica.verdict(tries(5, 9, 3)), Verdict::Accepted(_)));
     // She has just shown it, and makes recovery codes at once.
-    let codes = Command::RenewSheet { user: user_id(1), device: codes_device(12) };
+    let codes = ReplaceCodes { user: user_id(1), device: codes_device(12) }.into();
     assert_eq!(replica.apply(own(2, codes)), Applied::Done);
     let administrator = || {
         let mut replica = with_nothing();
@@ -309,7 +314,7 @@ fn somebody_without_a_method_gets_the_first_one_by_the_password_but_no_administr
     let mut replica = administrator();
     replica.apply(invite(7));
     let without = portal_login(&replica.state, 29, exempt);
-    assert_eq!(replica.apply(Command::Conclude(without)), Applied::Stale);
+    assert_eq!(replica.apply(Command::from(without)), Applied::Stale);
     let invited = Proof::Invited { code: [7; 32] };
     let elsewhere = conclude(30, Finding::proven(FirstProof::Signed, invited));
     assert_eq!(replica.verdict(elsewhere), Verdict::Refused(Reason::PasscodeUsed));
@@ -325,15 +330,15 @@ fn who_did_not_make_a_change_objects_once_and_everything_of_the_thief_ends() {
     assert!(matches!(replica.verdict(tries(5, 9, 3)), Verdict::Accepted(_)));
     let (notice, told) = replica.state.notices().untold().next().expect("she is told");
     assert_eq!(told.user, user_id(1));
-    replica.apply(Command::NoteTold { notice });
+    replica.apply(NoteNotified { notice }.into());
     assert_eq!(replica.state.notices().untold().count(), 0);
-    assert_eq!(replica.apply(Command::Object { notice }), Applied::Done);
+    assert_eq!(replica.apply(DisputeChange { notice }.into()), Applied::Done);
     assert_eq!(devices(&replica), [2]);
     let is_blocked = |user: &User| user.block.as_ref().is_some_and(|block| block.until.is_none());
     assert!(replica.state.user(user_id(1)).is_some_and(|user| is_blocked(user)));
     let begun = own(2, begin(NewMethod::Device(hotp_device(10)), &[]));
     assert_eq!(replica.apply(begun), refused(Refusal::AccessUnknown));
-    assert_eq!(replica.apply(Command::Object { notice }), refused(Refusal::NoticeUnknown));
+    assert_eq!(replica.apply(DisputeChange { notice }.into()), refused(Refusal::NoticeUnknown));
 }
 
 #[test]
@@ -344,7 +349,7 @@ fn a_passkey_counts_its_signatures() {
     assert_eq!(replica.apply(own(1, begin(NewMethod::Device(device), &[]))), Applied::Done);
     let signs = |counter| Proof::Passkey { device: device_id(9), counter };
     let finding = Finding::proven(FirstProof::Signed, signs(5));
-    let tried = replica.verdict(Conclude { finding, ..tries(5, 9, 0) });
+    let tried = replica.verdict(LoginClaim { finding, ..tries(5, 9, 0) });
     assert_eq!(tried, Verdict::Accepted(Acceptance::Passkey(device_id(9))));
     let copy = portal_login(&replica.state, 6, signs(5));
     assert_eq!(replica.verdict(copy), Verdict::Refused(Reason::PasscodeUsed));
@@ -355,12 +360,12 @@ fn a_passkey_counts_its_signatures() {
 #[test]
 fn a_token_from_stock_goes_to_whoever_shows_its_passcode_first() {
     let mut replica = with_session();
-    let stock = Command::AddDevice { user: None, device: numbered(20, "23087") };
+    let stock = AddDevice { user: None, device: numbered(20, "23087") }.into();
     assert_eq!(replica.apply(stock), Applied::Done);
     let begun = own(1, begin(NewMethod::Stock(device_id(20)), &[]));
     assert_eq!(replica.apply(begun), Applied::Done);
     assert_eq!(replica.apply(new_user(2, "bob", Vec::new())), Applied::Done);
-    let assign = |user| Command::AssignDevice { device: device_id(20), user };
+    let assign = |user| AssignDevice { device: device_id(20), user }.into();
     assert_eq!(replica.apply(assign(Some(user_id(2)))), Applied::Done);
     let late = replica.verdict(tries(5, 20, 3));
     assert_eq!(late, Verdict::Refused(Reason::DeviceRevoked));
@@ -383,15 +388,15 @@ fn a_telephone_is_tried_by_a_text_to_it() {
     assert_eq!(replica.apply(own(1, begin(phone, &[]))), Applied::Done);
     let login = crate::challenge::texted(3, 3);
     let asker = Asker::Trial(EnrolmentId([10; 16]));
-    let unanswered = Conclude { asker, ..login.unanswered };
-    let login = Open { first: FirstProof::Signed, unanswered, ..login };
-    let Applied::Opened(opened) = replica.apply(Command::OpenChallenge(Box::new(login))) else {
+    let unanswered = LoginClaim { asker, ..login.unanswered };
+    let login = StartChallenge { first: FirstProof::Signed, unanswered, ..login };
+    let Applied::Opened(opened) = replica.apply(Command::StartChallenge(login)) else {
         panic!("nobody is texted");
     };
     let finding = Finding::proven(FirstProof::Signed, Proof::Texted { passcode: [3; 16] });
     let challenge =
         watchword_core::login::challenge::ChallengeRef { id: opened.id, expires: opened.expires };
-    let typed = Conclude { asker, challenge: Some(challenge), ..conclude(9, finding) };
+    let typed = LoginClaim { asker, challenge: Some(challenge), ..conclude(9, finding) };
     let verdict = replica.verdict(typed);
     assert_eq!(verdict, Verdict::Accepted(Acceptance::Texted(device_id(10))));
     assert_eq!(devices(&replica), [1, 2, 10]);
@@ -405,7 +410,7 @@ fn who_was_blocked_after_the_login_gets_no_session() {
     let decision = replica.decide(login);
     assert!(matches!(decision.verdict, Verdict::Accepted(_)));
     let (reason, by) = ("stolen".into(), "test".into());
-    let block = Command::BlockUser { user: user_id(1), reason, by, for_ms: None };
+    let block = BlockUser { user: user_id(1), reason, by, for_ms: None }.into();
     assert_eq!(replica.apply(block), Applied::Done);
     assert_eq!(replica.apply(open_session(decision.attempt)), refused(Refusal::SignInUnknown));
 }
@@ -415,7 +420,7 @@ fn the_code_of_an_app_that_was_given_up_connects_none() {
     let mut replica = with_session();
     assert_eq!(replica.apply(own(1, begin(NewMethod::App([7; 32]), &[]))), Applied::Done);
     let enrolment = EnrolmentId([7; 16]);
-    assert_eq!(replica.apply(own(2, Command::CancelEnrolment { enrolment })), Applied::Done);
+    assert_eq!(replica.apply(own(2, CancelEnrolment { enrolment }.into())), Applied::Done);
     assert_eq!(replica.apply(activate(7, 9)), refused(Refusal::ActivationUnknown));
     assert_eq!(devices(&replica), [1, 2]);
 }
@@ -435,7 +440,7 @@ fn after_an_objection_the_thief_connects_no_app() {
     assert!(matches!(replica.verdict(tries(5, 9, 3)), Verdict::Accepted(_)));
     assert_eq!(replica.apply(own(2, begin(NewMethod::App([7; 32]), &[]))), Applied::Done);
     let (notice, _) = replica.state.notices().untold().next().expect("she is told");
-    assert_eq!(replica.apply(Command::Object { notice }), Applied::Done);
+    assert_eq!(replica.apply(DisputeChange { notice }.into()), Applied::Done);
     assert_eq!(replica.apply(activate(7, 10)), refused(Refusal::ActivationUnknown));
     assert_eq!(devices(&replica), [1, 2]);
 }
@@ -448,13 +453,13 @@ fn a_method_of_a_session_that_was_ended_never_counts() {
     let (asker, first) = (Asker::Trial(EnrolmentId([7; 16])), FirstProof::Signed);
     let asked = Asked::App { number: None };
     let login = open(3, 3);
-    let unanswered = Conclude { asker, ..login.unanswered };
-    let opened = Command::OpenChallenge(Box::new(Open { first, asked, unanswered, ..login }));
+    let unanswered = LoginClaim { asker, ..login.unanswered };
+    let opened = StartChallenge { first, asked, unanswered, ..login }.into();
     assert!(matches!(replica.apply(opened), Applied::Opened(_)));
     // She sees a strange session, and ends it. The thief's phone still shows the question.
-    assert_eq!(replica.apply(Command::EndSessions { user: user_id(1) }), Applied::Done);
+    assert_eq!(replica.apply(EndSessions { user: user_id(1) }.into()), Applied::Done);
     let answer = Report::Approved(Approval { device: device_id(9), pin: None });
-    replica.apply(Command::AnswerChallenge { challenge: ChallengeId([3; 16]), answer });
+    replica.apply(AnswerChallenge { challenge: ChallengeId([3; 16]), answer, sms: None }.into());
     assert_eq!(devices(&replica), [1, 2]);
 }
 
@@ -468,7 +473,7 @@ fn who_has_only_the_password_adds_nothing_once_there_is_a_method() {
     let begun = own(1, begin(NewMethod::Device(hotp_device(9)), &[]));
     assert_eq!(replica.apply(begun), Applied::Done);
     // The help desk gives Alice her token.
-    let token = Command::AddDevice { user: Some(user_id(1)), device: hotp_device(1) };
+    let token = AddDevice { user: Some(user_id(1)), device: hotp_device(1) }.into();
     assert_eq!(replica.apply(token), Applied::Done);
     assert_eq!(replica.verdict(tries(5, 9, 3)), Verdict::Refused(Reason::DeviceRevoked));
     assert_eq!(devices(&replica), [1]);
@@ -495,7 +500,7 @@ fn a_method_that_is_replaced_takes_the_other_sessions_with_it() {
         let second = Proof::Passcode { device: device_id(1), moving_factor: 1 };
         let attempt = replica.decide(portal_login(&replica.state, 2, second)).attempt;
         let Command::OpenSession(hers) = open_session(attempt) else { panic!("a session") };
-        let other = NewSession { id: access_id(51), digest: [51; 32], ..hers };
+        let other = OpenSession { id: access_id(51), digest: [51; 32], ..hers };
         assert_eq!(replica.apply(Command::OpenSession(other)), Applied::Done);
         replica.apply(own(1, begin(NewMethod::Device(hotp_device(9)), replaces)));
         assert!(matches!(replica.verdict(tries(5, 9, 3)), Verdict::Accepted(_)));
@@ -506,12 +511,15 @@ fn a_method_that_is_replaced_takes_the_other_sessions_with_it() {
 
 #[test]
 fn the_old_phone_ends_when_the_invited_one_is_there() {
-    let instead = |digest, old| Command::InviteInstead {
-        digest: [digest; 32],
-        user: user_id(1),
-        by: "desk".into(),
-        for_ms: 600_000,
-        old: device_id(old),
+    let instead = |digest, old| {
+        InviteApp {
+            digest: [digest; 32],
+            user: user_id(1),
+            by: "desk".into(),
+            for_ms: 600_000,
+            replaces: Some(device_id(old)),
+        }
+        .into()
     };
     let mut replica = with_session();
     assert_eq!(replica.apply(new_user(2, "bob", vec![hotp_device(5)])), Applied::Done);
@@ -528,7 +536,7 @@ fn the_old_phone_ends_when_the_invited_one_is_there() {
     assert_eq!(replica.apply(activate(8, 10)), Applied::Done);
     assert_eq!(devices(&replica), [1, 2, 10]);
     assert_eq!(
-        replica.apply(own(1, Command::EndSessions { user: user_id(1) })),
+        replica.apply(own(1, EndSessions { user: user_id(1) }.into())),
         refused(Refusal::AccessUnknown)
     );
 }
@@ -537,11 +545,12 @@ fn the_old_phone_ends_when_the_invited_one_is_there() {
 fn a_withdrawn_invitation_enrols_nothing_and_replaces_nothing() {
     let (user, by, old) = (user_id(1), "desk".into(), device_id(2));
     let mut replica = with_session();
-    let instead = Command::InviteInstead { digest: [5; 32], user, by, for_ms: 600_000, old };
+    let instead =
+        InviteApp { digest: [5; 32], user, by, for_ms: 600_000, replaces: Some(old) }.into();
     assert_eq!(replica.apply(instead), Applied::Done);
-    let of_nobody = Command::WithdrawInvitation { user: user_id(9) };
+    let of_nobody = WithdrawInvitation { user: user_id(9) }.into();
     assert_eq!(replica.apply(of_nobody), refused(Refusal::UserUnknown));
-    assert_eq!(replica.apply(Command::WithdrawInvitation { user }), Applied::Done);
+    assert_eq!(replica.apply(WithdrawInvitation { user }.into()), Applied::Done);
     assert_eq!(replica.apply(activate(5, 9)), refused(Refusal::ActivationUnknown));
     assert_eq!(replica.apply(invite(6)), Applied::Done);
     assert_eq!(replica.apply(activate(6, 9)), Applied::Done);
@@ -551,13 +560,13 @@ fn a_withdrawn_invitation_enrols_nothing_and_replaces_nothing() {
 #[test]
 fn a_replaced_token_that_is_somebody_elses_by_now_stays() {
     let mut replica = with_session();
-    let token = Command::AddDevice { user: Some(user_id(1)), device: numbered(20, "23087") };
+    let token = AddDevice { user: Some(user_id(1)), device: numbered(20, "23087") }.into();
     assert_eq!(replica.apply(token), Applied::Done);
     let begun = own(1, begin(NewMethod::Device(hotp_device(9)), &[20]));
     assert_eq!(replica.apply(begun), Applied::Done);
     assert_eq!(replica.apply(new_user(2, "bob", Vec::new())), Applied::Done);
     for user in [None, Some(user_id(2))] {
-        let assign = Command::AssignDevice { device: device_id(20), user };
+        let assign = AssignDevice { device: device_id(20), user }.into();
         assert_eq!(replica.apply(assign), Applied::Done);
     }
     assert!(matches!(replica.verdict(tries(5, 9, 3)), Verdict::Accepted(_)));
@@ -568,11 +577,11 @@ fn a_replaced_token_that_is_somebody_elses_by_now_stays() {
 #[test]
 fn a_token_that_was_removed_from_stock_does_not_come_back() {
     let mut replica = with_session();
-    let stock = Command::AddDevice { user: None, device: numbered(20, "23087") };
+    let stock = AddDevice { user: None, device: numbered(20, "23087") }.into();
     assert_eq!(replica.apply(stock), Applied::Done);
     let begun = own(1, begin(NewMethod::Stock(device_id(20)), &[]));
     assert_eq!(replica.apply(begun), Applied::Done);
-    assert_eq!(replica.apply(Command::RevokeDevice { device: device_id(20) }), Applied::Done);
+    assert_eq!(replica.apply(RevokeDevice { device: device_id(20) }.into()), Applied::Done);
     assert_eq!(replica.verdict(tries(5, 20, 3)), Verdict::Refused(Reason::DeviceRevoked));
 }
 
@@ -580,9 +589,9 @@ fn a_token_that_was_removed_from_stock_does_not_come_back() {
 fn she_is_told_of_a_change_that_names_a_version() {
     let mut replica = with_session();
     let change = UserChange { pin: Some(Some(new_pin())), ..UserChange::default() };
-    let command = Command::ChangeUser { user: user_id(1), change };
+    let command = ChangeUser { user: user_id(1), change }.into();
     let seen = Seen::user(&replica.state, user_id(1));
-    let guarded = Command::IfUnchanged(Box::new(Guarded { seen, command }));
+    let guarded = IfUnchanged { seen, command: Box::new(command) }.into();
     assert_eq!(replica.apply(own(1, guarded)), Applied::Done);
     assert_eq!(replica.state.notices().untold().count(), 1);
 }
@@ -591,11 +600,11 @@ fn she_is_told_of_a_change_that_names_a_version() {
 fn new_codes_end_the_earlier_ones_in_the_same_entry() {
     let mut replica = with_session();
     for (n, sheet) in [(1, 12), (2, 13)] {
-        let renewal = Command::RenewSheet { user: user_id(1), device: codes_device(sheet) };
+        let renewal = ReplaceCodes { user: user_id(1), device: codes_device(sheet) }.into();
         assert_eq!(replica.apply(own(n, renewal)), Applied::Done);
         assert_eq!(devices(&replica), [1, 2, sheet]);
     }
-    let token = Command::RenewSheet { user: user_id(1), device: hotp_device(14) };
+    let token = ReplaceCodes { user: user_id(1), device: hotp_device(14) }.into();
     assert_eq!(replica.apply(token), refused(Refusal::DeviceMalformed));
 }
 
@@ -608,7 +617,7 @@ fn a_cluster_with_nodes_of_the_first_release_takes_no_setting_that_they_lack() {
     }
     assert_eq!(replica.apply(set("prompt.pin.de", "PIN:")), Applied::Done);
     let passkeys = put_client(5, "vpn", "192.0.2.0/24", only(Factor::Passkey));
-    assert_eq!(Command::AddClient(passkeys).feature_level(), 2);
+    assert_eq!(Command::from(AddClient(passkeys)).feature_level(), 2);
 }
 
 #[test]
@@ -627,7 +636,7 @@ fn the_switches_of_the_portal_hold_in_the_entry_that_decides() {
 
     let bypass = |n| {
         let (user, reason, by) = (user_id(1), "phone at home".into(), "alice".into());
-        own(n, Command::GrantBypass { user, reason, by, for_ms: 3_600_000 })
+        own(n, GrantBypass { user, reason, by, for_ms: 3_600_000 }.into())
     };
     replica.apply(set("portal.offers", "bypass"));
     assert_eq!(replica.apply(bypass(4)), refused(Refusal::NotOffered));
@@ -646,10 +655,10 @@ fn the_switches_of_the_portal_hold_in_the_entry_that_decides() {
 #[test]
 fn the_link_in_a_notice_ends_after_a_week_though_nothing_else_happens() {
     let mut replica = with_session();
-    replica.apply(own(1, Command::RevokeDevice { device: device_id(2) }));
+    replica.apply(own(1, RevokeDevice { device: device_id(2) }.into()));
     let (notice, _) = replica.state.notices().untold().next().expect("she is told");
     replica.now += NOTICE_MS;
-    assert_eq!(replica.apply(Command::Object { notice }), refused(Refusal::NoticeUnknown));
+    assert_eq!(replica.apply(DisputeChange { notice }.into()), refused(Refusal::NoticeUnknown));
 }
 
 #[test]
@@ -657,7 +666,7 @@ fn a_login_that_was_not_hers_blocks_her_as_a_fraud_in_the_app_does() {
     let mut replica = with_session();
     let disown = |n, user| {
         let (user, session, reason) = (user_id(user), access_id(SESSION), "login 0".into());
-        own(n, Command::DisownLogin { user, session, reason })
+        own(n, DisownLogin { user, session, reason }.into())
     };
     let is_blocked = |it: &Replica| it.state.user(user_id(1)).expect("alice").block.is_some();
     assert_eq!(replica.apply(disown(1, 2)), refused(Refusal::NoChange));
@@ -670,15 +679,21 @@ fn a_login_that_was_not_hers_blocks_her_as_a_fraud_in_the_app_does() {
 fn what_a_thief_has_begun_ends_when_an_administrator_steps_in() {
     let change = UserChange { password: Some(None), ..UserChange::default() };
     for command in [
-        Command::ChangeUser { user: user_id(1), change },
-        Command::RevokeDevice { device: device_id(1) },
+        ChangeUser { user: user_id(1), change }.into(),
+        RevokeDevice { device: device_id(1) }.into(),
         make_auditor(),
     ] {
         let mut replica = with_session();
         replica.apply(own(1, begin(NewMethod::Device(hotp_device(9)), &[])));
         let (actor, request) = (Actor::Local { node: 1, name: "root".into() }, request_id(2_000));
-        let change = Change { request, since: 0, actor, from: "".into(), command: command.clone() };
-        assert_eq!(replica.apply(Command::Change(Box::new(change))), Applied::Done);
+        let change = Change {
+            request,
+            since: 0,
+            actor,
+            from: "".into(),
+            command: Box::new(command.clone()),
+        };
+        assert_eq!(replica.apply(Command::Change(change)), Applied::Done);
         let verdict = replica.verdict(tries(5, 9, 0));
         assert_eq!(verdict, Verdict::Refused(Reason::DeviceRevoked), "{command:?}");
     }
@@ -689,12 +704,12 @@ fn the_passcode_of_an_app_never_passes_for_an_approval() {
     let mut replica = Replica::with_alice();
     let remembering = Some(Remembering { scope: Scope::User, for_ms: 60_000 });
     let client = |id, name: &str, policy| {
-        Command::EditClient(PutClient { id, name: name.into(), policy, ..put_program(0) })
+        EditClient(PutClient { id, name: name.into(), policy, ..put_program(0) }).into()
     };
     for command in [
         invite(7),
         activate(7, 9),
-        Command::GiveAppKey { device: device_id(9), key: Sealed::new(b"sealed") },
+        GiveAppKey { device: device_id(9), key: Sealed::new(b"sealed") }.into(),
         make_auditor(),
         client(CONSOLE, "console", only(Factor::App)),
         client(PORTAL, "portal", ClientPolicy { remembering, ..only(Factor::Totp) }),
@@ -703,7 +718,7 @@ fn the_passcode_of_an_app_never_passes_for_an_approval() {
     }
     let second = Proof::Passcode { device: device_id(9), moving_factor: replica.step() };
     let client_revision = replica.index();
-    let login = Conclude { client_revision, ..portal_login(&replica.state, 1, second) };
+    let login = LoginClaim { client_revision, ..portal_login(&replica.state, 1, second) };
     let attempt = replica.decide(login).attempt;
     assert_eq!(replica.apply(open_session(attempt)), Applied::Done);
     let (state, wants_app) = (&replica.state, ClientPolicy { remembering, ..only(Factor::App) });

@@ -14,7 +14,7 @@ use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
 use watchword_core::access::{Access, Holder};
 use watchword_core::client::{CONSOLE, PORTAL};
-use watchword_core::command::{NewKey, NewSession};
+use watchword_core::command::{AddKey, EndAccess, EndSessions, NoteUse, OpenSession};
 use watchword_core::id::{AccessId, ClientId, RequestId, UserId};
 use watchword_core::login::attempt::Asker;
 use watchword_core::state::State;
@@ -92,7 +92,7 @@ impl Admin {
             }
         };
         let id = shown.id;
-        let key = NewKey {
+        let key = AddKey {
             id,
             digest: shown.digest,
             client,
@@ -128,7 +128,7 @@ impl Admin {
     pub async fn end_access(&self, id: &str) -> Result<(), AdminError> {
         let unknown = || AdminError::NotFound { what: "key or session", name: id.to_owned() };
         let access = id.parse().map_err(|_| unknown())?;
-        match self.propose(Command::EndAccess { access }).await {
+        match self.propose(EndAccess { access }.into()).await {
             Err(AdminError::Refused(Refusal::AccessUnknown)) => Err(unknown()),
             ended => ended,
         }
@@ -157,7 +157,7 @@ impl Admin {
     /// When there is no such user.
     pub async fn end_sessions(&self, name: &str) -> Result<(), AdminError> {
         let (user, _) = self.find_visible(&self.state().await?, Permission::HelpUsers, name)?;
-        self.propose(Command::EndSessions { user }).await
+        self.propose(EndSessions { user }.into()).await
     }
 
     /// Signs somebody in, or goes on with a sign-in. The policy of the client `console` applies.
@@ -166,10 +166,7 @@ impl Admin {
     /// When nothing could be decided, or sessions are not known yet in the cluster.
     #[compiled_here]
     pub async fn sign_in(&self, sign_in: SignIn) -> Result<SignedIn, AdminError> {
-        let level = watchword_core::command::EXACT_FEATURE_LEVEL;
-        if self.cluster.look(State::feature_level) < level {
-            return Err(Refusal::FeatureDisabled(level).into());
-        }
+        self.cluster.look(|state| state.require(|rules| rules.has_sessions))?;
         let from = self.by.from.as_str();
         let (id, timeout) = (RequestId(self.draw()?), timeout(sign_in.wait_seconds));
         let username = sign_in.username.as_str().into();
@@ -207,7 +204,7 @@ impl Admin {
             Some(user) if client == PORTAL => state.settings().portal_session_ms(user),
             _ => SESSION_MS,
         });
-        let session = NewSession { id, digest, user, attempt, from, for_ms, client };
+        let session = OpenSession { id, digest, user, attempt, from, for_ms, client };
         self.propose(Command::OpenSession(session)).await?;
         Ok((secret, clock::now().plus_ms(for_ms)))
     }
@@ -238,7 +235,7 @@ impl Admin {
             return Err(AdminError::Invalid("only somebody who has signed in can sign out".into()));
         };
         // The node's own word is enough: the session may end in any case.
-        self.propose_alone(Command::EndAccess { access: session }).await
+        self.propose_alone(EndAccess { access: session }.into()).await
     }
 
     /// Who shows `secret`, as a key or a session. `None`: nobody.
@@ -290,7 +287,7 @@ impl Admin {
         }
         let one = self.clone();
         tokio::spawn(async move {
-            if let Err(error) = one.propose_alone(Command::NoteUse { access: id }).await {
+            if let Err(error) = one.propose_alone(NoteUse { access: id }.into()).await {
                 tracing::debug!(%error, "the use of a key was not recorded");
             }
             one.uses.end(id);

@@ -7,7 +7,7 @@ use smol_str::SmolStr;
 use watchword_base::random;
 use watchword_cluster::Cluster;
 use watchword_core::access::actor::Actor;
-use watchword_core::command::{Change, EXACT_FEATURE_LEVEL, RecordDigest};
+use watchword_core::command::{Change, RecordDigest};
 use watchword_core::history::Digest;
 use watchword_core::history::event::BY_USER;
 use watchword_core::id::{RequestId, UserId};
@@ -121,22 +121,16 @@ impl By {
     pub(crate) fn sign(&self, cluster: &Cluster, command: Command) -> Result<Command, AdminError> {
         let since = *cluster.changes().borrow();
         let is_known = |state: &State| {
-            let level = command.feature_level();
-            if level > state.feature_level() {
-                // There may be nodes that cannot read it.
-                return Err(Refusal::FeatureDisabled(level));
-            }
+            state.check_level(&command)?;
             if !command.is_change() {
                 return Ok(false);
             }
             state.check_change(&self.actor, &command)?;
-            match state.is_exact() {
-                // Nothing would keep the change from being made twice.
-                false if self.request.is_some() => {
-                    Err(Refusal::FeatureDisabled(EXACT_FEATURE_LEVEL))
-                }
-                is_exact => Ok(is_exact),
+            if self.request.is_some() {
+                // Otherwise nothing would keep the change from being made twice.
+                state.require(|rules| rules.attributes_changes)?;
             }
+            Ok::<_, Refusal>(state.rules().attributes_changes)
         };
         if !cluster.look(is_known)? {
             return Ok(command);
@@ -146,7 +140,7 @@ impl By {
             None => RequestId(random::bytes()?),
         };
         let (actor, from) = (self.actor.clone(), self.from.clone());
-        Ok(Command::Change(Box::new(Change { request, since, actor, from, command })))
+        Ok(Change { request, since, actor, from, command: Box::new(command) }.into())
     }
 
     /// Notes that a change was made.

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use watchword_api::{AdministratorView, GrantView, RoleSpec, RoleView};
+use watchword_core::Refusal;
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::{Grant, is_built_in};
+use watchword_core::command::{GrantRoles, PutRole, RemoveRole};
 use watchword_core::state::State;
-use watchword_core::{Command, Refusal};
 
 use crate::{Admin, AdminError};
 
@@ -39,7 +40,7 @@ impl Admin {
             })
         };
         let permissions = spec.permissions.iter().map(permission).collect::<Result<_, _>>()?;
-        self.propose(Command::PutRole { name: spec.name.trim().into(), permissions }).await
+        self.propose(PutRole { name: spec.name.trim().into(), permissions }.into()).await
     }
 
     /// Removes a role that nobody has.
@@ -47,7 +48,7 @@ impl Admin {
     /// # Errors
     /// When there is none, or somebody has it.
     pub async fn remove_role(&self, name: &str) -> Result<(), AdminError> {
-        self.propose(Command::RemoveRole { name: name.into() }).await
+        self.propose(RemoveRole { name: name.into() }.into()).await
     }
 
     /// The administrators, by name.
@@ -88,7 +89,7 @@ impl Admin {
         groups.dedup();
         let grant = Grant { role: new.role.as_str().into(), groups: groups.into() };
         let grants = others.cloned().chain([grant]).collect();
-        self.propose(Command::GrantRoles { user: id, grants }).await?;
+        self.propose(GrantRoles { user: id, grants }.into()).await?;
         let state = self.state().await?;
         view(&state, id, state.grants(id)).ok_or_else(|| Refusal::UserUnknown.into())
     }
@@ -111,7 +112,7 @@ impl Admin {
             return Err(AdminError::NotFound { what, name });
         }
         let grants = grants.iter().filter(|grant| !is_taken(grant)).cloned().collect();
-        self.propose(Command::GrantRoles { user: id, grants }).await
+        self.propose(GrantRoles { user: id, grants }.into()).await
     }
 }
 

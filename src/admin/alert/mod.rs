@@ -167,8 +167,12 @@ mod tests {
         let is_unusual = |weeks: &[u64]| {
             let (state, mut hours) = (State::default(), Hours::default());
             for (week, count) in (0..).zip(weeks) {
-                let refusal =
-                    login(0, week * WEEK_HOURS, Asker::Console, Verdict::Refused(Reason::PinWrong));
+                let refusal = login(
+                    0,
+                    week * WEEK_HOURS,
+                    Asker::AdminTest,
+                    Verdict::Refused(Reason::PinWrong),
+                );
                 (0..*count).for_each(|_| hours.see(&state, &refusal));
             }
             let now = (weeks.len() as u64 - 1) * WEEK_HOURS * HOUR_MS;

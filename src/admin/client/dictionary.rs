@@ -8,7 +8,7 @@ use std::sync::Arc;
 use watchword_api::{AttributeView, DictionarySpec, DictionaryView};
 use watchword_core::Command;
 use watchword_core::access::permission::Permission;
-use watchword_core::command::PutDictionary;
+use watchword_core::command::{PutDictionary, RemoveDictionary};
 use watchword_core::limits::DICTIONARY_BYTES_MAX;
 use watchword_core::state::State;
 
@@ -79,7 +79,7 @@ impl Admin {
         read(texts(&state, name))
             .map_err(|error| AdminError::Conflict(format!("{name} is still needed: {error}")))?;
         let if_revision = state.dictionaries_revision();
-        self.propose(Command::RemoveDictionary { name: name.into(), if_revision }).await
+        self.propose(RemoveDictionary { name: name.into(), if_revision }.into()).await
     }
 
     /// The attributes whose names hold `text`, by name.

@@ -10,12 +10,11 @@ use std::sync::Arc;
 
 use ipnet::IpNet;
 use watchword_api::{ClientEdit, ClientProtocol, ClientSpec, ClientType, ClientView};
-use watchword_core::Command;
 use watchword_core::access::permission::Permission;
 use watchword_core::client::{
     CONSOLE, Client, ClientKind, ClientPolicy, FirstFactor, PORTAL, Pace, PasscodeInput,
 };
-use watchword_core::command::{PutClient, Seen};
+use watchword_core::command::{AddClient, EditClient, PutClient, RemoveClient, Seen};
 use watchword_core::id::ClientId;
 use watchword_core::state::State;
 
@@ -50,10 +49,15 @@ impl Admin {
             name: spec.name.trim().into(),
             policy,
             pace: policy::changed_pace(&spec.policy, Pace::default()),
-            fields: self.new_protocol(id, &spec.protocol)?,
+            fields: policy::with_changed_reply(
+                &spec.policy,
+                &state,
+                None,
+                self.new_protocol(id, &spec.protocol)?,
+            )?,
         };
         let name = put.name.clone();
-        self.propose(Command::AddClient(put)).await?;
+        self.propose(AddClient(put).into()).await?;
         self.client(&name).await
     }
 
@@ -72,14 +76,20 @@ impl Admin {
             if let ClientKind::Sdk = client.kind {
                 policy::check_for_program(&edit.policy)?;
             }
+            let fields = self.changed_protocol(state, id, client, edit.protocol.as_ref())?;
             let put = PutClient {
                 id,
                 name: new_name.map_or_else(|| client.name.clone(), Into::into),
                 policy: policy::changed(&edit.policy, state, &client.policy)?,
                 pace: policy::changed_pace(&edit.policy, client.pace),
-                fields: self.changed_protocol(state, id, client, edit.protocol.as_ref())?,
+                fields: policy::with_changed_reply(
+                    &edit.policy,
+                    state,
+                    client.kind.reply(),
+                    fields,
+                )?,
             };
-            Ok((Seen::client(state, id), Command::EditClient(put)))
+            Ok((Seen::client(state, id), EditClient(put).into()))
         })
         .await?;
         self.client(new_name.unwrap_or(name)).await
@@ -96,7 +106,7 @@ impl Admin {
                 "people sign in by the policy of {name}: it can be changed, not removed"
             )));
         }
-        self.propose(Command::RemoveClient { client }).await
+        self.propose(RemoveClient { client }.into()).await
     }
 
     /// The client called `name`.
@@ -149,14 +159,14 @@ fn view(state: &State, names: &Dictionary, id: ClientId, client: &Client) -> Cli
     let shown = ClientView {
         id: id.to_string(),
         name: client.name.to_string(),
-        timeout_ms: client.pace.patience_ms,
+        timeout_ms: client.pace.timeout_ms,
         rate: client.pace.rate_per_second.unwrap_or(0),
         advice: timeout_advice::advice(state, client),
-        ..policy::view(state, names, &client.policy)
+        ..policy::view(state, names, client)
     };
     match &client.kind {
         ClientKind::Radius(radius) => protocol::radius_view(state, (id, radius), shown),
-        ClientKind::Radsec(certificate) => protocol::radsec_view(certificate, shown),
+        ClientKind::Radsec(radsec) => protocol::radsec_view(&radsec.certificate, shown),
         ClientKind::Sdk => {
             ClientView { kind: ClientType::Sdk, known_by: vec!["keys".to_owned()], ..shown }
         }

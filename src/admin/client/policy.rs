@@ -5,9 +5,11 @@ use std::time::UNIX_EPOCH;
 
 use humantime::parse_rfc3339_weak;
 use watchword_api::{ClientView, PolicyChange};
+use watchword_core::client::reply_rule::ReplyPolicy;
 use watchword_core::client::{
-    ClientPolicy, Exemptions, GroupFactor, Pace, Remembering, Scope, SecondFactor,
+    Client, ClientPolicy, Exemptions, GroupFactor, Pace, Remembering, Scope, SecondFactor,
 };
+use watchword_core::command::ClientFields;
 use watchword_core::factor::Factor;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -39,7 +41,6 @@ pub(super) fn changed(
     state: &State,
     old: &ClientPolicy,
 ) -> Result<ClientPolicy, AdminError> {
-    let names = names(state);
     Ok(ClientPolicy {
         first_factor: match &change.first_factor {
             Some(text) => parse_first_factor(state, text)?,
@@ -69,20 +70,31 @@ pub(super) fn changed(
             None => old.trusted_networks.clone(),
         },
         remembering: remembering(change, old.remembering),
-        reply_rules: match &change.reply {
-            Some(texts) => parse_rules(&names, texts)?,
-            None => old.reply_rules.clone(),
-        },
-        reply_filter: match &change.reply_filter {
-            Some(text) => parse_filter(&names, text)?,
-            None => old.reply_filter.clone(),
-        },
     })
+}
+
+/// Gives a RADIUS client the reply that it had as `old`, with these changes.
+pub(super) fn with_changed_reply(
+    change: &PolicyChange,
+    state: &State,
+    old: Option<&ReplyPolicy>,
+    mut fields: ClientFields,
+) -> Result<ClientFields, AdminError> {
+    let Some(reply) = fields.reply_mut() else { return Ok(fields) };
+    let names = names(state);
+    *reply = old.cloned().unwrap_or_default();
+    if let Some(texts) = &change.reply {
+        reply.rules = parse_rules(&names, texts)?;
+    }
+    if let Some(text) = &change.reply_filter {
+        reply.filter = parse_filter(&names, text)?;
+    }
+    Ok(fields)
 }
 
 pub(super) fn changed_pace(change: &PolicyChange, old: Pace) -> Pace {
     Pace {
-        patience_ms: change.timeout_ms.unwrap_or(old.patience_ms),
+        timeout_ms: change.timeout_ms.unwrap_or(old.timeout_ms),
         rate_per_second: match change.rate {
             Some(rate) => Some(rate).filter(|rate| *rate > 0),
             None => old.rate_per_second,
@@ -182,7 +194,8 @@ fn exemptions_text(exemptions: Exemptions) -> String {
 }
 
 /// The part of the view that shows the policy.
-pub(super) fn view(state: &State, names: &Dictionary, policy: &ClientPolicy) -> ClientView {
+pub(super) fn view(state: &State, names: &Dictionary, client: &Client) -> ClientView {
+    let (policy, reply) = (&client.policy, client.kind.reply().cloned().unwrap_or_default());
     ClientView {
         first_factor: first_factor_text(state, &policy.first_factor),
         require_user_match: policy.require_user_match,
@@ -199,8 +212,8 @@ pub(super) fn view(state: &State, names: &Dictionary, policy: &ClientPolicy) -> 
         trusted_networks: policy.trusted_networks.iter().map(ToString::to_string).collect(),
         remember_seconds: policy.remembering.map_or(0, |rule| rule.for_ms / 1000),
         remember_scope: policy.remembering.map(|rule| rule.scope),
-        reply: rules_text(names, policy),
-        reply_filter: filter_text(names, &policy.reply_filter),
+        reply: rules_text(names, &reply.rules),
+        reply_filter: filter_text(names, &reply.filter),
         ..ClientView::default()
     }
 }

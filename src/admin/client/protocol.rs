@@ -6,7 +6,7 @@ use watchword_api::{
     SdkChange,
 };
 use watchword_core::client::{
-    Client, ClientCertificate, ClientKind, PreviousSecret, RadiusClient, RadiusHabits,
+    Client, ClientCertificate, ClientKind, PreviousSecret, RadiusClient, RadiusHabits, RadsecClient,
 };
 use watchword_core::command::{ClientFields, RadiusFields};
 use watchword_core::id::ClientId;
@@ -36,7 +36,7 @@ impl Admin {
                 ClientFields::Radius(demanding(change, fields))
             }
             ClientProtocol::Radsec(change) => {
-                ClientFields::Radsec(changed_certificate(change, None)?)
+                ClientFields::Radsec(RadsecClient::new(changed_certificate(change, None)?))
             }
             ClientProtocol::Sdk(SdkChange {}) => ClientFields::Sdk,
         })
@@ -59,7 +59,8 @@ impl Admin {
             }
             (ClientKind::Radsec(old), None) => Ok(ClientFields::Radsec(old.clone())),
             (ClientKind::Radsec(old), Some(ClientProtocol::Radsec(change))) => {
-                Ok(ClientFields::Radsec(changed_certificate(change, Some(old))?))
+                let certificate = changed_certificate(change, Some(&old.certificate))?;
+                Ok(ClientFields::Radsec(RadsecClient { certificate, ..old.clone() }))
             }
             (ClientKind::Sdk, None | Some(ClientProtocol::Sdk(SdkChange {}))) => {
                 Ok(ClientFields::Sdk)
@@ -106,6 +107,7 @@ impl Admin {
                 previous_secret,
                 require_message_authenticator: old.require_message_authenticator,
                 limit_proxy_state: old.limit_proxy_state,
+                reply: old.reply.clone(),
             },
         )))
     }

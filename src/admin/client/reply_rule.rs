@@ -5,7 +5,6 @@
 
 use std::sync::Arc;
 
-use watchword_core::client::ClientPolicy;
 use watchword_core::client::reply_rule::{AttributeId, ReplyFilter, ReplyRule};
 
 use crate::AdminError;
@@ -55,7 +54,7 @@ fn parse_rule<'t>(
 }
 
 /// The rules as [`parse_rules`] reads them, without secrets.
-pub(crate) fn rules_text(names: &Dictionary, policy: &ClientPolicy) -> Vec<String> {
+pub(crate) fn rules_text(names: &Dictionary, rules: &[ReplyRule]) -> Vec<String> {
     let text = |rule: &ReplyRule| {
         let group = rule.group.as_ref().map(|group| format!("{group}{GROUP_END}"));
         let group = group.unwrap_or_default();
@@ -65,7 +64,7 @@ pub(crate) fn rules_text(names: &Dictionary, policy: &ClientPolicy) -> Vec<Strin
         };
         names.show(&rule.attributes).into_iter().map(show).collect::<Vec<_>>()
     };
-    policy.reply_rules.iter().flat_map(text).collect()
+    rules.iter().flat_map(text).collect()
 }
 
 /// `all`, or `only:` or `except:` and names of attributes with commas between.
@@ -127,7 +126,6 @@ pub(crate) fn filter_text(names: &Dictionary, filter: &ReplyFilter) -> String {
 
 #[cfg(test)]
 mod tests {
-    use watchword_core::client::FirstFactor;
 
     use super::*;
 
@@ -150,7 +148,7 @@ mod tests {
         let groups: Vec<_> = rules.iter().map(|rule| rule.group.as_deref()).collect();
         assert_eq!(groups, [None, Some("staff"), Some("CN=vpn,DC=corp"), Some("staff")]);
         assert_eq!(rules[1].attributes[..], *b"\x19\x07staff\x45\x04\x01x");
-        let policy = ClientPolicy { reply_rules: rules, ..ClientPolicy::new(FirstFactor::local()) };
+
         let shown = [
             "Filter-Id = \"vpn\"",
             "Reply-Message = \"staff: hello\"",
@@ -159,7 +157,7 @@ mod tests {
             "CN=vpn,DC=corp: Tunnel-Type:1 = VLAN",
             "staff: Class = 0x01",
         ];
-        assert_eq!(rules_text(&names(), &policy), shown);
+        assert_eq!(rules_text(&names(), &rules), shown);
         for (text, message) in [
             (
                 "staff: Classs=x",

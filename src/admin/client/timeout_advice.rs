@@ -33,7 +33,7 @@ pub(super) fn advice(state: &State, client: &Client) -> Option<String> {
             settings.call_seconds(),
         ),
     ];
-    let waits = client.pace.patience_ms / 1000;
+    let waits = client.pace.timeout_ms / 1000;
     let late = ways.into_iter().filter(|(is_used, .., seconds)| *is_used && *seconds > waits);
     let (_, how, key, seconds) = late.max_by_key(|(.., seconds)| *seconds)?;
     let (name, most) = (&client.name, CLIENT_TIMEOUT_MS.end() / 1000);

@@ -11,7 +11,9 @@ use watchword_cluster::{
     AddressError, Bearer, Caller, Member, QuorumCheck, Status, TransferError, node_name,
 };
 use watchword_core::access::permission::Permission;
-use watchword_core::command::{Admit, Found, NodeChange};
+use watchword_core::command::{
+    AdmitNode, CreateToken, EditNode, Found, NodeChange, RemoveNode, RevokeToken,
+};
 use watchword_core::id::TokenId;
 use watchword_core::node::{Authority, Node, NodeId};
 use watchword_core::state::State;
@@ -67,7 +69,7 @@ impl Admin {
         if self.cluster.state().nodes().authority().is_some() {
             return Ok(());
         }
-        match self.propose(Command::Found(Box::new(found))).await {
+        match self.propose(Command::Found(found)).await {
             Err(AdminError::Refused(Refusal::FoundedAlready)) => Ok(()),
             founded => founded,
         }
@@ -166,12 +168,13 @@ impl Admin {
         let authority = state.nodes().authority().ok_or(AdminError::NotFounded)?;
         let token = Token::create(self.draw()?, &authority.certificate);
         let id = TokenId(self.draw()?);
-        let command = Command::CreateToken {
+        let command = CreateToken {
             token: id,
             public_key: token.key()?.public_key().into(),
             for_ms: spec.seconds.saturating_mul(1000),
             uses: spec.uses,
-        };
+        }
+        .into();
         self.propose(command).await?;
         let state = self.cluster.state();
         let expires = state.nodes().token(id).map(|token| rfc3339(token.expires));
@@ -202,7 +205,7 @@ impl Admin {
     pub async fn revoke_token(&self, id: &str) -> Result<(), AdminError> {
         let unknown = || AdminError::NotFound { what: "token", name: id.to_owned() };
         let token = id.parse().map_err(|_| unknown())?;
-        self.propose(Command::RevokeToken { token }).await
+        self.propose(RevokeToken { token }.into()).await
     }
 
     /// Admits a node for a caller that has shown a token.
@@ -216,7 +219,7 @@ impl Admin {
         };
         self.check_proof(bearer, &spec)?;
         reachability::check(&spec.address, bearer.source).await?;
-        let admit = Admit {
+        let admit = AdmitNode {
             token: bearer.token,
             address: spec.address.into(),
             public_key: spec.public_key.into(),
@@ -227,7 +230,7 @@ impl Admin {
         let authority = self.authority()?;
         authority.1.certify("probe", &admit.public_key, clock::now())?;
         let public_key = admit.public_key.clone();
-        let node = match self.cluster.propose(Command::AdmitNode(Box::new(admit))).await? {
+        let node = match self.cluster.propose(Command::AdmitNode(admit)).await? {
             Applied::Admitted(node) => node,
             Applied::Refused(refusal) => return Err(refusal.into()),
             _ => return Err(AdminError::UnexpectedResult),
@@ -307,7 +310,7 @@ impl Admin {
                  `members` tells why the others are not"
             )));
         }
-        self.propose(Command::RemoveNode { node }).await?;
+        self.propose(RemoveNode { node }.into()).await?;
         Ok(RemovalView { left: self.cluster.wait_until_left(node).await })
     }
 
@@ -325,7 +328,7 @@ impl Admin {
             self.cluster.try_address(node, address).await?;
         }
         let change = NodeChange { address: edit.address.map(Into::into), priority: edit.priority };
-        self.propose(Command::EditNode { node, change }).await
+        self.propose(EditNode { node, change }.into()).await
     }
 
     /// The node's address, as far as this node knows.

@@ -6,7 +6,7 @@
 use watchword_api::{RekeySpec, RekeyView};
 use watchword_cluster::KeyDistributionError;
 use watchword_core::access::permission::Permission;
-use watchword_core::command::Resealed;
+use watchword_core::command::{Reseal, Resealed, RetireKeys, UseKey};
 use watchword_core::data_key::{DataKeys, Secret};
 use watchword_core::sealed::Sealed;
 use watchword_core::{Command, Refusal, State};
@@ -40,7 +40,7 @@ impl Admin {
             let (keys, of) = (self.keys.clone(), state);
             let resealed = off_the_runtime(move || sealed_anew(&keys, &of)).await??;
             if resealed.is_empty() {
-                self.propose(Command::RetireKeys { generation }).await?;
+                self.propose(RetireKeys { generation }.into()).await?;
             } else {
                 let applied = self.cluster.propose_many(commands(resealed)).await?;
                 applied.into_iter().try_for_each(done)?;
@@ -83,7 +83,7 @@ impl Admin {
         off_the_runtime(move || keys.hold(new)).await??;
         let holders = self.cluster.hand_out(&encoded).await?;
         tracing::info!(%key, ?holders, "a new data key was handed out");
-        self.propose(Command::UseKey { key, generation, holders }).await
+        self.propose(UseKey { key, generation, holders }.into()).await
     }
 }
 
@@ -179,12 +179,12 @@ fn commands(resealed: Vec<Resealed>) -> Vec<Command> {
         bytes += item.old.as_bytes().len() + item.new.as_bytes().len();
         items.push(item);
         if bytes >= ENTRY_SEALED_BYTES {
-            commands.push(Command::Reseal { items: std::mem::take(&mut items) });
+            commands.push(Reseal { items: std::mem::take(&mut items) }.into());
             bytes = 0;
         }
     }
     if !items.is_empty() {
-        commands.push(Command::Reseal { items });
+        commands.push(Reseal { items }.into());
     }
     commands
 }
@@ -198,7 +198,8 @@ impl From<KeyDistributionError> for AdminError {
 #[cfg(test)]
 mod tests {
     use watchword_core::Entry;
-    use watchword_core::format::codec;
+    use watchword_core::format::Format;
+
     use watchword_core::limits::{ENTRY_BYTES_MAX, RESEALED_MAX, SEALED_BYTES_MAX};
     use watchword_core::time::Timestamp;
 
@@ -216,11 +217,11 @@ mod tests {
             let commands = commands(vec![item; 3_000]);
             let mut count = 0;
             for command in commands {
-                let Command::Reseal { items } = &command else { panic!("a reseal") };
+                let Command::Reseal(Reseal { items }) = &command else { panic!("a reseal") };
                 count += items.len();
                 assert!(items.len() <= RESEALED_MAX, "{length}");
                 let entry = Entry { time: Timestamp(u64::MAX), command };
-                assert!(codec::encode(&entry).expect("encodes").len() <= ENTRY_BYTES_MAX);
+                assert!(entry.encode(Format::NEWEST).expect("encodes").len() <= ENTRY_BYTES_MAX);
             }
             assert_eq!(count, 3_000);
         }

@@ -3,7 +3,7 @@
 use watchword_api::{CertificateView, NodeRole, StatusView};
 use watchword_cluster::Role;
 use watchword_core::access::permission::Permission;
-use watchword_core::command::FEATURE_LEVEL;
+use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::time::Timestamp;
 
 use crate::{Admin, AdminError, rfc3339};

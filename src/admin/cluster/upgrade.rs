@@ -4,9 +4,9 @@
 //! Until then, nodes of both releases decide alike, and going back to the old release is possible.
 
 use watchword_api::{NodeRelease, UpgradeView};
-use watchword_core::Command;
 use watchword_core::access::permission::Permission;
-use watchword_core::command::FEATURE_LEVEL;
+use watchword_core::command::EnableFeature;
+use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::node::NodeId;
 
 use crate::{Admin, AdminError};
@@ -75,6 +75,6 @@ impl Admin {
     /// Makes the cluster decide by the newest rules: for a new cluster, and for one whose nodes all
     /// know them.
     pub async fn enable_newest(&self) -> Result<(), AdminError> {
-        self.propose(Command::EnableFeature { level: FEATURE_LEVEL }).await
+        self.propose(EnableFeature { level: FEATURE_LEVEL }.into()).await
     }
 }

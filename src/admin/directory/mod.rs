@@ -12,10 +12,9 @@ use watchword_api::{
     DirectoryEdit, DirectoryFields, DirectoryReport, DirectorySpec, DirectoryTest, DirectoryType,
     DirectoryView, LdapView, Person, RadiusView,
 };
-use watchword_core::Command;
 use watchword_core::access::permission::Permission;
 use watchword_core::client::{FirstFactor, Source};
-use watchword_core::command::{PutDirectory, Seen};
+use watchword_core::command::{AddDirectory, EditDirectory, PutDirectory, RemoveDirectory, Seen};
 use watchword_core::directory::{Bind, Directory, DirectoryKind, Ldap, RadiusTarget, Trust};
 use watchword_core::id::DirectoryId;
 use watchword_core::state::State;
@@ -50,7 +49,7 @@ impl Admin {
         };
         let put = PutDirectory { id, name: spec.name.trim().into(), kind };
         let name = put.name.clone();
-        let proposed = self.propose(Command::AddDirectory(put)).await;
+        let proposed = self.propose(AddDirectory(put).into()).await;
         proposed.map_err(|error| validation_hint::of_directory(error, &spec.fields))?;
         self.directory(&name).await
     }
@@ -86,7 +85,7 @@ impl Admin {
             };
             let name = new_name.map_or_else(|| directory.name.clone(), Into::into);
             let put = PutDirectory { id, name, kind };
-            Ok((Seen::directory(state, id), Command::EditDirectory(put)))
+            Ok((Seen::directory(state, id), EditDirectory(put).into()))
         });
         changed.await.map_err(|error| match &edit.fields {
             Some(fields) => validation_hint::of_directory(error, fields),
@@ -101,7 +100,7 @@ impl Admin {
     /// When there is no such directory, or a client asks it.
     pub async fn remove_directory(&self, name: &str) -> Result<(), AdminError> {
         let (directory, _) = find_directory(&self.state().await?, name)?;
-        self.propose(Command::RemoveDirectory { directory }).await
+        self.propose(RemoveDirectory { directory }.into()).await
     }
 
     /// The directory called `name`.

@@ -10,8 +10,9 @@ use watchword_cluster::{Cluster, Defect, DefectKind, HistoryError, HistoryKey, O
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::Reach;
+use watchword_core::format::LoginPreview;
 use watchword_core::history::History;
-use watchword_core::history::record::{Change, Event, Glance, Record, Signed};
+use watchword_core::history::record::{Event, FieldChange, Record, Signed};
 use watchword_core::node::NodeId;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -184,7 +185,7 @@ pub(crate) fn visit_places(
     places: Vec<Range<u64>>,
     order: Order,
     key: Option<HistoryKey>,
-    wanted: impl Fn(&Glance<'_>) -> bool,
+    wanted: impl Fn(&LoginPreview<'_>) -> bool,
     mut see: impl FnMut(u64, Record) -> ControlFlow<()>,
 ) -> Result<(), HistoryError> {
     let mut flow = ControlFlow::Continue(());
@@ -203,7 +204,7 @@ pub(crate) fn visit_places(
 /// The latest signatures.
 fn last_signed(cluster: &Cluster, end: u64) -> Result<Option<Box<Signed>>, HistoryError> {
     let mut found = None;
-    let no_login = |_: &Glance<'_>| false;
+    let no_login = |_: &LoginPreview<'_>| false;
     cluster.visit_some_history(
         0..end,
         Order::NewestFirst,
@@ -264,7 +265,7 @@ pub(crate) fn view(number: u64, event: &Event) -> AuditView {
         _ => format!("{} ({through})", event.by),
     };
     let value = |value: &Option<std::sync::Arc<str>>| value.as_deref().map(shown);
-    let field = |change: &Change| FieldView {
+    let field = |change: &FieldChange| FieldView {
         field: change.field.to_string(),
         before: value(&change.before),
         after: value(&change.after),

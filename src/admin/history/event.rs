@@ -8,7 +8,7 @@ use std::ops::ControlFlow;
 use watchword_api::{EventQuery, EventView};
 use watchword_cluster::Order;
 use watchword_core::access::permission::Permission;
-use watchword_core::history::event::{Deed, Event};
+use watchword_core::history::event::{Deed, UserEvent};
 use watchword_core::history::record::Record;
 use watchword_core::state::State;
 
@@ -67,7 +67,7 @@ impl Admin {
 }
 
 /// An event that the state keeps.
-fn view(event: &Event) -> EventView {
+fn view(event: &UserEvent) -> EventView {
     let (what, until, detail) = match &event.deed {
         Deed::Blocked { until, reason } => ("blocked", *until, &**reason),
         Deed::Unblocked { reason } => ("unblocked", None, &**reason),

@@ -17,7 +17,7 @@ use watchword_api::AttemptView;
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
 use watchword_cluster::{Cluster, HistoryError, Order, off_thread};
-use watchword_core::Command;
+use watchword_core::command::NoteForwarded;
 use watchword_core::directory::Trust;
 use watchword_core::history::record::Record;
 use watchword_core::settings::Settings;
@@ -103,7 +103,7 @@ impl Admin {
         };
         self.syslog.note(sent.clone().err());
         if sent.is_ok() {
-            self.propose_alone(Command::NoteForwarded { next: records.end }).await?;
+            self.propose_alone(NoteForwarded { next: records.end }.into()).await?;
         }
         Ok(sent.is_ok() && records.end < end)
     }

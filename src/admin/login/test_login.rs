@@ -53,7 +53,7 @@ impl Admin {
         };
         let trace = Trace::default();
         let timeout = TIMEOUT + asking;
-        let requester = Requester { asker: Asker::Console, revision: 0, policy, timeout };
+        let requester = Requester { asker: Asker::AdminTest, revision: 0, policy, timeout };
         let credential = Credential::Typed(Zeroizing::new(login.credential.into_bytes()));
         let id = RequestId(random::bytes()?);
         let mut request = Request::new(id, requester, login.username.as_str(), credential);

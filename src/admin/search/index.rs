@@ -149,7 +149,7 @@ impl Index {
         let (mut text, mut lines) = (String::new(), Vec::with_capacity(state.user_count()));
         let (mut groups, mut numbers) = (Vec::new(), BTreeMap::new());
         for (id, user) in state.users_after(None) {
-            describe(state, id, user, &mut text);
+            describe(state, user, &mut text);
             let number = numbers.entry(&user.profile.groups).or_insert_with(|| {
                 groups.push(user.profile.groups.clone());
                 u32::try_from(groups.len() - 1).unwrap_or(u32::MAX)
@@ -296,7 +296,7 @@ impl Written {
 
 /// Adds the line of a user: all that [`super::Sought::is_in`] looks at, in small letters. Its parts end
 /// with a line break, so that nothing is found across them.
-fn describe(state: &State, id: UserId, user: &User, text: &mut String) {
+fn describe(state: &State, user: &User, text: &mut String) {
     let mut add = |part: &str| {
         if !part.is_empty() {
             match part.is_ascii() {
@@ -309,7 +309,7 @@ fn describe(state: &State, id: UserId, user: &User, text: &mut String) {
     add(user.name.as_str());
     add(&user.profile.full_name);
     add(&user.profile.mail);
-    state.other_names(id).for_each(|name| add(&name.to_string()));
+    user.aliases().for_each(|name| add(&name.to_string()));
     for (_, device) in state.devices_of(user) {
         add(&device.serial);
         device.phone().into_iter().for_each(|phone| add(&phone.number));
@@ -319,7 +319,7 @@ fn describe(state: &State, id: UserId, user: &User, text: &mut String) {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
-    use watchword_core::command::{Command, Entry, NewUser, UserChange};
+    use watchword_core::command::{AddUser, ChangeUser, Command, DeleteUser, Entry, UserChange};
     use watchword_core::time::Timestamp;
     use watchword_core::user::Profile;
 
@@ -330,19 +330,22 @@ mod tests {
         let user = UserId([number; 16]);
         let full_name: Arc<str> = format!("{name} Öz").into();
         match state.user(user) {
-            Some(_) if name.is_empty() => Command::DeleteUser { user },
-            Some(_) => Command::ChangeUser {
+            Some(_) if name.is_empty() => DeleteUser { user }.into(),
+            Some(_) => ChangeUser {
                 user,
                 change: UserChange { full_name: Some(full_name), ..UserChange::default() },
-            },
-            None => Command::AddUser(Box::new(NewUser {
+            }
+            .into(),
+            None => AddUser {
+                aliases: Vec::new(),
                 id: user,
                 name: UserName::canonical(&format!("{name}{number}")).expect("a name"),
                 profile: Profile { full_name, ..Profile::default() },
                 password: None,
                 enabled: true,
                 devices: Vec::new(),
-            })),
+            }
+            .into(),
         }
     }
 
@@ -367,7 +370,7 @@ mod tests {
                 let is_meant = |id: &UserId| {
                     let mut line = String::new();
                     state.user(*id).into_iter().for_each(|user| {
-                        describe(&state, *id, user, &mut line);
+                        describe(&state, user, &mut line);
                     });
                     needles.iter().any(|needle| line.contains(needle))
                 };

@@ -14,7 +14,6 @@ pub(crate) use user_count::covered;
 use watchword_api::{PAGE_MAX, UserFilter, UserStatus};
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::Reach;
-use watchword_core::id::UserId;
 use watchword_core::state::State;
 use watchword_core::user::name::UserName;
 use watchword_core::user::{User, UserEntry};
@@ -85,7 +84,7 @@ fn page(
     };
     let found = all.filter(|(id, user)| {
         takes_groups(&user.profile.groups)
-            && sought.as_ref().is_none_or(|sought| sought.is_in(state, *id, user))
+            && sought.as_ref().is_none_or(|sought| sought.is_in(state, user))
             && filter.status.is_none_or(|status| marker.of_user(*id, user).has(status))
     });
     let mut found = found.map(|(id, user)| view(state, id, user)).peekable();
@@ -126,13 +125,13 @@ impl Sought {
         }
     }
 
-    fn is_in(&self, state: &State, id: UserId, user: &User) -> bool {
+    fn is_in(&self, state: &State, user: &User) -> bool {
         let has = |text: &str| contains(text, &self.text);
         has(user.name.as_str())
             || self.name.as_ref().is_some_and(|name| user.name.as_str().contains(name))
             || has(&user.profile.full_name)
             || has(&user.profile.mail)
-            || state.other_names(id).any(|name| has(&name.to_string()))
+            || user.aliases().any(|name| has(&name.to_string()))
             || state.devices_of(user).any(|(_, device)| {
                 has(&device.serial)
                     || device

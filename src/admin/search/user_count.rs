@@ -153,7 +153,9 @@ pub(crate) fn covered(state: &State, index: Option<&Index>, reach: &Reach) -> Ha
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
-    use watchword_core::command::{Command, Entry, NewUser, UserChange};
+    use watchword_core::command::{
+        AddUser, BlockUser, ChangeUser, Command, DeleteUser, Entry, UserChange,
+    };
     use watchword_core::user::Profile;
     use watchword_core::user::name::UserName;
 
@@ -163,20 +165,22 @@ mod tests {
         let (user, reason, by) = (UserId([number; 16]), "test".into(), "test".into());
         let groups: Arc<[Arc<str>]> =
             ["a", "b"].iter().skip(usize::from(what % 3)).map(|&one| one.into()).collect();
-        let change = |change| Command::ChangeUser { user, change };
+        let change = |change| ChangeUser { user, change }.into();
         match what {
-            _ if state.user(user).is_none() => Command::AddUser(Box::new(NewUser {
+            _ if state.user(user).is_none() => AddUser {
+                aliases: Vec::new(),
                 id: user,
                 name: UserName::canonical(&format!("user{number}")).expect("a name"),
                 profile: Profile { groups, ..Profile::default() },
                 password: None,
                 enabled: true,
                 devices: Vec::new(),
-            })),
-            0 => Command::DeleteUser { user },
+            }
+            .into(),
+            0 => DeleteUser { user }.into(),
             // By the clock of the reader, this one has ended.
-            1 => Command::BlockUser { user, reason, by, for_ms: Some(60_000) },
-            2 => Command::BlockUser { user, reason, by, for_ms: None },
+            1 => BlockUser { user, reason, by, for_ms: Some(60_000) }.into(),
+            2 => BlockUser { user, reason, by, for_ms: None }.into(),
             3 => change(UserChange { enabled: Some(false), ..UserChange::default() }),
             _ => change(UserChange { groups: Some(groups), ..UserChange::default() }),
         }

@@ -13,7 +13,10 @@ use watchword_base::{clock, compiled_here};
 use watchword_core::access::Holder;
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
-use watchword_core::command::{NewDevice, UserChange};
+use watchword_core::command::{
+    AssignDevice, ChangeUser, DisownLogin, EndAccess, GrantBypass, LoseDevice, NewDevice,
+    ReplaceCodes, RevokeDevice, StepUp, UserChange,
+};
 use watchword_core::factor::digits;
 use watchword_core::history::event::BY_USER;
 use watchword_core::id::{AccessId, ClientId, DeviceId, RequestId, UserId};
@@ -146,7 +149,7 @@ impl Admin {
         let language =
             language.map(|language| UserChange { language: Some(language), ..Default::default() });
         for change in [method, language, pin].into_iter().flatten() {
-            self.propose(Command::ChangeUser { user, change }).await?;
+            self.propose(ChangeUser { user, change }.into()).await?;
         }
         self.account().await
     }
@@ -176,7 +179,7 @@ impl Admin {
     pub async fn reassure(&self, shown: Reassurance) -> Result<LoginView, AdminError> {
         let SessionHolder { user, session, client } = self.signed_in()?;
         let username = self.cluster.look(|state| state.own_name(user));
-        let (asker, id) = (Asker::Again(client), RequestId(self.draw()?));
+        let (asker, id) = (Asker::StepUp(client), RequestId(self.draw()?));
         let (remote, text) = (self.by.from.clone(), Default::default());
         let login = ApiLogin { asker, id, username, remote, text };
         let typed = LoginInput { password: None, passcode: shown.passcode.map(Zeroizing::new) };
@@ -188,7 +191,7 @@ impl Admin {
         };
         let standing = standing.ok_or_else(unknown)?;
         if let LoginStatus::Accepted { attempt, .. } = standing {
-            self.propose_alone(Command::ShowAgain { session, attempt }).await?;
+            self.propose_alone(StepUp { session, attempt }.into()).await?;
         }
         Ok(view(&standing, false))
     }
@@ -204,9 +207,9 @@ impl Admin {
         let own =
             own.ok_or_else(|| AdminError::NotFound { what: "method", name: id.to_owned() })?;
         self.propose(match is_lost {
-            true => Command::LoseDevice { device },
-            false if own.serial.is_empty() => Command::RevokeDevice { device },
-            false => Command::AssignDevice { device, user: None },
+            true => LoseDevice { device }.into(),
+            false if own.serial.is_empty() => RevokeDevice { device }.into(),
+            false => AssignDevice { device, user: None }.into(),
         })
         .await
     }
@@ -245,7 +248,7 @@ impl Admin {
             return Err(AdminError::Field { name: "seconds", reason });
         }
         let (reason, by, for_ms) = ("by the user".into(), BY_USER.into(), seconds * 1000);
-        self.propose(Command::GrantBypass { user, reason, by, for_ms }).await?;
+        self.propose(GrantBypass { user, reason, by, for_ms }.into()).await?;
         self.account().await
     }
 
@@ -256,7 +259,7 @@ impl Admin {
     pub async fn end_own_bypass(&self) -> Result<AccountView, AdminError> {
         let SessionHolder { user, .. } = self.signed_in()?;
         let (reason, by) = ("withdrawn".into(), BY_USER.into());
-        self.propose(Command::GrantBypass { user, reason, by, for_ms: 0 }).await?;
+        self.propose(GrantBypass { user, reason, by, for_ms: 0 }.into()).await?;
         self.account().await
     }
 
@@ -290,7 +293,7 @@ impl Admin {
             .find(|login| login.number == number)
             .ok_or_else(|| AdminError::NotFound { what: "login", name: number.to_string() })?;
         let reason = format!("login {number} to {} at {}", login.client, login.time).into();
-        self.propose(Command::DisownLogin { user, session, reason }).await?;
+        self.propose(DisownLogin { user, session, reason }.into()).await?;
         self.logins.mail_fraud_report(&login.username, &login.application, &login.remote);
         Ok(())
     }
@@ -316,7 +319,7 @@ impl Admin {
         if !state.accesses().sessions_of(user).any(|session| session == access) {
             return Err(unknown());
         }
-        match self.propose(Command::EndAccess { access }).await {
+        match self.propose(EndAccess { access }.into()).await {
             Err(AdminError::Refused(Refusal::AccessUnknown)) => Err(unknown()),
             ended => ended,
         }
@@ -395,5 +398,5 @@ pub(crate) fn method_view(id: DeviceId, device: &Device) -> MethodView {
 
 /// Codes or questions in place of the earlier ones.
 fn renewal(user: UserId, device: NewDevice) -> Command {
-    Command::RenewSheet { user, device }
+    ReplaceCodes { user, device }.into()
 }

@@ -10,7 +10,7 @@ use watchword_api::{
 };
 use watchword_auth::{self as auth, ApiLogin, LoginInput, LoginStatus, new_passkey};
 use watchword_base::{clock, compiled_here};
-use watchword_core::command::{NewDevice, NewEnrolment, NewMethod};
+use watchword_core::command::{BeginEnrolment, CancelEnrolment, NewDevice, NewMethod};
 use watchword_core::id::{DeviceId, EnrolmentId, RequestId, UserId};
 use watchword_core::login::attempt::{Asker, Verdict};
 use watchword_core::state::State;
@@ -71,9 +71,9 @@ impl Admin {
         let (method, secrets) = self.new_method(&state, &caller, &spec)?;
         let replaces = spec.replaces.iter().map(|id| parse_id(id)).collect::<Result<_, _>>()?;
         let SessionHolder { user, session, .. } = caller;
-        let new = NewEnrolment { user, session, method, replaces };
+        let new = BeginEnrolment { user, session, method, replaces };
         let id = new.id();
-        self.propose(Command::BeginEnrolment(Box::new(new))).await?;
+        self.propose(Command::BeginEnrolment(new)).await?;
         let Secrets { code, url, key, uri } = secrets;
         Ok(EnrolmentView { code, url, key, uri, ..self.enrolment_of(id, 0, true).await? })
     }
@@ -198,7 +198,7 @@ impl Admin {
     pub async fn cancel_enrolment(&self, id: &str) -> Result<(), AdminError> {
         let enrolment = id.parse().map_err(|_| Refusal::EnrolmentUnknown)?;
         self.own_enrolment(enrolment).await?;
-        self.propose(Command::CancelEnrolment { enrolment }).await
+        self.propose(CancelEnrolment { enrolment }.into()).await
     }
 
     async fn own_enrolment(&self, id: EnrolmentId) -> Result<(UserId, Enrolment), AdminError> {

@@ -14,11 +14,12 @@ use tokio_util::sync::CancellationToken;
 use watchword_api::PORTAL_PAGE;
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
+use watchword_core::Refusal;
+use watchword_core::command::{DisputeChange, NoteNotified};
 use watchword_core::provider::Medium;
 use watchword_core::settings::Settings;
 use watchword_core::state::State;
 use watchword_core::user::notice::{News, Notice};
-use watchword_core::{Command, Refusal};
 use watchword_delivery::{Message, Sms};
 use zeroize::Zeroizing;
 
@@ -73,7 +74,7 @@ impl Admin {
             tracing::warn!(error, minutes, "somebody is told of a change later");
             tokio::time::sleep(Duration::from_secs(minutes * 60)).await;
         }
-        if let Err(error) = self.propose_alone(Command::NoteTold { notice: number }).await {
+        if let Err(error) = self.propose_alone(NoteNotified { notice: number }.into()).await {
             tracing::debug!(error = chain(&error), "somebody may be told once more");
         }
         number
@@ -117,7 +118,7 @@ impl Admin {
         if verify_slices_are_equal(self.objection(notice)?.as_bytes(), proof.as_bytes()).is_err() {
             return Err(Refusal::NoticeUnknown.into());
         }
-        self.propose_alone(Command::Object { notice }).await
+        self.propose_alone(DisputeChange { notice }.into()).await
     }
 }
 

@@ -7,7 +7,7 @@ use watchword_api::{
 };
 use watchword_core::Command;
 use watchword_core::access::permission::Permission;
-use watchword_core::command::{NewDevice, Seen};
+use watchword_core::command::{AddDevice, NewDevice, ResyncDevice, RevokeDevice, Seen};
 use watchword_core::factor::question::normal;
 use watchword_core::factor::recovery::RecoveryCode;
 use watchword_core::factor::{
@@ -89,7 +89,7 @@ impl Admin {
             if state.device(id).is_none() {
                 self.check_new_key(state, record, (&key, spec.algorithm))?;
             }
-            let add = Command::AddDevice { user: Some(user), device: device.clone() };
+            let add = AddDevice { user: Some(user), device: device.clone() }.into();
             Ok((Seen::devices(state, user), add))
         })
         .await?;
@@ -297,7 +297,7 @@ impl Admin {
     /// When there is no such device.
     pub async fn revoke_device(&self, name: &str) -> Result<(), AdminError> {
         let device = self.find_visible_device(&self.state().await?, name)?;
-        self.propose(Command::RevokeDevice { device }).await
+        self.propose(RevokeDevice { device }.into()).await
     }
 
     /// Moves a device to where two consecutive passcodes show it to be. Both are used up.
@@ -342,7 +342,7 @@ impl Admin {
             let reason = "these are not two new passcodes of this device in a row";
             AdminError::Invalid(reason.to_owned())
         })?;
-        self.propose(Command::ResyncDevice { device, first }).await?;
+        self.propose(ResyncDevice { device, first }.into()).await?;
         let state = self.state().await?;
         let record = state.device(device).ok_or_else(|| unknown(name))?;
         Ok(device_view(device, record))
@@ -380,5 +380,5 @@ fn unknown(id: &str) -> AdminError {
 
 /// One more device.
 fn addition(user: UserId, device: NewDevice) -> Command {
-    Command::AddDevice { user: Some(user), device }
+    AddDevice { user: Some(user), device }.into()
 }

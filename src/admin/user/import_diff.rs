@@ -112,7 +112,7 @@ fn lacks_phone(state: &State, user: &User, row: &ImportRow) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use watchword_core::command::{Entry, NewUser};
+    use watchword_core::command::{AddUser, Entry};
     use watchword_core::id::UserId;
     use watchword_core::time::Timestamp;
     use watchword_core::user::Profile;
@@ -135,7 +135,8 @@ mod tests {
             let groups = row.user.groups.iter().map(|group| group.as_str().into()).collect();
             let full_name = row.user.full_name.as_str().into();
             let profile = Profile { full_name, groups, ..Profile::default() };
-            let user = NewUser {
+            let user = AddUser {
+                aliases: Vec::new(),
                 id: UserId([number; 16]),
                 name: UserName::canonical(&row.user.username).expect("a name"),
                 profile,
@@ -143,7 +144,7 @@ mod tests {
                 enabled: !row.user.disabled,
                 devices: row.phone.iter().map(|phone| new_phone(phone).expect("valid")).collect(),
             };
-            let command = Command::AddUser(Box::new(user));
+            let command = Command::AddUser(user);
             let entry = Entry { time: Timestamp(0), command };
             assert!(matches!(state.apply(number.into(), &entry), Applied::Done));
         }

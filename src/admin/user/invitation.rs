@@ -4,14 +4,15 @@ use std::time::Duration;
 
 use chrono::{DateTime, Datelike, Local, Offset, TimeZone};
 use watchword_api::{Invitation, InvitationSpec, UserView};
+use watchword_core::Refusal;
 use watchword_core::access::permission::Permission;
+use watchword_core::command::{InviteApp, WithdrawInvitation};
 use watchword_core::language::Language;
 use watchword_core::limits::ACTIVATION_MS;
 use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::User;
-use watchword_core::{Command, Refusal};
 
 use crate::{Admin, AdminError, rfc3339};
 use watchword_auth as auth;
@@ -69,12 +70,8 @@ impl Admin {
         let url = activation_url(&state, &code);
         let expires = clock::now().plus_ms(for_ms);
         let by = self.shown_as(&state);
-        let old = spec.replaces.as_deref().map(crate::user::device::parse_id).transpose()?;
-        let invitation = match old {
-            Some(old) => Command::InviteInstead { digest, user, by, for_ms, old },
-            None => Command::InviteApp { digest, user, by, for_ms },
-        };
-        self.propose(invitation).await?;
+        let replaces = spec.replaces.as_deref().map(crate::user::device::parse_id).transpose()?;
+        self.propose(InviteApp { digest, user, by, for_ms, replaces }.into()).await?;
         let unsent = match url.as_ref().filter(|_| spec.mail) {
             Some(url) => self.mail_link(&state, record, url, expires).await.err(),
             None => None,
@@ -89,7 +86,7 @@ impl Admin {
     pub async fn withdraw_invitation(&self, name: &str) -> Result<UserView, AdminError> {
         let state = self.state().await?;
         let (user, _) = self.find_visible(&state, Permission::HelpUsers, name)?;
-        let command = Command::WithdrawInvitation { user };
+        let command = WithdrawInvitation { user }.into();
         self.check(&state, &command)?;
         if state.activations().invites(user, state.time()) {
             self.propose(command).await?;

@@ -22,7 +22,10 @@ use watchword_api::{
 };
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::Reach;
-use watchword_core::command::{NewDevice, NewPassword, NewUser, UserChange};
+use watchword_core::command::{
+    AddUser, BlockUser, ChangeUser, DeleteUser, GrantBypass, NewDevice, NewPassword, UnblockUser,
+    UserChange,
+};
 use watchword_core::factor::PASSWORD_BYTES;
 use watchword_core::factor::digits;
 use watchword_core::id::UserId;
@@ -78,22 +81,14 @@ impl Admin {
     ) -> Result<(UserId, Command), AdminError> {
         let aliases = std::mem::take(&mut spec.aliases);
         let NewNames { shown, others } = new_names(state, &spec.username, &aliases, is_shared)?;
-        let user = Box::new(NewUser { name: shown, devices, ..self.new_user(spec).await? });
-        let id = user.id;
-        let command = match others.is_empty() {
-            true => Command::AddUser(user),
-            false => Command::AddNamedUser { user, names: others },
-        };
-        let level = command.feature_level();
-        match level <= state.feature_level() {
-            true => Ok((id, command)),
-            // There may be nodes that cannot read it.
-            false => Err(Refusal::FeatureDisabled(level).into()),
-        }
+        let user = AddUser { name: shown, aliases: others, devices, ..self.new_user(spec).await? };
+        let (id, command) = (user.id, user.into());
+        state.check_level(&command)?;
+        Ok((id, command))
     }
 
     /// The user for `spec`: with a new id, and the password hashed and sealed.
-    async fn new_user(&self, spec: UserSpec) -> Result<NewUser, AdminError> {
+    async fn new_user(&self, spec: UserSpec) -> Result<AddUser, AdminError> {
         let id = UserId(self.draw()?);
         let password = match (spec.password, spec.password_hash) {
             (Some(_), Some(_)) => {
@@ -109,8 +104,9 @@ impl Admin {
             }
             (None, None) => None,
         };
-        Ok(NewUser {
+        Ok(AddUser {
             id,
+            aliases: Vec::new(),
             name: UserName::canonical(&spec.username)?,
             profile: Profile {
                 full_name: spec.full_name.trim().into(),
@@ -246,7 +242,7 @@ impl Admin {
             method,
         };
         if change != UserChange::default() {
-            self.propose(Command::ChangeUser { user: id, change }).await?;
+            self.propose(ChangeUser { user: id, change }.into()).await?;
         }
         self.user_by_id(id).await
     }
@@ -273,7 +269,7 @@ impl Admin {
         };
         let new = self.logins.hashed_pin(id, &pin, spec.temporary).await?;
         let change = UserChange { pin: Some(Some(new)), ..UserChange::default() };
-        self.propose(Command::ChangeUser { user: id, change }).await?;
+        self.propose(ChangeUser { user: id, change }.into()).await?;
         Ok(PinView { pin: pin.as_str().to_owned() })
     }
 
@@ -284,7 +280,7 @@ impl Admin {
     pub async fn remove_pin(&self, name: &str) -> Result<UserView, AdminError> {
         let (user, _) = self.find_visible(&self.state().await?, Permission::EditUsers, name)?;
         let change = UserChange { pin: Some(None), ..UserChange::default() };
-        self.propose(Command::ChangeUser { user, change }).await?;
+        self.propose(ChangeUser { user, change }.into()).await?;
         self.user_by_id(user).await
     }
 
@@ -311,7 +307,7 @@ impl Admin {
     /// When there is no such user.
     pub async fn delete_user(&self, name: &str) -> Result<(), AdminError> {
         let (user, _) = self.find_visible(&self.state().await?, Permission::EditUsers, name)?;
-        self.propose(Command::DeleteUser { user }).await
+        self.propose(DeleteUser { user }.into()).await
     }
 
     /// Refuses every attempt of a user from now on.
@@ -324,7 +320,7 @@ impl Admin {
         let seconds = spec.seconds.unwrap_or(state.settings().block_days() * 86_400);
         let (reason, by) = (spec.reason.into(), self.shown_as(&state));
         let for_ms = Some(seconds.saturating_mul(1000));
-        self.propose(Command::BlockUser { user, reason, by, for_ms }).await?;
+        self.propose(BlockUser { user, reason, by, for_ms }.into()).await?;
         self.user_by_id(user).await
     }
 
@@ -336,7 +332,7 @@ impl Admin {
         let state = self.state().await?;
         let (user, held) = self.find_visible(&state, Permission::HelpUsers, name)?;
         let (reason, by) = (reason.into(), self.shown_as(&state));
-        let command = Command::UnblockUser { user, reason, by };
+        let command = UnblockUser { user, reason, by }.into();
         self.check(&state, &command)?;
         let open = Lockout::default();
         // The history tells what was changed, and nothing else.
@@ -360,7 +356,7 @@ impl Admin {
         }
         let (reason, by) = (spec.reason.into(), self.shown_as(&state));
         let for_ms = seconds * 1000;
-        self.propose(Command::GrantBypass { user, reason, by, for_ms }).await?;
+        self.propose(GrantBypass { user, reason, by, for_ms }.into()).await?;
         self.user_by_id(user).await
     }
 
@@ -373,7 +369,7 @@ impl Admin {
         let (user, held) = self.find_visible(&state, Permission::HelpUsers, name)?;
         // A bypass that ends at once replaces it.
         let (reason, by) = ("withdrawn".into(), self.shown_as(&state));
-        let command = Command::GrantBypass { user, reason, by, for_ms: 0 };
+        let command = GrantBypass { user, reason, by, for_ms: 0 }.into();
         self.check(&state, &command)?;
         if held.bypass.is_some() {
             self.propose(command).await?;
@@ -458,7 +454,7 @@ pub(super) fn view(state: &State, id: UserId, user: &User) -> UserView {
         (UserState::Enabled, None)
     };
     let username = state.own_name(id).to_string();
-    let aliases = state.other_names(id).map(ToString::to_string);
+    let aliases = user.aliases().map(ToString::to_string);
     UserView {
         id: id.to_string(),
         aliases: aliases.filter(|name| *name != username).collect(),

@@ -1,12 +1,13 @@
 //! The names of people: how a typed name becomes one, and further names.
 
 use watchword_api::{NamesEdit, UserView};
+use watchword_core::State;
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::Reach;
+use watchword_core::command::ChangeNames;
 use watchword_core::id::UserId;
 use watchword_core::user::name::UserName;
 use watchword_core::user::name_index::FullName;
-use watchword_core::{Command, State};
 
 use crate::{Admin, AdminError};
 
@@ -30,7 +31,7 @@ impl Admin {
             typed.iter().map(|name| FullName::canonical(name)).collect::<Result<Vec<_>, _>>()
         };
         let (add, remove) = (names(&edit.add)?, names(&edit.remove)?);
-        self.propose(Command::ChangeNames { user, add, remove }).await?;
+        self.propose(ChangeNames { user, add, remove }.into()).await?;
         self.user_by_id(user).await
     }
 }
@@ -47,7 +48,7 @@ pub(crate) fn new_names(
     let others = aliases.iter().map(|alias| FullName::canonical(alias));
     let mut others = others.collect::<Result<Vec<_>, _>>()?;
     // The first release knows names without domains only.
-    if !state.is_exact() || !name.has_domain() {
+    if !state.rules().has_full_names || !name.has_domain() {
         return Ok(NewNames { shown: name.bare().clone(), others });
     }
     let shown = match state.find_user(name.bare().as_str()) {

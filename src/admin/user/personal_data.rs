@@ -4,8 +4,8 @@ use std::ops::ControlFlow;
 
 use watchword_api::{AttemptQuery, AttemptView, AuditQuery, AuditView, FormerUser, PersonalData};
 use watchword_cluster::Order;
-use watchword_core::Command;
 use watchword_core::access::permission::Permission;
+use watchword_core::command::ErasePerson;
 use watchword_core::history::record::Record;
 use watchword_core::id::UserId;
 use watchword_core::state::State;
@@ -113,7 +113,7 @@ impl Admin {
     pub async fn erase_person(&self, name: &str) -> Result<(), AdminError> {
         let state = self.see(Permission::EditUsers).await?;
         let user = self.person(&state, name).await?;
-        self.propose(Command::ErasePerson { user }).await
+        self.propose(ErasePerson { user }.into()).await
     }
 
     /// Former users who had this name when they were deleted, or this id.

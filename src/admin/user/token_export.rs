@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use data_encoding::BASE64;
 use watchword_api::{ExportPage, ExportSpec, ExportedToken};
+use watchword_core::State;
+use watchword_core::command::ExportDevices;
 use watchword_core::id::DeviceId;
 use watchword_core::user::device::{Device, Kind, Oath};
-use watchword_core::{Command, State};
 use zeroize::Zeroizing;
 
 use crate::user::device::parse_id;
@@ -31,7 +32,7 @@ impl Admin {
         if !devices.is_empty() {
             let by = self.shown_as(&state);
             tracing::warn!(%by, count = devices.len(), "keys of tokens are handed out");
-            self.propose(Command::ExportDevices { devices, by }).await?;
+            self.propose(ExportDevices { devices, by }.into()).await?;
         }
         let exported = tokens.iter().map(|(id, device)| {
             let user = device.user.and_then(|user| state.user(user));

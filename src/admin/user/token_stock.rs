@@ -9,7 +9,7 @@ use watchword_api::{
     Assignment, DeviceKind, DeviceSpec, DeviceView, RowOutcome, TokenRow, parse_key,
 };
 use watchword_core::access::permission::Permission;
-use watchword_core::command::{NewDevice, Seen};
+use watchword_core::command::{AddDevice, AssignDevice, NewDevice, Seen};
 use watchword_core::factor::{Algorithm, is_same_key};
 use watchword_core::id::{DeviceId, UserId};
 use watchword_core::user::device::{Kind, Oath};
@@ -118,7 +118,7 @@ impl Admin {
         let (device, key) = self.new_device(&spec)?;
         let new = (device.clone(), key.clone());
         let command = match user {
-            None => Command::AddDevice { user: None, device },
+            None => AddDevice { user: None, device }.into(),
             Some((id, user)) => {
                 let algorithm = spec.algorithm;
                 self.check_new_key(state, user, (&key, algorithm))?;
@@ -131,7 +131,7 @@ impl Admin {
                 let held = user.devices.iter().copied().chain(given.iter().map(|one| one.id));
                 let seen = Seen::Devices(id, Some(held.collect()));
                 given.push(GivenToken { id: device.id, key, algorithm });
-                guarded(state, seen, Command::AddDevice { user: Some(id), device })
+                guarded(state, seen, AddDevice { user: Some(id), device }.into())
             }
         };
         if !serial.is_empty() {
@@ -161,7 +161,7 @@ impl Admin {
     ) -> Result<DeviceView, AdminError> {
         let device = self.find_visible_device(&self.see(Permission::HelpUsers).await?, name)?;
         let Some(username) = &to.username else {
-            self.propose(Command::AssignDevice { device, user: None }).await?;
+            self.propose(AssignDevice { device, user: None }.into()).await?;
             return self.current_device(device).await;
         };
         self.change(|state| {
@@ -171,7 +171,7 @@ impl Admin {
                 let key = self.keys.open(Owner::DeviceKey(device), key)?;
                 self.check_new_key(state, user, (&key, oath.algorithm()))?;
             }
-            Ok((Seen::devices(state, id), Command::AssignDevice { device, user: Some(id) }))
+            Ok((Seen::devices(state, id), AssignDevice { device, user: Some(id) }.into()))
         })
         .await?;
         self.current_device(device).await

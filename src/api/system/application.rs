@@ -237,7 +237,6 @@ pub struct PolicyChange {
 impl Blank for PolicyChange {
     /// Goes back to the policy of a new client, but for what decides how safe a login is.
     fn blank() -> Self {
-        let Pace { patience_ms, .. } = Pace::default();
         Self {
             first_factor: None,
             require_user_match: Some(true),
@@ -250,7 +249,7 @@ impl Blank for PolicyChange {
             trusted_networks: Some(Vec::new()),
             remember_seconds: Some(0),
             remember_scope: None,
-            timeout_ms: Some(patience_ms),
+            timeout_ms: Some(Pace::default().timeout_ms),
             rate: Some(0),
             reply: Some(Vec::new()),
             reply_filter: Some("all".to_owned()),

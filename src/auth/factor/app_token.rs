@@ -6,10 +6,11 @@
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 use data_encoding::BASE64;
 use watchword_base::compiled_here;
+use watchword_core::Applied;
+use watchword_core::command::GiveAppKey;
 use watchword_core::id::DeviceId;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
-use watchword_core::{Applied, Command};
 use watchword_keys::{KeyError, Owner};
 
 use crate::out_of_band::app::check_time;
@@ -42,12 +43,13 @@ impl Logins {
         }
         self.signed(device, signature, &app_key_text(device, time, key)).await?;
         if self.is_app_key(device, key)?.is_none() {
-            let counts = |state: &State| state.is_exact() && state.device(device).is_some();
+            let counts =
+                |state: &State| state.rules().has_app_passcodes && state.device(device).is_some();
             if !self.cluster.look(counts) {
                 return Err(AppError::Malformed("the nodes take no passcodes of this app yet"));
             }
             let key = self.keys.seal(Owner::DeviceKey(device), key)?;
-            match self.propose(Command::GiveAppKey { device, key }).await? {
+            match self.propose(GiveAppKey { device, key }.into()).await? {
                 Applied::Done => {}
                 Applied::Refused(refusal) => return Err(AppError::Refused(refusal)),
                 _ => return Err(AppError::UnexpectedResult),

@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use watchword_core::command::{Decision, Finding, NewPin, ShownBy};
+use watchword_core::command::{Decision, Finding, NewPin, RenewPin, ShownBy};
 use watchword_core::factor::digits;
 use watchword_core::factor::pin::is_weak;
 use watchword_core::id::{ChallengeId, UserId};
@@ -15,7 +15,7 @@ use watchword_core::login::attempt::Reason;
 use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::settings::Settings;
 use watchword_core::user::Pin;
-use watchword_core::{Applied, Command, Refusal};
+use watchword_core::{Applied, Refusal};
 use watchword_keys::Owner;
 use zeroize::Zeroizing;
 
@@ -188,7 +188,7 @@ impl Logins {
     ) -> Result<Option<u64>, Error> {
         let new = self.hashed_pin(user, pin, false).await?;
         let shown_by = ShownBy::Attempt(attempt);
-        match self.propose(Command::RenewPin { user, old, shown_by, pin: new }).await? {
+        match self.propose(RenewPin { user, old, shown_by, pin: new }.into()).await? {
             Applied::Done | Applied::Refused(Refusal::PinReplaced) => {}
             _ => return Err(Error::UnexpectedResult),
         }

@@ -18,10 +18,10 @@ use futures::future::join_all;
 use tokio::sync::oneshot;
 use watchword_base::clock;
 use watchword_cluster::ProposeError;
-use watchword_core::command::Conclude;
+use watchword_core::Applied;
+use watchword_core::command::{ConcludeAll, LoginClaim};
 use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
-use watchword_core::{Applied, Command};
 
 use crate::{Logins, Request};
 
@@ -36,7 +36,7 @@ const ENTRY_REFUSALS_MAX: usize = 64;
 pub(crate) struct RefusalBatch(Mutex<Vec<QueuedRefusal>>);
 
 struct QueuedRefusal {
-    conclude: Conclude,
+    conclude: LoginClaim,
     applied: oneshot::Sender<Result<Applied, ProposeError>>,
 }
 
@@ -66,7 +66,7 @@ impl Logins {
     /// Proposes a refusal together with the others of this moment.
     pub(crate) async fn propose_refusal(
         &self,
-        conclude: Conclude,
+        conclude: LoginClaim,
     ) -> Result<Applied, ProposeError> {
         let (applied, answer) = oneshot::channel();
         let is_first = {
@@ -96,7 +96,7 @@ impl Logins {
 
     async fn conclude_entry(&self, refusals: Vec<QueuedRefusal>) {
         let all = refusals.iter().map(|refusal| refusal.conclude.clone()).collect();
-        let applied = self.propose(Command::ConcludeAll(all)).await;
+        let applied = self.propose(ConcludeAll(all).into()).await;
         for (number, refusal) in refusals.into_iter().enumerate() {
             let result = match &applied {
                 Ok(Applied::ConcludedAll(decided)) => {

@@ -15,7 +15,7 @@ use watchword_base::error_chain::chain;
 use watchword_base::random::RandomError;
 use watchword_base::{clock, compiled_here};
 use watchword_cluster::{ProposeError, ReadError};
-use watchword_core::command::{ActivateApp, Decision, Report, Unreached};
+use watchword_core::command::{ActivateApp, AnswerChallenge, Decision, Report, Unreached};
 use watchword_core::factor::digits;
 use watchword_core::id::{ChallengeId, DeviceId, UserId};
 use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
@@ -256,7 +256,7 @@ impl Logins {
         let new = ActivateApp { digest, device, label, public_key };
         let applied = match is_enrolled {
             true => Applied::Done,
-            false => self.propose_unless_refused(Command::ActivateApp(Box::new(new))).await?,
+            false => self.propose_unless_refused(Command::ActivateApp(new)).await?,
         };
         match applied {
             Applied::Done => {}
@@ -370,12 +370,9 @@ impl Logins {
         pin: TypedPin,
         signature: &[u8],
     ) -> Result<(), AppError> {
-        let open = self.find(|state| {
-            let waiting = state.open_challenges();
-            Some((waiting.get(challenge)?.clone(), waiting.explanation(challenge).cloned()))
-        });
+        let open = self.find(|state| state.open_challenges().get(challenge).cloned());
         let open = open.await?.ok_or(AppError::Refused(Refusal::ChallengeUnknown))?;
-        let (open, shown) = (open.0, open.1.unwrap_or_default());
+        let shown = open.explanation.clone().unwrap_or_default();
         let question = (challenge, open.expires);
         let text = answer_text(device, question, word, number, &shown);
         let user = self.signed(device, signature, &text).await?;
@@ -420,7 +417,12 @@ impl Logins {
         open: &OpenChallenge,
         answer: Report,
     ) -> Result<Applied, ProposeError> {
-        self.answer_by(open, answer, Command::AnswerChallenge { challenge: open.id, answer }).await
+        self.answer_by(
+            open,
+            answer,
+            AnswerChallenge { challenge: open.id, answer, sms: None }.into(),
+        )
+        .await
     }
 
     /// Proposes `command`, which contains `answer` to the challenge `open`.
@@ -547,7 +549,8 @@ impl Logins {
             let abandoned = self.abandoned_calls(state);
             let abandoned = abandoned.map(|id| (id, Report::Unreached(Unreached::Abandoned)));
             let all = unanswered.chain(abandoned).take(CONCLUDED_MAX);
-            all.map(|(challenge, answer)| Command::AnswerChallenge { challenge, answer }).collect()
+            all.map(|(challenge, answer)| AnswerChallenge { challenge, answer, sms: None }.into())
+                .collect()
         });
         let is_full = commands.len() == CONCLUDED_MAX;
         if commands.is_empty() {
@@ -604,7 +607,7 @@ fn question(state: &State, open: &OpenChallenge, needs_pin: bool) -> Option<Appr
     Some(ApprovalRequest {
         challenge: open.id,
         application: application(state, open.unanswered.asker),
-        text: state.open_challenges().explanation(open.id).cloned().unwrap_or_default(),
+        text: open.explanation.clone().unwrap_or_default(),
         is_event: matches!(open.unanswered.asker, Asker::Event(_) | Asker::Trial(_)),
         remote: open.unanswered.remote.clone(),
         opened: open.opened,

@@ -8,7 +8,8 @@ use data_encoding::BASE64URL_NOPAD;
 use serde::{Deserialize, Serialize};
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
-use watchword_core::command::{Report, ShownBy, Unreached};
+use watchword_core::Applied;
+use watchword_core::command::{RenewPin, Report, ShownBy, Unreached};
 use watchword_core::factor::digits;
 use watchword_core::format::codec;
 use watchword_core::id::{ChallengeId, DeviceId};
@@ -16,7 +17,6 @@ use watchword_core::login::attempt::{Reason, Verdict};
 use watchword_core::login::open_challenge::Approval;
 use watchword_core::login::policy;
 use watchword_core::recording::Prompt;
-use watchword_core::{Applied, Command};
 use watchword_keys::{KeyError, Keyring, Owner};
 use zeroize::Zeroizing;
 
@@ -243,7 +243,7 @@ impl Logins {
         let pin = self.hashed_pin(user, &pin, false).await?;
         let shown_by = ShownBy::Call { challenge, phone };
         let approves = Report::Approved(Approval { device: phone, pin: None });
-        let renew = Command::RenewPin { user, old, shown_by, pin };
+        let renew = RenewPin { user, old, shown_by, pin }.into();
         let renewed = self.answer_by(&callee.open, approves, renew).await?;
         Ok(NextPrompt::End(final_prompt(approves, Some(renewed))))
     }

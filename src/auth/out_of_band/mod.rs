@@ -22,8 +22,9 @@ use std::vec;
 use smol_str::SmolStr;
 use watchword_base::{clock, random};
 use watchword_cluster::ProposeError;
+use watchword_core::Applied;
 use watchword_core::client::PORTAL;
-use watchword_core::command::{Decision, Finding, FirstProof, Open, Opened, Unreached};
+use watchword_core::command::{Decision, Finding, FirstProof, Opened, StartChallenge, Unreached};
 use watchword_core::history::event::BY_TEST;
 use watchword_core::id::{ChallengeId, UserId};
 use watchword_core::login::attempt::{Asker, Reason, Verdict};
@@ -33,7 +34,6 @@ use watchword_core::mutant::Mutant;
 use watchword_core::settings::Settings;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
-use watchword_core::{Applied, Command};
 
 use crate::authenticate::conclusion_of;
 use crate::challenge::{Expected, PendingLogin, PromptKind};
@@ -122,7 +122,7 @@ impl Logins {
         let reply =
             self.seal_reply_attributes(request, reply_attributes.as_ref().filter(|_| is_answered))?;
         let finding = Finding::Failed(Reason::Unanswered);
-        let open = Open {
+        let open = StartChallenge {
             id,
             unanswered: conclusion_of(request, Some(user), challenge, finding, reply),
             first,
@@ -131,12 +131,12 @@ impl Logins {
             received,
             for_ms: plan.for_ms,
             exempts_undelivered,
+            explanation: (!request.text.is_empty()).then(|| request.text.as_str().into()),
         };
         // The client may give up before the entry is applied. The task goes on, and sends the text
         // or makes the call. Otherwise a copy of the request would wait for an answer that never
         // comes.
-        let text = request.text.clone();
-        let opening = tokio::spawn(self.clone().open(Box::new(open), text, plan, fallback));
+        let opening = tokio::spawn(self.clone().open(open, plan, fallback));
         let prompted_login = PromptedLogin { user, first, challenge, reply_attributes };
         let opened = match opening.await.map_err(|_| Error::UnexpectedResult)?? {
             Applied::Opened(opened) => opened,
@@ -197,18 +197,13 @@ impl Logins {
     /// when a text has been sent, but does not wait for an app or a call.
     async fn open(
         self,
-        open: Box<Open>,
-        text: SmolStr,
+        open: StartChallenge,
         plan: ContactPlan,
         mut fallback: MethodFallback,
     ) -> Result<Applied, ProposeError> {
         let (id, request, asked) = (open.id, open.unanswered.request, open.asked);
         let continues = open.unanswered.challenge.is_some_and(|challenge| challenge.id == id);
-        let command = match text.as_str() {
-            "" => Command::OpenChallenge(open),
-            text => Command::OpenExplained { open, text: text.into() },
-        };
-        let applied = match self.propose(command).await {
+        let applied = match self.propose(open.into()).await {
             Err(ProposeError::OutcomeUnknown) => self.opened_late(id).await?,
             applied => applied?,
         };

@@ -9,12 +9,13 @@ use std::time::Duration;
 use futures::future::join_all;
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
+use watchword_core::Applied;
+use watchword_core::command::{SubscribeApp, UnsubscribeApp};
 use watchword_core::format::codec;
 use watchword_core::id::{ChallengeId, DeviceId};
 use watchword_core::provider::{Medium, ProviderEntry};
 use watchword_core::sealed::Sealed;
 use watchword_core::user::device::Kind;
-use watchword_core::{Applied, Command};
 use watchword_delivery::{Message, ProviderError, Subscription};
 use watchword_keys::{KeyError, Owner};
 use zeroize::Zeroizing;
@@ -54,7 +55,7 @@ impl Logins {
         self.write_limits.admit_push_change(device)?;
         let text = codec::encode(subscription).map(Zeroizing::new).map_err(|_| KeyError::Seal)?;
         let push = self.keys.seal(Owner::DeviceKey(device), &text)?;
-        match self.propose(Command::SubscribeApp { device, push }).await? {
+        match self.propose(SubscribeApp { device, push }.into()).await? {
             Applied::Done => Ok(()),
             Applied::Refused(refusal) => Err(AppError::Refused(refusal)),
             _ => Err(AppError::UnexpectedResult),
@@ -108,7 +109,7 @@ impl Logins {
             // Sent, or the login is over.
             Ok(Ok(_)) | Err(_) => {}
             Ok(Err(error)) if error.is_gone() => {
-                match self.propose(Command::UnsubscribeApp { device, push }).await {
+                match self.propose(UnsubscribeApp { device, push }.into()).await {
                     Ok(_) => tracing::info!(%device, "the push subscription of an app has ended"),
                     Err(error) => {
                         tracing::debug!(

@@ -14,8 +14,7 @@ use tokio_util::sync::CancellationToken;
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
 use watchword_cluster::ProposeError;
-use watchword_core::Command;
-use watchword_core::command::{Report, Unreached};
+use watchword_core::command::{AnswerChallenge, Report, Unreached};
 use watchword_core::factor::DIGITS_MIN;
 use watchword_core::id::{ChallengeId, DeviceId, UserId};
 use watchword_core::login::open_challenge::{Approval, Asked, OpenChallenge, TextDigest};
@@ -232,10 +231,8 @@ impl Logins {
         answer: Report,
     ) -> Result<(), Error> {
         let challenge = open.id;
-        let command = match self.cluster.look(State::is_exact) {
-            true => Command::AnswerByText { challenge, answer, text },
-            false => Command::AnswerChallenge { challenge, answer },
-        };
+        let sms = self.cluster.look(State::rules).deduplicates_sms.then_some(text);
+        let command = AnswerChallenge { challenge, answer, sms }.into();
         self.answer_by(open, answer, command).await?;
         Ok(())
     }

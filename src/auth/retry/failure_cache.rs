@@ -106,7 +106,7 @@ mod tests {
 
     fn request(username: &str, typed: &str) -> Request {
         let policy = ClientPolicy::new(FirstFactor::local());
-        let requester = Requester { asker: Asker::Console, revision: 0, policy, timeout: SLOW };
+        let requester = Requester { asker: Asker::AdminTest, revision: 0, policy, timeout: SLOW };
         let credential = Credential::Typed(Zeroizing::new(typed.as_bytes().to_vec()));
         Request::new(RequestId([1; 16]), requester, username, credential)
     }

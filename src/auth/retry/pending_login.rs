@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 use watchword_base::clock;
 use watchword_core::client::Source;
-use watchword_core::command::Command;
+use watchword_core::command::HoldReply;
 use watchword_core::directory::DirectoryKind;
 use watchword_core::format::codec;
 use watchword_core::id::RequestId;
@@ -135,7 +135,7 @@ impl Logins {
         request: &Request,
         outcome: Outcome,
     ) -> Result<Outcome, Error> {
-        let is_console = matches!(request.asker, Asker::Console);
+        let is_console = matches!(request.asker, Asker::AdminTest);
         if is_console || !self.cluster.look(|state| is_single_use(state, request)) {
             return Ok(outcome);
         }
@@ -164,7 +164,7 @@ impl Logins {
         let bytes = codec::encode(&StoredChallenge { token, text }).map(Zeroizing::new);
         let sealed = self.keys.seal(Owner::Reply(id), &bytes.map_err(|_| Error::ReplyLost)?);
         let sealed = sealed.map_err(Error::Reply)?.as_bytes().into();
-        self.propose(Command::HoldReply(HeldReply { request: id, expires, sealed })).await?;
+        self.propose(HoldReply(HeldReply { request: id, expires, sealed }).into()).await?;
         Ok(outcome)
     }
 
@@ -246,7 +246,7 @@ impl Logins {
         login: &OutOfBandLogin,
         (took, log_time): (Duration, Timestamp),
     ) -> Result<bool, Error> {
-        if took < SLOW || !self.cluster.look(State::is_exact) {
+        if took < SLOW || !self.cluster.look(State::rules).orders_requests_by_log {
             return Ok(false);
         }
         // The mark of a login that shows no number. If logins show numbers, no request replaces

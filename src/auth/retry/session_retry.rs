@@ -8,7 +8,7 @@
 
 use std::sync::Arc;
 
-use watchword_core::command::{Conclude, Proof};
+use watchword_core::command::{LoginClaim, Proof};
 use watchword_core::factor::Passcode;
 use watchword_core::factor::recovery::RecoveryCode;
 use watchword_core::id::{DeviceId, UserId};
@@ -27,7 +27,7 @@ impl Logins {
     pub(crate) fn session_of(
         &self,
         request: &Request,
-        attempt: &Conclude,
+        attempt: &LoginClaim,
     ) -> Result<Option<LoginMark>, Error> {
         let user = attempt.user.filter(|_| attempt.finding.typed().is_some());
         user.map_or(Ok(None), |user| self.session_mark(request, user))
@@ -54,7 +54,7 @@ impl Logins {
         let (Asker::Client(client), Some(session)) = (request.asker, session) else {
             return Ok(None);
         };
-        if !self.cluster.look(State::is_exact) {
+        if !self.cluster.look(State::rules).repeats_accepts {
             return Ok(None);
         }
         let digest: &[u8] = if Mutant::RepeatForOthers.is_active() { &[] } else { &session.digest };

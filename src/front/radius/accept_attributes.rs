@@ -13,9 +13,9 @@ pub(super) fn attributes(grant: &Grant) -> Zeroizing<Vec<u8>> {
         .as_ref()
         .map(|reply_attributes| reply_attributes.as_bytes())
         .unwrap_or_default();
-    let rules = policy.reply_rules.iter().filter(|rule| rule.is_for(groups));
+    let rules = policy.rules.iter().filter(|rule| rule.is_for(groups));
     let some;
-    let passed = match &policy.reply_filter {
+    let passed = match &policy.filter {
         ReplyFilter::All => reply_attributes,
         filter => {
             some = filtered(reply_attributes, filter);
@@ -34,8 +34,7 @@ pub(super) fn attributes(grant: &Grant) -> Zeroizing<Vec<u8>> {
 #[cfg(test)]
 mod tests {
     use watchword_auth::RelayedReply;
-    use watchword_core::client::reply_rule::{AttributeId, ReplyRule};
-    use watchword_core::client::{ClientPolicy, FirstFactor};
+    use watchword_core::client::reply_rule::{AttributeId, ReplyPolicy, ReplyRule};
 
     use super::*;
 
@@ -45,20 +44,20 @@ mod tests {
             group: group.map(Into::into),
             attributes: [11, 3, value].into(),
         };
-        let sent = |policy: &ClientPolicy, groups: &[&str], reply_attributes: &[u8]| {
+        let sent = |policy: &ReplyPolicy, groups: &[&str], reply_attributes: &[u8]| {
             let groups = groups.iter().map(|&group| group.into()).collect();
             let reply_attributes = (!reply_attributes.is_empty())
                 .then(|| RelayedReply::new(Zeroizing::new(reply_attributes.to_vec())));
             attributes(&Grant { policy: policy.clone(), groups, reply_attributes }).to_vec()
         };
-        let mut policy = ClientPolicy::new(FirstFactor::local());
+        let mut policy = ReplyPolicy::default();
         let target = [11, 3, b't', 25, 3, b't'];
         assert!(sent(&policy, &[], &[]).is_empty());
         assert_eq!(sent(&policy, &[], &target), target);
-        policy.reply_filter = ReplyFilter::AllBut([AttributeId::Standard(11)].into());
+        policy.filter = ReplyFilter::AllBut([AttributeId::Standard(11)].into());
         assert_eq!(sent(&policy, &[], &target), target[3..]);
         assert!(sent(&policy, &[], &target[..3]).is_empty());
-        policy.reply_rules =
+        policy.rules =
             [rule(Some("staff"), b's'), rule(None, b'e'), rule(Some("vpn"), b'v')].into();
         let expected = [25, 3, b't', 11, 3, b's', 11, 3, b'e'];
         assert_eq!(sent(&policy, &["staff", "other"], &target), expected);

@@ -13,7 +13,10 @@ use data_encoding::HEXLOWER;
 use ipnet::IpNet;
 use rustls::pki_types::CertificateDer;
 use watchword_core::State;
-use watchword_core::client::{Client, ClientKind, ClientPolicy, RadiusClient, Requirement};
+use watchword_core::client::reply_rule::ReplyPolicy;
+use watchword_core::client::{
+    Client, ClientKind, ClientPolicy, RadiusClient, RadsecClient, Requirement,
+};
 use watchword_core::id::ClientId;
 use watchword_core::sealed::Sealed;
 use watchword_core::time::Timestamp;
@@ -35,6 +38,8 @@ pub struct KnownClient {
     pub revision: u64,
     /// How its users are authenticated.
     pub policy: ClientPolicy,
+    /// What its accepts carry.
+    pub reply_policy: ReplyPolicy,
     /// The shared secret.
     pub secret: Arc<Secret>,
     /// The secret before, and the time until which it counts.
@@ -69,9 +74,10 @@ impl KnownClient {
             name: client.name.clone(),
             revision: client.revision,
             policy: client.policy.clone(),
+            reply_policy: client.kind.reply().cloned().unwrap_or_default(),
             secret,
             previous_secret: None,
-            timeout: Duration::from_millis(client.pace.patience_ms),
+            timeout: Duration::from_millis(client.pace.timeout_ms),
             rate,
             requirements: None,
         }
@@ -261,16 +267,18 @@ impl ClientIndex {
                         table.retry_from = Some(state.data_keys().revision);
                     }
                 },
-                ClientKind::Radsec(certificate) => match ClientVerifier::new(certificate) {
-                    Ok(certificate) => {
-                        let known = KnownClient::new(id, client, radsec.clone(), rate);
-                        table.by_certificate.push((certificate, Arc::new(known)));
+                ClientKind::Radsec(RadsecClient { certificate, .. }) => {
+                    match ClientVerifier::new(certificate) {
+                        Ok(certificate) => {
+                            let known = KnownClient::new(id, client, radsec.clone(), rate);
+                            table.by_certificate.push((certificate, Arc::new(known)));
+                        }
+                        Err(error) => {
+                            let error = chain(&error);
+                            tracing::error!(client = %client.name, error, "cannot use the client's certificate");
+                        }
                     }
-                    Err(error) => {
-                        let error = chain(&error);
-                        tracing::error!(client = %client.name, error, "cannot use the client's certificate");
-                    }
-                },
+                }
                 ClientKind::Sdk => {}
             }
         }
@@ -309,7 +317,9 @@ impl ClientIndex {
 #[cfg(test)]
 mod tests {
     use watchword_core::client::{FirstFactor, Pace};
-    use watchword_core::command::{ClientFields, PutClient, RadiusFields, Resealed};
+    use watchword_core::command::{
+        AddClient, ClientFields, PutClient, RadiusFields, Reseal, Resealed,
+    };
     use watchword_core::data_key::Secret as SecretOf;
     use watchword_core::{Applied, Command, Entry};
 
@@ -320,6 +330,7 @@ mod tests {
         let addresses: Vec<IpNet> =
             ranges.iter().map(|range| range.parse().expect("range")).collect();
         let known = KnownClient {
+            reply_policy: ReplyPolicy::default(),
             id: ClientId([0; 16]),
             name: name.into(),
             revision: 1,
@@ -354,10 +365,8 @@ mod tests {
             fields: ClientFields::Radius(fields),
         };
         let secret = SecretOf::ClientSecret(id);
-        let commands = [
-            Command::AddClient(put),
-            Command::Reseal { items: vec![Resealed { secret, old, new }] },
-        ];
+        let commands =
+            [AddClient(put).into(), Reseal { items: vec![Resealed { secret, old, new }] }.into()];
         let (mut state, table) = (State::default(), ClientTable::new(keys));
         let mut found = Vec::new();
         for (index, command) in (1..).zip(commands) {

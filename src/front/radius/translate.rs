@@ -71,6 +71,7 @@ pub(super) fn read_request(
     if is_relayed {
         request.relayed = Relayed::of_radius(relay::take_request(packet));
     }
+    request.reply_policy = client.reply_policy.clone();
     request.session = session(packet, proof);
     request.challenge = packet.first(AttributeType::STATE).map(Into::into);
     request.is_signed = proof.is_protected;

@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use watchword_api::{AttemptQuery, AttemptView};
 use watchword_cluster::{Cluster, HistoryError, Order};
-use watchword_core::history::record::{Glance, Record};
+use watchword_core::format::LoginPreview;
+use watchword_core::history::record::Record;
 use watchword_core::limits::CHALLENGE_MS_MAX;
 use watchword_core::login::attempt::{Attempt, Verdict};
 use watchword_core::state::State;
@@ -92,7 +93,7 @@ impl Archived<'_> {
         };
         let key = wanted.whose.as_ref().and_then(Whose::key);
         let may_be_wanted =
-            |login: &Glance<'_>| numbers.contains(&login.number) && wanted.may_be(login);
+            |login: &LoginPreview<'_>| numbers.contains(&login.number) && wanted.may_be(login);
         let mut places = self.places(&numbers, key.is_some());
         if order == Order::NewestFirst {
             places.reverse();
@@ -129,14 +130,14 @@ impl Archived<'_> {
 
 impl Wanted<'_> {
     /// Whether this attempt may be wanted, so that it is worth reading.
-    fn may_be(&self, login: &Glance<'_>) -> bool {
+    fn may_be(&self, login: &LoginPreview<'_>) -> bool {
         let AttemptQuery { since, until, accepted, .. } = self.query;
         since.is_none_or(|since| login.time.0 >= since)
             // A later one shows that the page has ended.
             && until.is_none_or(|until| login.time.0 < until.saturating_add(CHALLENGE_MS_MAX + 1))
             && accepted.is_none_or(|accepted| accepted == login.is_accepted)
             && self.client.is_none_or(|client| login.client == Some(client))
-            && self.whose.as_ref().is_none_or(|whose| whose.may_be(login.username))
+            && self.whose.as_ref().is_none_or(|whose| whose.may_be(&login.username))
     }
 
     /// Whether attempts like this one may be wanted.

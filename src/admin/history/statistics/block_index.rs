@@ -108,7 +108,7 @@ mod tests {
     #[test]
     fn blocks_without_such_an_attempt_are_left_out() {
         let verdict = |number| if number == 5 { RARE } else { USUAL };
-        let records: Vec<_> = (0..20).map(|n| login(n, 0, Asker::Console, verdict(n))).collect();
+        let records: Vec<_> = (0..20).map(|n| login(n, 0, Asker::AdminTest, verdict(n))).collect();
         assert_eq!(places(&records, 17, 0..20), [4..8, 17..20]);
     }
 
@@ -126,7 +126,7 @@ mod tests {
                     (0 | 1, Some(attempt)) => (attempt, Record::WentOn { attempt, user: None }),
                     _ => {
                         rare.push(what == 2);
-                        (next, login(next, 0, Asker::Console, if what == 2 { RARE } else { USUAL }))
+                        (next, login(next, 0, Asker::AdminTest, if what == 2 { RARE } else { USUAL }))
                     }
                 };
                 needed.extend((rare.get(attempt as usize) == Some(&true)).then_some(number));

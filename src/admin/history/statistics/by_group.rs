@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use watchword_cluster::{Cluster, HistoryError, Order};
 use watchword_core::access::role::Reach;
-use watchword_core::history::record::Glance;
+use watchword_core::format::LoginPreview;
 use watchword_core::id::UserId;
 use watchword_core::state::State;
 
@@ -60,7 +60,7 @@ impl GroupCounts {
             return Ok(None);
         }
         counts.next = new.end;
-        let is_theirs = |login: &Glance<'_>| {
+        let is_theirs = |login: &LoginPreview<'_>| {
             login.time.0 >= counts.since && login.user.is_some_and(|user| users.contains(&user))
         };
         cluster.visit_some_history(new, Order::OldestFirst, None, is_theirs, |_, record| {

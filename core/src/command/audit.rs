@@ -1,0 +1,240 @@
+//! What a change says about itself: who may make it, and how the history records it.
+
+use std::sync::Arc;
+
+use smol_str::SmolStr;
+
+use super::{Moment, RecordDigest, Refusal, Seen};
+use crate::access::actor::Actor;
+use crate::format::Fields;
+use crate::history::record::{Event, Record};
+use crate::id::{AccessId, ClientId, DeviceId, DirectoryId, ProviderId, TokenId, UserId};
+use crate::node::NodeId;
+use crate::recording::Spoken;
+use crate::settings::Value;
+use crate::state::State;
+use crate::user::self_service::SelfService;
+
+/// A command that somebody asks for. It travels in a [`Change`](super::Change), which checks and
+/// records it.
+pub(super) trait Audited {
+    /// Checks that a role or key of `actor` allows it.
+    fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal>;
+
+    /// Its name in the history. A released name never changes: old records have it, too.
+    fn action(&self) -> &'static str;
+
+    /// What it is about, as `state` has it before the change.
+    fn subject(&self, state: &State) -> Subject;
+
+    /// The reason that was given for it.
+    fn reason(&self) -> Option<&Arc<str>> {
+        None
+    }
+
+    /// Its record with this version, if a caller may make it depend on that.
+    fn expecting(&self, _version: RecordDigest) -> Option<Seen> {
+        None
+    }
+
+    /// The terms on which `user` may do it without a role, in this session. `None`: people cannot do
+    /// this to their own accounts, or it is about somebody else.
+    fn self_service(&self, _: &State, _user: UserId, _session: AccessId) -> Option<SelfService> {
+        None
+    }
+
+    /// The user from whom it takes a password or a device. The other sessions of that user end.
+    fn resets(&self, _: &State) -> Option<UserId> {
+        None
+    }
+}
+
+/// The record that a command changes.
+pub(super) struct Subject {
+    /// Its name before the change.
+    pub(super) name: SmolStr,
+    /// The user whom the change concerns, if it is about one.
+    pub(super) user: Option<UserId>,
+    /// What the history compares before and after the change.
+    pub(super) target: Target,
+}
+
+/// A record of the state.
+pub(super) enum Target {
+    None,
+    User(UserId),
+    Devices(Vec<DeviceId>),
+    Client(ClientId),
+    Directory(DirectoryId),
+    Provider(ProviderId),
+    Dictionary(Arc<str>),
+    Recording(Spoken),
+    Settings(Vec<Arc<str>>),
+    Node(NodeId),
+    Token(TokenId),
+    Role(Arc<str>),
+    Access(AccessId),
+    /// Something of which there is one: the feature level, the data key, the time.
+    Cluster,
+}
+
+impl Subject {
+    /// Something that belongs to no user.
+    pub(super) fn new(name: &str, target: Target) -> Self {
+        Self { name: name.into(), user: None, target }
+    }
+
+    /// A user.
+    pub(super) fn user(state: &State, id: UserId) -> Self {
+        let name = state.user(id).map(|user| user.name.text()).unwrap_or_default();
+        Self { name, user: Some(id), target: Target::User(id) }
+    }
+
+    /// A user, for a change that is not in the user's record.
+    pub(super) fn person(state: &State, id: UserId) -> Self {
+        Self { target: Target::None, ..Self::user(state, id) }
+    }
+
+    /// A recording.
+    pub(super) fn recording(spoken @ (language, prompt): Spoken) -> Self {
+        Self::new(&format!("{} in {language}", prompt.name()), Target::Recording(spoken))
+    }
+
+    /// A device of its present owner, or a token in stock.
+    pub(super) fn device(state: &State, id: DeviceId) -> Self {
+        let serial = state.device(id).map(|device| &*device.serial).unwrap_or_default();
+        match state.owner_of(id) {
+            Some(user) => Self::device_of(state, user, id),
+            None => Self::new(serial, Target::Devices(vec![id])),
+        }
+    }
+
+    /// A device that belongs to `user`.
+    pub(super) fn device_of(state: &State, user: UserId, id: DeviceId) -> Self {
+        Self { target: Target::Devices(vec![id]), ..Self::user(state, user) }
+    }
+
+    /// The fields of the record, as `state` has them.
+    pub(super) fn fields(&self, state: &State) -> Fields {
+        let mut fields = Fields::new(state.format());
+        match &self.target {
+            Target::None => {}
+            Target::User(id) => {
+                if let Some(user) = state.user(*id) {
+                    fields.add("", user);
+                    fields.add_texts("aliases", user.aliases());
+                    for grant in state.grants(*id) {
+                        let covers = match grant.groups.as_ref() {
+                            [] => "everybody".to_owned(),
+                            groups => groups.join(", "),
+                        };
+                        fields.add_texts(&format!("roles.{}", grant.role), [covers]);
+                    }
+                }
+            }
+            Target::Devices(all) => match all.as_slice() {
+                [id] => {
+                    if let Some(device) = state.device(*id) {
+                        fields.add("id", id);
+                        fields.add("", device);
+                    }
+                }
+                many => {
+                    let serials = many.iter().filter_map(|id| state.device(*id));
+                    let exported = serials.map(|device| (&device.serial, &device.exported));
+                    exported.for_each(|(serial, exported)| fields.add(serial, exported));
+                }
+            },
+            Target::Client(id) => {
+                state.client(*id).into_iter().for_each(|it| fields.add_client(it))
+            }
+            Target::Directory(id) => {
+                state.directory(*id).into_iter().for_each(|it| fields.add("", it));
+            }
+            Target::Provider(id) => {
+                state.provider(*id).into_iter().for_each(|it| fields.add("", it));
+            }
+            Target::Dictionary(name) => {
+                if let Some(dictionary) = state.dictionary(name) {
+                    fields.add_texts("octets", [dictionary.text.len()]);
+                }
+            }
+            Target::Recording(spoken) => {
+                state.recording(*spoken).into_iter().for_each(|it| fields.add("sound", it));
+            }
+            Target::Settings(keys) => {
+                for key in keys {
+                    let value = state.settings().explicit(key).map(Value::brief);
+                    fields.add_texts(key, value);
+                }
+            }
+            Target::Node(id) => {
+                state.nodes().get(*id).into_iter().for_each(|it| fields.add("", it))
+            }
+            Target::Token(id) => {
+                state.nodes().token(*id).into_iter().for_each(|it| fields.add("", it));
+            }
+            Target::Role(name) => {
+                fields.add_texts("permissions", state.role(name).into_iter().flatten());
+            }
+            Target::Access(id) => {
+                if let Some(access) = state.accesses().get(*id) {
+                    fields.add("id", id);
+                    fields.add("label", &access.label);
+                    fields.add("until", &access.until);
+                    fields.add("holder", &access.holder);
+                }
+            }
+            Target::Cluster => {
+                fields.add("feature_level", &state.feature_level());
+                fields.add_texts("data_key", state.data_keys().current);
+            }
+        }
+        fields
+    }
+}
+
+impl State {
+    /// The name of somebody who changes something.
+    pub(super) fn actor_name(&self, actor: &Actor) -> SmolStr {
+        let name = |id| self.user(id).map(|user| user.name.text()).unwrap_or_default();
+        match actor {
+            Actor::Node(_) => SmolStr::default(),
+            Actor::Local { name, .. } => name.clone(),
+            Actor::Administrator { user, .. } | Actor::User(user) | Actor::Session { user, .. } => {
+                name(*user)
+            }
+            Actor::Application { client, .. } => client_name(self, *client).into(),
+        }
+    }
+}
+
+/// The name of a client. Empty if there is none.
+pub(super) fn client_name(state: &State, id: ClientId) -> &str {
+    state.client(id).map(|client| &*client.name).unwrap_or_default()
+}
+
+/// Records what a user has done about the own account. `before` are the fields of the `subject`
+/// before that.
+pub(super) fn record_own_change(
+    state: &mut State,
+    at: Moment,
+    user: UserId,
+    action: &str,
+    subject: Subject,
+    before: &Fields,
+) {
+    let changes = before.changes(&subject.fields(state));
+    let actor = Actor::User(user);
+    state.tell(Record::Event(Box::new(Event {
+        time: at.now,
+        by: state.actor_name(&actor),
+        actor,
+        from: SmolStr::default(),
+        request: None,
+        action: action.into(),
+        about: subject.name,
+        user: subject.user,
+        changes,
+    })));
+}

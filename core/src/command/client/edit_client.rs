@@ -1,0 +1,90 @@
+//! Edits a client.
+
+use ipnet::IpNet;
+
+use super::put_client::{authorize_for, store_client};
+use crate::access::actor::Actor;
+use crate::access::permission::Permission;
+use crate::client::{ClientKind, RadiusClient, RadiusHabits};
+use crate::command::audit::{Audited, Subject, Target};
+use crate::command::{Apply, ClientFields, Moment, PutClient, RadiusFields, Refusal};
+use crate::sealed::Sealed;
+use crate::state::State;
+use crate::time::Timestamp;
+
+/// Replaces a client.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct EditClient(pub PutClient);
+
+impl EditClient {
+    /// The permission that it needs.
+    pub const PERMISSION: Permission = Permission::EditClients;
+}
+
+impl Apply for EditClient {
+    fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
+        let Self(put) = self;
+        let client = state.client(put.id).ok_or(Refusal::ClientUnknown)?;
+        let (habits, ranges) = match (&client.kind, &put.fields) {
+            (ClientKind::Radius(old), ClientFields::Radius(new)) if is_same_holder(old, new) => {
+                (old.habits, &*new.addresses)
+            }
+            _ => (RadiusHabits::default(), &[][..]),
+        };
+        let old = client.clone();
+        store_client(state, at, put, habits)?;
+        state.habits.retain(put.id, |address| ranges.iter().any(|range| range.contains(&address)));
+        if state.rules().survives_client_edits
+            && let Some(client) = state.client_mut(put.id)
+        {
+            client.valid_since = Some(match still_sends(&old.kind, &client.kind, at.now) {
+                true => old.valid_since.unwrap_or(old.revision),
+                false => at.index,
+            });
+        }
+        Ok(())
+    }
+
+    fn secrets(&self, state: &State) -> Vec<&Sealed> {
+        self.0.secrets(state)
+    }
+}
+
+impl Audited for EditClient {
+    fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
+        authorize_for(self.0.id, state, actor)
+    }
+
+    fn action(&self) -> &'static str {
+        "client.edit"
+    }
+
+    fn subject(&self, _: &State) -> Subject {
+        Subject::new(&self.0.name, Target::Client(self.0.id))
+    }
+}
+
+/// Whether requests that a client sent as `old` still count for `new`: its secrets and addresses
+/// are still valid, and the rules for signing are the same.
+fn still_sends(old: &ClientKind, new: &ClientKind, now: Timestamp) -> bool {
+    match (old, new) {
+        (ClientKind::Radius(old), ClientKind::Radius(new)) => {
+            let counts = |secret: &Sealed| new.secrets(now).any(|one| one == secret);
+            let covers = |address: &IpNet| new.addresses.iter().any(|one| one.contains(address));
+            old.secrets(now).all(counts)
+                && old.addresses.iter().all(covers)
+                && old.require_message_authenticator == new.require_message_authenticator
+                && old.limit_proxy_state == new.limit_proxy_state
+        }
+        (ClientKind::Radsec(old), ClientKind::Radsec(new)) => old.certificate == new.certificate,
+        (ClientKind::Sdk, ClientKind::Sdk) => true,
+        (ClientKind::Radius(_) | ClientKind::Radsec(_) | ClientKind::Sdk, _) => false,
+    }
+}
+
+/// Whether the client still has the habits that it showed under the old secret. Another secret may
+/// belong to another device, unless the old one stays valid beside it.
+fn is_same_holder(old: &RadiusClient, new: &RadiusFields) -> bool {
+    let follows = new.previous_secret.as_ref().is_some_and(|one| one.secret == old.secret);
+    follows || old.secret == new.secret
+}

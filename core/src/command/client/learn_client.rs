@@ -1,0 +1,52 @@
+//! Records the habits of a RADIUS client.
+
+use core::net::IpAddr;
+
+use crate::client::capabilities::AddressHabits;
+use crate::client::{Client, RadiusHabits};
+use crate::command::{Apply, Moment, Refusal};
+use crate::id::ClientId;
+use crate::state::State;
+
+/// Records what an accepted login has shown about a RADIUS client.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LearnClient {
+    /// The client.
+    pub client: ClientId,
+    /// The habits to add.
+    pub habits: RadiusHabits,
+    /// Where the login came from, if the cluster learns by address.
+    pub origin: Option<LoginOrigin>,
+}
+
+impl Apply for LearnClient {
+    fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
+        let Self { client: id, habits, origin } = *self;
+        let client = state.client(id).ok_or(Refusal::ClientUnknown)?;
+        let known = client.radius().ok_or(Refusal::ClientUnknown)?.habits;
+        if let Some(LoginOrigin { revision, address }) = origin {
+            if !client.accepts_revision(revision) {
+                return Ok(());
+            }
+            state.habits.learn(AddressHabits { client: id, address, habits, since: at.index });
+            if known.or(habits) == known {
+                return Ok(());
+            }
+        }
+        // The client's own revision stays, because no login under way becomes wrong.
+        let radius =
+            state.client_mut(id).and_then(Client::radius_mut).ok_or(Refusal::ClientUnknown)?;
+        radius.habits = known.or(habits);
+        state.clients_revision = at.index;
+        Ok(())
+    }
+}
+
+/// Where a login came from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LoginOrigin {
+    /// The revision of the client at that time. If its requests no longer count, nothing is learnt.
+    pub revision: u64,
+    /// The address of the sender.
+    pub address: IpAddr,
+}

@@ -1,0 +1,316 @@
+//! A client that a command adds or replaces, and its checks.
+
+use std::sync::Arc;
+
+use ipnet::IpNet;
+
+use crate::access::actor::Actor;
+use crate::access::permission::Permission;
+use crate::client::reply_rule::{ReplyPolicy, is_sayable};
+use crate::client::{
+    CONSOLE, Client, ClientCertificate, ClientKind, ClientPolicy, Exemptions, FirstFactor, PORTAL,
+    Pace, PreviousSecret, RadiusClient, RadiusHabits, RadsecClient, Requirement, SecondFactor,
+    Source,
+};
+use crate::command::refusal::{check_count, check_text};
+use crate::command::{Countable, Moment, Refusal, Text};
+use crate::data_key::Secret;
+use crate::factor::Factor;
+use crate::id::ClientId;
+use crate::limits::{
+    CLIENT_ADDRESSES_MAX, CLIENT_SOURCES_MAX, CLIENT_TIMEOUT_MS, FACTOR_GROUPS_MAX, KEY_BYTES_MAX,
+    PREVIOUS_SECRET_MS_MAX, REMEMBERING_MS, REPLY_FILTER_MAX, REPLY_RULES_BYTES_MAX,
+    REPLY_RULES_MAX, SEALED_BYTES_MAX, TRUSTED_MAX, TRUSTED_NETWORKS_MAX,
+};
+use crate::sealed::Sealed;
+use crate::state::State;
+
+/// A client to add, or the replacement for the one with this id.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PutClient {
+    /// Drawn at random by the proposer, or that of the client to replace.
+    pub id: ClientId,
+    /// Unique name.
+    pub name: Arc<str>,
+    /// How its users are authenticated.
+    pub policy: ClientPolicy,
+    /// How long it waits for an answer, and how many requests it may send.
+    pub pace: Pace,
+    /// The protocol it speaks.
+    pub fields: ClientFields,
+}
+
+impl PutClient {
+    /// The secrets that it brings. An edit may keep the secret, or keep the earlier one for a while.
+    pub(super) fn secrets(&self, state: &State) -> Vec<&Sealed> {
+        let ClientFields::Radius(radius) = &self.fields else { return Vec::new() };
+        let held = [Secret::ClientSecret(self.id), Secret::PreviousClientSecret(self.id)]
+            .map(|it| state.secret(it));
+        let previous = radius.previous_secret.iter().map(|previous| &previous.secret);
+        previous.chain([&radius.secret]).filter(|secret| !held.contains(&Some(secret))).collect()
+    }
+}
+
+/// An administrator's decisions about a client, for each protocol.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ClientFields {
+    /// RADIUS over UDP.
+    Radius(RadiusFields),
+    /// RADIUS over TLS.
+    Radsec(RadsecClient),
+    /// The API for programs.
+    Sdk,
+}
+
+impl ClientFields {
+    /// What an accept carries, if the client speaks RADIUS.
+    pub fn reply(&self) -> Option<&ReplyPolicy> {
+        match self {
+            Self::Radius(RadiusFields { reply, .. }) | Self::Radsec(RadsecClient { reply, .. }) => {
+                Some(reply)
+            }
+            Self::Sdk => None,
+        }
+    }
+
+    /// The same, to change it.
+    pub fn reply_mut(&mut self) -> Option<&mut ReplyPolicy> {
+        match self {
+            Self::Radius(RadiusFields { reply, .. }) | Self::Radsec(RadsecClient { reply, .. }) => {
+                Some(reply)
+            }
+            Self::Sdk => None,
+        }
+    }
+}
+
+/// An administrator's decisions about a RADIUS client.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RadiusFields {
+    /// The addresses from which it sends.
+    pub addresses: Arc<[IpNet]>,
+    /// The shared secret, sealed for the client's id.
+    pub secret: Sealed,
+    /// The shared secret before this one, while it is still valid.
+    pub previous_secret: Option<PreviousSecret>,
+    /// Whether Message-Authenticator is demanded.
+    pub require_message_authenticator: Requirement,
+    /// Whether Proxy-State without Message-Authenticator is refused.
+    pub limit_proxy_state: Requirement,
+    /// What an accept carries.
+    pub reply: ReplyPolicy,
+}
+
+impl RadiusFields {
+    /// A client with defaults for everything else.
+    pub fn new(addresses: Arc<[IpNet]>, secret: Sealed) -> Self {
+        Self {
+            addresses,
+            secret,
+            previous_secret: None,
+            require_message_authenticator: Requirement::Auto,
+            limit_proxy_state: Requirement::Auto,
+            reply: ReplyPolicy::default(),
+        }
+    }
+}
+
+pub(super) fn store_client(
+    state: &mut State,
+    at: Moment,
+    put: &PutClient,
+    habits: RadiusHabits,
+) -> Result<(), Refusal> {
+    check_text(&put.name, true, Text::ClientName)?;
+    let others = || state.clients.iter().filter(|(id, _)| **id != put.id).map(|(_, other)| other);
+    if others().any(|other| other.name == put.name) {
+        return Err(Refusal::ClientExists(put.name.clone()));
+    }
+    let sources = put.policy.first_factor.sources();
+    check_count(sources.len(), CLIENT_SOURCES_MAX, Countable::Sources)?;
+    let is_known = |source: &Source| match source {
+        Source::Local => true,
+        Source::Directory(id) => state.directories.contains_key(id),
+    };
+    if !sources.iter().all(is_known) {
+        return Err(Refusal::DirectoryUnknown);
+    }
+    if put.policy.first_factor != FirstFactor::None && sources.is_empty() {
+        return Err(Refusal::ClientMalformed);
+    }
+    if put.id == CONSOLE && !shows_both(&put.policy) {
+        return Err(Refusal::ConsoleNeedsBoth);
+    }
+    let checks_password = put.policy.first_factor != FirstFactor::None;
+    if put.id == PORTAL && !(checks_password && put.policy.require_user_match) {
+        return Err(Refusal::PortalNeedsPassword);
+    }
+    check_policy(put)?;
+    if !CLIENT_TIMEOUT_MS.contains(&put.pace.timeout_ms) || put.pace.rate_per_second == Some(0) {
+        return Err(Refusal::ClientPace);
+    }
+    let kind = match &put.fields {
+        ClientFields::Radius(radius) => ClientKind::Radius(radius_client(radius, at, habits)?),
+        ClientFields::Radsec(radsec) => {
+            check_certificate(&radsec.certificate)?;
+            ClientKind::Radsec(radsec.clone())
+        }
+        ClientFields::Sdk => ClientKind::Sdk,
+    };
+    others().try_for_each(|other| check_distinct(&kind, other))?;
+    let (name, policy, pace) = (put.name.clone(), put.policy.clone(), put.pace);
+    let client = Client { name, revision: at.index, policy, pace, kind, valid_since: None };
+    state.clients.insert(put.id, Arc::new(client));
+    state.clients_revision = at.index;
+    Ok(())
+}
+
+/// Whether each login shows both factors here. If something else could replace one of them, somebody
+/// who may change a directory or a network could sign in as any administrator.
+fn shows_both(policy: &ClientPolicy) -> bool {
+    let groups = policy.second_factor_of.iter().map(|(_, demanded)| demanded);
+    let mut demanded = groups.chain([&policy.second_factor]);
+    policy.first_factor != FirstFactor::None
+        && demanded.all(|demanded| *demanded != SecondFactor::None)
+        && policy.require_user_match
+        && policy.trusted_networks.is_empty()
+        && policy.remembering.is_none()
+        && policy.exemptions == Exemptions::default()
+}
+
+/// Checks the reply rules and the reply filter.
+fn check_reply(reply: &ReplyPolicy) -> Result<(), Refusal> {
+    check_count(reply.rules.len(), REPLY_RULES_MAX, Countable::ReplyRules)?;
+    let bytes = reply.rules.iter().map(|rule| rule.attributes.len()).sum();
+    check_count(bytes, REPLY_RULES_BYTES_MAX, Countable::ReplyBytes)?;
+    for rule in reply.rules.iter() {
+        rule.group.as_ref().map_or(Ok(()), |group| check_text(group, true, Text::Profile))?;
+        if !is_sayable(&rule.attributes) {
+            return Err(Refusal::ReplyRuleMalformed);
+        }
+    }
+    check_count(reply.filter.attributes().len(), REPLY_FILTER_MAX, Countable::FilteredAttributes)
+}
+
+/// Checks how users log in there, and what their accepts carry.
+fn check_policy(PutClient { policy, fields, .. }: &PutClient) -> Result<(), Refusal> {
+    check_text(&policy.application, false, Text::Application)?;
+    let networks = policy.trusted_networks.len();
+    check_count(networks, TRUSTED_NETWORKS_MAX, Countable::TrustedNetworks)?;
+    fields.reply().map_or(Ok(()), check_reply)?;
+    let groups = &policy.second_factor_of;
+    check_count(groups.len(), FACTOR_GROUPS_MAX, Countable::FactorGroups)?;
+    groups.iter().try_for_each(|(group, _)| check_text(group, true, Text::Profile))?;
+    for demanded in groups.iter().map(|(_, demanded)| demanded).chain([&policy.second_factor]) {
+        match demanded {
+            SecondFactor::None if policy.first_factor == FirstFactor::None => {
+                return Err(Refusal::NothingDemanded);
+            }
+            SecondFactor::Only(factors) if factors.is_empty() || has_doubles(factors) => {
+                return Err(Refusal::ClientMalformed);
+            }
+            SecondFactor::None | SecondFactor::Any | SecondFactor::Only(_) => {}
+        }
+    }
+    match policy.remembering {
+        Some(rule) if !REMEMBERING_MS.contains(&rule.for_ms) => Err(Refusal::RememberingTooLong),
+        _ => Ok(()),
+    }
+}
+
+fn has_doubles(factors: &[Factor]) -> bool {
+    let mut numbered = factors.iter().enumerate();
+    numbered.any(|(number, factor)| factors.iter().take(number).any(|one| one == factor))
+}
+
+fn radius_client(
+    radius: &RadiusFields,
+    at: Moment,
+    habits: RadiusHabits,
+) -> Result<RadiusClient, Refusal> {
+    check_count(radius.addresses.len(), CLIENT_ADDRESSES_MAX, Countable::Addresses)?;
+    if radius.addresses.is_empty() || radius.secret.as_bytes().len() > SEALED_BYTES_MAX {
+        return Err(Refusal::ClientMalformed);
+    }
+    match &radius.previous_secret {
+        Some(previous) if previous.secret.as_bytes().len() > SEALED_BYTES_MAX => {
+            return Err(Refusal::ClientMalformed);
+        }
+        Some(previous) if previous.until.ms_since(at.now) > PREVIOUS_SECRET_MS_MAX => {
+            return Err(Refusal::PreviousSecretTooLong);
+        }
+        _ => {}
+    }
+    Ok(RadiusClient {
+        // Compare ranges, not spellings: 10.0.0.1/8 and 10.0.0.0/8 are one.
+        addresses: radius.addresses.iter().map(IpNet::trunc).collect(),
+        secret: radius.secret.clone(),
+        previous_secret: radius.previous_secret.clone(),
+        require_message_authenticator: radius.require_message_authenticator,
+        limit_proxy_state: radius.limit_proxy_state,
+        reply: radius.reply.clone(),
+        habits,
+    })
+}
+
+fn check_certificate(certificate: &ClientCertificate) -> Result<(), Refusal> {
+    match certificate {
+        ClientCertificate::Fingerprints(digests) => {
+            check_count(digests.len(), TRUSTED_MAX, Countable::Trusted)?;
+            if digests.is_empty() { Err(Refusal::CertificateMalformed) } else { Ok(()) }
+        }
+        ClientCertificate::Names { authorities, names } => {
+            check_count(authorities.len(), TRUSTED_MAX, Countable::Trusted)?;
+            check_count(names.len(), CLIENT_ADDRESSES_MAX, Countable::Addresses)?;
+            names.iter().try_for_each(|name| check_text(name, true, Text::Address))?;
+            let fits = authorities.iter().all(|authority| authority.len() <= KEY_BYTES_MAX);
+            let is_whole = fits && !authorities.is_empty() && !names.is_empty();
+            if is_whole { Ok(()) } else { Err(Refusal::CertificateMalformed) }
+        }
+    }
+}
+
+/// Checks that `other` is not recognised by the same address or certificate.
+fn check_distinct(kind: &ClientKind, other: &Client) -> Result<(), Refusal> {
+    let client = || other.name.clone();
+    match (kind, &other.kind) {
+        (ClientKind::Radius(new), ClientKind::Radius(held)) => {
+            match held.addresses.iter().find(|address| new.addresses.contains(address)) {
+                Some(address) => Err(Refusal::AddressTaken {
+                    address: address.to_string().into(),
+                    client: client(),
+                }),
+                None => Ok(()),
+            }
+        }
+        (ClientKind::Radsec(new), ClientKind::Radsec(held))
+            if overlap(&new.certificate, &held.certificate) =>
+        {
+            Err(Refusal::CertificateTaken(client()))
+        }
+        _ => Ok(()),
+    }
+}
+
+fn overlap(one: &ClientCertificate, other: &ClientCertificate) -> bool {
+    use ClientCertificate::{Fingerprints, Names};
+    match (one, other) {
+        (Fingerprints(one), Fingerprints(other)) => one.iter().any(|it| other.contains(it)),
+        (Names { names: one, .. }, Names { names: other, .. }) => {
+            one.iter().any(|name| other.iter().any(|it| it.eq_ignore_ascii_case(name)))
+        }
+        _ => false,
+    }
+}
+
+/// Checks that `actor` may change this client.
+pub(super) fn authorize_for(client: ClientId, state: &State, actor: &Actor) -> Result<(), Refusal> {
+    state.check_permission(actor, Permission::EditClients, None)?;
+    match client {
+        // Whoever says how administrators sign in could sign in as any of them.
+        CONSOLE => state.check_permission(actor, Permission::EditAdministrators, None),
+        // Whoever says how people sign in to the portal could sign in as any user.
+        PORTAL => state.check_permission(actor, Permission::EditUsers, None),
+        _ => Ok(()),
+    }
+}

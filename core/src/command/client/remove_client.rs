@@ -1,0 +1,53 @@
+//! Removes a client.
+
+use super::put_client::authorize_for;
+use crate::access::actor::Actor;
+use crate::access::permission::Permission;
+use crate::command::audit::{Audited, Subject, Target, client_name};
+use crate::command::{Apply, Moment, RecordDigest, Refusal, Seen};
+use crate::id::ClientId;
+use crate::state::State;
+
+/// Removes a client.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RemoveClient {
+    /// The client.
+    pub client: ClientId,
+}
+
+impl RemoveClient {
+    /// The permission that it needs.
+    pub const PERMISSION: Permission = Permission::EditClients;
+}
+
+impl Apply for RemoveClient {
+    fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
+        let Self { client: id } = *self;
+        if state.clients.remove(&id).is_none() {
+            return Err(Refusal::ClientUnknown);
+        }
+
+        state.accesses.end_keys_of(id);
+        state.habits.retain(id, |_| false);
+        state.clients_revision = at.index;
+        Ok(())
+    }
+}
+
+impl Audited for RemoveClient {
+    fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
+        authorize_for(self.client, state, actor)
+    }
+
+    fn action(&self) -> &'static str {
+        "client.remove"
+    }
+
+    fn subject(&self, state: &State) -> Subject {
+        Subject::new(client_name(state, self.client), Target::Client(self.client))
+    }
+
+    fn expecting(&self, version: RecordDigest) -> Option<Seen> {
+        Some(Seen::Client(self.client, Some(version)))
+    }
+}

@@ -1,0 +1,87 @@
+//! Admits a node.
+
+use std::sync::Arc;
+
+use smol_str::SmolStr;
+
+use super::found::check_key;
+use crate::access::actor::Actor;
+use crate::command::refusal::{check_count, check_text};
+use crate::command::{Applied, Apply, Countable, Moment, Refusal, Text};
+use crate::history::record::{Event, Record};
+use crate::id::TokenId;
+use crate::limits::NODES_MAX;
+use crate::node::{FOUNDER, JoinToken, Node, NodeId};
+use crate::state::State;
+
+/// Admits a node that has shown a token. A node that did not get the first answer asks again, with the
+/// same key and token. It gets the same id, even if the token is used up by then.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AdmitNode {
+    /// The token that it has shown.
+    pub token: TokenId,
+    /// The node's address for its peers.
+    pub address: Arc<str>,
+    /// The key for its certificate, a DER SubjectPublicKeyInfo.
+    pub public_key: Arc<[u8]>,
+    /// False for a node that only follows.
+    pub votes: bool,
+}
+
+impl Apply<Applied> for AdmitNode {
+    fn apply(&self, state: &mut State, at: Moment) -> Result<Applied, Refusal> {
+        let token = state.nodes.tokens.get(&self.token).ok_or(Refusal::TokenUnknown)?.clone();
+        check_key(&self.public_key)?;
+        if token.expires <= at.now {
+            return Err(Refusal::TokenExpired);
+        }
+        let known = state.nodes.iter().find(|(_, node)| node.public_key == self.public_key);
+        if let Some((id, node)) = known {
+            return match node.removed {
+                Some(_) => Err(Refusal::NodeRemoved(id)),
+                // A node's key is no secret: every certificate shows it.
+                None if node.admitted_by != Some(self.token) => {
+                    Err(Refusal::NodeAdmittedOtherwise(id))
+                }
+                None => Ok(Applied::Admitted(id)),
+            };
+        }
+        check_address(state, None, &self.address)?;
+        if token.uses_left == 0 {
+            return Err(Refusal::TokenUsed);
+        }
+        check_count(state.nodes.present().count() + 1, NODES_MAX as usize, Countable::Nodes)?;
+        let id = state.nodes.iter().last().map_or(FOUNDER, |(last, _)| last + 1);
+        let node = Node::new(self.address.clone(), self.public_key.clone(), self.votes, at.now);
+        let node = Node { admitted_by: Some(self.token), ..node };
+        state.nodes.nodes.insert(id, Arc::new(node));
+        state.tell(Record::Event(Box::new(Event {
+            time: at.now,
+            actor: Actor::Node(id),
+            by: SmolStr::default(),
+            from: (&*self.address).into(),
+            request: None,
+            action: "node.join".into(),
+            about: id.to_string().into(),
+            user: None,
+            changes: Vec::new(),
+        })));
+        let uses_left = token.uses_left - 1;
+        state.nodes.tokens.insert(self.token, JoinToken { uses_left, ..token });
+        Ok(Applied::Admitted(id))
+    }
+}
+
+/// Checks that no other node is at `address`.
+pub(super) fn check_address(
+    state: &State,
+    me: Option<NodeId>,
+    address: &Arc<str>,
+) -> Result<(), Refusal> {
+    check_text(address, true, Text::Address)?;
+    let is_there = |(id, node): &(NodeId, &Node)| Some(*id) != me && node.address == *address;
+    match state.nodes.present().find(is_there) {
+        None => Ok(()),
+        Some((node, _)) => Err(Refusal::NodeAddressTaken { address: address.clone(), node }),
+    }
+}

@@ -1,0 +1,71 @@
+//! Changes settings.
+
+use std::sync::Arc;
+
+use crate::access::actor::Actor;
+use crate::access::permission::Permission;
+use crate::command::audit::{Audited, Subject, Target};
+use crate::command::refusal::check_count;
+use crate::command::{Apply, Countable, Moment, Refusal};
+use crate::limits::SETTING_CHANGES_MAX;
+use crate::settings::{Setting, SettingError, Value};
+use crate::state::State;
+
+/// Changes settings, all or none.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ChangeSettings {
+    /// The administrator who does it.
+    pub by: Arc<str>,
+    /// The revision of the settings that the change was made against, if that matters.
+    pub if_revision: Option<u64>,
+    /// Key and new value; `None` goes back to the default.
+    pub changes: Vec<(Arc<str>, Option<Value>)>,
+}
+
+impl ChangeSettings {
+    /// The permission that it needs.
+    pub const PERMISSION: Permission = Permission::EditSettings;
+}
+
+impl Apply for ChangeSettings {
+    fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
+        let Self { ref by, if_revision, ref changes } = *self;
+        let revision = state.settings.revision();
+        if if_revision.is_some_and(|expected| expected != revision) {
+            return Err(Refusal::RevisionPassed(revision));
+        }
+        check_count(changes.len(), SETTING_CHANGES_MAX, Countable::SettingChanges)?;
+        for (key, value) in changes {
+            if state.check_setting_level(Setting::find(key).map_err(Refusal::Setting)?).is_err() {
+                // An earlier release refuses it in the same words.
+                return Err(Refusal::Setting(SettingError::Unknown(key.clone())));
+            }
+            value
+                .iter()
+                .try_for_each(|value| Setting::check(key, value))
+                .map_err(Refusal::Setting)?;
+        }
+        state.settings.change(at.index, at.now, by.clone(), changes);
+        // The first syslog server gets what happens from this change on. Its successor goes on where it stopped.
+        let has_server = !state.settings.syslog_server().is_empty();
+        state.forwarded = has_server.then(|| state.forwarded.unwrap_or(state.history.next()));
+        Ok(())
+    }
+}
+
+impl Audited for ChangeSettings {
+    fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
+        state.check_permission(actor, Self::PERMISSION, None)
+    }
+
+    fn action(&self) -> &'static str {
+        "settings.set"
+    }
+
+    fn subject(&self, _: &State) -> Subject {
+        Subject::new(
+            "",
+            Target::Settings(self.changes.iter().map(|(key, _)| key.clone()).collect()),
+        )
+    }
+}

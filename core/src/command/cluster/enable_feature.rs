@@ -1,0 +1,85 @@
+//! Raises the feature level; see [`crate::format`].
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crate::access::actor::Actor;
+use crate::access::permission::Permission;
+use crate::command::audit::{Audited, Subject, Target};
+use crate::command::{Apply, Moment, Refusal};
+use crate::format::Rules;
+use crate::id::UserId;
+use crate::state::State;
+use crate::user::User;
+
+/// Allows the commands of a newer feature level. Proposed only when every member understands
+/// it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct EnableFeature {
+    /// The level.
+    pub level: u32,
+}
+
+impl EnableFeature {
+    /// The permission that it needs.
+    pub const PERMISSION: Permission = Permission::EditNodes;
+}
+
+impl Apply for EnableFeature {
+    fn apply(&self, state: &mut State, _: Moment) -> Result<(), Refusal> {
+        let (old, new) = (state.rules(), Rules::at(self.level));
+        if new.has_full_names && !old.has_full_names {
+            rename_all(state)?;
+        }
+        if new.learns_by_address && !old.learns_by_address {
+            state.learn_by_address();
+        }
+        // Levels only rise: entries of a level may be in the log already.
+        state.feature_level = state.feature_level.max(self.level);
+        if new.keeps_history && !old.keeps_history {
+            state.tell_earlier_attempts();
+        }
+        Ok(())
+    }
+}
+
+impl Audited for EnableFeature {
+    fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
+        state.check_permission(actor, Self::PERMISSION, None)
+    }
+
+    fn action(&self) -> &'static str {
+        "upgrade.finish"
+    }
+
+    fn subject(&self, _: &State) -> Subject {
+        Subject::new("", Target::Cluster)
+    }
+}
+
+/// Renames users to the names by which directories know them. If two users are one person to a
+/// directory, an administrator must first delete or rename one of them.
+fn rename_all(state: &mut State) -> Result<(), Refusal> {
+    let anew = |(&id, user): (&UserId, &Arc<User>)| {
+        let name = user.name.folded_anew();
+        (name != user.name).then(|| (id, user.name.clone(), name))
+    };
+    let renamed: Vec<_> = state.users.iter().filter_map(anew).collect();
+    let mut names = BTreeMap::new();
+    for (_, old, new) in &renamed {
+        let other = state.user_names.get(new).and_then(|&other| state.user(other));
+        let other =
+            other.map(|other| other.name.clone()).or_else(|| names.insert(new, old.clone()));
+        if let Some(other) = other {
+            return Err(Refusal::OnePerson { name: other.text(), other: old.text() });
+        }
+    }
+    for (id, old, new) in renamed {
+        state.remove_name(&old);
+        if let Some(user) = state.user_mut(id) {
+            user.name = new.clone();
+        }
+        state.insert_name(&new, id);
+    }
+    Ok(())
+}

@@ -1,0 +1,34 @@
+//! Recovers from the loss of a majority.
+
+use std::sync::Arc;
+
+use crate::command::{Apply, Moment, Refusal};
+use crate::node::NodeId;
+use crate::state::State;
+
+/// Continues with one node alone after a majority was lost: all others are removed, and a new
+/// epoch begins. Never proposed, only written by `recover` into the store of that node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Recover {
+    /// The node that stays.
+    pub node: NodeId,
+}
+
+impl Apply for Recover {
+    fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
+        let Self { node: id } = *self;
+        let others: Vec<_> = state.nodes.iter().map(|(other, _)| other).collect();
+        for other in others.into_iter().filter(|&other| other != id) {
+            if let Some(node) = state.nodes.nodes.get_mut(&other).map(Arc::make_mut) {
+                node.removed.get_or_insert(at.now);
+            }
+        }
+        // The node may have been only a follower, or may have been removed. No other node is left.
+        if let Some(node) = state.nodes.nodes.get_mut(&id).map(Arc::make_mut) {
+            node.votes = true;
+            node.removed = None;
+        }
+        state.nodes.epoch += 1;
+        Ok(())
+    }
+}

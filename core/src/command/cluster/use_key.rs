@@ -1,0 +1,72 @@
+//! Begins a rotation of the data key. The key itself is never in the log, not even sealed.
+
+use std::collections::BTreeSet;
+
+use crate::access::actor::Actor;
+use crate::access::permission::Permission;
+use crate::command::audit::{Audited, Subject, Target};
+use crate::command::{Apply, Moment, Refusal};
+use crate::data_key::DataKeys;
+use crate::mutant::Mutant;
+use crate::node::NodeId;
+use crate::sealed::KeyId;
+use crate::state::State;
+use crate::user::enrolment::Enrolments;
+
+/// Makes another data key the current one. Secrets that are sealed under the earlier key are refused
+/// from then on.
+///
+/// All members of the cluster must hold it, and nobody else: a node that joined meanwhile could open
+/// nothing, and a removed node must not know it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UseKey {
+    /// The key.
+    pub key: KeyId,
+    /// Its number: one more than that of the key before.
+    pub generation: u64,
+    /// The nodes that have the key.
+    pub holders: Vec<NodeId>,
+}
+
+impl UseKey {
+    /// The permission that it needs.
+    pub const PERMISSION: Permission = Permission::EditNodes;
+}
+
+impl Apply for UseKey {
+    fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
+        let Self { key, generation, ref holders } = *self;
+        let keys = state.data_keys;
+        if !keys.is_settled {
+            return Err(Refusal::RotationUnfinished);
+        }
+        if generation != keys.generation.saturating_add(1) || keys.current == Some(key) {
+            return Err(Refusal::DataKeyReplaced);
+        }
+        let present: BTreeSet<NodeId> = state.nodes.present().map(|(id, _)| id).collect();
+        let holders = holders.iter().copied().collect();
+        let mut differing = present.symmetric_difference(&holders);
+        if let Some(&node) = differing.next().filter(|_| !Mutant::UseUnheldKey.is_active()) {
+            return Err(Refusal::NodesChanged(node));
+        }
+        // Nobody seals these again. Their users begin anew.
+        state.enrolments = Enrolments::default();
+        state.data_keys =
+            DataKeys { current: Some(key), generation, is_settled: false, revision: at.index };
+        Ok(())
+    }
+}
+
+impl Audited for UseKey {
+    fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
+        state.check_permission(actor, Self::PERMISSION, None)
+    }
+
+    fn action(&self) -> &'static str {
+        "rekey.begin"
+    }
+
+    fn subject(&self, _: &State) -> Subject {
+        Subject::new("", Target::Cluster)
+    }
+}

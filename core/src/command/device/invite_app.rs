@@ -1,0 +1,66 @@
+//! Invites a user to enrol an app.
+
+use std::sync::Arc;
+
+use crate::access::actor::Actor;
+use crate::access::permission::Permission;
+use crate::command::audit::{Audited, Subject};
+use crate::command::{Apply, Moment, Refusal};
+use crate::history::event::Deed;
+use crate::id::{DeviceId, UserId};
+use crate::limits::ACTIVATION_MS;
+use crate::state::State;
+use crate::user::activation::{Activation, CodeDigest};
+
+/// Stores a code that enrols an app.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct InviteApp {
+    /// Digest of the code.
+    pub digest: CodeDigest,
+    /// The user whose app it will be.
+    pub user: UserId,
+    /// The administrator who does it.
+    pub by: Arc<str>,
+    /// How long the code is valid, in milliseconds.
+    pub for_ms: u64,
+    /// The user's old phone, which ends when the app is there.
+    pub replaces: Option<DeviceId>,
+}
+
+impl InviteApp {
+    /// The permission that it needs.
+    pub const PERMISSION: Permission = Permission::HelpUsers;
+}
+
+impl Apply for InviteApp {
+    fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
+        let Self { digest, user, ref by, for_ms, replaces } = *self;
+        let record = state.user(user).ok_or(Refusal::UserUnknown)?;
+        if replaces.is_some_and(|old| !record.devices.contains(&old)) {
+            return Err(Refusal::DeviceUnknown);
+        }
+        if !ACTIVATION_MS.contains(&for_ms) {
+            return Err(Refusal::ActivationTooLong);
+        }
+        let expires = at.now.plus_ms(for_ms);
+        // If the first link has not arrived, the next one still replaces the old phone.
+        let replaces = replaces.or_else(|| state.activations.of_user(user, at.now)?.replaces);
+        state.activations.invite(Activation { digest, user, expires, replaces }, at.now);
+        state.record_event(at.now, user, by, Deed::AppInvited);
+        Ok(())
+    }
+}
+
+impl Audited for InviteApp {
+    fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
+        state.check_permission(actor, Self::PERMISSION, Some(self.user))
+    }
+
+    fn action(&self) -> &'static str {
+        "user.invite"
+    }
+
+    fn subject(&self, state: &State) -> Subject {
+        Subject::user(state, self.user)
+    }
+}

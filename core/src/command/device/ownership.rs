@@ -1,0 +1,102 @@
+//! Gives devices to users, and takes them away.
+
+use std::sync::Arc;
+
+use crate::command::access::end_sessions::end_other_sessions;
+use crate::command::audit::{Subject, record_own_change};
+use crate::command::refusal::check_count;
+use crate::command::{Countable, Moment, Refusal};
+use crate::id::{AccessId, DeviceId, UserId};
+use crate::limits::USER_DEVICES_MAX;
+use crate::state::State;
+use crate::user::device::Device;
+
+/// Adds a device to those of its user, if it has one.
+pub(super) fn hand_over(state: &mut State, id: DeviceId, device: Device) -> Result<(), Refusal> {
+    if let Some(user) = device.user {
+        let owner = state.users.get(&user).ok_or(Refusal::UserUnknown)?;
+        check_count(owner.devices.len() + 1, USER_DEVICES_MAX, Countable::Devices)?;
+    }
+    adopt(state, id, device, None);
+    Ok(())
+}
+
+/// The same without a limit, for a device that was counted before, and has worked in a `session`.
+pub(super) fn adopt(state: &mut State, id: DeviceId, device: Device, session: Option<AccessId>) {
+    if let Some(user) = device.user
+        && let Some(owner) = state.user_mut(user)
+    {
+        owner.devices = owner.devices.iter().copied().chain([id]).collect();
+        // Until now, the password was enough to sign in and add a method. Whoever knows it has no more
+        // than that.
+        if !std::mem::replace(&mut owner.has_enrolled, true) {
+            state.enrolments.end_all_of(user);
+            state.accesses.end_others_of(user, session, state.time);
+        }
+    }
+    state.insert_device(id, Arc::new(device));
+}
+
+/// Gives a token in stock to a user, or takes it back.
+pub(super) fn assign(state: &mut State, id: DeviceId, user: Option<UserId>) -> Result<(), Refusal> {
+    let device = state.devices.get(&id).ok_or(Refusal::DeviceUnknown)?.clone();
+    match (device.user, user) {
+        (old, new) if old == new => return Ok(()),
+        (Some(_), Some(_)) => return Err(Refusal::DeviceTaken),
+        (Some(_), None) if device.serial.is_empty() => return Err(Refusal::SerialMissing),
+        (Some(owner), None) => take_away(state, id, owner),
+        (None, _) => {}
+    }
+    hand_over(state, id, Device { user, ..Device::clone(&device) })?;
+    state.enrolments.end_of_device(id);
+    Ok(())
+}
+
+pub(super) fn revoke(state: &mut State, id: DeviceId) -> Result<(), Refusal> {
+    let device = state.remove_device(id).ok_or(Refusal::DeviceUnknown)?;
+    state.enrolments.end_of_device(id);
+    if let Some(owner) = device.user {
+        take_away(state, id, owner);
+    }
+    Ok(())
+}
+
+/// Takes a device from its user. A token with a serial number is the company's, and goes back to stock.
+pub(in crate::command) fn retire(state: &mut State, id: DeviceId) -> Result<(), Refusal> {
+    match state.device(id).is_some_and(|device| device.serial.is_empty()) {
+        true => revoke(state, id),
+        false => assign(state, id, None),
+    }
+}
+
+/// Ends the `old` devices of `user`, who has added another in their place, perhaps in a `session`.
+pub(super) fn replace_devices(
+    state: &mut State,
+    at: Moment,
+    user: UserId,
+    old: &[DeviceId],
+    session: Option<AccessId>,
+) {
+    for &old in old {
+        // An administrator may have given it to somebody else.
+        if state.device(old).is_none_or(|old| old.user != Some(user)) {
+            continue;
+        }
+        let subject = Subject::device_of(state, user, old);
+        let before = subject.fields(state);
+        if retire(state, old).is_ok() {
+            end_other_sessions(state, at, user, session);
+            record_own_change(state, at, user, "device.revoke", subject, &before);
+        }
+    }
+}
+
+fn take_away(state: &mut State, id: DeviceId, owner: UserId) {
+    let next_attempt = state.attempts.next();
+    if let Some(owner) = state.user_mut(owner) {
+        if let Some(pin) = &mut owner.pin {
+            pin.renewable_from = next_attempt;
+        }
+        owner.devices = owner.devices.iter().copied().filter(|&device| device != id).collect();
+    }
+}

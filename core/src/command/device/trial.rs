@@ -1,0 +1,55 @@
+//! What happens to a method while its user tries it.
+
+use std::sync::Arc;
+
+use super::ownership::{adopt, replace_devices};
+use crate::command::Moment;
+use crate::command::audit::{Subject, record_own_change};
+use crate::format::Fields;
+use crate::id::{DeviceId, EnrolmentId};
+use crate::limits::ENROLMENT_FAILURES_MAX;
+use crate::state::State;
+use crate::user::activation::CodeDigest;
+use crate::user::device::Device;
+use crate::user::enrolment::Enrolment;
+use crate::user::notice::News;
+
+/// An app has shown the code of an enrolment.
+pub(super) fn connect_app(state: &mut State, digest: &CodeDigest, (id, app): (DeviceId, Device)) {
+    let enrolment = EnrolmentId::of_code(digest);
+    if let Some(waiting) = state.enrolments.get(enrolment) {
+        let method = Some((id, Arc::new(app)));
+        let connected = Enrolment { method, ..Enrolment::clone(waiting) };
+        state.enrolments.put(enrolment, connected);
+    }
+}
+
+/// The method has worked: it counts from now on, and those that it replaces do not.
+pub(in crate::command) fn complete_trial(state: &mut State, at: Moment, id: EnrolmentId) {
+    let Some(enrolment) = state.enrolments.take(id) else { return };
+    let Some((device, added)) = &enrolment.method else { return };
+    let user = enrolment.user;
+    let news = News::Added { device: *device, label: added.shown_name() };
+    let notice = state.notice(user, at.now, news);
+    replace_devices(state, at, user, &enrolment.replaces, Some(enrolment.session));
+    let added = Device { created: at.now, ..Device::clone(added) };
+    adopt(state, *device, added, Some(enrolment.session));
+    state.accesses.note_shown(enrolment.session, at.now);
+    let subject = Subject::device_of(state, user, *device);
+    record_own_change(state, at, user, "device.add", subject, &Fields::new(state.format()));
+    notice.into_iter().for_each(|notice| state.notices.add(at.index, notice));
+    let (added, replaces) = (Some(*device), Arc::default());
+    let done = Enrolment { method: None, added, replaces, ..Enrolment::clone(&enrolment) };
+    state.enrolments.put(id, done);
+}
+
+/// The method has not worked. After some failures it is forgotten, because each text and call costs
+/// something, and a passcode could be guessed.
+pub(in crate::command) fn fail_trial(state: &mut State, id: EnrolmentId) {
+    let Some(tried) = state.enrolments.get(id).cloned() else { return };
+    let failures = tried.failures + 1;
+    match failures < ENROLMENT_FAILURES_MAX {
+        true => state.enrolments.put(id, Enrolment { failures, ..Enrolment::clone(&tried) }),
+        false => drop(state.enrolments.take(id)),
+    }
+}

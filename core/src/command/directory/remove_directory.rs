@@ -1,0 +1,57 @@
+//! Removes a directory.
+
+use crate::access::actor::Actor;
+use crate::access::permission::Permission;
+use crate::client::{FirstFactor, Source};
+use crate::command::audit::{Audited, Subject, Target};
+use crate::command::{Apply, Moment, RecordDigest, Refusal, Seen};
+use crate::id::DirectoryId;
+use crate::state::State;
+
+/// Removes a directory.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RemoveDirectory {
+    /// The directory.
+    pub directory: DirectoryId,
+}
+
+impl RemoveDirectory {
+    /// The permission that it needs.
+    pub const PERMISSION: Permission = Permission::EditDirectories;
+}
+
+impl Apply for RemoveDirectory {
+    fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
+        let Self { directory: id } = *self;
+        if !state.directories.contains_key(&id) {
+            return Err(Refusal::DirectoryUnknown);
+        }
+        let asks = |first: &FirstFactor| first.sources().contains(&Source::Directory(id));
+        let asking = state.clients.iter().find(|(_, client)| asks(&client.policy.first_factor));
+        if let Some((_, client)) = asking {
+            return Err(Refusal::DirectoryInUse(client.name.clone()));
+        }
+        state.directories.remove(&id);
+        state.directories_revision = at.index;
+        Ok(())
+    }
+}
+
+impl Audited for RemoveDirectory {
+    fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
+        state.check_permission(actor, Self::PERMISSION, None)
+    }
+
+    fn action(&self) -> &'static str {
+        "directory.remove"
+    }
+
+    fn subject(&self, state: &State) -> Subject {
+        let name = state.directory(self.directory).map(|directory| &*directory.name);
+        Subject::new(name.unwrap_or_default(), Target::Directory(self.directory))
+    }
+
+    fn expecting(&self, version: RecordDigest) -> Option<Seen> {
+        Some(Seen::Directory(self.directory, Some(version)))
+    }
+}

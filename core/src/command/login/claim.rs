@@ -1,0 +1,226 @@
+//! What a node has found out about a request.
+//!
+//! The node has examined the request against its own state, which may be old. So its finding is only
+//! a claim, and `apply` checks everything again that may have changed since.
+
+use std::sync::Arc;
+
+use smol_str::SmolStr;
+
+use crate::factor::recovery::RecoveryDigest;
+use crate::id::{DeviceId, DirectoryId, RequestId, UserId};
+use crate::login::attempt::{Asker, Exemption, Reason};
+use crate::login::challenge::ChallengeRef;
+use crate::login::open_challenge::TextDigest;
+use crate::login::policy;
+use crate::user::activation::CodeDigest;
+
+/// What a node found out about one request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LoginClaim {
+    /// The request; a copy of it gets the same decision.
+    pub request: RequestId,
+    /// Who asked.
+    pub asker: Asker,
+    /// Revision of the client that the examination relied on; zero for the console.
+    pub client_revision: u64,
+    /// The user name as presented, cut to the longest that is stored.
+    pub username: SmolStr,
+    /// The user it names, or `None` when it names nobody.
+    pub user: Option<UserId>,
+    /// Where the user is, as the client says.
+    pub remote: SmolStr,
+    /// Whether the client has signed `remote`. If not, somebody else may have written it, and it
+    /// counts for nothing.
+    pub is_remote_signed: bool,
+    /// The challenge that the request answers.
+    pub challenge: Option<ChallengeRef>,
+    /// What the node found.
+    pub finding: Finding,
+    /// A directory's reply that goes to the client with the verdict; see [`crate::login::held_reply`].
+    pub reply: Option<Arc<[u8]>>,
+}
+
+impl LoginClaim {
+    /// Where the user is, if that is known.
+    pub(super) fn place(&self) -> Option<&str> {
+        policy::place(&self.remote, self.is_remote_signed)
+    }
+}
+
+/// What a node found.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Finding {
+    /// Both factors were shown.
+    Proven {
+        /// The first factor.
+        first: FirstProof,
+        /// The second factor, or its replacement.
+        second: Proof,
+        /// Revision of the PIN that was shown with the second factor.
+        pin: Option<u64>,
+    },
+    /// A reason to refuse.
+    Failed(Reason),
+    /// The user has shown everything in an earlier login, but the PIN had expired. The user has
+    /// changed it since.
+    Renewed {
+        /// Number of that login's attempt.
+        attempt: u64,
+        /// Revision of the new PIN.
+        pin: u64,
+    },
+}
+
+impl Finding {
+    /// Both factors were shown, and no PIN.
+    pub fn proven(first: FirstProof, second: Proof) -> Self {
+        Self::Proven { first, second, pin: None }
+    }
+
+    /// Returns the second factor if the user has typed it. When the client asks again, it sends the
+    /// same.
+    pub fn typed(self) -> Option<Proof> {
+        match self {
+            Self::Proven { second, .. } => Some(second).filter(|second| second.is_typed()),
+            Self::Failed(_) | Self::Renewed { .. } => None,
+        }
+    }
+}
+
+/// How the first factor was shown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FirstProof {
+    /// The client says that it has checked the factor.
+    Client,
+    /// The local password with this revision matched.
+    Password {
+        /// Revision of the password that was compared.
+        revision: u64,
+    },
+    /// A directory has accepted the password.
+    Directory {
+        /// The directory.
+        directory: DirectoryId,
+        /// Its revision when it was asked.
+        revision: u64,
+    },
+    /// As `Client`, but in a request that the client has signed.
+    Signed,
+}
+
+impl FirstProof {
+    /// Whether only the client has checked the factor.
+    pub fn is_vouched(self) -> bool {
+        matches!(self, Self::Client | Self::Signed)
+    }
+}
+
+/// How the second factor was shown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Proof {
+    /// A passcode of the device matched at this time step or counter.
+    Passcode {
+        /// The device.
+        device: DeviceId,
+        /// Time step (TOTP) or counter (HOTP).
+        moving_factor: u64,
+    },
+    /// The bypass with this revision replaces it.
+    Bypass {
+        /// Revision of the bypass.
+        revision: u64,
+    },
+    /// No user has this name, and the client accepts such names with the first factor alone.
+    UnknownUser,
+    /// The client demands no second factor.
+    NotDemanded,
+    /// The user comes from a network that the client trusts.
+    TrustedNetwork,
+    /// The user has shown both factors recently.
+    Remembered,
+    /// The user has approved the login in an app, in a call or by a text. Only an answer to an open
+    /// challenge leads to this.
+    Approved {
+        /// The app, or the telephone.
+        device: DeviceId,
+    },
+    /// The user has typed something that may be the passcode from the text. `apply` compares it.
+    Texted {
+        /// Digest of the text that the user has typed.
+        passcode: TextDigest,
+    },
+    /// A recovery code of this sheet.
+    Recovery {
+        /// The sheet.
+        device: DeviceId,
+        /// Digest of the code.
+        code: RecoveryDigest,
+    },
+    /// The user has answered as many of these questions as the settings want.
+    Answered {
+        /// The questions.
+        device: DeviceId,
+    },
+    /// The client exempts the user. Only an answer to an open challenge may give as the reason that
+    /// no provider could send the text or make the call.
+    Exempt(Exemption),
+    /// The client exempts users whom no provider reaches, and no provider can reach this one.
+    OutOfReach,
+    /// A signature of this passkey.
+    Passkey {
+        /// The passkey.
+        device: DeviceId,
+        /// Its counter.
+        counter: u32,
+    },
+    /// The code of an invitation, at the portal: the help desk has given it to the user, who has no
+    /// other second factor at hand.
+    Invited {
+        /// Digest of the code.
+        code: CodeDigest,
+    },
+}
+
+impl Proof {
+    /// Whether the user has shown a second factor, now or in answer to this login. Everything else
+    /// only replaces one.
+    pub fn is_shown(self) -> bool {
+        match self {
+            Self::Passcode { .. }
+            | Self::Approved { .. }
+            | Self::Texted { .. }
+            | Self::Recovery { .. }
+            | Self::Answered { .. }
+            | Self::Passkey { .. }
+            | Self::Invited { .. } => true,
+            Self::Bypass { .. }
+            | Self::UnknownUser
+            | Self::NotDemanded
+            | Self::TrustedNetwork
+            | Self::Remembered
+            | Self::Exempt(_)
+            | Self::OutOfReach => false,
+        }
+    }
+
+    /// Whether it is a passcode or a code that the user has typed.
+    fn is_typed(self) -> bool {
+        match self {
+            Self::Passcode { .. }
+            | Self::Texted { .. }
+            | Self::Recovery { .. }
+            | Self::Invited { .. } => true,
+            Self::Approved { .. }
+            | Self::Passkey { .. }
+            | Self::Answered { .. }
+            | Self::Bypass { .. }
+            | Self::UnknownUser
+            | Self::NotDemanded
+            | Self::TrustedNetwork
+            | Self::Remembered
+            | Self::Exempt(_)
+            | Self::OutOfReach => false,
+        }
+    }
+}

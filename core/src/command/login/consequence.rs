@@ -1,0 +1,280 @@
+//! The consequences of a verdict: it uses up passcodes, counts failures, and stores the directory's
+//! reply.
+
+use super::check::so_far;
+use super::verdict::supersede;
+use crate::command::audit::{Subject, record_own_change};
+use crate::command::device::resync_device::drift;
+use crate::command::device::trial::{complete_trial, fail_trial};
+use crate::command::{Finding, LoginClaim, Moment, Proof};
+use crate::factor::recovery::RecoveryDigest;
+use crate::factor::totp;
+use crate::history::event::{BY_TEST, BY_USER, Deed};
+use crate::id::{DeviceId, EnrolmentId, UserId};
+use crate::limits::{CHALLENGE_MS_MAX, DECISION_MS};
+use crate::login::attempt::{Acceptance, Asker, Reason, Verdict};
+use crate::login::challenge::ChallengeRef;
+use crate::login::held_reply::HeldReply;
+use crate::login::policy::remembers;
+use crate::login::remembered::RecentLogin;
+use crate::login::unfinished::SoFar;
+use crate::mutant::Mutant;
+use crate::state::State;
+use crate::user::device::{Kind, Oath};
+
+/// Applies the consequences of a verdict: uses up what the user has shown, and counts failures.
+pub(super) fn settle(state: &mut State, at: Moment, command: &LoginClaim, verdict: Verdict) {
+    match command.asker {
+        // Nobody has logged in or tried to. Wrong PINs were counted when they came.
+        Asker::Event(_) => return,
+        Asker::Trial(enrolment) => return settle_trial(state, at, command, verdict, enrolment),
+        Asker::Client(_) | Asker::AdminTest | Asker::StepUp(_) => {}
+    }
+    let so_far = command.challenge.and_then(|challenge| so_far(state, challenge));
+    if let Some(SoFar::Over(_)) = so_far {
+        // This login was refused before, and that failure was counted. A wrong passcode in this
+        // request is another one.
+        if is_wrong_guess(command.finding)
+            && let Some(user) = command.user
+        {
+            count_failure(state, at, user);
+        }
+        return;
+    }
+    let was_asked = command.challenge.is_some_and(|challenge| use_question(state, at, challenge));
+    let Some(user) = command.user else { return };
+    match verdict {
+        Verdict::Accepted(accepted) => {
+            use_up(state, at, command.finding);
+            // A login that goes on with a new PIN has shown its device before.
+            let shown = match so_far {
+                Some(SoFar::Shown { second, .. }) if accepted.device().is_none() => second,
+                _ => accepted,
+            };
+            // A remembered login names only its device, so an app's passcode would pass for an approval.
+            if let Some(device) = shown.device().filter(|_| state.app_token_of(shown).is_none()) {
+                remember(state, at, command, user, device);
+            }
+            forgive(state, user, accepted, command.finding);
+            if accepted == Acceptance::Bypass {
+                let subject = Subject::user(state, user);
+                let unchanged = subject.fields(state);
+                record_own_change(state, at, user, "user.use_bypass", subject, &unchanged);
+                let by = if command.asker == Asker::AdminTest { BY_TEST } else { BY_USER };
+                state.record_event(at.now, user, &by.into(), Deed::BypassUsed);
+            }
+        }
+        Verdict::Refused(Reason::PasswordWrong) => {
+            let limits = state.settings.password_limits();
+            if let Some(user) = state.user_mut(user) {
+                user.password_lockout.record_failure(at.now, limits);
+            }
+        }
+        // The provider has failed, not the user. Feature level 1 counts a failure nevertheless.
+        Verdict::Refused(Reason::TextLost) if state.rules().forgives_lost_sms => {}
+        // If a user does not approve a login, somebody else has probably typed the password. That
+        // person would ask again and again, until the user approves by mistake.
+        Verdict::Refused(
+            Reason::PasscodeWrong
+            | Reason::PinWrong
+            | Reason::AnswerWrong
+            | Reason::Declined
+            | Reason::FraudReported
+            | Reason::NumberWrong
+            | Reason::Unanswered
+            | Reason::TextLost
+            | Reason::PhoneBusy
+            | Reason::PhoneUnanswered
+            | Reason::PhoneHungUp
+            | Reason::PhoneSilent
+            | Reason::PhoneMachine
+            | Reason::PhoneWrongKeys,
+        ) if !Mutant::CountNoFailure.is_active() => count_failure(state, at, user),
+        // The question is over, but the time that the answer takes may show whether the guess was
+        // right.
+        Verdict::Refused(Reason::ChallengeExpired | Reason::ChallengeAnswered)
+            if is_wrong_guess(command.finding) && !Mutant::CountNoFailure.is_active() =>
+        {
+            count_failure(state, at, user);
+        }
+        // Otherwise somebody who knows the password could have one text or push after another sent.
+        Verdict::Refused(Reason::PasscodeMissing | Reason::PasscodeUsed) if was_asked => {
+            count_failure(state, at, user);
+        }
+        // The login continues with a new PIN. The same passcode must not work again.
+        Verdict::Refused(Reason::PinExpired) => use_up(state, at, command.finding),
+        // No other refusal is about a guess.
+        Verdict::Refused(_) => {}
+    }
+}
+
+/// Adds the method that the user has tried, if it has worked. A failure does not lock the user: the
+/// method that it is about opens nothing.
+fn settle_trial(
+    state: &mut State,
+    at: Moment,
+    command: &LoginClaim,
+    verdict: Verdict,
+    enrolment: EnrolmentId,
+) {
+    if let Some(challenge) = command.challenge {
+        use_question(state, at, challenge);
+    }
+    match verdict {
+        Verdict::Accepted(_) => {
+            complete_trial(state, at, enrolment);
+            use_up(state, at, command.finding);
+        }
+        // Another request goes on.
+        Verdict::Refused(Reason::Superseded) => {}
+        Verdict::Refused(_) => fail_trial(state, enrolment),
+    }
+}
+
+/// Whether the node has compared a second factor and found it wrong.
+fn is_wrong_guess(finding: Finding) -> bool {
+    matches!(
+        finding,
+        Finding::Failed(Reason::PasscodeWrong | Reason::PinWrong | Reason::AnswerWrong)
+    )
+}
+
+/// Closes a question, so that nobody can answer it again. Returns whether a login still waited for
+/// an answer in an app, by text or in a call.
+pub(super) fn use_question(state: &mut State, at: Moment, challenge: ChallengeRef) -> bool {
+    if challenge.expires <= at.now {
+        return false;
+    }
+    state.answered_challenges.record(challenge, at.now);
+    let open = state.open_challenges.take(challenge.id);
+    if let Some(open) = &open {
+        supersede(state, at, open);
+    }
+    open.is_some()
+}
+
+/// Counts a wrong second factor.
+pub(super) fn count_failure(state: &mut State, at: Moment, user: UserId) {
+    let limits = state.settings.passcode_limits();
+    if let Some(user) = state.user_mut(user) {
+        user.passcode_lockout.record_failure(at.now, limits);
+    }
+}
+
+/// Uses up the passcode or the recovery code that the user has shown.
+fn use_up(state: &mut State, at: Moment, finding: Finding) {
+    match finding {
+        Finding::Proven { second: Proof::Passcode { device, moving_factor }, .. } => {
+            consume(state, at, device, moving_factor);
+        }
+        Finding::Proven { second: Proof::Recovery { device, code }, .. }
+            if !Mutant::AcceptUsed.is_active() =>
+        {
+            strike_out(state, device, code);
+        }
+        Finding::Proven { second: Proof::Passkey { device, counter }, .. } => {
+            let device = state.device_mut(device);
+            if let Some(Kind::Passkey(passkey)) = device.map(|device| &mut device.kind) {
+                passkey.counter = counter;
+            }
+        }
+        Finding::Proven { second: Proof::Invited { code }, .. } => state.activations.forget(&code),
+        Finding::Proven { .. } | Finding::Failed(_) | Finding::Renewed { .. } => {}
+    }
+}
+
+/// Uses up a time step or counter, and everything before it.
+fn consume(state: &mut State, at: Moment, device: DeviceId, moving_factor: u64) {
+    let drift_max = i32::try_from(state.settings.totp_drift_steps_max()).unwrap_or(i32::MAX);
+    let Some(device) = state.token_mut(device) else { return };
+    let Some(oath) = device.oath_mut() else { return };
+    match oath {
+        Oath::Hotp(hotp) => hotp.next_counter = moving_factor.saturating_add(1),
+        Oath::Totp(totp) => {
+            let current = totp::step(at.stamped, totp.period_seconds);
+            // After a resynchronisation the drift may exceed the limit. Then it may stay as large
+            // or get smaller.
+            let (behind, ahead) = (totp.drift.min(-drift_max), totp.drift.max(drift_max));
+            totp.drift = drift(moving_factor, current).clamp(behind, ahead);
+            totp.last_step = Some(moving_factor);
+        }
+    }
+}
+
+/// Uses up a recovery code.
+fn strike_out(state: &mut State, device: DeviceId, code: RecoveryDigest) {
+    if let Some(Kind::Codes(codes)) = state.device_mut(device).map(|device| &mut device.kind) {
+        *codes = codes.iter().copied().filter(|left| *left != code).collect();
+    }
+}
+
+/// Remembers that the user has shown both factors, if the client wants that.
+fn remember(state: &mut State, at: Moment, command: &LoginClaim, user: UserId, device: DeviceId) {
+    let Asker::Client(client) = command.asker else { return };
+    let Some(policy) = state.client(client).map(|client| &client.policy) else { return };
+    let Some(rule) = policy.remembering else { return };
+    // While a login is remembered, wrong passcodes do not count. So a right one must not make that
+    // time longer.
+    if state.rules().remembers_by_device
+        && remembers(state, at.now, policy, user, client, command.place())
+    {
+        return;
+    }
+    let Some(key) = rule.scope.key(user, client, command.place()) else { return };
+    let expires = at.now.plus_ms(rule.for_ms);
+    let login = RecentLogin { key, device, since: at.now, expires };
+    match state.rules().remembers_by_device {
+        true => state.recent_logins.remember(login, at.now),
+        false => state.recent_logins.replace(login, at.now),
+    }
+}
+
+/// Clears the failures of an accepted user, but only those of the factors that the user has shown.
+/// Removes the bypass if the user needed it. Usually there is nothing to clear, and the record
+/// stays as it is.
+fn forgive(state: &mut State, user: UserId, accepted: Acceptance, finding: Finding) {
+    let by_bypass = accepted == Acceptance::Bypass;
+    let without_device = [Acceptance::NewPin, Acceptance::Invited].contains(&accepted);
+    let shows_second = by_bypass || accepted.device().is_some() || without_device;
+    let vouched = matches!(finding, Finding::Proven { first, .. } if first.is_vouched());
+    let shows_first = shows_second || !vouched;
+    let nothing_to_do = state.user(user).is_none_or(|user| {
+        !by_bypass
+            && (!shows_first || user.password_lockout.is_clear())
+            && (!shows_second || user.passcode_lockout.is_clear())
+    });
+    if nothing_to_do {
+        return;
+    }
+    if let Some(user) = state.user_mut(user) {
+        if shows_first {
+            user.password_lockout.clear();
+        }
+        if shows_second {
+            user.passcode_lockout.clear();
+        }
+        if by_bypass && !Mutant::KeepBypass.is_active() {
+            user.bypass = None;
+        }
+    }
+}
+
+/// Stores the directory's reply if it belongs to this verdict. Returns whether it did.
+pub(super) fn reply(state: &mut State, at: Moment, command: &LoginClaim, verdict: Verdict) -> bool {
+    let Some(sealed) = &command.reply else { return false };
+    let is_meant = match command.finding {
+        Finding::Proven { .. } | Finding::Renewed { .. } => {
+            matches!(verdict, Verdict::Accepted(_) | Verdict::Refused(Reason::PinExpired))
+        }
+        Finding::Failed(reason) => verdict == Verdict::Refused(reason),
+    };
+    let is_meant = is_meant || Mutant::SayRegardless.is_active();
+    if is_meant {
+        // A user who must choose a PIN first takes longer.
+        let is_delayed = verdict == Verdict::Refused(Reason::PinExpired);
+        let expires = at.now.plus_ms(if is_delayed { CHALLENGE_MS_MAX } else { DECISION_MS });
+        let held = HeldReply { request: command.request, expires, sealed: sealed.clone() };
+        state.held_replies.hold(held, at.now);
+    }
+    is_meant
+}

@@ -1,0 +1,146 @@
+//! Turns a node's claim into a verdict, and records it.
+//!
+//! An old state at the node can delay a refusal, but never cause an accept. The passcode's step or
+//! counter, the failure counters, the challenge, the bypass and the record of the attempt change
+//! together.
+
+use super::challenge::end_given_up;
+use super::check::{Ruling, decide};
+use super::consequence::{reply, settle};
+use crate::command::{Applied, Decision, Finding, LoginClaim, Moment};
+use crate::history::record::Record;
+use crate::limits::CHALLENGE_MS_MAX;
+use crate::login::attempt::{Attempt, Decided, Reason, Verdict};
+use crate::login::challenge::ChallengeRef;
+use crate::login::open_challenge::OpenChallenge;
+use crate::login::recent_accepts::AcceptedLogin;
+use crate::login::unfinished::{SoFar, Unfinished, texts_of};
+use crate::mutant::Mutant;
+use crate::state::State;
+
+/// The node has examined the request against something that has changed since.
+pub(super) struct Stale;
+
+pub(super) fn conclude(state: &mut State, at: Moment, command: &LoginClaim) -> Applied {
+    conclude_after(state, at, command, None)
+}
+
+pub(super) fn conclude_after(
+    state: &mut State,
+    at: Moment,
+    command: &LoginClaim,
+    before: Option<AcceptedLogin>,
+) -> Applied {
+    let decided = state.attempts.decision(command.request, at.now);
+    let ruling = match decided.filter(|_| !Mutant::ForgetDecisions.is_active()) {
+        Some(Decided::Lately(attempt, earlier)) => {
+            return Applied::Concluded(Decision::again(attempt, earlier));
+        }
+        // Otherwise somebody who has captured a packet could send it again, and lock its user out
+        // with a passcode that is wrong by now.
+        Some(Decided::LongAgo) => Verdict::Refused(Reason::RequestReplayed).into(),
+        None => match decide(state, at, command, before) {
+            Ok(ruling) => ruling,
+            Err(Stale) => return Applied::Stale,
+        },
+    };
+    Applied::Concluded(finish(state, at, command, ruling))
+}
+
+/// Refuses a login although something may have changed since a node examined it. No node examines
+/// it again.
+pub(super) fn refuse(
+    state: &mut State,
+    at: Moment,
+    command: &LoginClaim,
+    reason: Reason,
+) -> Applied {
+    let finding = Finding::Failed(reason);
+    let command = LoginClaim { finding, reply: None, ..command.clone() };
+    Applied::Concluded(finish(state, at, &command, Verdict::Refused(reason).into()))
+}
+
+/// Refuses the request of a challenge that was just closed, because another request continues the
+/// login. After this, a copy of the old request asks the user no more.
+pub(super) fn supersede(state: &mut State, at: Moment, open: &OpenChallenge) {
+    let request = LoginClaim { challenge: None, ..open.unanswered.clone() };
+    refuse(state, at, &request, Reason::Superseded);
+}
+
+fn finish(state: &mut State, at: Moment, command: &LoginClaim, ruling: Ruling) -> Decision {
+    let verdict = ruling.verdict;
+    // A copy of the request may be accepted by a bypass while the user is still being asked in an
+    // app.
+    if let Some(id) = state.open_challenges.of_request(command.request).map(|open| open.id)
+        && !Mutant::KeepAnswered.is_active()
+    {
+        state.open_challenges.take(id);
+    }
+    match ruling.again {
+        None => settle(state, at, command, verdict),
+        // The earlier attempt has used up the passcode, and has had all other consequences, too.
+        Some(attempt) => state.note_step(attempt),
+    }
+    let has_reply = reply(state, at, command, verdict);
+    let attempt = record(state, at, command, verdict, has_reply);
+    link(state, at, command, ruling, attempt);
+    if let Verdict::Accepted(_) = verdict {
+        end_given_up(state, at, command);
+    }
+    Decision { verdict, attempt, repeated: false, has_reply }
+}
+
+fn record(
+    state: &mut State,
+    at: Moment,
+    command: &LoginClaim,
+    verdict: Verdict,
+    has_reply: bool,
+) -> u64 {
+    let attempt = Attempt {
+        time: at.now,
+        request: command.request,
+        asker: command.asker,
+        username: command.username.clone(),
+        user: command.user,
+        remote: command.remote.clone(),
+        verdict,
+        has_reply,
+    };
+    let keep = state.settings.attempts_kept();
+    let number = state.attempts.record(attempt.clone(), keep);
+    state.tell(Record::Attempt { number, attempt });
+    number
+}
+
+/// Links the attempts of one login: the earlier ones were steps to this one, and another may
+/// follow.
+fn link(state: &mut State, at: Moment, command: &LoginClaim, ruling: Ruling, attempt: u64) {
+    if !state.rules().links_attempts {
+        return;
+    }
+    let before = command.challenge.and_then(|challenge| state.unfinished.take(challenge.id));
+    if let Some(before) = before {
+        state.note_step(before.attempt);
+        if let SoFar::Over(_) = before.so_far {
+            state.unfinished.keep(Unfinished { attempt, ..before }, at.now);
+        }
+    }
+    // The texts stay until they lapse: the client may not get this answer, and then asks again.
+    let mut texted = command.challenge.map(|challenge| texts_of(challenge.id));
+    while let Some(login) = texted.and_then(|id| state.unfinished.get(id)).copied() {
+        state.note_step(login.attempt);
+        texted = match login.so_far {
+            SoFar::Texted(text) => Some(texts_of(text.challenge)),
+            SoFar::Shown { .. } | SoFar::Unasked | SoFar::Over(_) => None,
+        };
+    }
+    let so_far = match (ruling.verdict, ruling.shown) {
+        (_, Some((first, second))) => SoFar::Shown { first, second },
+        (Verdict::Refused(reason), None) if reason.is_unreached() => SoFar::Unasked,
+        _ => return,
+    };
+    let expires = at.now.plus_ms(CHALLENGE_MS_MAX);
+    let challenge = ChallengeRef::going_on_from(command.request);
+    state.unfinished.keep(Unfinished { challenge, attempt, so_far, expires }, at.now);
+}

@@ -1,0 +1,162 @@
+//! Edits a user.
+
+use std::sync::Arc;
+
+use super::credentials::next_pin;
+use super::validation::{check_name, checked_profile};
+use crate::access::actor::Actor;
+use crate::access::permission::Permission;
+use crate::command::audit::{Audited, Subject};
+use crate::command::{Apply, Moment, NewPassword, NewPin, RecordDigest, Refusal, Seen};
+use crate::id::{AccessId, UserId};
+use crate::language::Language;
+use crate::sealed::Sealed;
+use crate::state::State;
+use crate::user::name::UserName;
+use crate::user::notice::News;
+use crate::user::self_service::{Offer, SelfService};
+use crate::user::{Method, User};
+
+/// Changes what an administrator may edit.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ChangeUser {
+    /// The user.
+    pub user: UserId,
+    /// The change.
+    pub change: UserChange,
+}
+
+impl ChangeUser {
+    /// The permission that it needs.
+    pub const PERMISSION: Permission = Permission::EditUsers;
+}
+
+impl Apply for ChangeUser {
+    fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
+        let Self { user: id, ref change } = *self;
+        let user = state.user(id).ok_or(Refusal::UserUnknown)?;
+        let mut next = User::clone(user);
+        if let Some(name) = &change.name {
+            check_name(state, id, name)?;
+            next.name = name.clone();
+        }
+        if let Some(full_name) = &change.full_name {
+            next.profile.full_name = full_name.clone();
+        }
+        if let Some(mail) = &change.mail {
+            next.profile.mail = mail.clone();
+        }
+        if let Some(groups) = &change.groups {
+            next.profile.groups = groups.clone();
+        }
+        next.profile.language = change.language.unwrap_or(next.profile.language);
+        next.profile = checked_profile(&next.profile)?;
+        if change.enabled == Some(false) {
+            state.check_owner_stays(id)?;
+        }
+        next.enabled = change.enabled.unwrap_or(next.enabled);
+        match (&change.password, &mut next.password) {
+            (Some(password), _) => {
+                next.password = password.as_ref().map(|password| password.set(at));
+                next.password_lockout.clear();
+                if let Some(pin) = &mut next.pin {
+                    pin.renewable_from = state.attempts.next();
+                }
+            }
+            (None, Some(password)) if change.forget_nt_hash && password.nt_hash.is_some() => {
+                password.nt_hash = None;
+                password.revision = at.index;
+            }
+            (None, _) => {}
+        }
+        if let Some(pin) = &change.pin {
+            next.pin = pin.as_ref().map(|pin| next_pin(&next, pin, at)).transpose()?;
+            next.passcode_lockout.clear();
+        }
+        next.method = change.method.unwrap_or(next.method);
+        let (old_name, name) = (user.name.clone(), next.name.clone());
+        state.users.insert(id, Arc::new(next));
+        if name != old_name {
+            state.remove_name(&old_name);
+            state.insert_name(&name, id);
+        }
+        Ok(())
+    }
+
+    fn secrets(&self, _: &State) -> Vec<&Sealed> {
+        let pin = self.change.pin.iter().flatten().map(|pin| &pin.hash);
+        self.change.password.iter().flatten().flat_map(NewPassword::seals).chain(pin).collect()
+    }
+}
+
+impl Audited for ChangeUser {
+    fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
+        state.check_permission(actor, Self::PERMISSION, Some(self.user))?;
+        // A role for some groups must not put users into other groups, or out of its own. Nor must it
+        // give names: a bare name no longer counts for anybody once two people have it.
+        match self.change.groups.is_some() || self.change.name.is_some() {
+            true => state.check_permission(actor, Self::PERMISSION, None),
+            false => Ok(()),
+        }
+    }
+
+    fn action(&self) -> &'static str {
+        if self.change.pin.is_some() { "user.pin" } else { "user.edit" }
+    }
+
+    fn subject(&self, state: &State) -> Subject {
+        Subject::user(state, self.user)
+    }
+
+    fn expecting(&self, version: RecordDigest) -> Option<Seen> {
+        Some(Seen::User(self.user, Some(version)))
+    }
+
+    fn self_service(&self, _: &State, user: UserId, _: AccessId) -> Option<SelfService> {
+        let change = Some(&self.change).filter(|_| self.user == user)?;
+        let (own, rest) = match change.clone() {
+            rest @ UserChange { pin: Some(Some(_)), .. } => (
+                SelfService::of(Offer::Pin).announcing(News::Pin),
+                UserChange { pin: None, ..rest },
+            ),
+            rest @ UserChange { method: Some(_), .. } => {
+                (SelfService::of(Offer::Method), UserChange { method: None, ..rest })
+            }
+            rest @ UserChange { language: Some(_), .. } => (
+                SelfService::harmless(Some(Offer::Language)),
+                UserChange { language: None, ..rest },
+            ),
+            _ => return None,
+        };
+        (rest == UserChange::default()).then_some(own)
+    }
+
+    fn resets(&self, _: &State) -> Option<UserId> {
+        self.change.password.is_some().then_some(self.user)
+    }
+}
+
+/// A change to a user. Fields that are `None` stay as they are.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct UserChange {
+    /// A new name.
+    pub name: Option<UserName>,
+    /// A new full name.
+    pub full_name: Option<Arc<str>>,
+    /// A new mail address.
+    pub mail: Option<Arc<str>>,
+    /// New groups.
+    pub groups: Option<Arc<[Arc<str>]>>,
+    /// The language for the user; `Some(None)` leaves it to the settings.
+    pub language: Option<Option<Language>>,
+    /// Enables or disables.
+    pub enabled: Option<bool>,
+    /// A new password; `Some(None)` takes the password away.
+    pub password: Option<Option<NewPassword>>,
+    /// Removes the NT hash but keeps the password. Logins under way no longer count.
+    pub forget_nt_hash: bool,
+    /// A new PIN; `Some(None)` takes the PIN away.
+    pub pin: Option<Option<NewPin>>,
+    /// How the user wants to be asked; `Some(None)` leaves that open.
+    pub method: Option<Option<Method>>,
+}

@@ -1,0 +1,69 @@
+//! Deletes a user.
+
+use std::sync::Arc;
+
+use crate::access::actor::Actor;
+use crate::access::permission::Permission;
+use crate::command::audit::{Audited, Subject};
+use crate::command::login::challenge::end_challenges;
+use crate::command::{Apply, Moment, RecordDigest, Refusal, Seen};
+use crate::id::UserId;
+use crate::state::State;
+use crate::user::device::Device;
+
+/// Removes a user and all devices.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DeleteUser {
+    /// The user.
+    pub user: UserId,
+}
+
+impl DeleteUser {
+    /// The permission that it needs.
+    pub const PERMISSION: Permission = Permission::EditUsers;
+}
+
+impl Apply for DeleteUser {
+    fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
+        let Self { user: id } = *self;
+        let user = state.user(id).ok_or(Refusal::UserUnknown)?.clone();
+        state.check_owner_stays(id)?;
+        for &id in user.devices.iter() {
+            // Another user can use a token with a serial number, so it goes back into stock.
+            match state.device(id).filter(|device| !device.serial.is_empty()) {
+                Some(token) => {
+                    let token = Device { user: None, ..Device::clone(token) };
+                    state.devices.insert(id, Arc::new(token));
+                }
+                None => drop(state.remove_device(id)),
+            }
+        }
+        end_challenges(state, at, id);
+        state.remove_name(&user.name);
+        state.forget_names(id);
+        state.administrators.remove(&id);
+        state.accesses.end_all_of(id, at.now);
+        state.enrolments.end_all_of(id);
+        state.notices.forget(id);
+        state.users.remove(&id);
+        Ok(())
+    }
+}
+
+impl Audited for DeleteUser {
+    fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
+        state.check_permission(actor, Self::PERMISSION, Some(self.user))
+    }
+
+    fn action(&self) -> &'static str {
+        "user.delete"
+    }
+
+    fn subject(&self, state: &State) -> Subject {
+        Subject::user(state, self.user)
+    }
+
+    fn expecting(&self, version: RecordDigest) -> Option<Seen> {
+        Some(Seen::User(self.user, Some(version)))
+    }
+}

@@ -1,0 +1,53 @@
+//! Undoes a change that its person has not made.
+
+use std::sync::Arc;
+
+use crate::command::audit::{Subject, record_own_change};
+use crate::command::device::ownership::retire;
+use crate::command::{Apply, Moment, Refusal};
+use crate::history::event::{BY_USER, Deed};
+use crate::limits::NOTICE_MS;
+use crate::state::State;
+use crate::user::Block;
+use crate::user::notice::News;
+
+/// A person who was notified of a change has not made it. Whoever did knows the password and had a
+/// second factor. So everything ends that may be that one's work, and nobody logs in until an
+/// administrator has helped.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DisputeChange {
+    /// The number of the notice.
+    pub notice: u64,
+}
+
+impl Apply for DisputeChange {
+    fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
+        let Self { notice: number } = *self;
+        let notice = state.notices.get(number).filter(|one| at.now.ms_since(one.time) < NOTICE_MS);
+        let user = notice.ok_or(Refusal::NoticeUnknown)?.user;
+        let subject = Subject::user(state, user);
+        let before = subject.fields(state);
+        for notice in state.notices.take_from(number, user) {
+            if let News::Added { device: added, .. } = notice.news
+                && state.device(added).is_some_and(|device| device.user == Some(user))
+            {
+                retire(state, added)?;
+            }
+        }
+        state.accesses.end_all_of(user, at.now);
+        state.enrolments.end_all_of(user);
+        // Nobody could unblock the last owner. An administrator's block without an end keeps its reason.
+        let is_last_owner = state.check_owner_stays(user).is_err();
+        if let Some(record) = state.user_mut(user) {
+            record.bypass = None;
+            if !is_last_owner && record.block.as_ref().is_none_or(|block| block.until.is_some()) {
+                let (reason, by): (Arc<str>, _) = ("did not make a change".into(), BY_USER.into());
+                let deed = Deed::Blocked { until: None, reason: reason.clone() };
+                record.block = Some(Box::new(Block { reason, by, since: at.now, until: None }));
+                state.record_event(at.now, user, &BY_USER.into(), deed);
+            }
+        }
+        record_own_change(state, at, user, "user.object", subject, &before);
+        Ok(())
+    }
+}

@@ -1,0 +1,54 @@
+//! Erases a person.
+
+use crate::access::actor::Actor;
+use crate::access::permission::Permission;
+use crate::command::audit::{Audited, Subject, Target};
+use crate::command::{Apply, DeleteUser, Moment, RecordDigest, Refusal, Seen};
+use crate::id::UserId;
+use crate::state::State;
+
+/// Removes a user, if there still is one, and has the nodes erase their records about the person.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ErasePerson {
+    /// The user.
+    pub user: UserId,
+}
+
+impl ErasePerson {
+    /// The permission that it needs.
+    pub const PERMISSION: Permission = Permission::EditUsers;
+}
+
+impl Apply for ErasePerson {
+    fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
+        let Self { user: id } = *self;
+        if let Some(user) = state.user(id).cloned() {
+            // Tokens with serial numbers go back into stock, without the person's name on them.
+            for device in user.devices.iter() {
+                state.device_mut(*device).into_iter().for_each(|device| device.label = "".into());
+            }
+            DeleteUser { user: id }.apply(state, at)?;
+        }
+        state.forget_person(id);
+        Ok(())
+    }
+}
+
+impl Audited for ErasePerson {
+    fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
+        state.check_permission(actor, Self::PERMISSION, Some(self.user))
+    }
+
+    fn action(&self) -> &'static str {
+        "user.erase"
+    }
+
+    fn subject(&self, _: &State) -> Subject {
+        // The record of it stays, so it must not name the person.
+        Subject::new(&self.user.to_string(), Target::None)
+    }
+
+    fn expecting(&self, version: RecordDigest) -> Option<Seen> {
+        Some(Seen::User(self.user, Some(version)))
+    }
+}

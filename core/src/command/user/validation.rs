@@ -1,0 +1,47 @@
+//! Checks a user's name and profile.
+
+use std::sync::Arc;
+
+use crate::command::refusal::{check_count, check_text};
+use crate::command::{Countable, Refusal, Text};
+use crate::id::UserId;
+use crate::limits::USER_GROUPS_MAX;
+use crate::state::State;
+use crate::user::Profile;
+use crate::user::name::UserName;
+use crate::user::name_index::FullName;
+
+/// Refuses a name that another user has.
+pub(super) fn check_name(state: &State, id: UserId, name: &UserName) -> Result<(), Refusal> {
+    let taken = || Refusal::UserExists(name.as_str().into());
+    if state.rules().has_full_names {
+        let whole = FullName::canonical(name.as_str()).map_err(|_| taken())?;
+        return state.check_name(id, &whole);
+    }
+    match state.user_names.get(name).is_some_and(|holder| *holder != id) {
+        true => Err(taken()),
+        false => Ok(()),
+    }
+}
+
+/// The profile with sorted groups, if its texts are within bounds.
+pub(super) fn checked_profile(profile: &Profile) -> Result<Profile, Refusal> {
+    check_text(&profile.full_name, false, Text::Profile)?;
+    check_text(&profile.mail, false, Text::Profile)?;
+    check_count(profile.groups.len(), USER_GROUPS_MAX, Countable::Groups)?;
+    profile.groups.iter().try_for_each(|group| check_text(group, true, Text::Profile))?;
+    let mut groups = profile.groups.to_vec();
+    groups.sort_unstable();
+    groups.dedup();
+    Ok(Profile {
+        full_name: compact(&profile.full_name),
+        mail: compact(&profile.mail),
+        groups: if groups.is_empty() { Arc::default() } else { groups.into() },
+        language: profile.language,
+    })
+}
+
+/// The text, where all empty ones share one allocation.
+fn compact(text: &Arc<str>) -> Arc<str> {
+    if text.is_empty() { Arc::default() } else { text.clone() }
+}

@@ -1,0 +1,329 @@
+//! The two macros in which formats are written down.
+//!
+//! ```text
+//! layouts! { V1:                            additions! { V3:
+//!     struct Node { address: Arc<str> }         struct Node { site: Arc<str> }
+//!     enum Oath { 0 => Totp(Totp) }             enum Oath { 1 => Hotp(Hotp) }
+//! }                                         }
+//! ```
+//!
+//! `layouts!` declares the types that a format introduces. `additions!` gives types of earlier
+//! formats further fields and variants. From both, each working type gets its [`Stored`] conversions,
+//! which go straight between the type and its bytes.
+//!
+//! * The order of the fields and the tags count as they stand here. A working type may have any order.
+//! * The conversions name every field and variant. So the compiler refuses a working type with a
+//!   field that no format declares, or whose type has changed.
+//! * Older formats leave an added field out, and read it as its default. A command in which it has
+//!   another value needs the newer feature level, like a command with an added variant.
+//! * The history names fields and variants as they stand here. After a rename, `new as old` keeps the
+//!   released name.
+//! * `#[moved]` marks a field that older formats store somewhere else. The history leaves it out.
+//!   `#![earlier(Type)]` names the code that stores such a field; see [`Earlier`].
+//!
+//! [`Stored`]: super::stored::Stored
+
+use super::Format;
+use super::bytes::{Malformed, Reader, Writer};
+
+/// The format that has added a field.
+#[derive(Clone, Copy)]
+pub(super) struct Since {
+    pub(super) format: Format,
+    pub(super) is_moved: bool,
+}
+
+impl Since {
+    pub(super) const fn new(format: Format) -> Self {
+        Self { format, is_moved: false }
+    }
+
+    pub(super) const fn moved(self) -> Self {
+        Self { is_moved: true, ..self }
+    }
+}
+
+/// Stores those values of a type that earlier formats arrange in another way than its layout says.
+pub(super) trait Earlier<T> {
+    /// Writes `value` if it is one of these. Returns whether it did.
+    fn write(value: &T, out: &mut Writer) -> bool;
+
+    /// Reads the next value if it is one of these.
+    fn read(input: &mut Reader<'_>) -> Result<Option<T>, Malformed>;
+}
+
+/// Declares the types that a format introduces.
+macro_rules! layouts {
+    ($format:ident: $($kind:ident $name:ident $body:tt)*) => {$(
+        $crate::format::layout::check_types!($kind $name $body);
+        // Each later format appends what it adds.
+        $crate::format::layout::implement!([v2 v3] $name $kind $format $body);
+    )*};
+}
+
+/// Declares what a format adds to earlier types. It defines the macro `append`, through which the
+/// declaration of each type passes.
+macro_rules! additions {
+    ($format:ident: $($kind:ident $name:ident $body:tt)*) => {
+        $($crate::format::layout::check_types!($kind $name $body);)*
+        $crate::format::layout::additions!(($) $format $($name $body)*);
+    };
+    // A macro that defines another cannot write `$` itself.
+    (($d:tt) $format:ident $($name:ident $body:tt)*) => {
+        macro_rules! append {
+            $(($d later:tt $name $d($d so_far:tt)*) => {
+                $crate::format::layout::implement!($d later $name $d($d so_far)* $format $body);
+            };)*
+            ($d($d unchanged:tt)*) => { $crate::format::layout::implement!($d($d unchanged)*); };
+        }
+        pub(super) use append;
+    };
+}
+
+/// Makes the compiler compare the declared types with those of the working type.
+macro_rules! check_types {
+    (struct $name:ident {
+        $(#![earlier($earlier:path)])?
+        $($(#[$mode:ident])? $field:ident $(as $label:ident)?: $type:ty,)*
+    }) => {
+        $(const _: fn($name) -> $type = |it| it.$field;)*
+    };
+    (struct $name:ident ($type:ty)) => {
+        const _: fn($type) -> $name = $name;
+    };
+    (enum $name:ident {
+        $(#![earlier($earlier:path)])?
+        $($tag:literal => $variant:ident $(as $label:ident)?
+            $(($($item:ty),*))? $({ $($field:ident $(as $field_label:ident)?: $type:ty),* $(,)? })?,)*
+    }) => {$(
+        $(const _: fn($($item),*) -> $name = $name::$variant;)?
+        $(const _: fn($($type),*) -> $name = |$($field),*| $name::$variant { $($field),* };)?
+    )*};
+}
+
+/// Implements `Stored`, when all formats have appended their additions.
+macro_rules! implement {
+    ([$next:ident $($later:ident)*] $($so_far:tt)*) => {
+        $crate::format::$next::append!([$($later)*] $($so_far)*);
+    };
+    ([] $name:ident struct $first:ident ($type:ty)) => {
+        const _: () = {
+            use $crate::format::layout::prelude::*;
+
+            impl Stored for $name {
+                fn write(&self, out: &mut Writer) {
+                    self.0.write(out);
+                }
+
+                fn read(input: &mut Reader<'_>) -> Result<Self, Malformed> {
+                    input.read().map(Self)
+                }
+
+                fn describe(&self, format: Format) -> Description {
+                    self.0.describe(format)
+                }
+            }
+        };
+    };
+    ([] $name:ident struct
+        $first:ident { $($field:ident $(as $label:ident)?: $type:ty,)* }
+        $($since:ident {
+            $(#![earlier($earlier:path)])?
+            $($(#[$mode:ident])? $added:ident $(as $added_label:ident)?: $added_type:ty,)*
+        })*
+    ) => {
+        const _: () = {
+            use $crate::format::layout::prelude::*;
+
+            #[allow(unused_variables, reason = "a command may have no fields")]
+            impl Stored for $name {
+                fn write(&self, out: &mut Writer) {
+                    $($(write_earlier!($earlier, $since, self, out);)?)*
+                    // An error here: declare the field in core/src/format/v3.rs.
+                    let Self { $($field,)* $($($added,)*)* } = self;
+                    $($field.write(out);)*
+                    $($(out.added(Since::new(Format::$since)$(.$mode())?, $added);)*)*
+                }
+
+                fn read(input: &mut Reader<'_>) -> Result<Self, Malformed> {
+                    $($(read_earlier!($earlier, $since, input);)?)*
+                    Ok(Self {
+                        $($field: input.read()?,)*
+                        $($($added: input.added(Since::new(Format::$since)$(.$mode())?)?,)*)*
+                    })
+                }
+
+                fn describe(&self, format: Format) -> Description {
+                    Description::Nothing
+                        $(.with(label!($field $($label)?), self.$field.describe(format)))*
+                        $($(.with_added(
+                            (Since::new(Format::$since)$(.$mode())?, format),
+                            label!($added $($added_label)?),
+                            &self.$added,
+                        ))*)*
+                }
+            }
+        };
+    };
+    ([] $name:ident enum $($since:ident {
+        $(#![earlier($earlier:path)])?
+        $($tag:literal => $variant:ident $(as $label:ident)?
+            $(($one:ty $(, $two:ty)?))?
+            $({ $($field:ident $(as $field_label:ident)?: $type:ty),* $(,)? })?,)*
+    })*) => {
+        const _: () = {
+            use $crate::format::layout::prelude::*;
+
+            impl Stored for $name {
+                fn write(&self, out: &mut Writer) {
+                    $($(write_earlier!($earlier, $since, self, out);)?)*
+                    // An error here: declare the variant in core/src/format/v3.rs.
+                    match self {$($(
+                        Self::$variant $((each!($one, one) $(, each!($two, two))?))? $({ $($field),* })? => {
+                            out.tag(Format::$since, $tag);
+                            $(each!($one, one).write(out); $(each!($two, two).write(out);)?)?
+                            $($($field.write(out);)*)?
+                        }
+                    )*)*}
+                }
+
+                fn read(input: &mut Reader<'_>) -> Result<Self, Malformed> {
+                    $($(read_earlier!($earlier, $since, input);)?)*
+                    match input.number()? {
+                        $($($tag if input.format() >= Format::$since => Ok(Self::$variant
+                            $((each!($one, input).read()? $(, each!($two, input).read()?)?))?
+                            $({ $($field: input.read()?),* })?),)*)*
+                        _ => Err(Malformed::Invalid(stringify!($name))),
+                    }
+                }
+
+                fn describe(&self, _format: Format) -> Description {
+                    match self {$($(
+                        Self::$variant $((each!($one, one) $(, each!($two, two))?))? $({ $($field),* })? => {
+                            Description::Variant(label!($variant $($label)?))
+                                $(.with_items(vec![
+                                    each!($one, one).describe(_format),
+                                    $(each!($two, two).describe(_format))?
+                                ]))?
+                                $($(.with(label!($field $($field_label)?), $field.describe(_format)))*)?
+                        }
+                    )*)*}
+                }
+            }
+        };
+    };
+}
+
+macro_rules! write_earlier {
+    ($earlier:path, $since:ident, $value:expr, $out:ident) => {
+        if $out.format() < Format::$since && <$earlier as Earlier<Self>>::write($value, $out) {
+            return;
+        }
+    };
+}
+
+macro_rules! read_earlier {
+    ($earlier:path, $since:ident, $input:ident) => {
+        if $input.format() < Format::$since
+            && let Some(value) = <$earlier as Earlier<Self>>::read($input)?
+        {
+            return Ok(value);
+        }
+    };
+}
+
+/// The name of a field or variant in the history.
+macro_rules! label {
+    ($name:ident) => {
+        stringify!($name)
+    };
+    ($name:ident $released:ident) => {
+        stringify!($released)
+    };
+}
+
+/// Stands for `$name`, once for each item of a variant. The items have no names to repeat.
+macro_rules! each {
+    ($item:ty, $name:ident) => {
+        $name
+    };
+}
+
+pub(super) use {
+    additions, check_types, each, implement, label, layouts, read_earlier, write_earlier,
+};
+
+/// What the conversions need.
+pub(super) mod prelude {
+    pub(in crate::format) use super::{Earlier, Since, each, label, read_earlier, write_earlier};
+    pub(in crate::format) use crate::format::Format;
+    pub(in crate::format) use crate::format::bytes::{Malformed, Reader, Writer};
+    pub(in crate::format) use crate::format::describe::Description;
+    pub(in crate::format) use crate::format::stored::Stored;
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::*;
+    use crate::format::Fields;
+    use crate::format::codec::{DecodeError, EncodeError};
+
+    #[derive(Debug, PartialEq)]
+    struct Host {
+        site: Arc<str>,
+        role: Role,
+    }
+
+    #[derive(Debug, PartialEq)]
+    enum Role {
+        Witness,
+        Voter(u8),
+    }
+
+    implement!([] Host struct V1 { role as duty: Role, } V3 { site: Arc<str>, });
+    implement!([] Role enum V1 { 0 => Voter(u8), } V3 { 1 => Witness, });
+
+    fn host(site: &str, role: Role) -> Host {
+        Host { site: site.into(), role }
+    }
+
+    fn decode(bytes: &[u8]) -> Result<Host, DecodeError> {
+        Reader::whole(bytes, Reader::read)
+    }
+
+    #[test]
+    fn an_added_field_changes_no_byte_of_an_older_format() {
+        let plain = host("", Role::Voter(7));
+        assert_eq!(Writer::of(&plain, Format::V2).finish_whole().expect("fits"), [1, 0, 7]);
+        assert_eq!(decode(&[1, 0, 7]).expect("decodes"), plain);
+        assert_eq!(Format::needed_for(&plain), Format::V1);
+    }
+
+    #[test]
+    fn what_was_added_needs_its_format() {
+        for (value, bytes) in [
+            (host("a", Role::Voter(7)), &[3, 0, 7, 1, b'a'][..]),
+            (host("", Role::Witness), &[3, 1, 0]),
+        ] {
+            assert_eq!(Format::needed_for(&value), Format::V3);
+            let refused = Writer::of(&value, Format::V2).finish_whole();
+            assert!(matches!(refused, Err(EncodeError::FeatureDisabled(3))), "{refused:?}");
+            assert_eq!(Writer::of(&value, Format::V3).finish_whole().expect("fits"), bytes);
+            assert_eq!(decode(bytes).expect("decodes"), value);
+        }
+        assert!(decode(&[1, 1]).is_err(), "format 2 has no such variant");
+    }
+
+    #[test]
+    fn the_history_has_the_fields_and_names_of_its_format() {
+        let names = |format| {
+            let mut fields = Fields::new(format);
+            fields.add("", &host("a", Role::Voter(7)));
+            Fields::new(format).changes(&fields).into_iter().map(|it| it.field).collect::<Vec<_>>()
+        };
+        assert_eq!(names(Format::V2), ["duty", "duty.value"]);
+        assert_eq!(names(Format::V3), ["duty", "duty.value", "site"]);
+    }
+}

@@ -1,0 +1,99 @@
+//! The rules that depend on the feature level, in one table.
+//!
+//! While a cluster is upgraded, nodes of two releases apply the same entries. So a rule that changes
+//! what an entry does, or what a node proposes, holds only from a certain level on. An administrator
+//! enables the level when every member knows it. Code asks for a rule by its name, never for a level.
+
+use super::Format;
+use crate::command::Refusal;
+use crate::state::State;
+
+macro_rules! rules {
+    ($($since:ident { $($(#[$doc:meta])* $rule:ident,)* })*) => {
+        /// Which rules hold at a feature level.
+        #[derive(Clone, Copy, Debug)]
+        pub struct Rules {
+            $($($(#[$doc])* pub $rule: bool,)*)*
+        }
+
+        impl Rules {
+            /// The rules of a feature level.
+            #[inline]
+            pub const fn at(level: u32) -> Self {
+                Self { $($($rule: level >= Format::$since.level(),)*)* }
+            }
+        }
+    };
+}
+
+rules! {
+    V2 {
+        /// Names are folded as directories fold them, and users may have several, with domains.
+        has_full_names,
+        /// There is a history of all logins and changes, which the nodes sign.
+        keeps_history,
+        /// A change names its actor and its request. `apply` checks the permission, and makes it once.
+        attributes_changes,
+        /// A change can depend on the version of a record.
+        guards_changes,
+        /// The clients `console` and `portal` exist, and people can sign in there.
+        has_sessions,
+        /// Apps can show passcodes.
+        has_app_passcodes,
+        /// The state's time can be put back after clocks ran ahead.
+        corrects_time,
+        /// Two nodes can swap their addresses.
+        swaps_node_addresses,
+        /// Each address of a RADIUS client has its own habits.
+        learns_by_address,
+        /// A request still counts after a change of its client that keeps its secret and address.
+        survives_client_edits,
+        /// `apply` checks that the presented name is still the user's.
+        rechecks_names,
+        /// Nothing replaces the second factor if anybody on the path could have changed the name.
+        distrusts_unsigned_names,
+        /// A login is refused for a missing password, although there is one by now, if the client does
+        /// not ask for it.
+        ignores_unasked_passwords,
+        /// The attempts of one login are linked. One that goes on must have shown what still counts.
+        links_attempts,
+        /// A client that repeats an accepted login under a new request gets the same answer.
+        repeats_accepts,
+        /// A refusal of a copy of a request does not end the challenge of that request.
+        protects_open_challenges,
+        /// The log says which of two requests came later, and not the clocks of their nodes.
+        orders_requests_by_log,
+        /// An approval that comes after the client has given up is kept for its next request.
+        keeps_late_approvals,
+        /// The passcode of an earlier SMS of the same login counts, too.
+        accepts_earlier_sms,
+        /// An answer by SMS counts once, however often the provider delivers it.
+        deduplicates_sms,
+        /// Nodes decrypt the attributes that a RADIUS target has encrypted, and encrypt them for the client.
+        reencrypts_attributes,
+        /// An SMS that did not arrive is no failure of the user.
+        forgives_lost_sms,
+        /// A login is remembered for each device, and later logins do not prolong it.
+        remembers_by_device,
+    }
+}
+
+impl State {
+    /// The rules of the enabled feature level.
+    #[inline]
+    pub fn rules(&self) -> Rules {
+        Rules::at(self.feature_level)
+    }
+
+    /// Checks that a rule holds.
+    ///
+    /// # Errors
+    /// Names the feature level from which on it does.
+    pub fn require(&self, rule: fn(Rules) -> bool) -> Result<(), Refusal> {
+        if rule(self.rules()) {
+            return Ok(());
+        }
+        let first = Format::all().find(|format| rule(Rules::at(format.level())));
+        Err(Refusal::FeatureDisabled(first.unwrap_or(Format::NEWEST).level()))
+    }
+}

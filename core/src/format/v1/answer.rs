@@ -1,0 +1,153 @@
+//! Format 1: the result of an entry, as the leader sends it back.
+
+use std::sync::Arc;
+
+use crate::command::{Applied, Countable, Decision, Opened, Refusal, Text};
+use crate::format::layout::layouts;
+use crate::id::ChallengeId;
+use crate::login::attempt::Verdict;
+use crate::login::open_challenge::Asked;
+use crate::node::NodeId;
+use crate::settings::SettingError;
+use crate::time::Timestamp;
+
+layouts! { V1:
+    enum Applied {
+        0 => Nothing,
+        1 => Done,
+        2 => Refused(Refusal),
+        3 => Concluded(Decision),
+        4 => Stale,
+        5 => Admitted(NodeId),
+        6 => Opened(Opened),
+        7 => ConcludedAll(Vec<Option<Decision>>),
+    }
+    struct Decision {
+        verdict: Verdict,
+        attempt: u64,
+        repeated: bool,
+        has_reply: bool,
+    }
+    struct Opened {
+        id: ChallengeId,
+        expires: Timestamp,
+        asked: Asked,
+    }
+    enum Refusal {
+        0 => UserExists(Arc<str>),
+        1 => UserUnknown,
+        2 => IdTaken,
+        3 => DeviceUnknown,
+        4 => SerialTaken(Arc<str>),
+        5 => SerialMissing,
+        6 => DeviceTaken,
+        7 => NumberTaken,
+        8 => QuestionsTaken,
+        9 => DeviceMalformed,
+        10 => ResyncBehind,
+        11 => ResyncTooFar,
+        12 => ClientExists(Arc<str>),
+        13 => ClientUnknown,
+        14 => AddressTaken { address: Arc<str>, client: Arc<str> },
+        15 => CertificateTaken(Arc<str>),
+        16 => CertificateMalformed,
+        17 => ClientMalformed,
+        18 => NothingDemanded,
+        19 => RememberingTooLong,
+        20 => ClientPace,
+        21 => PreviousSecretTooLong,
+        22 => DirectoryExists(Arc<str>),
+        23 => DirectoryNameReserved,
+        24 => DirectoryUnknown,
+        25 => DirectoryInUse(Arc<str>),
+        26 => DirectoryMalformed,
+        27 => DictionaryUnknown,
+        28 => DictionaryTooLong,
+        29 => DictionariesChanged,
+        30 => ReplyRuleMalformed,
+        31 => RecordingLength,
+        32 => RecordingUnknown,
+        33 => ActivationUnknown,
+        34 => ActivationTooLong,
+        35 => ChallengeUnknown,
+        36 => ChallengeOpen,
+        37 => ProviderExists(Arc<str>),
+        38 => ProviderUnknown,
+        39 => ProviderMalformed,
+        40 => ProviderPassword,
+        41 => ProviderTimeout,
+        42 => PinReplaced,
+        43 => PinMalformed,
+        44 => ReplyMalformed,
+        45 => Setting(SettingError),
+        46 => RevisionPassed(u64),
+        47 => TextMalformed(Text),
+        48 => TooMany { what: Countable, max: u64 },
+        49 => FeatureDisabled(u32),
+        50 => FoundedAlready,
+        51 => KeyMalformed,
+        52 => TokenMalformed,
+        53 => TokenUnknown,
+        54 => TokenExpired,
+        55 => TokenUsed,
+        56 => NodeUnknown(NodeId),
+        57 => NodeRemoved(NodeId),
+        58 => LastVoter(NodeId),
+        59 => NodeAddressTaken { address: Arc<str>, node: NodeId },
+        60 => DataKeyReplaced,
+        61 => RotationUnfinished,
+        62 => NodesChanged(NodeId),
+        63 => SealedOtherwise(u64),
+        64 => NodeAdmittedOtherwise(NodeId),
+    }
+    enum Text {
+        0 => Profile,
+        1 => Reason,
+        2 => Label,
+        3 => Serial,
+        4 => ClientName,
+        5 => Application,
+        6 => Address,
+        7 => DirectoryName,
+        8 => BindName,
+        9 => Filter,
+        10 => DictionaryName,
+        11 => ProviderName,
+        12 => Sender,
+        13 => Account,
+        14 => Question,
+    }
+    enum Countable {
+        0 => Users,
+        1 => Groups,
+        2 => Devices,
+        3 => Clients,
+        4 => TrustedNetworks,
+        5 => Addresses,
+        6 => SettingChanges,
+        7 => Nodes,
+        8 => Tokens,
+        9 => Reseals,
+        10 => Directories,
+        11 => Servers,
+        12 => Trusted,
+        13 => Sources,
+        14 => Dictionaries,
+        15 => FactorGroups,
+        16 => ReplyRules,
+        17 => ReplyBytes,
+        18 => FilteredAttributes,
+        19 => Providers,
+        20 => Recordings,
+    }
+    enum SettingError {
+        0 => Unknown(Arc<str>),
+        1 => OutOfRange { key: Arc<str>, min: u64, max: u64 },
+        2 => NotAnInteger(Arc<str>),
+        3 => NotAText(Arc<str>),
+        4 => NotAmong { key: Arc<str>, among: Arc<str> },
+        5 => NotALanguage(Arc<str>),
+        6 => StandsForNothing { key: Arc<str>, word: Arc<str> },
+        7 => Needs { key: Arc<str>, needs: Arc<str> },
+    }
+}

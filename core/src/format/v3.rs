@@ -1,0 +1,85 @@
+//! Format 3. It is open until the next release, so new fields, variants and types go here.
+//!
+//! A field or variant of an earlier type goes into `additions!`, and a new type into `layouts!`. A new
+//! variant takes the next free tag. [`super::layout`] explains both macros.
+
+use core::net::IpAddr;
+use std::sync::Arc;
+
+use super::layout::{additions, layouts};
+use crate::client::reply_rule::{ReplyFilter, ReplyPolicy, ReplyRule};
+use crate::client::{Client, RadiusClient, RadsecClient};
+use crate::command::{
+    AddUser, AnswerChallenge, Conclude, InviteApp, LearnClient, LoginOrigin, RadiusFields,
+    StartChallenge,
+};
+use crate::id::DeviceId;
+use crate::login::open_challenge::{LoginMark, OpenChallenge, TextDigest};
+use crate::user::User;
+use crate::user::activation::Activation;
+use crate::user::device::Device;
+use crate::user::name_index::FullName;
+
+additions! { V3:
+    struct User {
+        #[moved] names: Arc<[FullName]>,
+    }
+    struct Device {
+        #[moved] token: Option<Arc<Device>>,
+    }
+    struct Activation {
+        #[moved] replaces: Option<DeviceId>,
+    }
+    struct OpenChallenge {
+        #[moved] explanation: Option<Arc<str>>,
+    }
+    struct Client {
+        #![earlier(crate::format::v1::ReplyInPolicy)]
+        #[moved] valid_since: Option<u64>,
+    }
+    struct PutClient {
+        #![earlier(crate::format::v1::ReplyInPolicy)]
+    }
+    struct RadiusClient {
+        #[moved] reply: ReplyPolicy,
+    }
+    struct RadiusFields {
+        #[moved] reply: ReplyPolicy,
+    }
+    struct RadsecClient {
+        #[moved] reply: ReplyPolicy,
+    }
+    struct AddUser {
+        #[moved] aliases: Vec<FullName>,
+    }
+    struct InviteApp {
+        #[moved] replaces: Option<DeviceId>,
+    }
+    struct Conclude {
+        #[moved] mark: Option<LoginMark>,
+    }
+    struct StartChallenge {
+        #[moved] explanation: Option<Arc<str>>,
+    }
+    struct AnswerChallenge {
+        #[moved] sms: Option<TextDigest>,
+    }
+    struct LearnClient {
+        #[moved] origin: Option<LoginOrigin>,
+    }
+    // The next free tag is 80.
+    enum Command {
+        #![earlier(crate::format::v2::Twins)]
+    }
+}
+
+layouts! { V3:
+    struct ReplyPolicy {
+        rules: Arc<[ReplyRule]>,
+        filter: ReplyFilter,
+    }
+    struct LoginOrigin {
+        revision: u64,
+        address: IpAddr,
+    }
+}
