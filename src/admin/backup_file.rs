@@ -15,7 +15,6 @@ use std::borrow::Borrow;
 use std::fmt;
 
 use data_encoding::{BASE64, HEXLOWER};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use watchword_core::State;
@@ -34,7 +33,7 @@ const PART_BYTES_MAX: usize = 2 * PIECE_BYTES;
 const PASSPHRASE_BYTES_MIN: usize = 8;
 
 /// The header of a backup, which is not encrypted.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Header {
     /// Id of the cluster that it is of.

@@ -1,8 +1,7 @@
-//! The operations of administrators.
+//! Carries out the operations of [`watchword_api`]: [`Admin`] has a [`Handler`] for each.
 //!
-//! The command line, the API and its pages use this crate. Only this crate and
-//! [`watchword_auth`] propose. Each function looks names up in a fresh state, makes what a command
-//! must carry (ids, sealed secrets, hashes), proposes one command and reports what `apply`
+//! Only this crate and [`watchword_auth`] propose. A handler looks names up in a fresh state, makes what
+//! a command must carry (ids, sealed secrets, hashes), proposes the command and reports what `apply`
 //! answered.
 
 mod access;
@@ -29,46 +28,17 @@ use std::ops::Deref;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
-pub use access::requester::By;
+pub use access::request_context::RequestContext;
 pub use certificate::parse_authorities;
-pub use cluster::member::{Admitted, JoinSpec};
+pub use cluster::member::{JoinSpec, NodeAdmission};
 pub use directory::host_and_port;
-pub use history::attempt::AttemptsPage;
-pub use history::audit::AuditPage;
-pub use record_version::Versioned;
 use search::SearchIndex;
 pub use setting::check_settings;
-pub use user::UsersPage;
-pub use user::token_stock::StockPage;
-pub use watchword_api::{
-    ANSWER_LETTERS_MIN, AccountEdit, AccountView, ActorKind, AdministratorView, AlertKind,
-    AlertView, Assignment, AttemptQuery, AttemptView, AttributeView, AuditQuery, AuditView,
-    BATCH_ROWS_MAX, BackupSpec, BlockSpec, BypassSpec, CallerView, CertificateView, ClientEdit,
-    ClientProtocol, ClientSpec, ClientType, ClientView, ClockView, ClocksView, CodesSpec,
-    Comparison, ConfirmationSpec, ConfirmationState, ConfirmationView, Country, CreatedPasskey,
-    Deletion, DeliveryCount, DeviceKind, DeviceSpec, DeviceType, DeviceView, DictionarySpec,
-    DictionaryView, DirectoryEdit, DirectoryFields, DirectoryReport, DirectorySpec, DirectoryTest,
-    DirectoryType, DirectoryView, DrainView, Enrolled, EnrolmentAnswer, EnrolmentSpec,
-    EnrolmentStep, EnrolmentView, EventQuery, EventView, ExportPage, ExportSpec, ExportedToken,
-    FieldView, FormerUser, GatewaySpec, GrantView, ImportRow, IntegrityView, Invitation,
-    InvitationSpec, KeySpec, KeyView, LdapEdit, LdapView, LeaderView, LoginAnswer, LoginSpec,
-    LoginState, LoginStep, LoginView, MadeKey, MemberEdit, MemberQuery, MemberRole, MemberState,
-    MemberView, MethodKind, MethodView, NamesEdit, NewToken, NodeRelease, NodeRole, Objection,
-    OwnBypass, PAGE_MAX, PORTAL_PAGE, PasskeyOptions, PasskeyRequest, PasskeySignature,
-    PeopleCount, PeopleReport, PeriodCount, Person, PersonalData, PhoneSpec, PinSpec, PinView,
-    PolicyChange, PortalView, ProviderReport, ProviderSpec, ProviderTest, ProviderView,
-    QuestionSpec, QuestionsSpec, RadiusChange, RadiusEdit, RadiusView, RadsecChange, Reassurance,
-    RecordingSpec, RecordingView, RekeySpec, RekeyView, Removal, RemovalView, ResyncSpec,
-    RoleFilter, RoleSpec, RoleView, RowOutcome, SHARED_SECRET_BYTES, SdkChange, SessionView,
-    SettingView, SettingsChangeView, SettingsEdit, SettingsView, Sheet, SignIn, SignedIn,
-    StatusView, TestLogin, TestOutcome, TestReport, TokenRow, TokenSpec, TokenView, UnblockReason,
-    UpgradeEnd, UpgradeView, UsageQuery, UsageReport, UserEdit, UserFilter, UserSpec, UserState,
-    UserStatus, UserView, WAIT_SECONDS_MAX, WinbindEdit, WinbindView, parse_key,
-};
-pub use watchword_base::clock::rfc3339;
 pub use watchword_cluster::Caller;
 
+use async_trait::async_trait;
 use tokio_util::sync::CancellationToken;
+use watchword_api::{Declaration, Operation};
 use watchword_cluster::{Cluster, ProposeError, ReadError};
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::Reach as Covered;
@@ -91,7 +61,7 @@ const PROPOSALS_MAX: usize = 4;
 #[derive(Clone)]
 pub struct Admin {
     parts: Arc<AdminParts>,
-    by: By,
+    context: RequestContext,
 }
 
 impl Deref for Admin {
@@ -113,14 +83,25 @@ pub struct AdminParts {
     /// The certificates that the node shows, by the sections of its file that name them.
     shown: Arc<[(&'static str, Arc<ServerCertificate>)]>,
     /// Keys whose use is being recorded.
-    uses: Arc<Uses>,
+    uses: Arc<PendingKeyUses>,
     /// By what users are found.
     index: SearchIndex,
     /// What the archive says, in numbers.
-    tallied: Arc<history::statistics::Tallied>,
+    shared_statistics: Arc<history::statistics::SharedStatistics>,
     syslog: Arc<history::syslog::Syslog>,
     /// Where the node keeps its data, if it has a disk.
     data_dir: Option<PathBuf>,
+}
+
+/// Carries out the operation `O`. Call it by [`Admin::call`], which checks the permission first.
+///
+/// The futures are boxed, so that each is compiled once, here, and not in each crate that awaits it.
+#[async_trait]
+#[diagnostic::on_unimplemented(message = "the operation `{O}` is declared, but has no handler")]
+pub trait Handler<O: Operation> {
+    /// Carries it out for a caller who has its permission, for some users at least. If it is about one
+    /// user, it must check that the permission covers this user.
+    async fn handle(&self, operation: O) -> Result<O::Answer, AdminError>;
 }
 
 /// Why something was not done. Nothing was changed, unless the outcome is unknown.
@@ -187,7 +168,7 @@ pub enum AdminError {
     #[error(transparent)]
     History(#[from] watchword_cluster::HistoryError),
     /// The log answered with something unexpected: a defect of this program.
-    #[error("the log answered a change with something else")]
+    #[error("internal error: unexpected result of a change")]
     UnexpectedResult,
 }
 
@@ -207,8 +188,8 @@ impl Admin {
         logins: Logins,
         stop: CancellationToken,
     ) -> Self {
-        let by = By::node(cluster.status().node_id);
-        let (shown, uses, index, tallied, syslog, data_dir) = Default::default();
+        let context = RequestContext::node(cluster.status().node_id);
+        let (shown, uses, index, shared_statistics, syslog, data_dir) = Default::default();
         let parts = AdminParts {
             cluster,
             keys,
@@ -218,23 +199,23 @@ impl Admin {
             shown,
             uses,
             index,
-            tallied,
+            shared_statistics,
             syslog,
             data_dir,
         };
-        Self { parts: Arc::new(parts), by }
+        Self { parts: Arc::new(parts), context }
     }
 
-    /// The same for somebody who asks.
+    /// The same, acting for the sender of a request.
     #[must_use]
-    pub fn by(&self, by: By) -> Self {
-        Self { by, parts: self.parts.clone() }
+    pub fn with_context(&self, context: RequestContext) -> Self {
+        Self { context, parts: self.parts.clone() }
     }
 
     /// Adds the certificates that the node shows. Each has the name of the section in the node's
     /// file.
     #[must_use]
-    pub fn showing(
+    pub fn with_certificates(
         mut self,
         shown: impl IntoIterator<Item = (&'static str, Arc<ServerCertificate>)>,
     ) -> Self {
@@ -244,9 +225,30 @@ impl Admin {
 
     /// Adds the directory in which the node keeps its data.
     #[must_use]
-    pub fn keeping(mut self, data_dir: PathBuf) -> Self {
+    pub fn with_data_dir(mut self, data_dir: PathBuf) -> Self {
         Arc::make_mut(&mut self.parts).data_dir = Some(data_dir);
         self
+    }
+
+    /// Carries out an operation for whoever asks.
+    ///
+    /// # Errors
+    /// When the caller lacks its permission, or it is refused, or nothing can be decided.
+    pub async fn call<O: Operation>(&self, operation: O) -> Result<O::Answer, AdminError>
+    where
+        Self: Handler<O>,
+    {
+        self.authorize(&O::DECLARATION)?;
+        self.handle(operation).await
+    }
+
+    /// Refuses a caller who has the permission of an operation for nobody, as far as this node knows.
+    /// `apply` checks each change again.
+    ///
+    /// # Errors
+    /// Names the permission.
+    pub fn authorize(&self, operation: &Declaration) -> Result<(), AdminError> {
+        operation.needs().map_or(Ok(()), |permission| self.allow(permission))
     }
 
     /// Whether this node does what only one must do.
@@ -258,14 +260,14 @@ impl Admin {
     /// Makes a change. If nobody knows whether it was made, it is proposed again under the same
     /// request, and happens once.
     async fn propose(&self, command: Command) -> Result<(), AdminError> {
-        let command = match self.by.expected() {
+        let command = match self.context.expected() {
             Some(version) => record_version::expecting(command, version)?,
             None => command,
         };
-        let command = self.by.sign(&self.cluster, command)?;
+        let command = self.context.sign(&self.cluster, command)?;
         let is_signed = matches!(command, Command::Change(_));
         done(self.until_known(is_signed, || self.cluster.propose(command.clone())).await?)?;
-        self.by.count();
+        self.context.count();
         Ok(())
     }
 
@@ -294,7 +296,7 @@ impl Admin {
     /// Draws an id or a secret. A request that is sent again under its key gets the same, at any
     /// node, and so the same answer.
     fn draw<const N: usize>(&self) -> Result<[u8; N], AdminError> {
-        let Some(seed) = self.by.next_seed() else { return Ok(random::bytes()?) };
+        let Some(seed) = self.context.next_seed() else { return Ok(random::bytes()?) };
         let mut bytes = [0; N];
         for (number, part) in bytes.chunks_mut(16).enumerate() {
             let drawn = self.keys.short_digest("draw", &[&seed, &number.to_be_bytes()])?;
@@ -304,28 +306,25 @@ impl Admin {
     }
 
     /// A fresh state, for somebody who may see what needs `permission`.
-    async fn see(&self, permission: Permission) -> Result<State, AdminError> {
+    async fn state_for(&self, permission: Permission) -> Result<State, AdminError> {
         let state = self.state().await?;
-        state.check_some(&self.by.actor, permission)?;
+        state.check_some(&self.context.actor, permission)?;
         Ok(state)
     }
 
     /// Refuses a caller who may do what needs `permission` to nobody, as far as this node knows.
-    ///
-    /// # Errors
-    /// Says what is missing.
-    pub fn allow(&self, permission: Permission) -> Result<(), AdminError> {
-        Ok(self.cluster.look(|state| state.check_some(&self.by.actor, permission))?)
+    fn allow(&self, permission: Permission) -> Result<(), AdminError> {
+        Ok(self.cluster.look(|state| state.check_some(&self.context.actor, permission))?)
     }
 
     /// Refuses somebody who may not make a change, even if there is nothing left to change.
     fn check(&self, state: &State, command: &Command) -> Result<(), AdminError> {
-        Ok(state.check_change(&self.by.actor, command)?)
+        Ok(state.check_change(&self.context.actor, command)?)
     }
 
     /// Whether the caller may see what needs `permission` of this user.
-    fn sees(&self, state: &State, permission: Permission, user: Option<UserId>) -> bool {
-        state.check_permission(&self.by.actor, permission, user).is_ok()
+    fn is_permitted(&self, state: &State, permission: Permission, user: Option<UserId>) -> bool {
+        state.check_permission(&self.context.actor, permission, user).is_ok()
     }
 
     /// The user called `name`, if the caller may do to this user what needs `permission`.
@@ -336,7 +335,7 @@ impl Admin {
         name: &str,
     ) -> Result<UserEntry<'a>, AdminError> {
         // Somebody who may do it to nobody must not learn who exists.
-        let reach = state.reach(&self.by.actor, permission)?;
+        let reach = state.reach(&self.context.actor, permission)?;
         let found = find_user(state, name);
         // Nor must a role for some groups learn who else has this name.
         if let (Covered::Groups(_), Err(AdminError::NotFound { .. } | AdminError::Invalid(_))) =
@@ -345,12 +344,12 @@ impl Admin {
             return Err(Refusal::NotPermitted(permission).into());
         }
         let (id, user) = found?;
-        state.check_permission(&self.by.actor, permission, Some(id))?;
+        state.check_permission(&self.context.actor, permission, Some(id))?;
         Ok((id, user))
     }
 
     /// Makes sure that this node seals with the current key. For functions that need no state.
-    async fn seal_as_now(&self) -> Result<(), AdminError> {
+    async fn follow_data_key(&self) -> Result<(), AdminError> {
         self.state().await.map(drop)
     }
 
@@ -370,9 +369,9 @@ impl Admin {
 
 /// Keys whose use is being recorded. Otherwise each of a thousand requests at once would do so.
 #[derive(Default)]
-struct Uses(Mutex<HashSet<AccessId>>);
+struct PendingKeyUses(Mutex<HashSet<AccessId>>);
 
-impl Uses {
+impl PendingKeyUses {
     /// Returns whether nobody records it already.
     fn begin(&self, id: AccessId) -> bool {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(id)

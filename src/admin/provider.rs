@@ -3,11 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use async_trait::async_trait;
 use data_encoding::HEXLOWER;
 use watchword_api::{
-    GatewaySpec, PhoneSpec, ProviderReport, ProviderSpec, ProviderTest, ProviderView, parse_phone,
+    self as api, GatewaySpec, PhoneSpec, ProviderReport, ProviderView, parse_phone,
 };
-use watchword_core::access::permission::Permission;
 use watchword_core::command::{AddProvider, EditProvider, PutProvider, RemoveProvider, Seen};
 use watchword_core::directory::{Security, Trust};
 use watchword_core::id::ProviderId;
@@ -21,7 +21,7 @@ use zeroize::Zeroizing;
 use super::certificate::{changed_trust, parse_digests};
 use super::directory::host_and_port;
 use super::read_modify_write::guarded;
-use super::{Admin, AdminError, validation_hint};
+use super::{Admin, AdminError, Handler, validation_hint};
 use watchword_auth::test_call_url;
 use watchword_base::error_chain::chain;
 use watchword_delivery::{
@@ -41,15 +41,13 @@ const TRIAL: &str = "This is a test of Watchword.";
 /// How long to retry. A trial asks the provider only once, because the administrator wants to see
 /// its answer.
 const ONCE: Duration = Duration::ZERO;
-/// How long the person on the telephone may take to press a key in a trial.
+/// How long the person on the phone may take to press a key in a trial.
 const TRIAL_TIMEOUT: Duration = Duration::from_secs(6);
 
-impl Admin {
-    /// Adds a provider, or replaces one.
-    ///
-    /// # Errors
-    /// When the name is taken, or a value is refused.
-    pub async fn put_provider(&self, spec: ProviderSpec) -> Result<ProviderView, AdminError> {
+#[async_trait]
+impl Handler<api::PutProvider> for Admin {
+    async fn handle(&self, op: api::PutProvider) -> Result<ProviderView, AdminError> {
+        let spec = op.body;
         let state = self.state().await?;
         let name: Arc<str> = spec.name.trim().into();
         let old = state.providers().into_iter().find(|(_, old)| old.fields.name == name);
@@ -70,7 +68,7 @@ impl Admin {
                 Some((account.into(), sealed))
             }
             (None, Some(_)) => {
-                return Err(AdminError::Invalid("a password belongs to an account".to_owned()));
+                return Err(AdminError::Invalid("a password needs an account".to_owned()));
             }
         };
         let trust = changed_trust(
@@ -106,7 +104,70 @@ impl Admin {
         let (id, provider) = find_provider(&state, &name)?;
         Ok(view(id, &provider))
     }
+}
 
+#[async_trait]
+impl Handler<api::ListProviders> for Admin {
+    async fn handle(&self, _: api::ListProviders) -> Result<Vec<ProviderView>, AdminError> {
+        let providers = self.state_for(api::ListProviders::NEEDS).await?.providers();
+        Ok(providers.iter().map(|(id, provider)| view(*id, provider)).collect())
+    }
+}
+
+#[async_trait]
+impl Handler<api::RemoveProvider> for Admin {
+    async fn handle(&self, op: api::RemoveProvider) -> Result<(), AdminError> {
+        let (provider, _) = find_provider(&self.state().await?, &op.name)?;
+        self.propose(RemoveProvider { provider }.into()).await
+    }
+}
+
+#[async_trait]
+impl Handler<api::TestProvider> for Admin {
+    async fn handle(&self, op: api::TestProvider) -> Result<ProviderReport, AdminError> {
+        let provider = find_provider(&self.state_for(api::TestProvider::NEEDS).await?, &op.name)?;
+        let contact = match provider.1.fields.gateway.medium() {
+            Medium::Text => Contact::Text,
+            Medium::Call => Contact::Call,
+            Medium::Mail => return self.test_mail(provider, op.body.number).await,
+            Medium::Push => {
+                let reason = "a push goes to an app: log in as somebody who has one";
+                return Err(AdminError::Invalid(reason.to_owned()));
+            }
+        };
+        let (extension, label) = (String::new(), String::new());
+        let phone =
+            parse_phone(&PhoneSpec { number: op.body.number, extension, contact, label }, None)?;
+        Ok(self.try_phone(vec![provider], phone).await)
+    }
+}
+
+#[async_trait]
+impl Handler<api::TestPhone> for Admin {
+    async fn handle(&self, op: api::TestPhone) -> Result<ProviderReport, AdminError> {
+        let id = op.id.as_str();
+        let state = self.state_for(api::TestPhone::NEEDS).await?;
+        let device = state.device(super::user::device::parse_id(id)?);
+        state.check_permission(
+            &self.context.actor,
+            api::TestPhone::NEEDS,
+            device.and_then(|one| one.user),
+        )?;
+        let unknown = || AdminError::NotFound { what: "phone", name: id.to_owned() };
+        let phone = device.and_then(|device| device.phone()).ok_or_else(unknown)?;
+        // Each costs something, and disturbs the user.
+        if !device.and_then(|device| device.user).is_some_and(|user| self.logins.admits_trial(user))
+        {
+            return Err(AdminError::Conflict(
+                "too many phones of this user were tried; wait an hour".to_owned(),
+            ));
+        }
+        tracing::info!(by = &*self.caller_name(&state), method = id, "testing a phone");
+        Ok(self.try_phone(state.carriers(phone.contact.into()), phone.clone()).await)
+    }
+}
+
+impl Admin {
     /// Returns the key that signs pushes. An existing key stays, because browsers accept no other
     /// one.
     fn push_key(&self, id: ProviderId, held: Option<&Sealed>) -> Result<Sealed, AdminError> {
@@ -115,75 +176,6 @@ impl Admin {
         }
         let key = new_push_key().ok_or(AdminError::UnexpectedResult)?;
         Ok(self.keys.seal(Owner::ProviderPassword(id), key.as_bytes())?)
-    }
-
-    /// All providers, in the order in which they are tried.
-    ///
-    /// # Errors
-    /// When no fresh state can be read.
-    pub async fn providers(&self) -> Result<Vec<ProviderView>, AdminError> {
-        let providers = self.see(Permission::SeeProviders).await?.providers();
-        Ok(providers.iter().map(|(id, provider)| view(*id, provider)).collect())
-    }
-
-    /// Removes a provider.
-    ///
-    /// # Errors
-    /// When there is no such provider.
-    pub async fn remove_provider(&self, name: &str) -> Result<(), AdminError> {
-        let (provider, _) = find_provider(&self.state().await?, name)?;
-        self.propose(RemoveProvider { provider }.into()).await
-    }
-
-    /// Tries a provider with a text, a mail or a call.
-    ///
-    /// # Errors
-    /// When there is no such provider, or it is no telephone number.
-    pub async fn test_provider(
-        &self,
-        name: &str,
-        test: ProviderTest,
-    ) -> Result<ProviderReport, AdminError> {
-        let provider = find_provider(&self.see(Permission::EditProviders).await?, name)?;
-        let contact = match provider.1.fields.gateway.medium() {
-            Medium::Text => Contact::Text,
-            Medium::Call => Contact::Call,
-            Medium::Mail => return self.test_mail(provider, test.number).await,
-            Medium::Push => {
-                let reason = "a push goes to an app: log in as somebody who has one";
-                return Err(AdminError::Invalid(reason.to_owned()));
-            }
-        };
-        let (extension, label) = (String::new(), String::new());
-        let phone =
-            parse_phone(&PhoneSpec { number: test.number, extension, contact, label }, None)?;
-        Ok(self.try_phone(vec![provider], phone).await)
-    }
-
-    /// Texts or calls a user's telephone, as a login would.
-    ///
-    /// # Errors
-    /// When there is no such telephone of somebody whom the caller may help.
-    #[watchword_base::compiled_here]
-    pub async fn test_phone(&self, id: &str) -> Result<ProviderReport, AdminError> {
-        let state = self.see(Permission::HelpUsers).await?;
-        let device = state.device(super::user::device::parse_id(id)?);
-        state.check_permission(
-            &self.by.actor,
-            Permission::HelpUsers,
-            device.and_then(|one| one.user),
-        )?;
-        let unknown = || AdminError::NotFound { what: "telephone", name: id.to_owned() };
-        let phone = device.and_then(|device| device.phone()).ok_or_else(unknown)?;
-        // Each costs something, and disturbs the user.
-        if !device.and_then(|device| device.user).is_some_and(|user| self.logins.admits_trial(user))
-        {
-            return Err(AdminError::Conflict(
-                "too many telephones of this user were tried; wait an hour".to_owned(),
-            ));
-        }
-        tracing::info!(by = &*self.shown_as(&state), method = id, "a telephone is tested");
-        Ok(self.try_phone(state.carriers(phone.contact.into()), phone.clone()).await)
     }
 
     async fn try_phone(&self, providers: Vec<ProviderEntry>, phone: Phone) -> ProviderReport {
@@ -219,7 +211,7 @@ impl Admin {
         report(done)
     }
 
-    /// Calls a telephone. Returns which keys were pressed. `None`: the provider itself speaks to
+    /// Calls a phone. Returns which keys were pressed. `None`: the provider itself speaks to
     /// the user, and does not report the keys.
     async fn try_call(
         &self,

@@ -2,23 +2,21 @@
 
 use std::io::Cursor;
 
+use async_trait::async_trait;
 use data_encoding::BASE64;
 use hound::{SampleFormat, WavReader, WavSpec};
-use watchword_api::{RecordingSpec, RecordingView};
-use watchword_core::access::permission::Permission;
+use watchword_api::{self as api, RecordingView};
 use watchword_core::command::{PutRecording, RemoveRecording};
 use watchword_core::limits::RECORDING_BYTES_MAX;
 use watchword_core::recording::{Prompt, Recording, Spoken};
 
-use super::{Admin, AdminError};
+use super::{Admin, AdminError, Handler};
 use watchword_delivery::in_mu_law;
 
-impl Admin {
-    /// Adds a recording, or replaces the one of the same prompt and language.
-    ///
-    /// # Errors
-    /// When it is no recording, or is too long, or no call uses this prompt.
-    pub async fn put_recording(&self, spec: RecordingSpec) -> Result<RecordingView, AdminError> {
+#[async_trait]
+impl Handler<api::PutRecording> for Admin {
+    async fn handle(&self, op: api::PutRecording) -> Result<RecordingView, AdminError> {
+        let spec = op.body;
         let spoken = spoken(&spec.language, &spec.prompt)?;
         let file = BASE64.decode(spec.wav.as_bytes());
         let file = file.map_err(|_| AdminError::Invalid("the file is not base64".to_owned()))?;
@@ -26,22 +24,21 @@ impl Admin {
         self.propose(PutRecording { spoken, sound: sound.clone() }.into()).await?;
         Ok(view(spoken, &sound))
     }
+}
 
-    /// All recordings.
-    ///
-    /// # Errors
-    /// When no fresh state can be read.
-    pub async fn recordings(&self) -> Result<Vec<RecordingView>, AdminError> {
-        let state = self.see(Permission::SeeProviders).await?;
+#[async_trait]
+impl Handler<api::ListRecordings> for Admin {
+    async fn handle(&self, _: api::ListRecordings) -> Result<Vec<RecordingView>, AdminError> {
+        let state = self.state_for(api::ListRecordings::NEEDS).await?;
         Ok(state.recordings().map(|(spoken, sound)| view(spoken, sound)).collect())
     }
+}
 
-    /// Removes a recording. Calls use the built-in one again.
-    ///
-    /// # Errors
-    /// When there is none.
-    pub async fn remove_recording(&self, language: &str, prompt: &str) -> Result<(), AdminError> {
-        let spoken = spoken(language, prompt)?;
+/// Removes a recording. Calls use the built-in one again.
+#[async_trait]
+impl Handler<api::RemoveRecording> for Admin {
+    async fn handle(&self, op: api::RemoveRecording) -> Result<(), AdminError> {
+        let spoken = spoken(&op.language, &op.prompt)?;
         self.propose(RemoveRecording { spoken }.into()).await
     }
 }
@@ -51,7 +48,7 @@ fn spoken(language: &str, prompt: &str) -> Result<Spoken, AdminError> {
     let language = language.map_err(|error| AdminError::Invalid(format!("{error}")))?;
     let prompt = Prompt::parse(prompt).ok_or_else(|| {
         let known = Prompt::ALL.map(Prompt::name).join(", ");
-        AdminError::Invalid(format!("{prompt:?} is never said; in calls there are {known}"))
+        AdminError::Invalid(format!("{prompt:?} is not a prompt of calls; there are {known}"))
     })?;
     Ok((language, prompt))
 }
@@ -61,7 +58,7 @@ fn view((language, prompt): Spoken, sound: &Recording) -> RecordingView {
     RecordingView { prompt, language, milliseconds: sound.as_ref().len() / 8 }
 }
 
-/// A WAV file in the form that telephones use.
+/// A WAV file in the form that phones use.
 fn read_wav(file: &[u8]) -> Result<Vec<u8>, AdminError> {
     let malformed = |error: hound::Error| AdminError::Invalid(format!("no WAV file: {error}"));
     let reader = WavReader::new(Cursor::new(file)).map_err(malformed)?;

@@ -2,27 +2,28 @@
 
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use hyper::Uri;
 use hyper::http::uri::Authority;
 use watchword_api::{
-    Country, PORTAL_PAGE, SettingView, SettingsChangeView, SettingsEdit, SettingsView,
+    self as api, Country, PORTAL_PAGE, SettingView, SettingsChangeView, SettingsEdit, SettingsView,
 };
 use watchword_base::clock;
+use watchword_base::clock::rfc3339;
 use watchword_core::Command;
-use watchword_core::access::permission::Permission;
 use watchword_core::command::{ChangeSettings, Entry};
 use watchword_core::settings::{Kind, Setting, Settings, SettingsChange, Value, table};
 
 use super::certificate::parse_digests;
 use super::history::syslog::SYSLOG_PORT;
-use super::{Admin, AdminError, done, host_and_port, rfc3339};
+use super::{Admin, AdminError, Handler, done, host_and_port};
 use watchword_delivery::is_mail_address;
 
 /// The setting that decides when a node with a wrong clock is taken out of service.
 const CLOCK_LIMIT: &str = "clock.error_seconds_max";
 
 /// New values by their keys. `None` is the default.
-type Changes = Vec<(Arc<str>, Option<Value>)>;
+type SettingValues = Vec<(Arc<str>, Option<Value>)>;
 
 /// Checks each value by itself, without a node.
 ///
@@ -32,7 +33,7 @@ pub fn check_settings(edit: &SettingsEdit) -> Result<(), AdminError> {
     values(edit).map(drop)
 }
 
-fn values(edit: &SettingsEdit) -> Result<Changes, AdminError> {
+fn values(edit: &SettingsEdit) -> Result<SettingValues, AdminError> {
     let value = |key: &str, text: &str| -> Result<Value, AdminError> {
         let parsed = Setting::parse(key, text);
         let value = parsed.map_err(|error| AdminError::Invalid(error.to_string()))?;
@@ -153,33 +154,58 @@ fn change_view(change: &SettingsChange) -> SettingsChangeView {
     }
 }
 
-impl Admin {
-    /// Every setting with its value.
-    ///
-    /// # Errors
-    /// When no fresh state can be read.
-    pub async fn settings(&self) -> Result<SettingsView, AdminError> {
-        Ok(settings_view(self.see(Permission::SeeSettings).await?.settings()))
+#[async_trait]
+impl Handler<api::ListSettings> for Admin {
+    async fn handle(&self, _: api::ListSettings) -> Result<SettingsView, AdminError> {
+        Ok(settings_view(self.state_for(api::ListSettings::NEEDS).await?.settings()))
     }
+}
 
-    /// Changes settings, all or none.
-    ///
-    /// # Errors
-    /// Names the limit that a value breaks, or the revision that has passed.
-    pub async fn edit_settings(&self, edit: SettingsEdit) -> Result<SettingsView, AdminError> {
+#[async_trait]
+impl Handler<api::EditSettings> for Admin {
+    async fn handle(&self, op: api::EditSettings) -> Result<SettingsView, AdminError> {
+        let edit = op.body;
+        if op.query.dry_run {
+            return self.try_settings(edit).await;
+        }
         let Some(changes) = self.checked_changes(&edit).await? else {
-            return self.settings().await;
+            return self.call(api::ListSettings {}).await;
         };
         self.change_settings(changes, edit.if_revision).await
     }
+}
 
+#[async_trait]
+impl Handler<api::ListSettingsHistory> for Admin {
+    async fn handle(
+        &self,
+        _: api::ListSettingsHistory,
+    ) -> Result<Vec<SettingsChangeView>, AdminError> {
+        let state = self.state_for(api::ListSettingsHistory::NEEDS).await?;
+        Ok(state.settings().history().iter().map(change_view).collect())
+    }
+}
+
+#[async_trait]
+impl Handler<api::RollBackSettings> for Admin {
+    async fn handle(&self, op: api::RollBackSettings) -> Result<SettingsView, AdminError> {
+        let revision = op.revision;
+        let state = self.state_for(api::RollBackSettings::NEEDS).await?;
+        let changes = state.settings().changes_back_to(revision).ok_or_else(|| {
+            AdminError::NotFound { what: "settings revision", name: revision.to_string() }
+        })?;
+        if changes.is_empty() {
+            return self.call(api::ListSettings {}).await;
+        }
+        self.change_settings(changes, Some(state.settings().revision())).await
+    }
+}
+
+impl Admin {
     /// Returns the settings as they would be after `edit`. Changes nothing.
-    ///
-    /// # Errors
-    /// As [`Admin::edit_settings`].
-    pub async fn try_settings(&self, edit: SettingsEdit) -> Result<SettingsView, AdminError> {
+    async fn try_settings(&self, edit: SettingsEdit) -> Result<SettingsView, AdminError> {
         let changes = self.checked_changes(&edit).await?;
-        let mut state = self.see(Permission::SeeSettings).await?;
+        let mut state = self.state_for(api::ListSettings::NEEDS).await?;
         let revision = state.settings().revision();
         if let Some(changes) = changes {
             let command = self.settings_command(changes, edit.if_revision).await?;
@@ -190,10 +216,13 @@ impl Admin {
     }
 
     /// The values of `edit`. `None`: all settings have them already.
-    async fn checked_changes(&self, edit: &SettingsEdit) -> Result<Option<Changes>, AdminError> {
+    async fn checked_changes(
+        &self,
+        edit: &SettingsEdit,
+    ) -> Result<Option<SettingValues>, AdminError> {
         let changes = values(edit)?;
         // The history tells what was changed, and nothing else.
-        let state = self.see(Permission::EditSettings).await?;
+        let state = self.state_for(api::EditSettings::NEEDS).await?;
         let settings = state.settings();
         let is_so = |(key, value): &(Arc<str>, Option<Value>)| {
             Setting::find(key).is_ok() && settings.explicit(key) == value.as_ref()
@@ -205,30 +234,6 @@ impl Admin {
         let mut rows = changes.iter().filter_map(|(key, _)| Setting::find(key).ok());
         rows.try_for_each(|row| state.check_setting_level(row))?;
         Ok(Some(changes))
-    }
-
-    /// The latest changes, oldest first.
-    ///
-    /// # Errors
-    /// When no fresh state can be read.
-    pub async fn settings_history(&self) -> Result<Vec<SettingsChangeView>, AdminError> {
-        let state = self.see(Permission::SeeSettings).await?;
-        Ok(state.settings().history().iter().map(change_view).collect())
-    }
-
-    /// Sets the settings back to what they were at `revision`, by a new change.
-    ///
-    /// # Errors
-    /// When the history does not reach back that far.
-    pub async fn roll_back_settings(&self, revision: u64) -> Result<SettingsView, AdminError> {
-        let state = self.see(Permission::EditSettings).await?;
-        let changes = state.settings().changes_back_to(revision).ok_or_else(|| {
-            AdminError::NotFound { what: "settings revision", name: revision.to_string() }
-        })?;
-        if changes.is_empty() {
-            return self.settings().await;
-        }
-        self.change_settings(changes, Some(state.settings().revision())).await
     }
 
     /// Refuses a limit that the nodes' clocks break now. It would take nodes out of service, and if
@@ -257,22 +262,22 @@ impl Admin {
 
     async fn change_settings(
         &self,
-        changes: Changes,
+        changes: SettingValues,
         if_revision: Option<u64>,
     ) -> Result<SettingsView, AdminError> {
         self.propose(self.settings_command(changes, if_revision).await?).await?;
-        self.settings().await
+        self.call(api::ListSettings {}).await
     }
 
     async fn settings_command(
         &self,
-        changes: Changes,
+        changes: SettingValues,
         if_revision: Option<u64>,
     ) -> Result<Command, AdminError> {
         if let Some((_, limit)) = changes.iter().find(|(key, _)| &**key == CLOCK_LIMIT) {
             self.check_clocks(limit.as_ref()).await?;
         }
-        let by = self.cluster.look(|state| self.shown_as(state));
+        let by = self.cluster.look(|state| self.caller_name(state));
         Ok(ChangeSettings { by, if_revision, changes }.into())
     }
 }

@@ -15,11 +15,11 @@ pub(crate) fn of_directory(error: AdminError, fields: &DirectoryFields) -> Admin
     }
     let needs = match fields {
         DirectoryFields::Ldap(_) => {
-            "an LDAP directory needs a server (--server), certificates to believe, and {user} in the name that users \
+            "an LDAP directory needs a server (--server), certificates to trust, and {user} in the name that users \
              bind by (--template) or in the filter that finds them (--filter)"
         }
         DirectoryFields::Radius(_) => {
-            "a RADIUS directory needs a server (--server), and over TLS certificates to believe"
+            "a RADIUS directory needs a server (--server), and over TLS certificates to trust"
         }
         DirectoryFields::Winbind(_) => {
             "a Windows domain needs the absolute path of ntlm_auth, and 1 to 64 helpers"
@@ -43,7 +43,7 @@ pub(crate) fn of_provider(error: AdminError, gateway: &Gateway) -> AdminError {
             "Web Push needs an account, and 1 to {PUSH_SERVICES_MAX} push services that may be asked"
         ),
         Gateway::Smtp { .. } => {
-            "mail needs authorities to believe; digests of certificates are not enough".to_owned()
+            "mail needs authorities to trust; digests of certificates are not enough".to_owned()
         }
         Gateway::Voice { .. } | Gateway::Apns { .. } | Gateway::Fcm { .. } => {
             "the provider needs an account: its key signs the requests".to_owned()

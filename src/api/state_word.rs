@@ -30,20 +30,6 @@ macro_rules! state_words {
             }
         }
 
-        impl std::ops::Deref for $name {
-            type Target = str;
-
-            fn deref(&self) -> &str {
-                self.as_str()
-            }
-        }
-
-        impl PartialEq<&str> for $name {
-            fn eq(&self, word: &&str) -> bool {
-                self.as_str() == *word
-            }
-        }
-
         impl schemars::JsonSchema for $name {
             fn inline_schema() -> bool {
                 true

@@ -18,7 +18,7 @@ use std::collections::HashMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-pub use ldap::{Lockout, Person, message};
+pub use ldap::{DirectoryUser, Lockout, message};
 pub use relayed::{Relayed, RelayedReply};
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
@@ -395,7 +395,7 @@ impl Directories {
         &self,
         id: DirectoryId,
         directory: &Directory,
-    ) -> Result<Option<Vec<Person>>, DirectoryError> {
+    ) -> Result<Option<Vec<DirectoryUser>>, DirectoryError> {
         match self.client(id, directory)? {
             DirectoryClient::Ldap(client) => client.people().await,
             DirectoryClient::Radius(_) | DirectoryClient::Winbind(_) => Ok(None),

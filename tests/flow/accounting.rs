@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use watchword_admin::{DirectoryEdit, DirectoryFields, RadiusEdit};
+use watchword_api::{self as api, DirectoryEdit, DirectoryFields, RadiusEdit};
 use watchword_radius::attribute::AttributeType;
 use watchword_radius::packet::Code;
 use watchword_radius::request::{MessageAuthenticatorRule, Request, SentRequest};
@@ -44,7 +44,7 @@ async fn vpn_that_passes_on(at: &Scene) -> Nas {
     };
     let edit =
         DirectoryEdit { fields: Some(DirectoryFields::Radius(radius)), ..DirectoryEdit::default() };
-    at.admin(async move |admin| admin.edit_directory("corp", edit).await).await.done();
+    at.perform(api::EditDirectory { name: "corp".to_owned(), body: edit }).await.done();
     at.client_with("vpn", |it| it.first_factor = text("corp")).await.accounting()
 }
 

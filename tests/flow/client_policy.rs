@@ -1,9 +1,9 @@
 //! What a client demands and allows: factors, trusted networks, remembered logins, its pace and its
 //! secrets.
 
-use watchword_admin::{
-    ClientEdit, ClientProtocol, ClientView, DirectoryFields, DirectorySpec, LdapEdit, PolicyChange,
-    RadiusChange,
+use watchword_api::{
+    self as api, ClientEdit, ClientProtocol, ClientView, DirectoryFields, DirectorySpec, LdapEdit,
+    PolicyChange, RadiusChange,
 };
 use watchword_core::client::Requirement;
 use watchword_core::user::device::Contact;
@@ -35,7 +35,10 @@ async fn code_of(nas: &Nas, question: Question) -> Code {
 async fn edit_radius(at: &Scene, radius: RadiusChange) -> Result<ClientView, String> {
     let edit =
         ClientEdit { protocol: Some(ClientProtocol::Radius(radius)), ..ClientEdit::default() };
-    let edited = at.admin(async move |admin| admin.edit_client("vpn", edit).await).await;
+    let edited = at
+        .perform(api::EditApplication { name: "vpn".to_owned(), body: edit })
+        .await
+        .map(|edited| edited.record);
     edited.map_err(|error| error.to_string())
 }
 
@@ -73,7 +76,7 @@ fn a_directory_that_hides_who_is_unknown_must_be_asked_last() {
                 ..LdapEdit::default()
             });
             let spec = DirectorySpec { name: name.to_owned(), fields };
-            at.admin(async move |admin| admin.add_directory(spec).await).await.done();
+            at.perform(api::AddDirectory { body: spec }).await.done();
         }
         let said = at.edit_client("vpn", |it| it.first_factor = text("people,domain")).await;
         let said = said.refused();
@@ -325,7 +328,7 @@ fn what_one_gateway_of_a_range_can_do_is_not_demanded_of_the_others() {
         let (old, proxy) = (at.client("old").await, at.client("proxy").await);
         // From now on, all of them are one client.
         for name in ["old", "proxy"] {
-            at.admin(async move |admin| admin.remove_client(name).await).await.done();
+            at.perform(api::RemoveApplication { name: name.to_owned() }).await.done();
         }
         let all = RadiusChange { addresses: texts(&["0.0.0.0/0"]), ..RadiusChange::default() };
         edit_radius(&at, all).await.done();
@@ -342,7 +345,7 @@ fn what_one_gateway_of_a_range_can_do_is_not_demanded_of_the_others() {
         let sent = old.sealed(&by_proxy(4));
         old.assert_dropped(&sent.bytes, "proxy_state_unsigned").await;
         assert_eq!(code_of(&old, unsigned(4)).await, Accepted);
-        let shown = at.admin(async |admin| admin.client("vpn").await).await.done();
+        let shown = at.perform(api::ShowApplication { name: "vpn".to_owned() }).await.done().record;
         assert_eq!(shown.seen_signing_from, [updated.address()]);
         assert_eq!(shown.seen_without_proxy_from, [updated.address(), old.address()]);
     });

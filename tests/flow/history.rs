@@ -1,13 +1,13 @@
 //! Searches among attempts that only the archive has.
 
-use watchword_admin::{AttemptQuery, UsageQuery};
+use watchword_api::{self as api, AttemptQuery, UsageQuery};
 
 use crate::harness::{Accepted, Outcome as _, Question, Scene, flow, minutes, text};
 
 async fn numbers(at: &Scene, query: &AttemptQuery) -> Vec<u64> {
     let query = query.clone();
-    let page = at.admin(async move |admin| admin.attempts(query).await).await.done();
-    page.attempts.iter().map(|attempt| attempt.number).collect()
+    let page = at.perform(api::ListAttempts { query }).await.done();
+    page.items.iter().map(|attempt| attempt.number).collect()
 }
 
 #[test]
@@ -47,12 +47,12 @@ fn a_search_finds_the_same_before_and_after_the_node_has_counted() {
             let (mut from, mut exported) = (Some(0), 0);
             while from.is_some() {
                 let query = AttemptQuery { from, ..refused.clone() };
-                let page = at.admin(async move |admin| admin.attempts(query).await).await.done();
-                exported += page.attempts.len();
-                from = page.is_full.then_some(page.next);
+                let page = at.perform(api::ListAttempts { query }).await.done();
+                exported += page.items.len();
+                from = page.next;
             }
             assert_eq!(exported, 5_603);
-            let usage = at.admin(async |admin| admin.count_logins(UsageQuery::default()).await);
+            let usage = at.perform(api::CountLogins { query: UsageQuery::default() });
             assert!(usage.await.done().is_complete);
         }
     });

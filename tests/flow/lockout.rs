@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use watchword_admin::{BlockSpec, UserView};
+use watchword_api::{self as api, BlockSpec, UnblockReason, UserState, UserView};
 
 use crate::harness::{
     Accepted, Asked, Nas, Outcome as _, Question, Rejected, Scene, User, days, flow, flow_of_three,
@@ -19,11 +19,13 @@ async fn vpn_and_alice(at: &Scene) -> (Nas, User) {
 
 async fn block(at: &Scene, name: &'static str) -> UserView {
     let spec = BlockSpec { reason: "phone lost".to_owned(), seconds: None };
-    at.admin(async move |admin| admin.block_user(name, spec).await).await.done()
+    at.perform(api::BlockUser { user: name.to_owned(), body: spec }).await.done()
 }
 
 async fn unblock(at: &Scene, name: &'static str) {
-    at.admin(async move |admin| admin.unblock_user(name, "").await).await.done();
+    at.perform(api::UnblockUser { user: name.to_owned(), query: UnblockReason::default() })
+        .await
+        .done();
 }
 
 #[test]
@@ -36,13 +38,13 @@ fn parallel_guesses_of_a_passcode_get_no_more_tries_than_the_limit() {
         assert!(answers.iter().all(|answer| answer.code == Rejected));
         assert_eq!(at.count("wrong passcode").await, 5);
         assert_eq!(at.count("locked after failed passcodes").await, 55);
-        assert_eq!(at.view("alice").await.state, "locked");
+        assert_eq!(at.view("alice").await.state, UserState::Locked);
         // A locked user is refused even with the right passcode. Otherwise an attacker would learn
         // that the guess was right.
         assert_eq!(vpn.login("alice", &alice.passcode(0)).await, Rejected);
         assert_eq!(at.last_reason().await, "locked after failed passcodes");
         unblock(&at, "alice").await;
-        assert_eq!(at.view("alice").await.state, "enabled");
+        assert_eq!(at.view("alice").await.state, UserState::Enabled);
         assert_eq!(vpn.login("alice", &alice.passcode(0)).await, Accepted);
     });
 }
@@ -211,7 +213,7 @@ fn a_lock_survives_a_power_cut() {
         at.set("lockout.passcode_failures", "1").await;
         assert_eq!(vpn.login("alice", &alice.wrong_passcode(0)).await, Rejected);
         at.restart().await;
-        assert_eq!(at.view("alice").await.state, "locked");
+        assert_eq!(at.view("alice").await.state, UserState::Locked);
         assert_eq!(vpn.login("alice", &alice.passcode(0)).await, Rejected);
     });
 }
@@ -255,7 +257,7 @@ fn a_disabled_user_is_refused_until_enabled() {
     flow(async |at| {
         let (vpn, alice) = vpn_and_alice(&at).await;
         at.edit_user("alice", |it| it.enabled = Some(false)).await.done();
-        assert_eq!(at.view("alice").await.state, "disabled");
+        assert_eq!(at.view("alice").await.state, UserState::Disabled);
         assert_eq!(vpn.login("alice", &alice.passcode(0)).await, Rejected);
         assert_eq!(at.last_reason().await, "user disabled");
         at.edit_user("alice", |it| it.enabled = Some(true)).await.done();

@@ -1,6 +1,7 @@
 //! MS-CHAPv2 for users whose passwords Watchword itself knows.
 
-use watchword_admin::{Admin, AdminError, RekeySpec};
+use watchword_admin::{Admin, AdminError};
+use watchword_api::{self as api, RekeySpec};
 use watchword_radius::attribute::AttributeType;
 use watchword_radius::mschap::Login;
 use watchword_radius::packet::Code;
@@ -111,9 +112,9 @@ fn wrong_responses_lock_the_user_out_as_wrong_passwords_do() {
 
 /// Replaces the data key.
 async fn rekey(admin: Admin) -> Result<(), AdminError> {
-    let mut at = admin.rekey(RekeySpec { begin: true }).await?;
+    let mut at = admin.call(api::ReplaceDataKey { body: RekeySpec { begin: true } }).await?;
     while !at.is_finished {
-        at = admin.rekey(RekeySpec { begin: false }).await?;
+        at = admin.call(api::ReplaceDataKey { body: RekeySpec { begin: false } }).await?;
     }
     Ok(())
 }

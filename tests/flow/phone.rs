@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use watchword_api::UserState;
 use watchword_auth::AppAnswer;
 use watchword_core::user::device::Contact;
 use watchword_radius::attribute::AttributeType;
@@ -34,7 +35,7 @@ fn a_login_that_nobody_answers_is_refused_and_recorded() {
         assert_eq!(app.logins().await, std::slice::from_ref(&login));
         assert_eq!(vpn.receive(&sent).await.code, Rejected);
         assert_eq!(at.last_reason().await, "not answered in time");
-        assert_eq!(at.view("jo").await.state, "enabled");
+        assert_eq!(at.view("jo").await.state, UserState::Enabled);
         assert_eq!(app.logins().await, []);
         app.answer(login, AppAnswer::Approve.into()).await.refused();
         assert_eq!(at.attempts().await.len(), 1);

@@ -1,6 +1,6 @@
 //! PINs in addition to the second factor, and recovery codes instead of it.
 
-use watchword_admin::PinSpec;
+use watchword_api::{self as api, PinSpec};
 use watchword_auth::ApprovalRequest;
 use watchword_core::client::PasscodeInput;
 use watchword_core::user::device::Contact;
@@ -133,7 +133,7 @@ fn pins_follow_the_rules() {
         refused("11111", "before").await;
         at.set("pin.weak", "0").await;
         let drawn = PinSpec { pin: None, temporary: false };
-        let drawn = at.admin(async move |admin| admin.set_pin("jo", drawn).await).await.done().pin;
+        let drawn = at.perform(api::SetPin { user: "jo".to_owned(), body: drawn }).await.done().pin;
         assert!(drawn.len() == 5 && drawn.bytes().all(|digit| digit.is_ascii_digit()), "{drawn}");
         let typed = format!("{PASSWORD},{}{drawn}", jo.passcode(0));
         assert_eq!(vpn.login("jo", &typed).await, Accepted);

@@ -1,7 +1,8 @@
 //! What people do about their own accounts, where time and providers matter.
 
-use watchword_admin::{
-    AccountEdit, Admin, AdminError, By, EnrolmentAnswer, EnrolmentSpec, InvitationSpec, SignIn,
+use watchword_admin::{Admin, AdminError, RequestContext};
+use watchword_api::{
+    self as api, AccountEdit, EnrolmentAnswer, EnrolmentSpec, InvitationSpec, SignIn,
 };
 use watchword_core::user::device::Contact;
 use watchword_sim::provider::CARRIER;
@@ -18,9 +19,13 @@ fn sign_in(passcode: Option<String>) -> SignIn {
 
 /// The operations of Jo, who signs in to the portal with this passcode.
 async fn jo(admin: Admin, passcode: Option<String>) -> Result<Admin, AdminError> {
-    let secret = admin.sign_in(sign_in(passcode)).await?.secret.expect("a session");
+    let secret = admin
+        .call(api::CreateSession { body: sign_in(passcode) })
+        .await?
+        .secret
+        .expect("a session");
     let actor = admin.holder(&secret).await?.expect("its holder");
-    Ok(admin.by(By::new(actor, "", None)))
+    Ok(admin.with_context(RequestContext::new(actor, "", None)))
 }
 
 #[test]
@@ -31,7 +36,9 @@ fn a_person_hears_of_a_change_though_the_provider_was_away_and_the_node_restarts
         at.add_phone("jo", NUMBER, Contact::Text).await;
         at.cut(CARRIER);
         let edit = AccountEdit { pin: text("8302"), ..AccountEdit::default() };
-        let change = async |admin| jo(admin, Some(passcode)).await?.edit_account(edit).await;
+        let change = async |admin| {
+            jo(admin, Some(passcode)).await?.call(api::EditAccount { body: edit }).await
+        };
         at.admin(change).await.done();
         at.wait(minutes(2)).await;
         assert!(carrier.errands().is_empty());
@@ -48,14 +55,17 @@ fn an_invited_person_needs_the_code_and_it_counts_once() {
         at.user("jo").with_password(PASSWORD).await;
         let enrol = async |admin: Admin| {
             let code = admin
-                .invite_app("jo", InvitationSpec { seconds: 600, mail: false, replaces: None })
+                .call(api::InviteUser {
+                    user: "jo".to_owned(),
+                    body: InvitationSpec { seconds: 600, mail: false, replaces: None },
+                })
                 .await?
                 .code;
-            let asked = admin.sign_in(sign_in(None)).await?;
+            let asked = admin.call(api::CreateSession { body: sign_in(None) }).await?;
             assert_eq!((asked.secret, asked.login.ways), (None, vec!["invitation".to_owned()]));
             let answer = SignIn { login: asked.login.id, ..sign_in(Some(code)) };
-            assert!(admin.sign_in(answer).await?.secret.is_some());
-            admin.sign_in(sign_in(None)).await
+            assert!(admin.call(api::CreateSession { body: answer }).await?.secret.is_some());
+            admin.call(api::CreateSession { body: sign_in(None) }).await
         };
         assert!(at.admin(enrol).await.done().login.ways.is_empty());
     });
@@ -70,9 +80,13 @@ fn a_password_is_not_enough_to_have_texts_sent_without_end() {
             let jo = jo(admin, None).await?;
             for _ in 0..20 {
                 let (kind, number) = ("text".to_owned(), NUMBER.to_owned());
-                let tried = jo.enrol(EnrolmentSpec { kind, number, ..Default::default() }).await?;
+                let tried = jo
+                    .call(api::BeginEnrolment {
+                        body: EnrolmentSpec { kind, number, ..Default::default() },
+                    })
+                    .await?;
                 let wrong = EnrolmentAnswer { answer: text("0"), ..Default::default() };
-                jo.answer_enrolment(&tried.id, wrong).await?;
+                jo.call(api::AnswerEnrolment { id: tried.id.clone(), body: wrong }).await?;
             }
             Ok(())
         };
@@ -90,7 +104,11 @@ fn numbers_that_were_mistyped_do_not_block_the_next_one() {
             let jo = jo(admin, None).await?;
             for last in 0..5 {
                 let (kind, number) = ("text".to_owned(), format!("+44207946012{last}"));
-                let tried = jo.enrol(EnrolmentSpec { kind, number, ..Default::default() }).await?;
+                let tried = jo
+                    .call(api::BeginEnrolment {
+                        body: EnrolmentSpec { kind, number, ..Default::default() },
+                    })
+                    .await?;
                 assert!(!tried.failed, "number {last}");
             }
             Ok(())

@@ -1,7 +1,9 @@
 //! Imports tokens from files, and exports them into one.
 
 use data_encoding::BASE32_NOPAD;
-use watchword_admin::{DeviceKind, DeviceSpec, ExportSpec, PhoneSpec, RowOutcome, TokenRow};
+use watchword_api::{
+    self as api, DeviceKind, DeviceSpec, DryRun, ExportSpec, PhoneSpec, RowOutcome, TokenRow,
+};
 use watchword_core::user::device::Contact;
 use watchword_import::{PskcSecret, read_pskc, write_pskc};
 
@@ -15,7 +17,8 @@ fn token(serial: &str, key: u8) -> TokenRow {
 
 async fn import(at: &Scene, rows: &[TokenRow]) -> Vec<String> {
     let rows = rows.to_vec();
-    let outcomes = at.admin(async move |admin| admin.import_tokens(rows, false).await).await.done();
+    let outcomes =
+        at.perform(api::ImportTokens { query: DryRun::default(), body: rows }).await.done();
     let told = outcomes.into_iter().map(|outcome| match outcome {
         RowOutcome::Refused(reason) => reason,
         RowOutcome::Added => "added".to_owned(),
@@ -56,11 +59,11 @@ fn a_token_goes_out_and_comes_back_with_its_owner_and_all_that_was_learnt() {
         assert_eq!(import(&at, &[row]).await, ["added"]);
         let export = async || {
             let spec = ExportSpec::default();
-            at.admin(async move |admin| admin.export_tokens(spec).await).await.done().tokens
+            at.perform(api::ExportTokens { body: spec }).await.done().tokens
         };
         let before = export().await;
         let text = write_pskc(&before, b"correct horse").expect("a file");
-        at.admin(async |admin| admin.revoke_device("1").await).await.done();
+        at.perform(api::RemoveMethod { id: "1".to_owned() }).await.done();
         let rows = read_pskc(&text, Some(PskcSecret::Password(b"correct horse"))).expect("reads");
         let rows: Vec<_> = rows.into_iter().map(|(_, row)| row.expect("a token")).collect();
         assert_eq!(import(&at, &rows).await, ["added"]);
@@ -84,12 +87,11 @@ fn a_key_is_not_lost_because_its_user_is_there() {
                 contact: Contact::Text,
                 label: String::new(),
             };
-            let user =
-                watchword_admin::UserSpec { username: "jo".to_owned(), ..Default::default() };
-            watchword_admin::ImportRow { user, device, phone: Some(phone) }
+            let user = watchword_api::UserSpec { username: "jo".to_owned(), ..Default::default() };
+            watchword_api::ImportRow { user, device, phone: Some(phone) }
         };
         let import = async |rows: Vec<_>| {
-            at.admin(async move |admin| admin.import_users(rows, false).await).await.done()
+            at.perform(api::ImportUsers { query: DryRun::default(), body: rows }).await.done()
         };
         let lost = RowOutcome::Refused(
             "user \"jo\" is there already, and has no token with this key; add it with `watchword device import`"
@@ -102,8 +104,8 @@ fn a_key_is_not_lost_because_its_user_is_there() {
         );
         let outcomes = import(vec![row(Some(1)), row(Some(2))]).await;
         assert_eq!(outcomes, [RowOutcome::Exists, lost]);
-        let user = at.admin(async |admin| admin.user("jo").await).await.done();
-        let kinds: Vec<_> = user.devices.iter().map(|device| &*device.kind).collect();
+        let user = at.perform(api::ShowUser { user: "jo".to_owned() }).await.done().record;
+        let kinds: Vec<_> = user.devices.iter().map(|device| device.kind.as_str()).collect();
         assert_eq!(kinds, ["totp", "text"]);
     });
 }

@@ -1,13 +1,13 @@
 //! Users: their names and passwords.
 
-use watchword_admin::UserSpec;
+use watchword_api::{self as api, Deletion, UserFilter, UserSpec};
 
 use crate::harness::{Accepted, Asked, Outcome as _, Rejected, Scene, flow, text};
 
 /// Returns the reason why nobody can be added under this name.
 async fn refused(at: &Scene, name: &str) -> String {
     let spec = UserSpec { username: name.to_owned(), ..UserSpec::default() };
-    at.admin(async move |admin| admin.add_user(spec).await).await.map(drop).refused()
+    at.perform(api::AddUser { body: spec }).await.map(drop).refused()
 }
 
 #[test]
@@ -30,8 +30,11 @@ fn two_spellings_of_a_name_cannot_be_two_users() {
         for nobody in ["", "  ", "a\u{7}b", &"x".repeat(254)] {
             refused(&at, nobody).await;
         }
-        let users = at.admin(async |admin| admin.users(None, 10).await).await.done();
-        assert_eq!(users.total, 2);
+        let users = at
+            .perform(api::ListUsers { query: UserFilter { count: true, ..UserFilter::default() } })
+            .await
+            .done();
+        assert_eq!(users.total, Some(2));
     });
 }
 
@@ -40,7 +43,9 @@ fn a_deleted_user_is_gone_with_all_devices_and_a_namesake_starts_afresh() {
     flow(async |at| {
         let vpn = at.client_with("vpn", |it| it.first_factor = text("none")).await;
         let alice = at.user("alice").with_hotp().await;
-        at.admin(async |admin| admin.delete_user("alice").await).await.done();
+        at.perform(api::DeleteUser { user: "alice".to_owned(), query: Deletion::default() })
+            .await
+            .done();
         let status = at.admin(async |admin| Ok(admin.status())).await.done();
         assert_eq!((status.users, status.devices), (0, 0));
         assert_eq!(vpn.login("alice", &alice.passcode(0)).await, Rejected);

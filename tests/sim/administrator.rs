@@ -8,10 +8,11 @@ use std::time::Duration;
 use anyhow::{Context, ensure};
 use data_encoding::BASE32_NOPAD;
 use tokio::time::{sleep, timeout};
-use watchword_admin::{
-    Admin, AdminError, BlockSpec, BypassSpec, ClientEdit, ClientProtocol, ClientSpec, ClientView,
-    DeviceKind, DeviceSpec, ImportRow, PhoneSpec, PolicyChange, RadiusChange, RowOutcome,
-    SettingsEdit, UserEdit, UserSpec,
+use watchword_admin::{Admin, AdminError};
+use watchword_api::{
+    self as api, BlockSpec, BypassSpec, ClientEdit, ClientProtocol, ClientSpec, ClientView,
+    DeviceKind, DeviceSpec, DryRun, ImportRow, PhoneSpec, PolicyChange, RadiusChange, RowOutcome,
+    SettingsEdit, UnblockReason, UserEdit, UserSpec,
 };
 use watchword_cluster::ProposeError;
 use watchword_core::user::device::Contact;
@@ -132,22 +133,23 @@ pub(crate) async fn populate(
     let phones = [(Class::Texted, Contact::Text), (Class::Called, Contact::Call)];
     let phones = phones.map(|(class, contact)| (of_class(class), contact));
     let populated = at.run(async move |node| {
-        node.admin.edit_settings(edit).await?;
-        node.admin.add_directory(directory).await?;
+        node.admin.call(api::EditSettings { query: DryRun::default(), body: edit }).await?;
+        node.admin.call(api::AddDirectory { body: directory }).await?;
         for client in clients {
-            node.admin.add_client(client).await?;
+            node.admin.call(api::AddApplication { body: client }).await?;
         }
         role_changes::appoint(&node.admin).await?;
-        let outcomes = node.admin.import_users(rows, false).await?;
+        let outcomes =
+            node.admin.call(api::ImportUsers { query: DryRun::default(), body: rows }).await?;
         ensure!(outcomes.iter().all(|outcome| *outcome == RowOutcome::Added), "{outcomes:?}");
         for provider in providers(badge) {
-            node.admin.put_provider(provider).await?;
+            node.admin.call(api::PutProvider { body: provider }).await?;
         }
         for (users, contact) in phones {
             for (name, number) in users {
                 let (number, extension) = (format!("+{number}"), String::new());
                 let phone = PhoneSpec { number, extension, contact, label: String::new() };
-                node.admin.add_phone(&name, phone).await?;
+                node.admin.call(api::AddPhone { user: name.clone(), body: phone }).await?;
             }
         }
         let mut apps = Vec::new();
@@ -290,26 +292,50 @@ impl Operator {
         let end = match wish.clone() {
             Wish::Add(name) => {
                 let spec = UserSpec { username: name, ..UserSpec::default() };
-                ask(host, async move |admin| admin.add_user(spec).await.map(|_| None)).await
+                ask(host, async move |admin| {
+                    admin.call(api::AddUser { body: spec }).await.map(|_| None)
+                })
+                .await
             }
             Wish::Write(Field::Client(field), version) => {
                 let edit = ClientEdit { policy: keep(field, version), ..ClientEdit::default() };
-                ask(host, async move |admin| admin.edit_client(SHARED, edit).await.map(|_| None))
-                    .await
+                ask(host, async move |admin| {
+                    admin
+                        .call(api::EditApplication { name: SHARED.to_owned(), body: edit })
+                        .await
+                        .map(|_| None)
+                })
+                .await
             }
             Wish::Read(Field::Client(field)) => {
-                ask(host, async move |admin| Ok(Some(kept(field, &admin.client(SHARED).await?))))
-                    .await
+                ask(host, async move |admin| {
+                    Ok(Some(kept(
+                        field,
+                        &admin.call(api::ShowApplication { name: SHARED.to_owned() }).await?.record,
+                    )))
+                })
+                .await
             }
             Wish::Write(Field::Name(one), version) => {
                 let (name, full_name) = (name(one), Some(version.to_string()));
                 let edit = UserEdit { full_name, ..UserEdit::default() };
-                ask(host, async move |admin| admin.edit_user(&name, edit).await.map(|_| None)).await
+                ask(host, async move |admin| {
+                    admin.call(api::EditUser { user: name, body: edit }).await.map(|_| None)
+                })
+                .await
             }
             Wish::Read(Field::Name(one)) => {
                 let name = name(one);
                 ask(host, async move |admin| {
-                    Ok(Some(admin.user(&name).await?.full_name.parse().unwrap_or(0)))
+                    Ok(Some(
+                        admin
+                            .call(api::ShowUser { user: name.clone() })
+                            .await?
+                            .record
+                            .full_name
+                            .parse()
+                            .unwrap_or(0),
+                    ))
                 })
                 .await
             }
@@ -320,17 +346,24 @@ impl Operator {
             Wish::Open(one) => {
                 let name = name(one);
                 ask(host, async move |admin| {
-                    admin.unblock_user(&name, "").await?;
+                    admin
+                        .call(api::UnblockUser {
+                            user: name.clone(),
+                            query: UnblockReason::default(),
+                        })
+                        .await?;
                     let edit = UserEdit { enabled: Some(true), ..UserEdit::default() };
-                    admin.edit_user(&name, edit).await.map(|_| None)
+                    admin.call(api::EditUser { user: name.clone(), body: edit }).await.map(|_| None)
                 })
                 .await
             }
             Wish::Bypass(one) => {
                 let name = name(one);
                 let spec = BypassSpec { reason: "locked out".to_owned(), seconds: None };
-                ask(host, async move |admin| admin.bypass_user(&name, spec).await.map(|_| None))
-                    .await
+                ask(host, async move |admin| {
+                    admin.call(api::BypassUser { user: name, body: spec }).await.map(|_| None)
+                })
+                .await
             }
             // Only users do that.
             Wish::Answer { .. } => End::Refused,
@@ -340,8 +373,10 @@ impl Operator {
                 let protocol = Some(ClientProtocol::Radius(radius));
                 let edit = ClientEdit { protocol, ..ClientEdit::default() };
                 let name = format!("nas{nas}");
-                ask(host, async move |admin| admin.edit_client(&name, edit).await.map(|_| None))
-                    .await
+                ask(host, async move |admin| {
+                    admin.call(api::EditApplication { name, body: edit }).await.map(|_| None)
+                })
+                .await
             }
         };
         match (person, end) {
@@ -384,15 +419,16 @@ async fn shut(admin: &Admin, name: &str, way: u8) -> Result<(), AdminError> {
     match way {
         0..45 => {
             let edit = UserEdit { enabled: Some(false), ..UserEdit::default() };
-            admin.edit_user(name, edit).await.map(drop)
+            admin.call(api::EditUser { user: name.to_owned(), body: edit }).await.map(drop)
         }
         45..90 => {
             let spec = BlockSpec { reason: "a stolen phone".to_owned(), seconds: None };
-            admin.block_user(name, spec).await.map(drop)
+            admin.call(api::BlockUser { user: name.to_owned(), body: spec }).await.map(drop)
         }
         _ => {
-            for device in admin.user(name).await?.devices {
-                admin.revoke_device(&device.id).await?;
+            for device in admin.call(api::ShowUser { user: name.to_owned() }).await?.record.devices
+            {
+                admin.call(api::RemoveMethod { id: device.id.clone() }).await?;
             }
             Ok(())
         }

@@ -10,7 +10,7 @@ use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::task::spawn_local;
 use tokio_rustls::TlsAcceptor;
 use turmoil::net::TcpListener;
-use watchword_admin::{DirectoryFields, DirectorySpec, RadiusEdit};
+use watchword_api::{DirectoryFields, DirectorySpec, RadiusEdit};
 use watchword_radius::attribute::AttributeType;
 use watchword_radius::packet::{Code, Packet};
 use watchword_radius::password::reveal;

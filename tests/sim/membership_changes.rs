@@ -6,6 +6,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use tokio::time::sleep;
+use watchword_api as api;
 use watchword_core::node::NodeId;
 
 use crate::cluster_setup::{Office, admit};
@@ -129,7 +130,9 @@ async fn remove(desk: &Desk, hosts: &[Rc<Host>], node: NodeId) -> bool {
         let at = running(hosts, attempt).filter(|at| at.node() != Some(node));
         if let Some(at) = at {
             // Try again also after an attempt whose outcome is unknown.
-            let removed = at.run(async move |handles| handles.admin.remove_node(node).await).await;
+            let removed = at
+                .run(async move |handles| handles.admin.call(api::RemoveMember { id: node }).await)
+                .await;
             if matches!(removed, Some(Ok(removed)) if removed.left) {
                 let (added, removed) = desk.done.get();
                 desk.done.set((added, removed + 1));

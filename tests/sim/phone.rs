@@ -10,7 +10,7 @@ use aws_lc_rs::rand::SystemRandom;
 use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair};
 use data_encoding::{BASE64, BASE64URL_NOPAD};
 use tokio::time::timeout;
-use watchword_admin::InvitationSpec;
+use watchword_api::{self as api, InvitationSpec};
 use watchword_auth::{
     AppAnswer, AppError, ApprovalRequest, EnrolledApp, ProviderCallback, Subscription,
     SubscriptionKeys, answer_text, app_key_text, question_text, subscription_text,
@@ -59,7 +59,10 @@ impl Phone {
         let key = EcdsaKeyPair::generate(&ECDSA_P256_SHA256_FIXED_SIGNING).context("no key")?;
         let invitation = node
             .admin
-            .invite_app(name, InvitationSpec { seconds: 600, mail: false, replaces: None })
+            .call(api::InviteUser {
+                user: name.to_owned(),
+                body: InvitationSpec { seconds: 600, mail: false, replaces: None },
+            })
             .await?;
         let public_key = key.public_key().as_ref();
         let app = node.logins.activate_app(&invitation.code, public_key, "phone").await?;

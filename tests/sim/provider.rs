@@ -9,7 +9,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::task::spawn_local;
 use tokio_rustls::TlsAcceptor;
 use turmoil::net::TcpListener;
-use watchword_admin::{GatewaySpec, ProviderSpec};
+use watchword_api::{GatewaySpec, ProviderSpec};
 
 use crate::phone::Call;
 

@@ -4,7 +4,8 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use tokio::time::{sleep, timeout};
-use watchword_admin::{Admin, AdminError, BlockSpec, By, GrantView, UserSpec};
+use watchword_admin::{Admin, AdminError, RequestContext};
+use watchword_api::{self as api, BlockSpec, GrantView, RoleFilter, UserSpec};
 use watchword_core::access::actor::Actor;
 use watchword_core::id::RequestId;
 
@@ -21,9 +22,13 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 /// Adds both users, and gives the administrator the role.
 pub(crate) async fn appoint(admin: &Admin) -> Result<(), AdminError> {
     for name in [DEPUTY, CHARGE] {
-        admin.add_user(UserSpec { username: name.to_owned(), ..UserSpec::default() }).await?;
+        admin
+            .call(api::AddUser {
+                body: UserSpec { username: name.to_owned(), ..UserSpec::default() },
+            })
+            .await?;
     }
-    admin.add_administrator(DEPUTY, grant()).await.map(drop)
+    admin.call(api::AddAdministrator { user: DEPUTY.to_owned(), body: grant() }).await.map(drop)
 }
 
 fn grant() -> GrantView {
@@ -49,8 +54,19 @@ pub(crate) async fn run(
         let (has_role, request) = (random.bool(), RequestId(random.u128(..).to_be_bytes()));
         let changed = running[at].run(move |node| async move {
             match has_role {
-                true => node.admin.add_administrator(DEPUTY, grant()).await.map(drop),
-                false => node.admin.remove_administrator(DEPUTY, None).await,
+                true => node
+                    .admin
+                    .call(api::AddAdministrator { user: DEPUTY.to_owned(), body: grant() })
+                    .await
+                    .map(drop),
+                false => {
+                    node.admin
+                        .call(api::RemoveAdministrator {
+                            user: DEPUTY.to_owned(),
+                            query: RoleFilter::default(),
+                        })
+                        .await
+                }
             }
         });
         let ask = |host: &Rc<Host>| {
@@ -66,5 +82,9 @@ pub(crate) async fn run(
 async fn block(admin: Admin, request: RequestId) -> Result<(), AdminError> {
     let actor = Actor::Administrator { user: admin.id_of(DEPUTY).await?, through: "".into() };
     let spec = BlockSpec { reason: "a test".to_owned(), seconds: Some(60) };
-    admin.by(By::new(actor, "", Some(request))).block_user(CHARGE, spec).await.map(drop)
+    admin
+        .with_context(RequestContext::new(actor, "", Some(request)))
+        .call(api::BlockUser { user: CHARGE.to_owned(), body: spec })
+        .await
+        .map(drop)
 }

@@ -1,15 +1,17 @@
 //! Keys of programs, sessions of people, and who shows one of them.
 
-pub(crate) mod requester;
+pub(crate) mod request_context;
 pub(crate) mod role;
 
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use data_encoding::BASE64URL_NOPAD;
 use sha2::{Digest, Sha256};
 use smol_str::SmolStr;
-use watchword_api::{CallerView, KeySpec, KeyView, MadeKey, SessionView, SignIn, SignedIn};
-use watchword_base::{clock, compiled_here};
+use watchword_api::{self as api, CallerView, KeyView, MadeKey, SessionView, SignedIn};
+use watchword_base::clock;
+use watchword_base::clock::rfc3339;
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
 use watchword_core::access::{Access, Holder};
@@ -25,7 +27,7 @@ use zeroize::Zeroizing;
 use super::certificate::parse_authorities;
 use super::client::find_client;
 use super::login::{timeout, view};
-use super::{Admin, AdminError, rfc3339};
+use super::{Admin, AdminError, Handler};
 use watchword_auth::{ApiLogin, LoginInput, LoginStatus};
 
 /// How the secret of a key begins, so that people and scanners recognise one that was published.
@@ -40,12 +42,12 @@ const SESSION_MS: u64 = 12 * 60 * 60 * 1000;
 const USE_MS: u64 = 24 * 60 * 60 * 1000;
 
 /// A secret that somebody shows.
-struct Shown {
+struct PresentedSecret {
     id: AccessId,
     digest: [u8; 32],
 }
 
-impl Shown {
+impl PresentedSecret {
     /// The digest of a certificate. It begins with the id of the key.
     fn certificate(digest: [u8; 32]) -> Self {
         let id = std::array::from_fn(|at| digest.get(at).copied().unwrap_or_default());
@@ -65,12 +67,11 @@ fn digest(secret: &str) -> [u8; 32] {
     Sha256::digest(secret).into()
 }
 
-impl Admin {
-    /// Gives a program a key. The client must be of the kind `sdk`.
-    ///
-    /// # Errors
-    /// When there is no such client, or the caller lacks what the key should allow.
-    pub async fn add_key(&self, client: &str, spec: KeySpec) -> Result<MadeKey, AdminError> {
+/// Gives a program a key. The client must be of the kind `sdk`.
+#[async_trait]
+impl Handler<api::AddKey> for Admin {
+    async fn handle(&self, op: api::AddKey) -> Result<MadeKey, AdminError> {
+        let (client, spec) = (op.name.as_str(), op.body);
         let state = self.state().await?;
         let (client, _) = find_client(&state, client)?;
         let permissions = match &spec.permissions {
@@ -85,10 +86,12 @@ impl Admin {
             )));
         }
         let (shown, secret) = match &spec.certificate {
-            Some(certificate) => (Shown::certificate(parse_certificate(certificate)?), None),
+            Some(certificate) => {
+                (PresentedSecret::certificate(parse_certificate(certificate)?), None)
+            }
             None => {
                 let (id, secret) = self.new_secret(KEY_MARK)?;
-                (Shown { id, digest: digest(&secret) }, Some(secret))
+                (PresentedSecret { id, digest: digest(&secret) }, Some(secret))
             }
         };
         let id = shown.id;
@@ -106,13 +109,12 @@ impl Admin {
         let key = state.accesses().get(id).ok_or(Refusal::AccessUnknown)?;
         Ok(MadeKey { key: key_view(&state, id, key), secret })
     }
+}
 
-    /// All keys of programs.
-    ///
-    /// # Errors
-    /// When no fresh state can be read.
-    pub async fn keys(&self) -> Result<Vec<KeyView>, AdminError> {
-        let state = self.see(Permission::SeeClients).await?;
+#[async_trait]
+impl Handler<api::ListKeys> for Admin {
+    async fn handle(&self, _: api::ListKeys) -> Result<Vec<KeyView>, AdminError> {
+        let state = self.state_for(api::ListKeys::NEEDS).await?;
         let keys = state.accesses().iter().filter(|(_, access)| access.person().is_none());
         let mut keys: Vec<_> = keys.map(|(id, key)| key_view(&state, id, key)).collect();
         keys.sort_by(|one, other| {
@@ -120,54 +122,33 @@ impl Admin {
         });
         Ok(keys)
     }
+}
 
-    /// Ends a key or a session.
-    ///
-    /// # Errors
-    /// When there is none with this id.
-    pub async fn end_access(&self, id: &str) -> Result<(), AdminError> {
-        let unknown = || AdminError::NotFound { what: "key or session", name: id.to_owned() };
-        let access = id.parse().map_err(|_| unknown())?;
-        match self.propose(EndAccess { access }.into()).await {
-            Err(AdminError::Refused(Refusal::AccessUnknown)) => Err(unknown()),
-            ended => ended,
-        }
-    }
-
-    /// The sessions of people.
-    ///
-    /// # Errors
-    /// When no fresh state can be read.
-    pub async fn sessions(&self) -> Result<Vec<SessionView>, AdminError> {
-        let state = self.see(Permission::SeeAdministrators).await?;
+#[async_trait]
+impl Handler<api::ListSessions> for Admin {
+    async fn handle(&self, _: api::ListSessions) -> Result<Vec<SessionView>, AdminError> {
+        let state = self.state_for(api::ListSessions::NEEDS).await?;
         let sessions = state.accesses().iter();
         Ok(sessions.filter_map(|(id, access)| session_view(&state, id, access)).collect())
     }
+}
 
-    /// The sessions of one person.
-    pub(super) fn sessions_of(&self, state: &State, user: UserId) -> Vec<SessionView> {
-        let sessions = state.accesses().sessions_of(user);
-        let open = sessions.filter_map(|id| Some((id, state.accesses().get(id)?)));
-        open.filter_map(|(id, access)| session_view(state, id, access)).collect()
-    }
-
-    /// Ends all sessions of a user.
-    ///
-    /// # Errors
-    /// When there is no such user.
-    pub async fn end_sessions(&self, name: &str) -> Result<(), AdminError> {
-        let (user, _) = self.find_visible(&self.state().await?, Permission::HelpUsers, name)?;
+#[async_trait]
+impl Handler<api::EndSessions> for Admin {
+    async fn handle(&self, op: api::EndSessions) -> Result<(), AdminError> {
+        let (user, _) =
+            self.find_visible(&self.state().await?, api::EndSessions::NEEDS, &op.user)?;
         self.propose(EndSessions { user }.into()).await
     }
+}
 
-    /// Signs somebody in, or goes on with a sign-in. The policy of the client `console` applies.
-    ///
-    /// # Errors
-    /// When nothing could be decided, or sessions are not known yet in the cluster.
-    #[compiled_here]
-    pub async fn sign_in(&self, sign_in: SignIn) -> Result<SignedIn, AdminError> {
+/// Signs somebody in, or goes on with a sign-in. The policy of the client `console` applies.
+#[async_trait]
+impl Handler<api::CreateSession> for Admin {
+    async fn handle(&self, op: api::CreateSession) -> Result<SignedIn, AdminError> {
+        let sign_in = op.body;
         self.cluster.look(|state| state.require(|rules| rules.has_sessions))?;
-        let from = self.by.from.as_str();
+        let from = self.context.from.as_str();
         let (id, timeout) = (RequestId(self.draw()?), timeout(sign_in.wait_seconds));
         let username = sign_in.username.as_str().into();
         let client = if sign_in.portal { PORTAL } else { CONSOLE };
@@ -191,6 +172,66 @@ impl Admin {
         let (secret, expires) = self.open_session(user, attempt, client).await?;
         Ok(SignedIn { login: shown, secret: Some(secret), expires: Some(rfc3339(expires)) })
     }
+}
+
+#[async_trait]
+impl Handler<api::ShowCaller> for Admin {
+    async fn handle(&self, _: api::ShowCaller) -> Result<CallerView, AdminError> {
+        let state = self.state().await?;
+        let allowed = |one: &Permission| state.check_some(&self.context.actor, *one).is_ok();
+        let permissions = Permission::ALL.into_iter().filter(allowed);
+        let limited = permissions.clone().filter(|one| !self.is_permitted(&state, *one, None));
+        let name = |one: Permission| one.name().to_owned();
+        Ok(CallerView {
+            name: self.caller_name(&state).to_string(),
+            permissions: permissions.map(name).collect(),
+            limited: limited.map(name).collect(),
+        })
+    }
+}
+
+#[async_trait]
+impl Handler<api::SignOut> for Admin {
+    async fn handle(&self, _: api::SignOut) -> Result<(), AdminError> {
+        let Actor::Session { session, .. } = self.context.actor else {
+            return Err(AdminError::Invalid("only somebody who has signed in can sign out".into()));
+        };
+        // The node's own word is enough: the session may end in any case.
+        self.propose_alone(EndAccess { access: session }.into()).await
+    }
+}
+
+#[async_trait]
+impl Handler<api::RemoveKey> for Admin {
+    async fn handle(&self, op: api::RemoveKey) -> Result<(), AdminError> {
+        self.end_access(&op.id).await
+    }
+}
+
+#[async_trait]
+impl Handler<api::EndSession> for Admin {
+    async fn handle(&self, op: api::EndSession) -> Result<(), AdminError> {
+        self.end_access(&op.id).await
+    }
+}
+
+impl Admin {
+    /// Ends a key or a session.
+    async fn end_access(&self, id: &str) -> Result<(), AdminError> {
+        let unknown = || AdminError::NotFound { what: "key or session", name: id.to_owned() };
+        let access = id.parse().map_err(|_| unknown())?;
+        match self.propose(EndAccess { access }.into()).await {
+            Err(AdminError::Refused(Refusal::AccessUnknown)) => Err(unknown()),
+            ended => ended,
+        }
+    }
+
+    /// The sessions of one person.
+    pub(super) fn sessions_of(&self, state: &State, user: UserId) -> Vec<SessionView> {
+        let sessions = state.accesses().sessions_of(user);
+        let open = sessions.filter_map(|id| Some((id, state.accesses().get(id)?)));
+        open.filter_map(|(id, access)| session_view(state, id, access)).collect()
+    }
 
     async fn open_session(
         &self,
@@ -199,7 +240,7 @@ impl Admin {
         client: ClientId,
     ) -> Result<(String, Timestamp), AdminError> {
         let (id, secret) = self.new_secret(SESSION_MARK)?;
-        let (digest, from) = (digest(&secret), self.by.from.as_str().into());
+        let (digest, from) = (digest(&secret), self.context.from.as_str().into());
         let for_ms = self.cluster.look(|state| match state.user(user) {
             Some(user) if client == PORTAL => state.settings().portal_session_ms(user),
             _ => SESSION_MS,
@@ -209,41 +250,12 @@ impl Admin {
         Ok((secret, clock::now().plus_ms(for_ms)))
     }
 
-    /// Who asks, and what that one may do.
-    ///
-    /// # Errors
-    /// When no fresh state can be read.
-    pub async fn caller(&self) -> Result<CallerView, AdminError> {
-        let state = self.state().await?;
-        let allowed = |one: &Permission| state.check_some(&self.by.actor, *one).is_ok();
-        let permissions = Permission::ALL.into_iter().filter(allowed);
-        let limited = permissions.clone().filter(|one| !self.sees(&state, *one, None));
-        let name = |one: Permission| one.name().to_owned();
-        Ok(CallerView {
-            name: self.shown_as(&state).to_string(),
-            permissions: permissions.map(name).collect(),
-            limited: limited.map(name).collect(),
-        })
-    }
-
-    /// Ends the session of whoever asks.
-    ///
-    /// # Errors
-    /// When the caller has none.
-    pub async fn sign_out(&self) -> Result<(), AdminError> {
-        let Actor::Session { session, .. } = self.by.actor else {
-            return Err(AdminError::Invalid("only somebody who has signed in can sign out".into()));
-        };
-        // The node's own word is enough: the session may end in any case.
-        self.propose_alone(EndAccess { access: session }.into()).await
-    }
-
     /// Who shows `secret`, as a key or a session. `None`: nobody.
     ///
     /// # Errors
     /// When no fresh state can be read.
     pub async fn holder(&self, secret: &str) -> Result<Option<Actor>, AdminError> {
-        match Shown::parse(secret) {
+        match PresentedSecret::parse(secret) {
             Some(shown) => self.holder_of(shown).await,
             None => Ok(None),
         }
@@ -257,10 +269,10 @@ impl Admin {
         &self,
         digest: [u8; 32],
     ) -> Result<Option<Actor>, AdminError> {
-        self.holder_of(Shown::certificate(digest)).await
+        self.holder_of(PresentedSecret::certificate(digest)).await
     }
 
-    async fn holder_of(&self, shown: Shown) -> Result<Option<Actor>, AdminError> {
+    async fn holder_of(&self, shown: PresentedSecret) -> Result<Option<Actor>, AdminError> {
         let find = |state: &State| {
             let access = state.accesses().get(shown.id)?;
             let is_open = access.is_open(clock::now().max(state.time()));

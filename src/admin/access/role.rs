@@ -3,22 +3,20 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use watchword_api::{AdministratorView, GrantView, RoleSpec, RoleView};
+use async_trait::async_trait;
+use watchword_api::{self as api, AdministratorView, GrantView, RoleView};
 use watchword_core::Refusal;
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::{Grant, is_built_in};
 use watchword_core::command::{GrantRoles, PutRole, RemoveRole};
 use watchword_core::state::State;
 
-use crate::{Admin, AdminError};
+use crate::{Admin, AdminError, Handler};
 
-impl Admin {
-    /// All roles, first those that every cluster has.
-    ///
-    /// # Errors
-    /// When no fresh state can be read.
-    pub async fn roles(&self) -> Result<Vec<RoleView>, AdminError> {
-        let state = self.see(Permission::SeeAdministrators).await?;
+#[async_trait]
+impl Handler<api::ListRoles> for Admin {
+    async fn handle(&self, _: api::ListRoles) -> Result<Vec<RoleView>, AdminError> {
+        let state = self.state_for(api::ListRoles::NEEDS).await?;
         let view = |(name, purpose, allowed): (&str, &str, BTreeSet<Permission>)| RoleView {
             name: name.to_owned(),
             purpose: purpose.to_owned(),
@@ -27,53 +25,50 @@ impl Admin {
         };
         Ok(state.roles().map(view).collect())
     }
+}
 
-    /// Adds a role, or changes what it allows.
-    ///
-    /// # Errors
-    /// When a permission is unknown, or every cluster has the role.
-    pub async fn put_role(&self, spec: RoleSpec) -> Result<(), AdminError> {
+#[async_trait]
+impl Handler<api::PutRole> for Admin {
+    async fn handle(&self, op: api::PutRole) -> Result<(), AdminError> {
         let permission = |name: &String| {
             Permission::parse(name).ok_or_else(|| {
                 let known = Permission::ALL.map(Permission::name).join(", ");
                 AdminError::Invalid(format!("{name:?} is no permission; there are {known}"))
             })
         };
-        let permissions = spec.permissions.iter().map(permission).collect::<Result<_, _>>()?;
-        self.propose(PutRole { name: spec.name.trim().into(), permissions }.into()).await
+        let permissions = op.body.permissions.iter().map(permission).collect::<Result<_, _>>()?;
+        self.propose(PutRole { name: op.body.name.trim().into(), permissions }.into()).await
     }
+}
 
-    /// Removes a role that nobody has.
-    ///
-    /// # Errors
-    /// When there is none, or somebody has it.
-    pub async fn remove_role(&self, name: &str) -> Result<(), AdminError> {
+#[async_trait]
+impl Handler<api::RemoveRole> for Admin {
+    async fn handle(&self, op: api::RemoveRole) -> Result<(), AdminError> {
+        let name = op.name.as_str();
         self.propose(RemoveRole { name: name.into() }.into()).await
     }
+}
 
-    /// The administrators, by name.
-    ///
-    /// # Errors
-    /// When no fresh state can be read.
-    pub async fn administrators(&self) -> Result<Vec<AdministratorView>, AdminError> {
-        let state = self.see(Permission::SeeAdministrators).await?;
+#[async_trait]
+impl Handler<api::ListAdministrators> for Admin {
+    async fn handle(
+        &self,
+        _: api::ListAdministrators,
+    ) -> Result<Vec<AdministratorView>, AdminError> {
+        let state = self.state_for(api::ListAdministrators::NEEDS).await?;
         let all = state.administrators();
         let mut all: Vec<_> = all.filter_map(|(id, grants)| view(&state, id, grants)).collect();
         all.sort_by(|one, other| one.username.cmp(&other.username));
         Ok(all)
     }
+}
 
-    /// Gives a user a role, in place of the same one with other groups.
-    ///
-    /// # Errors
-    /// When there is no such user or role.
-    pub async fn add_administrator(
-        &self,
-        name: &str,
-        new: GrantView,
-    ) -> Result<AdministratorView, AdminError> {
+#[async_trait]
+impl Handler<api::AddAdministrator> for Admin {
+    async fn handle(&self, op: api::AddAdministrator) -> Result<AdministratorView, AdminError> {
+        let (name, new) = (op.user.as_str(), op.body);
         let state = self.state().await?;
-        let (id, _) = self.find_visible(&state, Permission::EditAdministrators, name)?;
+        let (id, _) = self.find_visible(&state, api::AddAdministrator::NEEDS, name)?;
         let others = state.grants(id).iter().filter(|grant| *grant.role != *new.role);
         if !state.roles().any(|(name, ..)| name == new.role) {
             let known = state.roles().map(|(name, ..)| name).collect::<Vec<_>>().join(", ");
@@ -93,18 +88,14 @@ impl Admin {
         let state = self.state().await?;
         view(&state, id, state.grants(id)).ok_or_else(|| Refusal::UserUnknown.into())
     }
+}
 
-    /// Takes a role of a user away, or all roles.
-    ///
-    /// # Errors
-    /// When the user does not have it, or is the last owner.
-    pub async fn remove_administrator(
-        &self,
-        name: &str,
-        role: Option<&str>,
-    ) -> Result<(), AdminError> {
+#[async_trait]
+impl Handler<api::RemoveAdministrator> for Admin {
+    async fn handle(&self, op: api::RemoveAdministrator) -> Result<(), AdminError> {
+        let (name, role) = (op.user.as_str(), op.query.role.as_deref());
         let state = self.state().await?;
-        let (id, _) = self.find_visible(&state, Permission::EditAdministrators, name)?;
+        let (id, _) = self.find_visible(&state, api::RemoveAdministrator::NEEDS, name)?;
         let grants = state.grants(id);
         let is_taken = |grant: &Grant| role.is_none_or(|role| *grant.role == *role);
         if !grants.iter().any(is_taken) {

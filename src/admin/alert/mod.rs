@@ -7,17 +7,19 @@ mod send;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use async_trait::async_trait;
 use futures::future::join_all;
-use watchword_api::{AlertKind, AlertView, StatusView};
+use watchword_api::{self as api, AlertKind, AlertView, StatusView};
 use watchword_auth::RecentError;
-use watchword_base::{clock, compiled_here};
+use watchword_base::clock;
+use watchword_base::clock::rfc3339;
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::Reach;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
-use super::history::statistics::{HOUR_MS, Hours};
-use super::{Admin, AdminError, By, rfc3339};
+use super::history::statistics::{HOUR_MS, HourlyCounts};
+use super::{Admin, AdminError, Handler, RequestContext};
 
 /// How long another node may take to say how it is.
 const TIMEOUT: Duration = Duration::from_millis(500);
@@ -31,23 +33,22 @@ const REFUSALS_MIN: u64 = 20;
 /// A node with less room on its disk needs attention, in bytes.
 const DISK_BYTES_MIN: u64 = 512 * 1024 * 1024;
 
-impl Admin {
-    /// What needs attention in the whole cluster, as far as the caller may know it.
-    ///
-    /// # Errors
-    /// When the caller may not see logins, or no fresh state can be read.
-    #[compiled_here]
-    pub async fn alerts(&self) -> Result<Vec<AlertView>, AdminError> {
-        let state = self.see(Permission::SeeLogins).await?;
-        let sees_nodes = state.check_some(&self.by.actor, Permission::SeeNodes).is_ok();
+#[async_trait]
+impl Handler<api::ListAlerts> for Admin {
+    async fn handle(&self, _: api::ListAlerts) -> Result<Vec<AlertView>, AdminError> {
+        let state = self.state_for(api::ListAlerts::NEEDS).await?;
+        let sees_nodes = state.check_some(&self.context.actor, Permission::SeeNodes).is_ok();
         let mut alerts = self.alerts_of_nodes(&state).await;
         alerts.retain(|alert| sees_nodes || alert.kind.stops_logins());
-        let reach = state.reach(&self.by.actor, Permission::SeeLogins)?;
+        let reach = state.reach(&self.context.actor, api::ListAlerts::NEEDS)?;
         let now = clock::now().max(state.time());
-        let of_logins = self.with_tally(move |tally| {
-            let Some(tally) = tally else { return Ok(Vec::new()) };
-            let recent =
-                tally.frauds.iter().rev().take_while(|(time, _)| now.ms_since(*time) < FRAUD_MS);
+        let of_logins = self.with_statistics(move |statistics| {
+            let Some(statistics) = statistics else { return Ok(Vec::new()) };
+            let recent = statistics
+                .frauds
+                .iter()
+                .rev()
+                .take_while(|(time, _)| now.ms_since(*time) < FRAUD_MS);
             let frauds = recent.filter(|(.., user)| {
                 state.user(*user).is_some_and(|user| reach.covers(Some(user)))
             });
@@ -58,7 +59,7 @@ impl Admin {
                 AlertKind::Fraud.about(name, text)
             });
             let refusals =
-                unusual_refusals(&tally.hours, now).filter(|_| reach == Reach::Everybody);
+                unusual_refusals(&statistics.hours, now).filter(|_| reach == Reach::Everybody);
             Ok(frauds.chain(refusals).collect())
         });
         alerts.extend(of_logins.await?);
@@ -69,9 +70,11 @@ impl Admin {
         }
         Ok(distinct.into_values().collect())
     }
+}
 
+impl Admin {
     async fn alerts_of_nodes(&self, state: &State) -> Vec<AlertView> {
-        let (own, node) = (self.status(), self.by(By::node(self.node())));
+        let (own, node) = (self.status(), self.with_context(RequestContext::node(self.node())));
         let (down, up): (Vec<_>, Vec<_>) =
             state.nodes().present().partition(|(id, _)| own.down.contains(id));
         let mut alerts: Vec<_> = (down.iter())
@@ -83,7 +86,9 @@ impl Admin {
             let text = "The cluster can lose no other node: if one more fails, nobody can sign in.";
             alerts.push(AlertKind::Tolerance.about("", text.to_owned()));
         }
-        let asked = up.iter().map(|(id, _)| tokio::time::timeout(TIMEOUT, node.status_of(*id)));
+        let asked = up
+            .iter()
+            .map(|(id, _)| tokio::time::timeout(TIMEOUT, node.call(api::ShowNode { id: *id })));
         // A node that says nothing now counts as down in a moment.
         let statuses = join_all(asked).await.into_iter().flatten().flatten();
         alerts.extend(statuses.flat_map(of_status));
@@ -137,7 +142,7 @@ fn of_status(status: StatusView) -> Vec<AlertView> {
 }
 
 /// Says so if this hour has twice as many refusals as the same hour of any earlier week.
-fn unusual_refusals(hours: &Hours, now: Timestamp) -> Option<AlertView> {
+fn unusual_refusals(hours: &HourlyCounts, now: Timestamp) -> Option<AlertView> {
     let refused = |hour: u64| -> u64 {
         let endings = hours.within(hour..hour + 1);
         endings.filter(|(_, ending, _)| ending.verdict.is_err()).map(|(.., count)| count).sum()
@@ -165,7 +170,7 @@ mod tests {
     fn refusals_are_unusual_by_what_this_hour_of_the_week_has_seen() {
         // Refusals in the same hour of successive weeks, the present one last.
         let is_unusual = |weeks: &[u64]| {
-            let (state, mut hours) = (State::default(), Hours::default());
+            let (state, mut hours) = (State::default(), HourlyCounts::default());
             for (week, count) in (0..).zip(weeks) {
                 let refusal = login(
                     0,

@@ -9,7 +9,8 @@ use std::time::Duration;
 
 use serde_json::json;
 use tokio::time::{Instant, MissedTickBehavior};
-use watchword_api::{AlertKind, AlertView};
+use watchword_api::{self as api, AlertKind, AlertView};
+use watchword_base::clock::rfc3339;
 use watchword_base::error_chain::chain;
 use watchword_base::{clock, compiled_here};
 use watchword_cluster::ReadError;
@@ -17,7 +18,7 @@ use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_delivery::Message;
 
-use crate::{Admin, AdminError, rfc3339};
+use crate::{Admin, AdminError};
 
 /// Pause between two looks.
 const LOOK: Duration = Duration::from_secs(5);
@@ -32,13 +33,13 @@ const MAIL_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Somebody who gets alerts.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-enum Receiver {
+enum Recipient {
     Mail(String),
     Webhook(String),
 }
 
 /// An alert on its way to one receiver.
-struct Errand {
+struct PendingAlert {
     /// When it was last true.
     seen: Instant,
     /// When to send it. `None`: it was sent.
@@ -51,24 +52,27 @@ impl Admin {
     pub async fn send_alerts(self) {
         let mut look = tokio::time::interval(LOOK);
         look.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut errands = BTreeMap::new();
+        let mut pending_alerts = BTreeMap::new();
         let sending = async {
             loop {
                 look.tick().await;
-                self.send_due(&mut errands).await;
+                self.send_due(&mut pending_alerts).await;
             }
         };
         self.stop.run_until_cancelled(sending).await;
     }
 
-    async fn send_due(&self, errands: &mut BTreeMap<(AlertKind, String, Receiver), Errand>) {
-        let receivers = self.cluster.look(receivers);
-        if receivers.is_empty() {
-            return errands.clear();
+    async fn send_due(
+        &self,
+        pending_alerts: &mut BTreeMap<(AlertKind, String, Recipient), PendingAlert>,
+    ) {
+        let recipients = self.cluster.look(recipients);
+        if recipients.is_empty() {
+            return pending_alerts.clear();
         }
         let alerts = match self.alerts_to_send().await {
             Ok(alerts) => alerts,
-            Err(error) => return tracing::debug!(error = chain(&error), "no alerts are known"),
+            Err(error) => return tracing::debug!(error = chain(&error), "cannot check for alerts"),
         };
         let now = tokio::time::Instant::now();
         // Anybody can send a packet under a gateway's address, and must not fill a mailbox by that.
@@ -76,24 +80,29 @@ impl Admin {
             let waits =
                 matches!(alert.kind, AlertKind::Node | AlertKind::Leader | AlertKind::Tolerance);
             let due = Some(if waits { now + DOWN_MIN } else { now });
-            for receiver in &receivers {
-                let key = (alert.kind, alert.subject.clone(), receiver.clone());
-                let errand = errands.entry(key).or_insert(Errand { seen: now, due });
-                errand.seen = now;
-                if errand.due.is_some_and(|due| due <= now) {
-                    errand.due = self.send(alert, receiver).await.err().map(|error| {
-                        tracing::warn!(error, alert = alert.text, "an alert is sent later");
+            for recipient in &recipients {
+                let key = (alert.kind, alert.subject.clone(), recipient.clone());
+                let pending = pending_alerts.entry(key).or_insert(PendingAlert { seen: now, due });
+                pending.seen = now;
+                if pending.due.is_some_and(|due| due <= now) {
+                    pending.due = self.send(alert, recipient).await.err().map(|error| {
+                        tracing::warn!(
+                            error,
+                            alert = alert.text,
+                            "cannot send an alert; will retry"
+                        );
                         now + RETRY
                     });
                 }
             }
         }
-        errands.retain(|_, one| one.seen == now || (one.due.is_none() && now - one.seen < QUIET));
+        pending_alerts
+            .retain(|_, one| one.seen == now || (one.due.is_none() && now - one.seen < QUIET));
     }
 
     async fn alerts_to_send(&self) -> Result<Vec<AlertView>, AdminError> {
         match self.state().await {
-            Ok(_) if self.leads() => self.alerts().await,
+            Ok(_) if self.leads() => self.call(api::ListAlerts {}).await,
             Ok(_) => Ok(Vec::new()),
             Err(AdminError::Read(ReadError::NoLeader | ReadError::NoQuorum)) => {
                 let node = self.node();
@@ -106,13 +115,13 @@ impl Admin {
         }
     }
 
-    async fn send(&self, alert: &AlertView, receiver: &Receiver) -> Result<(), String> {
+    async fn send(&self, alert: &AlertView, recipient: &Recipient) -> Result<(), String> {
         let (name, carriers) = self
             .cluster
             .look(|state| (state.settings().portal_name(), state.carriers(Medium::Mail)));
         let (AlertView { kind, subject, text }, deliveries) = (alert, &self.reach.deliveries);
-        match receiver {
-            Receiver::Mail(to) => {
+        match recipient {
+            Recipient::Mail(to) => {
                 let beginning = text.split(": ").next().unwrap_or_default();
                 let subject = format!("{name}: {}", beginning.trim_end_matches('.'));
                 let text = format!(
@@ -125,7 +134,7 @@ impl Admin {
                     .map(drop)
                     .map_err(|error| chain(&error))
             }
-            Receiver::Webhook(url) => {
+            Recipient::Webhook(url) => {
                 let json = json!({"kind": kind, "subject": subject, "text": text, "time": rfc3339(clock::now())});
                 deliveries.post(url, json.to_string()).await.map_err(|error| chain(&error))
             }
@@ -133,9 +142,9 @@ impl Admin {
     }
 }
 
-fn receivers(state: &State) -> Vec<Receiver> {
+fn recipients(state: &State) -> Vec<Recipient> {
     let (mail, webhook) = (state.settings().alert_mail(), state.settings().alert_webhook());
     let mail = mail.split(',').map(str::trim).filter(|one| !one.is_empty());
-    let webhook = (!webhook.is_empty()).then(|| Receiver::Webhook(webhook.to_string()));
-    mail.map(|address| Receiver::Mail(address.to_owned())).chain(webhook).collect()
+    let webhook = (!webhook.is_empty()).then(|| Recipient::Webhook(webhook.to_string()));
+    mail.map(|address| Recipient::Mail(address.to_owned())).chain(webhook).collect()
 }

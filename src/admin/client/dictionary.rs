@@ -5,26 +5,24 @@
 
 use std::sync::Arc;
 
-use watchword_api::{AttributeView, DictionarySpec, DictionaryView};
+use async_trait::async_trait;
+use watchword_api::{self as api, AttributeView, DictionaryView};
 use watchword_core::Command;
-use watchword_core::access::permission::Permission;
 use watchword_core::command::{PutDictionary, RemoveDictionary};
 use watchword_core::limits::DICTIONARY_BYTES_MAX;
 use watchword_core::state::State;
 
-use crate::{Admin, AdminError};
+use crate::{Admin, AdminError, Handler};
 use watchword_base::text::with_plain_ends;
 use watchword_radius::dictionary::{Definition, Dictionary, Note};
 
 /// Attributes that one search finds.
 const FOUND_MAX: usize = 500;
 
-impl Admin {
-    /// Adds a dictionary, or replaces the one with its name.
-    ///
-    /// # Errors
-    /// When a line is not understood, or contradicts another dictionary.
-    pub async fn put_dictionary(&self, spec: DictionarySpec) -> Result<DictionaryView, AdminError> {
+#[async_trait]
+impl Handler<api::PutDictionary> for Admin {
+    async fn handle(&self, op: api::PutDictionary) -> Result<DictionaryView, AdminError> {
+        let spec = op.body;
         // Check this before reading anything of the text.
         if spec.text.len() > DICTIONARY_BYTES_MAX {
             return Err(watchword_core::Refusal::DictionaryTooLong.into());
@@ -48,32 +46,32 @@ impl Admin {
         self.propose(Command::PutDictionary(put)).await?;
         Ok(view(name, &text, &notes))
     }
+}
 
-    /// All dictionaries, by name.
-    ///
-    /// # Errors
-    /// When no fresh state can be read.
-    pub async fn dictionaries(&self) -> Result<Vec<DictionaryView>, AdminError> {
-        let state = self.see(Permission::SeeClients).await?;
+#[async_trait]
+impl Handler<api::ListDictionaries> for Admin {
+    async fn handle(&self, _: api::ListDictionaries) -> Result<Vec<DictionaryView>, AdminError> {
+        let state = self.state_for(api::ListDictionaries::NEEDS).await?;
         let (_, notes) = read(texts(&state, ""))?;
         Ok(texts(&state, "").map(|(name, text)| view(name, text, &notes)).collect())
     }
+}
 
-    /// The dictionary called `name`, with its text.
-    ///
-    /// # Errors
-    /// When there is none.
-    pub async fn dictionary(&self, name: &str) -> Result<DictionaryView, AdminError> {
-        let state = self.see(Permission::SeeClients).await?;
+#[async_trait]
+impl Handler<api::ShowDictionary> for Admin {
+    async fn handle(&self, op: api::ShowDictionary) -> Result<DictionaryView, AdminError> {
+        let name = op.name.as_str();
+        let state = self.state_for(api::ShowDictionary::NEEDS).await?;
         let found = state.dictionary(name).ok_or_else(|| unknown(name))?;
         Ok(DictionaryView { text: Some(found.text.to_string()), ..view(name, &found.text, &[]) })
     }
+}
 
-    /// Removes a dictionary. Settings that were written with its names stay as they are.
-    ///
-    /// # Errors
-    /// When there is no such dictionary, or another one builds on it.
-    pub async fn remove_dictionary(&self, name: &str) -> Result<(), AdminError> {
+/// Removes a dictionary. Settings that were written with its names stay as they are.
+#[async_trait]
+impl Handler<api::RemoveDictionary> for Admin {
+    async fn handle(&self, op: api::RemoveDictionary) -> Result<(), AdminError> {
+        let name = op.name.as_str();
         let state = self.state().await?;
         state.dictionary(name).ok_or_else(|| unknown(name))?;
         read(texts(&state, name))
@@ -81,14 +79,13 @@ impl Admin {
         let if_revision = state.dictionaries_revision();
         self.propose(RemoveDictionary { name: name.into(), if_revision }.into()).await
     }
+}
 
-    /// The attributes whose names hold `text`, by name.
-    ///
-    /// # Errors
-    /// When no fresh state can be read.
-    pub async fn find_attributes(&self, text: &str) -> Result<Vec<AttributeView>, AdminError> {
-        let dictionary = names(&self.see(Permission::SeeClients).await?);
-        let found = dictionary.find(text).take(FOUND_MAX);
+#[async_trait]
+impl Handler<api::FindAttributes> for Admin {
+    async fn handle(&self, op: api::FindAttributes) -> Result<Vec<AttributeView>, AdminError> {
+        let dictionary = names(&self.state_for(api::FindAttributes::NEEDS).await?);
+        let found = dictionary.find(&op.text).take(FOUND_MAX);
         Ok(found.map(|definition| attribute_view(&dictionary, definition)).collect())
     }
 }

@@ -8,9 +8,9 @@ mod timeout_advice;
 
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use ipnet::IpNet;
-use watchword_api::{ClientEdit, ClientProtocol, ClientSpec, ClientType, ClientView};
-use watchword_core::access::permission::Permission;
+use watchword_api::{self as api, ClientProtocol, ClientType, ClientView, Versioned};
 use watchword_core::client::{
     CONSOLE, Client, ClientKind, ClientPolicy, FirstFactor, PORTAL, Pace, PasscodeInput,
 };
@@ -19,16 +19,14 @@ use watchword_core::id::ClientId;
 use watchword_core::state::State;
 
 use super::client::dictionary::names;
-use super::{Admin, AdminError};
+use super::{Admin, AdminError, Handler};
+use crate::record_version::versioned;
 use watchword_radius::dictionary::Dictionary;
 
-impl Admin {
-    /// Adds a client.
-    ///
-    /// # Errors
-    /// When the name is taken, or another client is recognised in the same way, or a value is
-    /// refused.
-    pub async fn add_client(&self, spec: ClientSpec) -> Result<ClientView, AdminError> {
+#[async_trait]
+impl Handler<api::AddApplication> for Admin {
+    async fn handle(&self, op: api::AddApplication) -> Result<ClientView, AdminError> {
+        let spec = op.body;
         let state = self.state().await?;
         let id = ClientId(self.draw()?);
         let policy = match spec.protocol {
@@ -56,20 +54,16 @@ impl Admin {
                 self.new_protocol(id, &spec.protocol)?,
             )?,
         };
-        let name = put.name.clone();
+        let name = put.name.to_string();
         self.propose(AddClient(put).into()).await?;
-        self.client(&name).await
+        Ok(self.call(api::ShowApplication { name }).await?.record)
     }
+}
 
-    /// Changes a client.
-    ///
-    /// # Errors
-    /// When there is no such client, or a value is refused.
-    pub async fn edit_client(
-        &self,
-        name: &str,
-        edit: ClientEdit,
-    ) -> Result<ClientView, AdminError> {
+#[async_trait]
+impl Handler<api::EditApplication> for Admin {
+    async fn handle(&self, op: api::EditApplication) -> Result<Versioned<ClientView>, AdminError> {
+        let (name, edit) = (op.name.as_str(), op.body);
         let new_name = edit.name.as_deref().map(str::trim);
         self.change(|state| {
             let (id, client) = find_client(state, name)?;
@@ -92,14 +86,14 @@ impl Admin {
             Ok((Seen::client(state, id), EditClient(put).into()))
         })
         .await?;
-        self.client(new_name.unwrap_or(name)).await
+        self.call(api::ShowApplication { name: new_name.unwrap_or(name).to_owned() }).await
     }
+}
 
-    /// Removes a client.
-    ///
-    /// # Errors
-    /// When there is no such client, or it is the nodes' own.
-    pub async fn remove_client(&self, name: &str) -> Result<(), AdminError> {
+#[async_trait]
+impl Handler<api::RemoveApplication> for Admin {
+    async fn handle(&self, op: api::RemoveApplication) -> Result<(), AdminError> {
+        let name = op.name.as_str();
         let (client, _) = find_client(&self.state().await?, name)?;
         if [CONSOLE, PORTAL].contains(&client) {
             return Err(AdminError::Invalid(format!(
@@ -108,28 +102,37 @@ impl Admin {
         }
         self.propose(RemoveClient { client }.into()).await
     }
+}
 
-    /// The client called `name`.
-    ///
-    /// # Errors
-    /// When there is none.
-    pub async fn client(&self, name: &str) -> Result<ClientView, AdminError> {
-        let state = self.see(Permission::SeeClients).await?;
-        let (id, client) = find_client(&state, name)?;
-        Ok(view(&state, &names(&state), id, client))
+#[async_trait]
+impl Handler<api::ShowApplication> for Admin {
+    async fn handle(&self, op: api::ShowApplication) -> Result<Versioned<ClientView>, AdminError> {
+        let state = self.state_for(api::ShowApplication::NEEDS).await?;
+        let (id, client) = find_client(&state, &op.name)?;
+        Ok(versioned(&Seen::client(&state, id), view(&state, &names(&state), id, client)))
     }
+}
 
-    /// All clients, by name.
-    ///
-    /// # Errors
-    /// When no fresh state can be read.
-    pub async fn clients(&self) -> Result<Vec<ClientView>, AdminError> {
-        let state = self.see(Permission::SeeClients).await?;
+#[async_trait]
+impl Handler<api::ListApplications> for Admin {
+    async fn handle(&self, _: api::ListApplications) -> Result<Vec<ClientView>, AdminError> {
+        let state = self.state_for(api::ListApplications::NEEDS).await?;
         let names = names(&state);
         let clients = state.clients().map(|(id, client)| view(&state, &names, id, client));
         let mut clients: Vec<_> = clients.collect();
         clients.sort_by(|one, other| one.name.cmp(&other.name));
         Ok(clients)
+    }
+}
+
+/// Its body has blank values for the fields that the caller has left out.
+#[async_trait]
+impl Handler<api::ReplaceApplication> for Admin {
+    async fn handle(
+        &self,
+        op: api::ReplaceApplication,
+    ) -> Result<Versioned<ClientView>, AdminError> {
+        self.handle(api::EditApplication { name: op.name, body: op.body }).await
     }
 }
 

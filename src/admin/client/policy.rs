@@ -5,6 +5,7 @@ use std::time::UNIX_EPOCH;
 
 use humantime::parse_rfc3339_weak;
 use watchword_api::{ClientView, PolicyChange};
+use watchword_base::clock::rfc3339;
 use watchword_core::client::reply_rule::ReplyPolicy;
 use watchword_core::client::{
     Client, ClientPolicy, Exemptions, GroupFactor, Pace, Remembering, Scope, SecondFactor,
@@ -15,10 +16,10 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
 use super::parse_addresses;
+use crate::AdminError;
 use crate::client::dictionary::names;
 use crate::client::reply_rule::{filter_text, parse_filter, parse_rules, rules_text};
 use crate::directory::{first_factor_text, parse_first_factor};
-use crate::{AdminError, rfc3339};
 use watchword_base::clock;
 use watchword_radius::dictionary::Dictionary;
 

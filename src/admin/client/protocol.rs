@@ -5,6 +5,7 @@ use watchword_api::{
     ClientProtocol, ClientType, ClientView, RadiusChange, RadsecChange, SHARED_SECRET_BYTES,
     SdkChange,
 };
+use watchword_base::clock::rfc3339;
 use watchword_core::client::{
     Client, ClientCertificate, ClientKind, PreviousSecret, RadiusClient, RadiusHabits, RadsecClient,
 };
@@ -15,7 +16,7 @@ use watchword_core::state::State;
 
 use super::parse_addresses;
 use crate::certificate::{parse_authorities, parse_digests};
-use crate::{Admin, AdminError, rfc3339};
+use crate::{Admin, AdminError};
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_keys::Owner;

@@ -1,18 +1,17 @@
 //! Backups of the state.
 
 use crate::backup_file::{self, BackupError, Origin};
-use crate::{Admin, AdminError, rfc3339};
-use watchword_api::BackupSpec;
+use crate::{Admin, AdminError, Handler};
+use async_trait::async_trait;
+use watchword_api as api;
 use watchword_base::clock;
-use watchword_core::access::permission::Permission;
+use watchword_base::clock::rfc3339;
 
-impl Admin {
-    /// A backup of everything that was committed before this call. Logins go on meanwhile.
-    ///
-    /// # Errors
-    /// When no fresh state can be read, or the passphrase is too short.
-    pub async fn backup(&self, spec: BackupSpec) -> Result<Vec<u8>, AdminError> {
-        let state = self.see(Permission::BackUp).await?;
+/// A backup of everything that was committed before this call. Logins go on meanwhile.
+#[async_trait]
+impl Handler<api::TakeBackup> for Admin {
+    async fn handle(&self, op: api::TakeBackup) -> Result<Vec<u8>, AdminError> {
+        let state = self.state_for(api::TakeBackup::NEEDS).await?;
         // At least the index of the last entry in the state: no entry of the state has a higher
         // one.
         let index = *self.cluster.changes().borrow();
@@ -22,7 +21,7 @@ impl Admin {
         let keys = self.keys.clone();
         let writing = tokio::task::spawn_blocking(move || {
             let keys = keys.export(state.data_keys())?;
-            backup_file::write(origin, spec.passphrase.as_bytes(), &keys, &state)
+            backup_file::write(origin, op.body.passphrase.as_bytes(), &keys, &state)
         });
         Ok(writing.await.map_err(|_| AdminError::UnexpectedResult)??)
     }

@@ -1,17 +1,32 @@
 //! The nodes' clocks, and how an administrator confirms that they are right.
 
-use watchword_api::{ClockView, ClocksView};
+use async_trait::async_trait;
+use watchword_api::{self as api, ClockView, ClocksView};
+use watchword_base::clock::rfc3339;
 use watchword_core::state::State;
 
-use watchword_core::access::permission::Permission;
-
-use crate::{Admin, AdminError, rfc3339};
+use crate::{Admin, AdminError, Handler};
 use watchword_base::clock;
+
+#[async_trait]
+impl Handler<api::AcceptTime> for Admin {
+    async fn handle(&self, _: api::AcceptTime) -> Result<ClocksView, AdminError> {
+        self.cluster.accept_time().await?;
+        Ok(self.clocks())
+    }
+}
+
+#[async_trait]
+impl Handler<api::ShowClocks> for Admin {
+    async fn handle(&self, _: api::ShowClocks) -> Result<ClocksView, AdminError> {
+        Ok(self.clocks())
+    }
+}
 
 impl Admin {
     /// Returns the times of the clocks, as far as this node knows. This also works when the cluster
     /// can decide nothing.
-    pub fn clocks(&self) -> ClocksView {
+    fn clocks(&self) -> ClocksView {
         let (status, now) = (self.cluster.status(), clock::now());
         let own = ClockView { node: status.node_id, time: rfc3339(now) };
         // Nodes that have left are remembered for a while.
@@ -28,15 +43,5 @@ impl Admin {
             latest_entry: rfc3339(self.cluster.look(State::time)),
             problem: status.unfit,
         }
-    }
-
-    /// Makes the nodes use the time that the clocks of a majority show.
-    ///
-    /// # Errors
-    /// When they do not agree, or this node's clock shows another time, or nobody can lead.
-    pub async fn accept_time(&self) -> Result<ClocksView, AdminError> {
-        self.allow(Permission::EditNodes)?;
-        self.cluster.accept_time().await?;
-        Ok(self.clocks())
     }
 }

@@ -3,25 +3,25 @@
 use std::iter;
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use watchword_api::{
-    DrainView, LeaderView, MemberEdit, MemberRole, MemberState, MemberView, NewToken, RemovalView,
-    TokenSpec, TokenView,
+    self as api, DrainView, LeaderView, MemberRole, MemberState, MemberView, NewToken, RemovalView,
+    TokenView,
 };
+use watchword_base::clock::rfc3339;
 use watchword_cluster::{
     AddressError, Bearer, Caller, Member, QuorumCheck, Status, TransferError, node_name,
 };
-use watchword_core::access::permission::Permission;
 use watchword_core::command::{
     AdmitNode, CreateToken, EditNode, Found, NodeChange, RemoveNode, RevokeToken,
 };
 use watchword_core::id::TokenId;
 use watchword_core::node::{Authority, Node, NodeId};
-use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command, Refusal};
 
 use crate::cluster::reachability;
-use crate::{Admin, AdminError, rfc3339};
+use crate::{Admin, AdminError, Handler};
 use watchword_base::clock;
 use watchword_keys::Owner;
 use watchword_keys::pki::{self, PkiError, Token};
@@ -41,7 +41,7 @@ pub struct JoinSpec {
 }
 
 /// The data for an admitted node.
-pub struct Admitted {
+pub struct NodeAdmission {
     /// Its id.
     pub node: NodeId,
     /// The cluster.
@@ -54,9 +54,148 @@ pub struct Admitted {
     pub data_keys: zeroize::Zeroizing<Vec<u8>>,
 }
 
-impl std::fmt::Debug for Admitted {
+impl std::fmt::Debug for NodeAdmission {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Admitted").field("node", &self.node).finish_non_exhaustive()
+        f.debug_struct("NodeAdmission").field("node", &self.node).finish_non_exhaustive()
+    }
+}
+
+#[async_trait]
+impl Handler<api::ListMembers> for Admin {
+    async fn handle(&self, op: api::ListMembers) -> Result<Vec<MemberView>, AdminError> {
+        let state = match op.query.known {
+            false => self.state_for(api::ListMembers::NEEDS).await?,
+            // A node that was removed knows nothing about the others any more.
+            true if self.cluster.is_removed() => return Err(AdminError::Removed),
+            // This works even if the cluster can decide nothing.
+            true => self.cluster.state(),
+        };
+        let status = self.cluster.status();
+        Ok(state.nodes().iter().filter_map(|(id, node)| self.member(&status, id, node)).collect())
+    }
+}
+
+#[async_trait]
+impl Handler<api::AddJoinToken> for Admin {
+    async fn handle(&self, op: api::AddJoinToken) -> Result<NewToken, AdminError> {
+        let state = self.state().await?;
+        let authority = state.nodes().authority().ok_or(AdminError::NotFounded)?;
+        let token = Token::create(self.draw()?, &authority.certificate);
+        let id = TokenId(self.draw()?);
+        let command = CreateToken {
+            token: id,
+            public_key: token.key()?.public_key().into(),
+            for_ms: op.body.seconds.saturating_mul(1000),
+            uses: op.body.uses,
+        }
+        .into();
+        self.propose(command).await?;
+        let state = self.cluster.state();
+        let expires = state.nodes().token(id).map(|token| rfc3339(token.expires));
+        let expires = expires.ok_or(AdminError::UnexpectedResult)?;
+        Ok(NewToken { token: token.text().to_string(), id: id.to_string(), expires })
+    }
+}
+
+#[async_trait]
+impl Handler<api::ListJoinTokens> for Admin {
+    async fn handle(&self, _: api::ListJoinTokens) -> Result<Vec<TokenView>, AdminError> {
+        let state = self.state_for(api::ListJoinTokens::NEEDS).await?;
+        let now = clock::now().max(state.time());
+        let open = state.nodes().tokens().filter(|(_, token)| token.is_open(now));
+        let view = |(id, token): (TokenId, &watchword_core::node::JoinToken)| TokenView {
+            id: id.to_string(),
+            expires: rfc3339(token.expires),
+            uses_left: token.uses_left,
+        };
+        Ok(open.map(view).collect())
+    }
+}
+
+#[async_trait]
+impl Handler<api::RemoveJoinToken> for Admin {
+    async fn handle(&self, op: api::RemoveJoinToken) -> Result<(), AdminError> {
+        let id = op.id.as_str();
+        let unknown = || AdminError::NotFound { what: "token", name: id.to_owned() };
+        let token = id.parse().map_err(|_| unknown())?;
+        self.propose(RevokeToken { token }.into()).await
+    }
+}
+
+#[async_trait]
+impl Handler<api::RemoveMember> for Admin {
+    async fn handle(&self, op: api::RemoveMember) -> Result<RemovalView, AdminError> {
+        let node = op.id;
+        let without = self.cluster.without(node).await;
+        if !without.can_leave {
+            return Err(AdminError::Conflict(match &self.cluster.status().voters[..] {
+                [_] => format!(
+                    "node {node} is the only one that votes; let another join, and wait until it votes"
+                ),
+                _ => format!(
+                    "without node {node} too few of the voters answer to decide anything: bring the \
+                     silent ones back; if they are lost for good, run on a node that is left: watchword recover"
+                ),
+            }));
+        }
+        if without.serves && !without.others_serve {
+            return Err(AdminError::Conflict(format!(
+                "node {node} is the only one that is ready, so nobody could log in without it; \
+                 `members` tells why the others are not"
+            )));
+        }
+        self.propose(RemoveNode { node }.into()).await?;
+        Ok(RemovalView { left: self.cluster.wait_until_left(node).await })
+    }
+}
+
+#[async_trait]
+impl Handler<api::EditMember> for Admin {
+    async fn handle(&self, op: api::EditMember) -> Result<(), AdminError> {
+        let (node, edit) = (op.id, op.body);
+        // Before the node tries the address.
+        let state = self.state_for(api::EditMember::NEEDS).await?;
+        let known = state.nodes().get(node).filter(|known| known.removed.is_none());
+        if let (Some(known), Some(address)) = (known, &edit.address)
+            && *known.address != **address
+        {
+            self.cluster.try_address(node, address).await?;
+        }
+        let change = NodeChange { address: edit.address.map(Into::into), priority: edit.priority };
+        self.propose(EditNode { node, change }.into()).await
+    }
+}
+
+#[async_trait]
+impl Handler<api::TransferOwnLeadership> for Admin {
+    async fn handle(&self, op: api::TransferOwnLeadership) -> Result<LeaderView, AdminError> {
+        Ok(LeaderView { leader: Some(self.cluster.transfer(op.body.leader).await?) })
+    }
+}
+
+/// Takes this node out of service, or puts it back. Out of service, it is not ready and does
+/// not lead.
+#[async_trait]
+impl Handler<api::DrainThisNode> for Admin {
+    async fn handle(&self, op: api::DrainThisNode) -> Result<DrainView, AdminError> {
+        if self.cluster.is_removed() {
+            return Err(AdminError::Removed);
+        }
+        // Ask before another node takes over the lead: for a moment after that, none is ready.
+        let without = self.cluster.without(self.cluster.status().node_id).await;
+        let handed_over = self.cluster.drain(op.body).await;
+        // All nodes may have been taken out of service at the same time.
+        self.cluster.ask_members().await;
+        let status = self.cluster.status();
+        let is_left = status.peers.iter().any(|peer| peer.is_up() && !peer.drained);
+        let QuorumCheck { can_stop, others_serve, .. } = without;
+        let others_serve = others_serve && is_left;
+        let view = DrainView { leader: status.leader, can_stop, others_serve };
+        handed_over.map(|()| view).map_err(|error| {
+            let leads = format!("it is out of service, but is still the leader: {error}");
+            let told: Vec<_> = iter::once(&*leads).chain(view.warnings()).collect();
+            AdminError::Conflict(told.join("; "))
+        })
     }
 }
 
@@ -73,33 +212,6 @@ impl Admin {
             Err(AdminError::Refused(Refusal::FoundedAlready)) => Ok(()),
             founded => founded,
         }
-    }
-
-    /// All members, by id.
-    ///
-    /// # Errors
-    /// When no fresh state can be read.
-    pub async fn members(&self) -> Result<Vec<MemberView>, AdminError> {
-        Ok(self.members_in(&self.see(Permission::SeeNodes).await?))
-    }
-
-    /// Returns the members that this node knows. The list may be out of date. This works even if
-    /// the cluster can decide nothing.
-    ///
-    /// # Errors
-    /// When this node was removed. Then it no longer knows anything about the others.
-    pub fn known_members(&self) -> Result<Vec<MemberView>, AdminError> {
-        self.allow(Permission::SeeNodes)?;
-        match self.cluster.is_removed() {
-            true => Err(AdminError::Removed),
-            false => Ok(self.members_in(&self.cluster.state())),
-        }
-    }
-
-    fn members_in(&self, state: &State) -> Vec<MemberView> {
-        let status = self.cluster.status();
-        let members = state.nodes().iter();
-        members.filter_map(|(id, node)| self.member(&status, id, node)).collect()
     }
 
     /// A node as shown; `None` for one that has left.
@@ -159,61 +271,12 @@ impl Admin {
         Some(member)
     }
 
-    /// Makes a token.
-    ///
-    /// # Errors
-    /// When the state machine refuses, or the token cannot be proposed.
-    pub async fn create_token(&self, spec: TokenSpec) -> Result<NewToken, AdminError> {
-        let state = self.state().await?;
-        let authority = state.nodes().authority().ok_or(AdminError::NotFounded)?;
-        let token = Token::create(self.draw()?, &authority.certificate);
-        let id = TokenId(self.draw()?);
-        let command = CreateToken {
-            token: id,
-            public_key: token.key()?.public_key().into(),
-            for_ms: spec.seconds.saturating_mul(1000),
-            uses: spec.uses,
-        }
-        .into();
-        self.propose(command).await?;
-        let state = self.cluster.state();
-        let expires = state.nodes().token(id).map(|token| rfc3339(token.expires));
-        let expires = expires.ok_or(AdminError::UnexpectedResult)?;
-        Ok(NewToken { token: token.text().to_string(), id: id.to_string(), expires })
-    }
-
-    /// The tokens that still admit nodes.
-    ///
-    /// # Errors
-    /// When no fresh state can be read.
-    pub async fn tokens(&self) -> Result<Vec<TokenView>, AdminError> {
-        let state = self.see(Permission::SeeNodes).await?;
-        let now = clock::now().max(state.time());
-        let open = state.nodes().tokens().filter(|(_, token)| token.is_open(now));
-        let view = |(id, token): (TokenId, &watchword_core::node::JoinToken)| TokenView {
-            id: id.to_string(),
-            expires: rfc3339(token.expires),
-            uses_left: token.uses_left,
-        };
-        Ok(open.map(view).collect())
-    }
-
-    /// Revokes a token.
-    ///
-    /// # Errors
-    /// When there is no such token.
-    pub async fn revoke_token(&self, id: &str) -> Result<(), AdminError> {
-        let unknown = || AdminError::NotFound { what: "token", name: id.to_owned() };
-        let token = id.parse().map_err(|_| unknown())?;
-        self.propose(RevokeToken { token }.into()).await
-    }
-
     /// Admits a node for a caller that has shown a token.
     ///
     /// # Errors
     /// When the caller does not hold the node's key, the token is used up or has expired, or the
     /// node cannot be admitted.
-    pub async fn admit(&self, caller: Caller, spec: JoinSpec) -> Result<Admitted, AdminError> {
+    pub async fn admit(&self, caller: Caller, spec: JoinSpec) -> Result<NodeAdmission, AdminError> {
         let Caller::Token(bearer) = caller else {
             return Err(AdminError::Invalid("only a token admits a node".to_owned()));
         };
@@ -243,7 +306,7 @@ impl Admin {
         let state = self.cluster.state();
         let data_keys = self.keys.export(state.data_keys())?;
         let epoch = state.nodes().epoch();
-        Ok(Admitted { node, authority: authority.0, certificate, epoch, data_keys })
+        Ok(NodeAdmission { node, authority: authority.0, certificate, epoch, data_keys })
     }
 
     /// Checks that the caller holds the key that it wants certified. The answer is meant for the
@@ -285,93 +348,9 @@ impl Admin {
         Ok(signer.certify(&node_name(authority.cluster, node), public_key, now)?.to_vec())
     }
 
-    /// Removes a node for ever, and waits a moment for it to leave the membership.
-    ///
-    /// # Errors
-    /// When it is unknown or the last voter, or when nobody could log in any more: the voters that
-    /// stay could decide nothing, or none of the nodes that stay is ready.
-    pub async fn remove_node(&self, node: NodeId) -> Result<RemovalView, AdminError> {
-        self.allow(Permission::EditNodes)?;
-        let without = self.cluster.without(node).await;
-        if !without.can_leave {
-            return Err(AdminError::Conflict(match &self.cluster.status().voters[..] {
-                [_] => format!(
-                    "node {node} is the only one that votes; let another join, and wait until it votes"
-                ),
-                _ => format!(
-                    "without node {node} too few of the voters answer to decide anything: bring the \
-                     silent ones back; if they are lost for good, run on a node that is left: watchword recover"
-                ),
-            }));
-        }
-        if without.serves && !without.others_serve {
-            return Err(AdminError::Conflict(format!(
-                "node {node} is the only one that is ready, so nobody could log in without it; \
-                 `members` tells why the others are not"
-            )));
-        }
-        self.propose(RemoveNode { node }.into()).await?;
-        Ok(RemovalView { left: self.cluster.wait_until_left(node).await })
-    }
-
-    /// Changes the address of a node, or its priority as the leader.
-    ///
-    /// # Errors
-    /// When it is unknown, was removed, or does not answer at that address.
-    pub async fn edit_node(&self, node: NodeId, edit: MemberEdit) -> Result<(), AdminError> {
-        // Before the node tries the address.
-        let state = self.see(Permission::EditNodes).await?;
-        let known = state.nodes().get(node).filter(|known| known.removed.is_none());
-        if let (Some(known), Some(address)) = (known, &edit.address)
-            && *known.address != **address
-        {
-            self.cluster.try_address(node, address).await?;
-        }
-        let change = NodeChange { address: edit.address.map(Into::into), priority: edit.priority };
-        self.propose(EditNode { node, change }.into()).await
-    }
-
     /// The node's address, as far as this node knows.
     pub fn recorded_address(&self, node: NodeId) -> Option<String> {
         self.cluster.state().nodes().get(node).map(|node| node.address.to_string())
-    }
-
-    /// Hands leadership to `heir`, or to the best of the voters that would lead: by priority, then
-    /// by how much of the log they have.
-    ///
-    /// # Errors
-    /// When this node does not lead, or the other does not take over.
-    pub async fn transfer(&self, heir: Option<NodeId>) -> Result<LeaderView, AdminError> {
-        self.allow(Permission::EditNodes)?;
-        Ok(LeaderView { leader: Some(self.cluster.transfer(heir).await?) })
-    }
-
-    /// Takes this node out of service, or puts it back. Out of service, it is not ready and does
-    /// not lead.
-    ///
-    /// # Errors
-    /// When no other node takes over the leadership. Then this node is still out of service, and
-    /// hands leadership over as soon as another node can take it.
-    pub async fn drain(&self, drained: bool) -> Result<DrainView, AdminError> {
-        self.allow(Permission::EditNodes)?;
-        if self.cluster.is_removed() {
-            return Err(AdminError::Removed);
-        }
-        // Ask before another node takes over the lead: for a moment after that, none is ready.
-        let without = self.cluster.without(self.cluster.status().node_id).await;
-        let handed_over = self.cluster.drain(drained).await;
-        // All nodes may have been taken out of service at the same time.
-        self.cluster.ask_members().await;
-        let status = self.cluster.status();
-        let is_left = status.peers.iter().any(|peer| peer.is_up() && !peer.drained);
-        let QuorumCheck { can_stop, others_serve, .. } = without;
-        let others_serve = others_serve && is_left;
-        let view = DrainView { leader: status.leader, can_stop, others_serve };
-        handed_over.map(|()| view).map_err(|error| {
-            let leads = format!("it is out of service, but leads on: {error}");
-            let told: Vec<_> = iter::once(&*leads).chain(view.warnings()).collect();
-            AdminError::Conflict(told.join("; "))
-        })
     }
 }
 

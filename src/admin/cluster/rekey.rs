@@ -3,15 +3,15 @@
 //! The new key goes to every node over the connections between members. The log learns only its id.
 //! The state says how far the replacement is, so any node can continue what another has begun.
 
-use watchword_api::{RekeySpec, RekeyView};
+use async_trait::async_trait;
+use watchword_api::{self as api, RekeyView};
 use watchword_cluster::KeyDistributionError;
-use watchword_core::access::permission::Permission;
 use watchword_core::command::{Reseal, Resealed, RetireKeys, UseKey};
 use watchword_core::data_key::{DataKeys, Secret};
 use watchword_core::sealed::Sealed;
 use watchword_core::{Command, Refusal, State};
 
-use crate::{Admin, AdminError, done};
+use crate::{Admin, AdminError, Handler, done};
 use watchword_keys::{DataKey, KeyError, Keyring, Owner};
 
 /// Secrets that one step seals again. Enough to justify a fresh read, and few enough that an
@@ -22,16 +22,11 @@ const ENTRY_SEALED_BYTES: usize = 32 * 1024;
 /// How often another key is handed out because nodes came or went meanwhile.
 const HAND_OUTS_MAX: usize = 3;
 
-impl Admin {
-    /// Does the next step of replacing the data key: hands out a new key and uses it, seals some of
-    /// the secrets under it, or drops the earlier keys.
-    ///
-    /// # Errors
-    /// When a node does not answer or cannot keep the key; then the old key stays the current one.
-    /// When a secret does not open; the error names it.
-    pub async fn rekey(&self, spec: RekeySpec) -> Result<RekeyView, AdminError> {
-        let state = self.see(Permission::EditNodes).await?;
-        if state.data_keys().is_settled && spec.begin {
+#[async_trait]
+impl Handler<api::ReplaceDataKey> for Admin {
+    async fn handle(&self, op: api::ReplaceDataKey) -> Result<RekeyView, AdminError> {
+        let state = self.state_for(api::ReplaceDataKey::NEEDS).await?;
+        if state.data_keys().is_settled && op.body.begin {
             self.use_new_key(state).await?;
             return self.view(true).await;
         }
@@ -48,7 +43,9 @@ impl Admin {
         }
         self.view(false).await
     }
+}
 
+impl Admin {
     async fn view(&self, begun: bool) -> Result<RekeyView, AdminError> {
         let state = self.state().await?;
         off_the_runtime(move || view(&state, begun)).await
@@ -117,7 +114,7 @@ fn sealed_anew(keys: &Keyring, state: &State) -> Result<Vec<Resealed>, AdminErro
         let owner = owner(state, secret).ok_or(AdminError::NotFounded)?;
         let clear = keys.open(owner, old).map_err(|error| match error {
             KeyError::DoesNotOpen => AdminError::Conflict(format!(
-                "{} opens under no data key that this node holds; set it anew or remove it, and run the \
+                "{} cannot be decrypted with any data key of this node; set it again or remove it, and run the \
                  command again",
                 name(state, secret)
             )),

@@ -1,24 +1,24 @@
 //! The condition of this node and its cluster.
 
-use watchword_api::{CertificateView, NodeRole, StatusView};
+use async_trait::async_trait;
+use watchword_api::{self as api, CertificateView, NodeRole, StatusView};
+use watchword_base::clock::rfc3339;
 use watchword_cluster::Role;
-use watchword_core::access::permission::Permission;
 use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::time::Timestamp;
 
-use crate::{Admin, AdminError, rfc3339};
+use crate::{Admin, AdminError, Handler};
 use watchword_base::clock;
 use watchword_keys::certificate::{ExpiryWarning, end};
 
-impl Admin {
-    /// Refuses a caller who may not see how the nodes are.
-    ///
-    /// # Errors
-    /// Says what is missing.
-    pub fn may_see_nodes(&self) -> Result<(), AdminError> {
-        self.allow(Permission::SeeNodes)
+#[async_trait]
+impl Handler<api::ShowStatus> for Admin {
+    async fn handle(&self, _: api::ShowStatus) -> Result<StatusView, AdminError> {
+        Ok(self.status())
     }
+}
 
+impl Admin {
     /// The condition of the node and the cluster, as far as this node knows.
     pub fn status(&self) -> StatusView {
         let status = self.cluster.status();

@@ -3,21 +3,18 @@
 //!
 //! Until then, nodes of both releases decide alike, and going back to the old release is possible.
 
-use watchword_api::{NodeRelease, UpgradeView};
-use watchword_core::access::permission::Permission;
+use async_trait::async_trait;
+use watchword_api::{self as api, NodeRelease, UpgradeView};
 use watchword_core::command::EnableFeature;
 use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::node::NodeId;
 
-use crate::{Admin, AdminError};
+use crate::{Admin, AdminError, Handler};
 
-impl Admin {
-    /// How far the upgrade is.
-    ///
-    /// # Errors
-    /// When no fresh state can be read.
-    pub async fn upgrade(&self) -> Result<UpgradeView, AdminError> {
-        let state = self.see(Permission::SeeNodes).await?;
+#[async_trait]
+impl Handler<api::ShowUpgrade> for Admin {
+    async fn handle(&self, _: api::ShowUpgrade) -> Result<UpgradeView, AdminError> {
+        let state = self.state_for(api::ShowUpgrade::NEEDS).await?;
         let status = self.cluster.status();
         let members = status.voters.iter().chain(&status.learners).map(|member| member.id);
         let release = |node: NodeId| {
@@ -40,15 +37,15 @@ impl Admin {
             nodes: members.map(release).collect(),
         })
     }
+}
 
-    /// Enables the newest feature level. Nodes of an earlier release could not follow, so there
-    /// must be none.
-    ///
-    /// # Errors
-    /// When a node does not understand the level, or has not answered yet.
-    pub async fn finish_upgrade(&self) -> Result<UpgradeView, AdminError> {
+/// Enables the newest feature level. Nodes of an earlier release could not follow, so there
+/// must be none.
+#[async_trait]
+impl Handler<api::FinishUpgrade> for Admin {
+    async fn handle(&self, _: api::FinishUpgrade) -> Result<UpgradeView, AdminError> {
         self.cluster.ask_members().await;
-        let view = self.upgrade().await?;
+        let view = self.call(api::ShowUpgrade {}).await?;
         for NodeRelease { node, version, feature_level } in &view.nodes {
             match (version, feature_level) {
                 (Some(version), Some(level)) if *level < FEATURE_LEVEL => {
@@ -69,9 +66,11 @@ impl Admin {
         if view.feature_level < FEATURE_LEVEL {
             self.enable_newest().await?;
         }
-        self.upgrade().await
+        self.call(api::ShowUpgrade {}).await
     }
+}
 
+impl Admin {
     /// Makes the cluster decide by the newest rules: for a new cluster, and for one whose nodes all
     /// know them.
     pub async fn enable_newest(&self) -> Result<(), AdminError> {

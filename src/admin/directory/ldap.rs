@@ -86,7 +86,7 @@ impl Admin {
         let account = match (account, &edit.password) {
             (None, None) => None,
             (None, Some(_)) => {
-                return Err(AdminError::Invalid("a password belongs to an account".to_owned()));
+                return Err(AdminError::Invalid("a password needs an account".to_owned()));
             }
             (Some((name, _)), Some(password)) => {
                 Some((name, self.keys.seal(Owner::DirectorySecret(id), password.as_bytes())?))

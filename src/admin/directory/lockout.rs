@@ -2,34 +2,33 @@
 //! users. Watchword must lock first, and for at least as long as the directory remembers wrong
 //! passwords. Otherwise anybody can lock accounts through Watchword.
 
-use watchword_core::access::permission::Permission;
+use async_trait::async_trait;
+use watchword_api as api;
 use watchword_core::settings::{Kind, Setting};
 
 use super::find_directory;
-use crate::{Admin, AdminError};
+use crate::{Admin, AdminError, Handler};
 use watchword_directory::Lockout;
 
 /// Watchword's side: its settings, and the number of nodes.
-struct Ours {
+struct OwnLockout {
     failures: u64,
     /// The times, each with the name of its setting.
     minutes: [(&'static str, u64); 2],
     nodes: u64,
 }
 
-impl Admin {
-    /// Returns the reasons why anybody could lock accounts of a directory through Watchword, each
-    /// with a remedy. The list is empty if there is no such reason, or if the directory does not
-    /// show its rules.
-    ///
-    /// # Errors
-    /// When there is no such directory, or it does not answer.
-    pub async fn directory_advice(&self, name: &str) -> Result<Vec<String>, AdminError> {
-        let state = self.see(Permission::SeeDirectories).await?;
-        let (id, directory) = find_directory(&state, name)?;
+/// Returns the reasons why anybody could lock accounts of a directory through Watchword, each
+/// with a remedy. The list is empty if there is no such reason, or if the directory does not
+/// show its rules.
+#[async_trait]
+impl Handler<api::AdviseDirectory> for Admin {
+    async fn handle(&self, op: api::AdviseDirectory) -> Result<Vec<String>, AdminError> {
+        let state = self.state_for(api::AdviseDirectory::NEEDS).await?;
+        let (id, directory) = find_directory(&state, &op.name)?;
         let rules = self.reach.directories.lockouts(id, directory).await?;
         let settings = state.settings();
-        let ours = Ours {
+        let ours = OwnLockout {
             failures: settings.password_failures(),
             minutes: [
                 ("lockout.minutes", settings.lockout_minutes()),
@@ -46,7 +45,7 @@ impl Admin {
     }
 }
 
-impl Ours {
+impl OwnLockout {
     fn advice(&self, directory: &str, theirs: Lockout) -> Vec<String> {
         let mut advice = Vec::new();
         // Each node may send one more wrong password before it learns about the failures at other
@@ -101,7 +100,8 @@ mod tests {
         let advice = |failures, minutes: [u64; 2], seconds| {
             let [lock, reset] = minutes;
             let minutes = [("lockout.minutes", lock), ("lockout.reset_minutes", reset)];
-            Ours { failures, minutes, nodes: 3 }.advice("corp", Lockout { failures: 10, seconds })
+            OwnLockout { failures, minutes, nodes: 3 }
+                .advice("corp", Lockout { failures: 10, seconds })
         };
         assert_eq!(advice(7, [30, 30], Some(1_800)), <[String; 0]>::default());
         let said = advice(8, [15, 15], Some(1_801));

@@ -7,34 +7,34 @@ mod winbind;
 
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use data_encoding::HEXLOWER;
 use watchword_api::{
-    DirectoryEdit, DirectoryFields, DirectoryReport, DirectorySpec, DirectoryTest, DirectoryType,
-    DirectoryView, LdapView, Person, RadiusView,
+    self as api, DirectoryFields, DirectoryReport, DirectoryType, DirectoryView, LdapView, Person,
+    RadiusView, Versioned,
 };
-use watchword_core::access::permission::Permission;
 use watchword_core::client::{FirstFactor, Source};
 use watchword_core::command::{AddDirectory, EditDirectory, PutDirectory, RemoveDirectory, Seen};
 use watchword_core::directory::{Bind, Directory, DirectoryKind, Ldap, RadiusTarget, Trust};
 use watchword_core::id::DirectoryId;
 use watchword_core::state::State;
 use watchword_core::user::name::UserName;
+use watchword_directory::DirectoryUser;
 use zeroize::Zeroizing;
 
-use super::{Admin, AdminError, validation_hint};
+use super::{Admin, AdminError, Handler, validation_hint};
+use crate::record_version::versioned;
 use watchword_base::error_chain::chain;
 use watchword_directory::{Answer, Question, Relayed};
 
 /// How long one operation may take if nobody sets it.
 const TIMEOUT_MS: u64 = 2_000;
 
-impl Admin {
-    /// Adds a directory.
-    ///
-    /// # Errors
-    /// When the name is taken, or a value is refused.
-    pub async fn add_directory(&self, spec: DirectorySpec) -> Result<DirectoryView, AdminError> {
-        self.seal_as_now().await?;
+#[async_trait]
+impl Handler<api::AddDirectory> for Admin {
+    async fn handle(&self, op: api::AddDirectory) -> Result<DirectoryView, AdminError> {
+        let spec = op.body;
+        self.follow_data_key().await?;
         let id = DirectoryId(self.draw()?);
         let kind = match &spec.fields {
             DirectoryFields::Ldap(fields) => {
@@ -48,21 +48,17 @@ impl Admin {
             }
         };
         let put = PutDirectory { id, name: spec.name.trim().into(), kind };
-        let name = put.name.clone();
+        let name = put.name.to_string();
         let proposed = self.propose(AddDirectory(put).into()).await;
         proposed.map_err(|error| validation_hint::of_directory(error, &spec.fields))?;
-        self.directory(&name).await
+        Ok(self.call(api::ShowDirectory { name }).await?.record)
     }
+}
 
-    /// Changes a directory.
-    ///
-    /// # Errors
-    /// When there is no such directory, or a value is refused.
-    pub async fn edit_directory(
-        &self,
-        name: &str,
-        edit: DirectoryEdit,
-    ) -> Result<DirectoryView, AdminError> {
+#[async_trait]
+impl Handler<api::EditDirectory> for Admin {
+    async fn handle(&self, op: api::EditDirectory) -> Result<Versioned<DirectoryView>, AdminError> {
+        let (name, edit) = (op.name.as_str(), op.body);
         let new_name = edit.name.as_deref().map(str::trim);
         let changed = self.change(|state| {
             let (id, directory) = find_directory(state, name)?;
@@ -91,52 +87,46 @@ impl Admin {
             Some(fields) => validation_hint::of_directory(error, fields),
             None => error,
         })?;
-        self.directory(new_name.unwrap_or(name)).await
+        self.call(api::ShowDirectory { name: new_name.unwrap_or(name).to_owned() }).await
     }
+}
 
-    /// Removes a directory.
-    ///
-    /// # Errors
-    /// When there is no such directory, or a client asks it.
-    pub async fn remove_directory(&self, name: &str) -> Result<(), AdminError> {
-        let (directory, _) = find_directory(&self.state().await?, name)?;
+#[async_trait]
+impl Handler<api::RemoveDirectory> for Admin {
+    async fn handle(&self, op: api::RemoveDirectory) -> Result<(), AdminError> {
+        let (directory, _) = find_directory(&self.state().await?, &op.name)?;
         self.propose(RemoveDirectory { directory }.into()).await
     }
+}
 
-    /// The directory called `name`.
-    ///
-    /// # Errors
-    /// When there is none.
-    pub async fn directory(&self, name: &str) -> Result<DirectoryView, AdminError> {
-        let state = self.see(Permission::SeeDirectories).await?;
-        let (id, directory) = find_directory(&state, name)?;
-        Ok(view(&state, id, directory))
+#[async_trait]
+impl Handler<api::ShowDirectory> for Admin {
+    async fn handle(&self, op: api::ShowDirectory) -> Result<Versioned<DirectoryView>, AdminError> {
+        let state = self.state_for(api::ShowDirectory::NEEDS).await?;
+        let (id, directory) = find_directory(&state, &op.name)?;
+        Ok(versioned(&Seen::directory(&state, id), view(&state, id, directory)))
     }
+}
 
-    /// All directories, by name.
-    ///
-    /// # Errors
-    /// When no fresh state can be read.
-    pub async fn directories(&self) -> Result<Vec<DirectoryView>, AdminError> {
-        let state = self.see(Permission::SeeDirectories).await?;
+#[async_trait]
+impl Handler<api::ListDirectories> for Admin {
+    async fn handle(&self, _: api::ListDirectories) -> Result<Vec<DirectoryView>, AdminError> {
+        let state = self.state_for(api::ListDirectories::NEEDS).await?;
         let views = state.directories().map(|(id, directory)| view(&state, id, directory));
         let mut views: Vec<_> = views.collect();
         views.sort_by(|one, other| one.name.cmp(&other.name));
         Ok(views)
     }
+}
 
-    /// Tries a password at each server of a directory, until one refuses it. Counts nothing here; a
-    /// wrong password counts in the directory.
-    ///
-    /// # Errors
-    /// When there is no such directory, or it cannot be asked at all.
-    pub async fn test_directory(
-        &self,
-        name: &str,
-        test: DirectoryTest,
-    ) -> Result<Vec<DirectoryReport>, AdminError> {
-        let state = self.see(Permission::SeeDirectories).await?;
-        let (id, directory) = find_directory(&state, name)?;
+/// Tries a password at each server of a directory, until one refuses it. Counts nothing here; a
+/// wrong password counts in the directory.
+#[async_trait]
+impl Handler<api::TestDirectory> for Admin {
+    async fn handle(&self, op: api::TestDirectory) -> Result<Vec<DirectoryReport>, AdminError> {
+        let test = op.body;
+        let state = self.state_for(api::TestDirectory::NEEDS).await?;
+        let (id, directory) = find_directory(&state, &op.name)?;
         UserName::canonical(&test.username)?;
         let password = Zeroizing::new(test.password);
         let question = Question {
@@ -160,13 +150,11 @@ impl Admin {
     }
 }
 
-impl Admin {
-    /// All users whom a directory would find at a login, sorted by name.
-    ///
-    /// # Errors
-    /// When there is no such directory, it does not search for users, or it does not answer.
-    pub async fn people(&self, name: &str) -> Result<Vec<Person>, AdminError> {
-        let state = self.see(Permission::SeeDirectories).await?;
+#[async_trait]
+impl Handler<api::ListPeople> for Admin {
+    async fn handle(&self, op: api::ListPeople) -> Result<Vec<Person>, AdminError> {
+        let name = op.name.as_str();
+        let state = self.state_for(api::ListPeople::NEEDS).await?;
         let (id, directory) = find_directory(&state, name)?;
         let people = self.reach.directories.people(id, directory).await?.ok_or_else(|| {
             let name = &directory.name;
@@ -174,15 +162,14 @@ impl Admin {
                 "directory {name} lists nobody: only one that searches for users (--base, --filter) can"
             ))
         });
-        let person =
-            |watchword_directory::Person { username, full_name, mail, groups, id, entry }| Person {
-                username,
-                full_name,
-                mail,
-                groups,
-                id,
-                entry,
-            };
+        let person = |DirectoryUser { username, full_name, mail, groups, id, entry }| Person {
+            username,
+            full_name,
+            mail,
+            groups,
+            id,
+            entry,
+        };
         let mut people: Vec<_> = people?.into_iter().map(person).collect();
         people.sort_by(|one, other| one.username.cmp(&other.username));
         Ok(people)

@@ -3,12 +3,13 @@
 use std::iter::once;
 use std::ops::{ControlFlow, Range};
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
-use watchword_api::{ActorKind, AuditQuery, AuditView, FieldView, IntegrityView, PAGE_MAX};
+use async_trait::async_trait;
+use watchword_api::{
+    self as api, ActorKind, AuditQuery, AuditView, FieldView, IntegrityView, Records, page_size,
+};
+use watchword_base::clock::rfc3339;
 use watchword_cluster::{Cluster, Defect, DefectKind, HistoryError, HistoryKey, Order, statement};
 use watchword_core::access::actor::Actor;
-use watchword_core::access::permission::Permission;
 use watchword_core::access::role::Reach;
 use watchword_core::format::LoginPreview;
 use watchword_core::history::History;
@@ -19,37 +20,22 @@ use watchword_core::time::Timestamp;
 use watchword_keys::pki::verify;
 
 use crate::history::statistics::ChangeFilter;
-use crate::history::user_records::Whose;
-use crate::{Admin, AdminError, rfc3339};
+use crate::history::user_records::RecordOwner;
+use crate::login::timeout;
+use crate::{Admin, AdminError, Handler};
 
-/// One page of changes.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct AuditPage {
-    /// The changes, oldest first.
-    pub changes: Vec<AuditView>,
-    /// The beginning of the next page.
-    pub next: u64,
-    /// How many records this node is still fetching from others. Some changes may be among them.
-    pub missing: u64,
-    /// Whether there may be more at once.
-    #[serde(skip)]
-    pub is_full: bool,
-}
-
-impl Admin {
-    /// Changes, filtered.
-    ///
-    /// # Errors
-    /// When there is no such user, or the history cannot be read.
-    pub async fn audit(&self, query: AuditQuery) -> Result<AuditPage, AdminError> {
-        let wait = std::time::Duration::from_secs(query.wait_seconds.unwrap_or(0).min(60));
+#[async_trait]
+impl Handler<api::ListChanges> for Admin {
+    async fn handle(&self, op: api::ListChanges) -> Result<Records<AuditView>, AdminError> {
+        let query = op.query;
+        let wait = timeout(query.wait_seconds.unwrap_or(0));
         let mut changes = self.cluster.changes();
         let deadline = tokio::time::Instant::now() + wait;
         loop {
-            let state = self.see(Permission::SeeChanges).await?;
-            self.check_whose(&state, Permission::SeeChanges, query.user.as_deref())?;
+            let state = self.state_for(api::ListChanges::NEEDS).await?;
+            self.check_record_owner(&state, api::ListChanges::NEEDS, query.user.as_deref())?;
             let page = self.audit_page(state, query.clone()).await?;
-            if !page.changes.is_empty() || query.from.is_none() {
+            if !page.items.is_empty() || query.from.is_none() {
                 return Ok(page);
             }
             let changed = self.stop.run_until_cancelled(changes.changed());
@@ -59,72 +45,12 @@ impl Admin {
             }
         }
     }
+}
 
-    async fn audit_page(&self, state: State, query: AuditQuery) -> Result<AuditPage, AdminError> {
-        let whose = query.user.as_deref().map(|name| Whose::called(&state, name)).transpose()?;
-        let end = state.history().next().min(query.before.unwrap_or(u64::MAX));
-        let limit = query.limit.unwrap_or(100).clamp(1, PAGE_MAX);
-        let since = first_since(state.history(), query.since);
-        let first = query.from.map_or(since, |from| from.max(since));
-        let order = if query.from.is_some() { Order::OldestFirst } else { Order::NewestFirst };
-        let one = self.clone();
-        let read = watchword_cluster::off_thread(move || {
-            let mut found = Vec::new();
-            let is_about = |whose: &Whose, event: &Event| {
-                event.user.is_some() && whose.is(&state, event.user, &event.about)
-            };
-            let wanted = |event: &Event| {
-                whose.as_ref().is_none_or(|whose| is_about(whose, event))
-                    && query.by.as_deref().is_none_or(|by| *event.by == *by)
-                    && query.action.as_deref().is_none_or(|action| event.action.starts_with(action))
-                    && query.since.is_none_or(|since| event.time.0 >= since)
-                    && query.until.is_none_or(|until| event.time.0 < until)
-                    && one.sees(&state, Permission::SeeChanges, event.user)
-            };
-            let see = |number, record| {
-                if let Record::Event(event) = record
-                    && wanted(&event)
-                {
-                    found.push(view(number, &event));
-                }
-                match found.len() < limit {
-                    true => ControlFlow::Continue(()),
-                    false => ControlFlow::Break(()),
-                }
-            };
-            let key = whose.as_ref().and_then(Whose::key);
-            // The archive's own index finds the few records of one user sooner.
-            let is_plain = key.is_none()
-                && (query.since, query.until) == (None, None)
-                && state.reach(&one.by.actor, Permission::SeeChanges) == Ok(Reach::Everybody);
-            let tally = is_plain.then(|| one.tallied.as_it_is()).flatten();
-            let sought = ChangeFilter {
-                action: query.action.as_deref().unwrap_or_default(),
-                by: query.by.as_deref(),
-                about: whose.as_ref().map(Whose::bare_name),
-            };
-            // Changes about people who were erased are left out, so there must be some to spare.
-            let known = tally.map(|tally| tally.changes(sought, &(first..end), order, 2 * limit));
-            let places = places(first..end, order, known, 2 * limit);
-            visit_places(&one.cluster, places, order, key, |_login| false, see)?;
-            if order == Order::NewestFirst {
-                found.reverse();
-            }
-            Ok::<_, HistoryError>(found)
-        });
-        let changes = read.await.map_err(|_| AdminError::UnexpectedResult)??;
-        // A full page that was read from the front ends in the middle.
-        let full = changes.last().filter(|_| changes.len() == limit && order == Order::OldestFirst);
-        let (next, is_full) = full.map_or((end, false), |last| (last.number + 1, true));
-        Ok(AuditPage { changes, next, missing: self.cluster.missing_history(), is_full })
-    }
-
-    /// Compares this node's record of logins and changes with what all nodes know of it.
-    ///
-    /// # Errors
-    /// When the caller may not see it.
-    pub async fn verify_audit(&self) -> Result<IntegrityView, AdminError> {
-        let state = self.see(Permission::SeeChanges).await?;
+#[async_trait]
+impl Handler<api::VerifyHistory> for Admin {
+    async fn handle(&self, _: api::VerifyHistory) -> Result<IntegrityView, AdminError> {
+        let state = self.state_for(api::VerifyHistory::NEEDS).await?;
         let (cluster, missing) = (self.cluster.clone(), self.cluster.missing_history());
         let verified = watchword_cluster::off_thread(move || {
             let (flaws, records) = cluster.verify_history();
@@ -156,8 +82,76 @@ impl Admin {
     }
 }
 
+impl Admin {
+    async fn audit_page(
+        &self,
+        state: State,
+        query: AuditQuery,
+    ) -> Result<Records<AuditView>, AdminError> {
+        let owner =
+            query.user.as_deref().map(|name| RecordOwner::called(&state, name)).transpose()?;
+        let end = state.history().next().min(query.before.unwrap_or(u64::MAX));
+        let limit = page_size(query.limit);
+        let since = first_since(state.history(), query.since);
+        let first = query.from.map_or(since, |from| from.max(since));
+        let order = if query.from.is_some() { Order::OldestFirst } else { Order::NewestFirst };
+        let one = self.clone();
+        let read = watchword_cluster::off_thread(move || {
+            let mut found = Vec::new();
+            let is_about = |owner: &RecordOwner, event: &Event| {
+                event.user.is_some() && owner.is(&state, event.user, &event.about)
+            };
+            let wanted = |event: &Event| {
+                owner.as_ref().is_none_or(|owner| is_about(owner, event))
+                    && query.by.as_deref().is_none_or(|by| *event.by == *by)
+                    && query.action.as_deref().is_none_or(|action| event.action.starts_with(action))
+                    && query.since.is_none_or(|since| event.time.0 >= since)
+                    && query.until.is_none_or(|until| event.time.0 < until)
+                    && one.is_permitted(&state, api::ListChanges::NEEDS, event.user)
+            };
+            let see = |number, record| {
+                if let Record::Event(event) = record
+                    && wanted(&event)
+                {
+                    found.push(view(number, &event));
+                }
+                match found.len() < limit {
+                    true => ControlFlow::Continue(()),
+                    false => ControlFlow::Break(()),
+                }
+            };
+            let key = owner.as_ref().and_then(RecordOwner::key);
+            // The archive's own index finds the few records of one user sooner.
+            let is_plain = key.is_none()
+                && (query.since, query.until) == (None, None)
+                && state.reach(&one.context.actor, api::ListChanges::NEEDS) == Ok(Reach::Everybody);
+            let statistics = is_plain.then(|| one.shared_statistics.current()).flatten();
+            let sought = ChangeFilter {
+                action: query.action.as_deref().unwrap_or_default(),
+                by: query.by.as_deref(),
+                about: owner.as_ref().map(RecordOwner::bare_name),
+            };
+            // Changes about people who were erased are left out, so there must be some to spare.
+            let known = statistics
+                .map(|statistics| statistics.changes(sought, &(first..end), order, 2 * limit));
+            let places = places(first..end, order, known, 2 * limit);
+            visit_places(&one.cluster, places, order, key, |_login| false, see)?;
+            if order == Order::NewestFirst {
+                found.reverse();
+            }
+            Ok::<_, HistoryError>(found)
+        });
+        let changes = read.await.map_err(|_| AdminError::UnexpectedResult)??;
+        // A full page that was read from the front ends in the middle.
+        let full = changes.last().filter(|_| changes.len() == limit && order == Order::OldestFirst);
+        let next = full.map(|last| last.number + 1);
+        let (end, missing) = (next.unwrap_or(end), self.cluster.missing_history());
+        Ok(Records { items: changes, next, end, missing })
+    }
+}
+
 /// Where to look for changes among `records`, in this order. `known` are the first `limit` of them, as far
-/// as the tally has read. It spares a search through millions of logins.
+/// as the cache has read. It spares a search through millions of logins.
 fn places(
     records: Range<u64>,
     order: Order,

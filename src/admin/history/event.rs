@@ -5,37 +5,38 @@
 
 use std::ops::ControlFlow;
 
-use watchword_api::{EventQuery, EventView};
+use async_trait::async_trait;
+use watchword_api::{self as api, EventQuery, EventView};
+use watchword_base::clock::rfc3339;
 use watchword_cluster::Order;
-use watchword_core::access::permission::Permission;
 use watchword_core::history::event::{Deed, UserEvent};
 use watchword_core::history::record::Record;
 use watchword_core::state::State;
 
 use crate::history::audit::{self, first_since};
-use crate::history::user_records::Whose;
-use crate::{Admin, AdminError, rfc3339};
+use crate::history::user_records::RecordOwner;
+use crate::{Admin, AdminError, Handler};
 
-impl Admin {
-    /// Returns the events about users, the oldest first.
-    ///
-    /// # Errors
-    /// When nobody is or was called so, or no fresh state can be read.
-    pub async fn events(&self, query: EventQuery) -> Result<Vec<EventView>, AdminError> {
-        let (one, state) = (self.clone(), self.see(Permission::SeeChanges).await?);
-        self.check_whose(&state, Permission::SeeChanges, query.user.as_deref())?;
+#[async_trait]
+impl Handler<api::ListUserEvents> for Admin {
+    async fn handle(&self, op: api::ListUserEvents) -> Result<Vec<EventView>, AdminError> {
+        let query = op.query;
+        let (one, state) = (self.clone(), self.state_for(api::ListUserEvents::NEEDS).await?);
+        self.check_record_owner(&state, api::ListUserEvents::NEEDS, query.user.as_deref())?;
         let reading = watchword_cluster::off_thread(move || one.read_events(&state, &query));
         reading.await.map_err(|_| AdminError::UnexpectedResult)?
     }
+}
 
+impl Admin {
     /// Reads the events. Blocks.
     fn read_events(&self, state: &State, query: &EventQuery) -> Result<Vec<EventView>, AdminError> {
-        let whose = query.user.as_ref().map(|name| Whose::called(state, name)).transpose()?;
+        let owner = query.user.as_ref().map(|name| RecordOwner::called(state, name)).transpose()?;
         let history = state.history();
         let begun = history.segments().next().map(|(_, segment)| segment.since);
         let is_wanted = |user, username: &str| {
-            whose.as_ref().is_none_or(|whose| whose.is(state, Some(user), username))
-                && self.sees(state, Permission::SeeChanges, Some(user))
+            owner.as_ref().is_none_or(|owner| owner.is(state, Some(user), username))
+                && self.is_permitted(state, api::ListUserEvents::NEEDS, Some(user))
         };
         let earlier = state.events().iter().filter(|event| {
             begun.is_none_or(|begun| event.time < begun)
@@ -43,7 +44,7 @@ impl Admin {
         });
         let mut events: Vec<_> = earlier.map(|event| (event.time, view(event))).collect();
         // Whether a name was ever anybody's shows only in all records.
-        let key = whose.as_ref().map(Whose::key);
+        let key = owner.as_ref().map(RecordOwner::key);
         let first = if key == Some(None) { 0 } else { first_since(history, query.since) };
         let see = |number, record| {
             if let Record::Event(event) = record
@@ -57,8 +58,8 @@ impl Admin {
         let records = first..history.next();
         let (order, key) = (Order::OldestFirst, key.flatten());
         self.cluster.visit_some_history(records, order, key, |_login| false, see)?;
-        if let Some(whose) = &whose {
-            whose.check(|| !events.is_empty())?;
+        if let Some(owner) = &owner {
+            owner.check(|| !events.is_empty())?;
         }
         let since = query.since.unwrap_or(0);
         let recent = events.into_iter().filter(|(time, _)| time.0 >= since);

@@ -14,6 +14,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use watchword_api::AttemptView;
+use watchword_base::clock::rfc3339;
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
 use watchword_cluster::{Cluster, HistoryError, Order, off_thread};
@@ -25,7 +26,7 @@ use watchword_core::state::State;
 
 use crate::certificate::parse_digests;
 use crate::history::{attempt, audit};
-use crate::{Admin, AdminError, host_and_port, rfc3339};
+use crate::{Admin, AdminError, host_and_port};
 
 pub(crate) const SYSLOG_PORT: u16 = 6514;
 /// Pause between two batches, unless there is more to send.
@@ -52,7 +53,7 @@ impl Syslog {
     fn note(&self, failure: Option<String>) {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let (None, Some(error)) = (&*known, &failure) {
-            tracing::warn!(error, "the syslog server gets its records later");
+            tracing::warn!(error, "cannot send records to the syslog server; will retry");
         }
         *known = failure;
     }
@@ -68,7 +69,10 @@ impl Admin {
                     Ok(true) => continue,
                     Ok(false) => {}
                     Err(error) => {
-                        tracing::debug!(error = chain(&error), "records may go to syslog twice")
+                        tracing::debug!(
+                            error = chain(&error),
+                            "cannot record the syslog position; records may be sent twice"
+                        )
                     }
                 }
                 tokio::time::sleep(PAUSE).await;

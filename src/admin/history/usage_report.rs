@@ -1,46 +1,46 @@
-//! How many logins there were, how they ended, and how often telephones were reached.
+//! How many logins there were, how they ended, and how often phones were reached.
 
 use std::ops::Range;
 
-use watchword_api::{PeriodCount, UsageQuery, UsageReport};
-use watchword_base::{clock, compiled_here};
-use watchword_core::access::permission::Permission;
+use async_trait::async_trait;
+use watchword_api::{self as api, PeriodCount, UsageReport};
+use watchword_base::clock;
+use watchword_base::clock::rfc3339;
 use watchword_core::access::role::Reach;
 use watchword_core::login::attempt::Reason;
 use watchword_core::time::Timestamp;
 
-use crate::history::statistics::{HOUR_MS, Hours};
+use crate::history::statistics::{HOUR_MS, HourlyCounts};
 use crate::search::covered;
 use crate::user::calling_code::country_of;
-use crate::{Admin, AdminError, rfc3339};
+use crate::{Admin, AdminError, Handler};
 
 /// Periods of one report at most.
 const PERIODS_MAX: u32 = 3_660;
 
-impl Admin {
-    /// Counts the logins that the caller may see.
-    ///
-    /// # Errors
-    /// When the caller may see none, or the archive cannot be read.
-    #[compiled_here]
-    pub async fn count_logins(&self, query: UsageQuery) -> Result<UsageReport, AdminError> {
-        let state = self.see(Permission::SeeLogins).await?;
-        let reach = state.reach(&self.by.actor, Permission::SeeLogins)?;
+#[async_trait]
+impl Handler<api::CountLogins> for Admin {
+    async fn handle(&self, op: api::CountLogins) -> Result<UsageReport, AdminError> {
+        let query = op.query;
+        let state = self.state_for(api::CountLogins::NEEDS).await?;
+        let reach = state.reach(&self.context.actor, api::CountLogins::NEEDS)?;
         let step = if query.daily { 24 } else { 1 };
         let end = (clock::now().max(state.time()).0 / HOUR_MS / step + 1) * step;
         let periods = u64::from(query.periods.unwrap_or(24).clamp(1, PERIODS_MAX));
         let hours = end.saturating_sub(periods * step)..end;
         if reach == Reach::Everybody {
-            let counted = self.with_tally(move |tally| {
-                Ok(tally.map(|tally| report(&tally.hours, hours, step)).unwrap_or_default())
+            let counted = self.with_statistics(move |statistics| {
+                Ok(statistics
+                    .map(|statistics| report(&statistics.hours, hours, step))
+                    .unwrap_or_default())
             });
             return counted.await;
         }
         let (one, index) = (self.clone(), self.index.of(&state));
         let counted = watchword_cluster::off_thread(move || {
             let (users, since) = (covered(&state, index.as_deref(), &reach), hours.start * HOUR_MS);
-            let sum_up = |counted: &Hours| report(counted, hours, step);
-            let groups = &one.tallied.of_groups;
+            let sum_up = |counted: &HourlyCounts| report(counted, hours, step);
+            let groups = &one.shared_statistics.of_groups;
             let report = groups.look((&one.cluster, &state), (&reach, &users), since, sum_up)?;
             Ok(report.unwrap_or_default())
         });
@@ -49,7 +49,7 @@ impl Admin {
 }
 
 /// Sums up `hours` in periods of `step` hours.
-fn report(counted: &Hours, hours: Range<u64>, step: u64) -> UsageReport {
+fn report(counted: &HourlyCounts, hours: Range<u64>, step: u64) -> UsageReport {
     let mut report = UsageReport { is_complete: true, ..UsageReport::default() };
     for first in (hours.start / step..hours.end / step).map(|period| period * step) {
         let mut period =

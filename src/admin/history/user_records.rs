@@ -11,14 +11,14 @@ use watchword_core::user::name_index::FullName;
 use crate::{Admin, AdminError, find_user};
 
 /// A present or former user, found by name.
-pub(crate) struct Whose {
+pub(crate) struct RecordOwner {
     /// The name as an administrator has typed it.
     typed: String,
     name: FullName,
     user: Option<UserId>,
 }
 
-impl Whose {
+impl RecordOwner {
     /// Finds the user who has or had this name, in any spelling, or this id.
     pub(crate) fn called(state: &State, typed: &str) -> Result<Self, AdminError> {
         let user = match find_user(state, typed) {
@@ -71,14 +71,14 @@ impl Whose {
 impl Admin {
     /// Refuses a role for some groups that asks for the records of somebody else. The refusal is the same
     /// whether or not there is such a user.
-    pub(crate) fn check_whose(
+    pub(crate) fn check_record_owner(
         &self,
         state: &State,
         permission: Permission,
         name: Option<&str>,
     ) -> Result<(), AdminError> {
         // The name may be the id of a user whom the role covers.
-        match name.filter(|name| !self.sees(state, permission, name.parse().ok())) {
+        match name.filter(|name| !self.is_permitted(state, permission, name.parse().ok())) {
             Some(name) => self.find_visible(state, permission, name).map(drop),
             None => Ok(()),
         }

@@ -5,25 +5,22 @@
 
 use std::time::Duration;
 
-use watchword_api::{ConfirmationSpec, ConfirmationState, ConfirmationView};
-use watchword_base::compiled_here;
-use watchword_core::access::permission::Permission;
+use async_trait::async_trait;
+use watchword_api::{self as api, ConfirmationState, ConfirmationView};
+use watchword_base::clock::rfc3339;
 use watchword_core::client::CONSOLE;
 use watchword_core::id::RequestId;
 use watchword_core::login::attempt::Asker;
 
 use crate::history::attempt::refused_event;
 use crate::login::{checked_text, timeout};
-use crate::{Admin, AdminError, rfc3339};
+use crate::{Admin, AdminError, Handler};
 use watchword_auth::{ApiLogin, LoginInput, LoginStatus, OpenLogin};
 
-impl Admin {
-    /// Asks a user to confirm an event in the app.
-    ///
-    /// # Errors
-    /// When the caller is no program that may ask for this, or the user cannot be asked now.
-    #[compiled_here]
-    pub async fn confirm(&self, spec: ConfirmationSpec) -> Result<ConfirmationView, AdminError> {
+#[async_trait]
+impl Handler<api::RequestConfirmation> for Admin {
+    async fn handle(&self, op: api::RequestConfirmation) -> Result<ConfirmationView, AdminError> {
+        let spec = op.body;
         let client = self.program()?;
         self.covers_login(&spec.username)?;
         if !spec.text.chars().any(char::is_alphanumeric) {
@@ -40,41 +37,35 @@ impl Admin {
         let standing = self.logins.begin_api_login(&event, LoginInput::default()).await?;
         Ok(self.shown_event(&standing))
     }
+}
 
-    /// How a confirmation stands. Waits for an open one.
-    ///
-    /// # Errors
-    /// When there is no such confirmation of the caller.
-    #[compiled_here]
-    pub async fn confirmation(
-        &self,
-        id: &str,
-        wait_seconds: u64,
-    ) -> Result<ConfirmationView, AdminError> {
+/// How a confirmation stands. Waits for an open one.
+#[async_trait]
+impl Handler<api::ShowConfirmation> for Admin {
+    async fn handle(&self, op: api::ShowConfirmation) -> Result<ConfirmationView, AdminError> {
+        let id = op.id.as_str();
         let asker = Asker::Event(self.program()?);
-        self.known_event(self.awaited(asker, id, timeout(wait_seconds)).await?, id)
+        self.known_event(self.awaited(asker, id, timeout(op.query.wait)).await?, id)
     }
+}
 
-    /// Ends an open confirmation, because the program does not need it any more.
-    ///
-    /// # Errors
-    /// When there is no such confirmation of the caller.
-    #[compiled_here]
-    pub async fn cancel_confirmation(&self, id: &str) -> Result<ConfirmationView, AdminError> {
+#[async_trait]
+impl Handler<api::CancelConfirmation> for Admin {
+    async fn handle(&self, op: api::CancelConfirmation) -> Result<ConfirmationView, AdminError> {
+        let id = op.id.as_str();
         let asker = Asker::Event(self.program()?);
         self.known_event(self.logins.cancel(asker, id).await?, id)
     }
+}
 
-    /// Asks a user in the app whether they are the one who is calling the help desk. The help desk reads
-    /// a number to the caller, which the app asks for.
-    ///
-    /// # Errors
-    /// When the caller may not help this user, or the user cannot be asked now.
-    #[compiled_here]
-    pub async fn verify_caller(&self, name: &str) -> Result<ConfirmationView, AdminError> {
+/// Asks a user in the app whether they are the one who is calling the help desk. The help desk reads
+/// a number to the caller, which the app asks for.
+#[async_trait]
+impl Handler<api::VerifyCaller> for Admin {
+    async fn handle(&self, op: api::VerifyCaller) -> Result<ConfirmationView, AdminError> {
         let state = self.state().await?;
-        let (user, _) = self.find_visible(&state, Permission::HelpUsers, name)?;
-        let asker: String = self.shown_as(&state).chars().take(48).collect();
+        let (user, _) = self.find_visible(&state, api::VerifyCaller::NEEDS, &op.user)?;
+        let asker: String = self.caller_name(&state).chars().take(48).collect();
         let event = ApiLogin {
             asker: Asker::Event(CONSOLE),
             id: RequestId(self.draw()?),
@@ -84,20 +75,15 @@ impl Admin {
         };
         Ok(self.shown_event(&self.logins.begin_api_login(&event, LoginInput::default()).await?))
     }
+}
 
-    /// How that stands. Waits for the user.
-    ///
-    /// # Errors
-    /// When this user was not asked under this id.
-    #[compiled_here]
-    pub async fn verification(
-        &self,
-        name: &str,
-        id: &str,
-        wait_seconds: u64,
-    ) -> Result<ConfirmationView, AdminError> {
+/// How that stands. Waits for the user.
+#[async_trait]
+impl Handler<api::ShowVerification> for Admin {
+    async fn handle(&self, op: api::ShowVerification) -> Result<ConfirmationView, AdminError> {
+        let id = op.id.as_str();
         let state = self.state().await?;
-        let (user, _) = self.find_visible(&state, Permission::HelpUsers, name)?;
+        let (user, _) = self.find_visible(&state, api::ShowVerification::NEEDS, &op.user)?;
         let asked =
             id.parse().ok().and_then(|request| match state.open_challenges().of_request(request) {
                 Some(open) => open.unanswered.user,
@@ -108,10 +94,12 @@ impl Admin {
         if asked != Some(user) {
             return Err(unknown());
         }
-        let standing = self.awaited(Asker::Event(CONSOLE), id, timeout(wait_seconds)).await?;
+        let standing = self.awaited(Asker::Event(CONSOLE), id, timeout(op.query.wait)).await?;
         Ok(self.shown_event(&standing.ok_or_else(unknown)?))
     }
+}
 
+impl Admin {
     /// How a login or an event stands. Waits for its user. A node that stops answers at once, so that
     /// the program asks another.
     pub(crate) async fn awaited(
@@ -141,7 +129,7 @@ impl Admin {
             id: None,
             number: None,
             expires: None,
-            reason: reason.filter(|_| self.may_know()),
+            reason: reason.filter(|_| self.may_see_reasons()),
             time: self
                 .cluster
                 .look(|state| state.attempts().get(attempt).map(|one| rfc3339(one.time))),

@@ -6,12 +6,13 @@ pub(crate) mod test_login;
 
 use std::time::Duration;
 
+use async_trait::async_trait;
 use smol_str::SmolStr;
 use watchword_api::{
-    LoginAnswer, LoginSpec, LoginState, LoginStep, LoginView, PasskeyRequest, PasskeySignature,
+    self as api, LoginState, LoginStep, LoginView, PasskeyRequest, PasskeySignature,
     WAIT_SECONDS_MAX,
 };
-use watchword_base::compiled_here;
+use watchword_base::clock::rfc3339;
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
 use watchword_core::client::FirstFactor;
@@ -21,7 +22,7 @@ use watchword_core::login::attempt::Asker;
 use watchword_core::state::State;
 use zeroize::Zeroizing;
 
-use super::{Admin, AdminError, find_user, rfc3339};
+use super::{Admin, AdminError, Handler, find_user};
 use watchword_auth::{
     ApiLogin, LoginInput, LoginStatus, OpenLogin, PasskeyAnswer, PasskeyQuestion, UserAction,
     UserAnswer,
@@ -59,13 +60,10 @@ pub(super) fn checked_text(text: &str) -> Result<SmolStr, AdminError> {
     }
 }
 
-impl Admin {
-    /// Authenticates a user for a program.
-    ///
-    /// # Errors
-    /// When the caller is no program that may ask for this, or nothing could be decided.
-    #[compiled_here]
-    pub async fn log_in(&self, spec: LoginSpec) -> Result<LoginView, AdminError> {
+#[async_trait]
+impl Handler<api::Authenticate> for Admin {
+    async fn handle(&self, op: api::Authenticate) -> Result<LoginView, AdminError> {
+        let spec = op.body;
         let client = self.program()?;
         self.covers_login(&spec.username)?;
         self.check_password(client, spec.password.is_some())?;
@@ -81,34 +79,33 @@ impl Admin {
             passcode: spec.passcode.map(Zeroizing::new),
         };
         let standing = self.logins.begin_api_login(&login, typed).await?;
-        Ok(view(&standing, self.may_know()))
+        Ok(view(&standing, self.may_see_reasons()))
     }
+}
 
-    /// How a login stands. Waits for an open one.
-    ///
-    /// # Errors
-    /// When there is no such login of the caller.
-    #[compiled_here]
-    pub async fn login(&self, id: &str, wait_seconds: u64) -> Result<LoginView, AdminError> {
+/// How a login stands. Waits for an open one.
+#[async_trait]
+impl Handler<api::ShowAuthentication> for Admin {
+    async fn handle(&self, op: api::ShowAuthentication) -> Result<LoginView, AdminError> {
+        let id = op.id.as_str();
         let asker = Asker::Client(self.program()?);
-        self.shown(self.awaited(asker, id, timeout(wait_seconds)).await?, id)
+        self.shown(self.awaited(asker, id, timeout(op.query.wait)).await?, id)
     }
+}
 
-    /// Takes what the user has typed.
-    ///
-    /// # Errors
-    /// When there is no such login of the caller, or nothing could be decided.
-    #[compiled_here]
-    pub async fn answer_login(
-        &self,
-        id: &str,
-        answer: LoginAnswer,
-    ) -> Result<LoginView, AdminError> {
+#[async_trait]
+impl Handler<api::AnswerAuthentication> for Admin {
+    async fn handle(&self, op: api::AnswerAuthentication) -> Result<LoginView, AdminError> {
+        let (id, answer) = (op.id.as_str(), op.body);
         let asker = Asker::Client(self.program()?);
         // Another key of the same program may have begun the login, and may cover more users.
         if let Some(user) = self.logins.user_of(asker, id) {
             let covers = |state: &State| {
-                state.check_permission(&self.by.actor, Permission::LogUsersIn, Some(user))
+                state.check_permission(
+                    &self.context.actor,
+                    api::AnswerAuthentication::NEEDS,
+                    Some(user),
+                )
             };
             self.cluster.look(covers)?;
         }
@@ -118,17 +115,18 @@ impl Admin {
         let answer = UserAnswer::Typed(Zeroizing::new(answer.answer));
         self.shown(self.logins.answer_api_login(&login, id, answer).await?, id)
     }
+}
 
-    /// Ends an open login.
-    ///
-    /// # Errors
-    /// When there is no such login of the caller.
-    #[compiled_here]
-    pub async fn cancel_login(&self, id: &str) -> Result<LoginView, AdminError> {
+#[async_trait]
+impl Handler<api::CancelAuthentication> for Admin {
+    async fn handle(&self, op: api::CancelAuthentication) -> Result<LoginView, AdminError> {
+        let id = op.id.as_str();
         let asker = Asker::Client(self.program()?);
         self.shown(self.logins.cancel(asker, id).await?, id)
     }
+}
 
+impl Admin {
     /// Refuses a password that nobody would check, and a missing one. That is the program's mistake,
     /// so it must not count against the user.
     fn check_password(&self, client: ClientId, is_there: bool) -> Result<(), AdminError> {
@@ -180,7 +178,9 @@ impl Admin {
         self.cluster.look(|state| {
             let user = state.attempts().get(*attempt).and_then(|attempt| attempt.user);
             match user {
-                Some(_) => state.check_permission(&self.by.actor, Permission::LogUsersIn, user),
+                Some(_) => {
+                    state.check_permission(&self.context.actor, Permission::LogUsersIn, user)
+                }
                 None => Ok(()),
             }
         })?;
@@ -189,8 +189,7 @@ impl Admin {
 
     /// The client that asks.
     pub(super) fn program(&self) -> Result<ClientId, AdminError> {
-        self.allow(Permission::LogUsersIn)?;
-        match self.by.actor {
+        match self.context.actor {
             Actor::Application { client, .. } => Ok(client),
             _ => Err(AdminError::Invalid(
                 "only a program with a key can have users authenticated; to try a login: watchword test"
@@ -203,25 +202,29 @@ impl Admin {
     /// other, so that nobody learns who exists.
     pub(super) fn covers_login(&self, username: &str) -> Result<(), AdminError> {
         self.cluster.look(|state| match find_user(state, username) {
-            Ok((user, _)) => {
-                Ok(state.check_permission(&self.by.actor, Permission::LogUsersIn, Some(user))?)
+            Ok((user, _)) => Ok(state.check_permission(
+                &self.context.actor,
+                Permission::LogUsersIn,
+                Some(user),
+            )?),
+            Err(_) => {
+                Ok(state.check_permission(&self.context.actor, Permission::LogUsersIn, None)?)
             }
-            Err(_) => Ok(state.check_permission(&self.by.actor, Permission::LogUsersIn, None)?),
         })
     }
 
     /// Whether the caller may know why somebody was refused.
-    pub(super) fn may_know(&self) -> bool {
+    pub(super) fn may_see_reasons(&self) -> bool {
         self.allow(Permission::SeeLogins).is_ok()
     }
 
     fn shown(&self, standing: Option<LoginStatus>, id: &str) -> Result<LoginView, AdminError> {
-        Ok(view(&self.known(standing, ("login", id))?, self.may_know()))
+        Ok(view(&self.known(standing, ("login", id))?, self.may_see_reasons()))
     }
 }
 
 /// A login as programs read it.
-pub(super) fn view(standing: &LoginStatus, may_know: bool) -> LoginView {
+pub(super) fn view(standing: &LoginStatus, may_see_reasons: bool) -> LoginView {
     let decided = |status, reason: String, attempt: u64| LoginView {
         status,
         id: None,
@@ -232,7 +235,7 @@ pub(super) fn view(standing: &LoginStatus, may_know: bool) -> LoginView {
         expires: None,
         passkey: None,
         ways: Vec::new(),
-        reason: may_know.then_some(reason),
+        reason: may_see_reasons.then_some(reason),
         attempt: Some(attempt),
     };
     match standing {

@@ -2,7 +2,7 @@
 
 use watchword_core::login::attempt::Reason;
 
-/// One or two sentences for somebody who has the user on the telephone.
+/// One or two sentences for somebody who has the user on the phone.
 pub(crate) fn advice(reason: Reason) -> &'static str {
     use Reason::*;
     match reason {
@@ -64,9 +64,9 @@ pub(crate) fn advice(reason: Reason) -> &'static str {
             "Earlier sign-ins still wait. Ask the person to answer them, or to wait a minute."
         }
         Undelivered => {
-            "No provider has taken the text or the call. Test the telephone; if that fails too, give a one-time bypass."
+            "No provider has taken the SMS or the call. Test the phone; if that fails too, give a one-time bypass."
         }
-        TextLost => "Check the number, and test it. A call may get through where a text does not.",
+        TextLost => "Check the number, and test it. A call may get through where an SMS does not.",
         PhoneBusy | PhoneUnanswered | PhoneMachine => {
             "Nobody took the call. Check the number, and ask the person to keep the line free."
         }

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use async_trait::async_trait;
 use data_encoding::BASE64;
-use watchword_api::{TestLogin, TestOutcome, TestReport};
-use watchword_core::access::permission::Permission;
+use watchword_api::{self as api, TestOutcome, TestReport};
 use watchword_core::client::{ClientPolicy, FirstFactor};
 use watchword_core::id::RequestId;
 use watchword_core::login::attempt::Asker;
@@ -12,25 +12,23 @@ use watchword_core::state::State;
 use zeroize::Zeroizing;
 
 use crate::client::find_client;
-use crate::{Admin, AdminError};
+use crate::{Admin, AdminError, Handler};
 use watchword_auth::{Credential, Outcome, Request, Requester, Trace};
 use watchword_base::random;
 
 /// How long a test may take, in addition to the time that the user has for a call and in an app.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
-impl Admin {
-    /// Tries a login.
-    ///
-    /// # Errors
-    /// When the caller may not help this user, there is no such client, or nothing could be decided.
-    pub async fn test_login(&self, login: TestLogin) -> Result<TestReport, AdminError> {
+#[async_trait]
+impl Handler<api::TryLogin> for Admin {
+    async fn handle(&self, op: api::TryLogin) -> Result<TestReport, AdminError> {
+        let login = op.body;
         // Wrong passwords lock the user.
-        let state = self.see(Permission::HelpUsers).await?;
+        let state = self.state_for(api::TryLogin::NEEDS).await?;
         // This is the user whom the login will find, also by a wrong domain. A name that finds nobody
         // takes a role for everybody: the steps tell what is wrong with it, and so who exists.
         let user = state.named(&login.username).map(|(id, _)| id);
-        state.check_permission(&self.by.actor, Permission::HelpUsers, user)?;
+        state.check_permission(&self.context.actor, api::TryLogin::NEEDS, user)?;
         let policy = match &login.client {
             Some(name) => find_client(&state, name)?.1.policy.clone(),
             // The administrator can read a number on the screen.
@@ -53,10 +51,10 @@ impl Admin {
         };
         let trace = Trace::default();
         let timeout = TIMEOUT + asking;
-        let requester = Requester { asker: Asker::AdminTest, revision: 0, policy, timeout };
+        let request_context = Requester { asker: Asker::AdminTest, revision: 0, policy, timeout };
         let credential = Credential::Typed(Zeroizing::new(login.credential.into_bytes()));
         let id = RequestId(random::bytes()?);
-        let mut request = Request::new(id, requester, login.username.as_str(), credential);
+        let mut request = Request::new(id, request_context, login.username.as_str(), credential);
         request.challenge = challenge;
         request.remote = "console".into();
         request.is_signed = true;

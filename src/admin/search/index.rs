@@ -19,7 +19,7 @@ use watchword_core::user::changed::People;
 use watchword_core::user::name::UserName;
 use watchword_core::user::{User, UserEntry};
 
-use super::user_flag::Marks;
+use super::user_flag::UserFlags;
 
 /// How many users may have changed before the text is written anew.
 const CHANGED_MAX: usize = if cfg!(test) { 4 } else { 2_000 };
@@ -28,35 +28,35 @@ const IDLE: Duration = Duration::from_secs(10 * 60);
 
 /// The index of this node. Clones share it.
 #[derive(Clone, Default)]
-pub(crate) struct SearchIndex(Arc<Shared>);
+pub(crate) struct SearchIndex(Arc<SharedIndex>);
 
 #[derive(Default)]
-struct Shared {
-    kept: Mutex<Option<Kept>>,
+struct SharedIndex {
+    kept: Mutex<Option<IndexState>>,
     is_being_written: AtomicBool,
 }
 
-struct Kept {
+struct IndexState {
     index: Arc<Index>,
     used: Instant,
 }
 
 /// The text, and who was changed since it was written.
 pub(crate) struct Index {
-    written: Arc<Written>,
+    written: Arc<IndexText>,
     /// The people as this index knows them.
     people: People,
-    changed: Ids,
+    changed: UserIdSet,
 }
 
 /// Some users. To ask it about a million others takes a millisecond.
-pub(super) struct Ids {
+pub(super) struct UserIdSet {
     all: BTreeSet<UserId>,
     /// Whether one of them begins with these two bytes. Ids are random.
     begins: Vec<bool>,
 }
 
-impl Ids {
+impl UserIdSet {
     fn beginning(UserId([first, second, ..]): UserId) -> usize {
         usize::from(u16::from_le_bytes([first, second]))
     }
@@ -66,7 +66,7 @@ impl Ids {
     }
 }
 
-impl FromIterator<UserId> for Ids {
+impl FromIterator<UserId> for UserIdSet {
     fn from_iter<T: IntoIterator<Item = UserId>>(ids: T) -> Self {
         let (all, mut begins) = (BTreeSet::from_iter(ids), vec![false; 1 << 16]);
         for id in &all {
@@ -77,21 +77,21 @@ impl FromIterator<UserId> for Ids {
 }
 
 /// What the index knows of a user, besides the text.
-pub(super) struct Line {
+pub(super) struct IndexLine {
     pub(super) id: UserId,
     /// Where the user's text ends.
     end: u32,
     /// Which of [`Index::groups`] the user has.
     pub(super) groups: u32,
-    pub(super) marks: Marks,
+    pub(super) flags: UserFlags,
     /// A time at which the user was added or has logged in. There may be a later one.
     pub(super) active: AtomicU64,
 }
 
 /// The text. Nothing in it changes.
-struct Written {
+struct IndexText {
     text: String,
-    lines: Vec<Line>,
+    lines: Vec<IndexLine>,
     groups: Vec<Arc<[Arc<str>]>>,
 }
 
@@ -108,8 +108,8 @@ impl SearchIndex {
     }
 
     /// Returns what was kept before.
-    fn keep(&self, index: Arc<Index>) -> Option<Kept> {
-        self.kept().replace(Kept { index, used: tokio::time::Instant::now() })
+    fn keep(&self, index: Arc<Index>) -> Option<IndexState> {
+        self.kept().replace(IndexState { index, used: tokio::time::Instant::now() })
     }
 
     fn write(&self, state: State) {
@@ -139,7 +139,7 @@ impl SearchIndex {
         }
     }
 
-    fn kept(&self) -> MutexGuard<'_, Option<Kept>> {
+    fn kept(&self) -> MutexGuard<'_, Option<IndexState>> {
         self.0.kept.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -154,17 +154,17 @@ impl Index {
                 groups.push(user.profile.groups.clone());
                 u32::try_from(groups.len() - 1).unwrap_or(u32::MAX)
             });
-            lines.push(Line {
+            lines.push(IndexLine {
                 id,
                 end: u32::try_from(text.len()).unwrap_or(u32::MAX),
                 groups: *number,
-                marks: Marks::of(state, user, state.time()),
+                flags: UserFlags::of(state, user, state.time()),
                 active: user.created.0.into(),
             });
         }
         text.shrink_to_fit();
-        let written = Arc::new(Written { text, lines, groups });
-        Self { written, people: state.people(), changed: Ids::from_iter([]) }
+        let written = Arc::new(IndexText { text, lines, groups });
+        Self { written, people: state.people(), changed: UserIdSet::from_iter([]) }
     }
 
     /// The same index for a newer state. `None`: too many people have changed.
@@ -175,7 +175,7 @@ impl Index {
         (changed.len() <= CHANGED_MAX).then(|| Self {
             written,
             people,
-            changed: Ids::from_iter(changed),
+            changed: UserIdSet::from_iter(changed),
         })
     }
 
@@ -185,13 +185,16 @@ impl Index {
     }
 
     /// Asks `wanted` once about each set of groups. Returns what it says about the groups of a line.
-    pub(super) fn by_groups(&self, wanted: impl Fn(&[Arc<str>]) -> bool) -> impl Fn(&Line) -> bool {
+    pub(super) fn by_groups(
+        &self,
+        wanted: impl Fn(&[Arc<str>]) -> bool,
+    ) -> impl Fn(&IndexLine) -> bool {
         let answers: Vec<_> = self.groups().iter().map(|groups| wanted(groups)).collect();
         move |line| answers.get(line.groups as usize) == Some(&true)
     }
 
     /// The lines that are still true.
-    pub(super) fn unchanged(&self) -> impl Iterator<Item = &Line> {
+    pub(super) fn unchanged(&self) -> impl Iterator<Item = &IndexLine> {
         self.written.lines.iter().filter(|line| !self.changed.contains(line.id))
     }
 
@@ -202,13 +205,13 @@ impl Index {
         state: &'a State,
         after: Option<&UserName>,
         needles: &'a [String],
-        wanted: impl Fn(&Line) -> bool + 'a,
+        wanted: impl Fn(&IndexLine) -> bool + 'a,
     ) -> impl Iterator<Item = UserId> + 'a {
         let changed = unindexed(state, Some(self)).map(|(id, user)| (user.name.clone(), id));
         let is_after = |name: &UserName| after.is_none_or(|after| name > after);
         let changed: BTreeMap<_, _> = changed.filter(|(name, _)| is_after(name)).collect();
         let first = self.written.line_after(after);
-        let lines: Box<dyn Iterator<Item = &Line>> = match needles {
+        let lines: Box<dyn Iterator<Item = &IndexLine>> = match needles {
             [] => Box::new(self.written.lines.iter().skip(first)),
             _ => Box::new(self.written.find(first, needles)),
         };
@@ -247,7 +250,7 @@ fn merged<'a>(
     })
 }
 
-impl Written {
+impl IndexText {
     fn start_of(&self, line: usize) -> usize {
         let before = line.checked_sub(1).and_then(|before| self.lines.get(before));
         before.map_or(0, |before| before.end as usize)
@@ -273,7 +276,11 @@ impl Written {
     }
 
     /// The users from line `first` on whose lines contain one of `needles`.
-    fn find<'a>(&'a self, first: usize, needles: &'a [String]) -> impl Iterator<Item = &'a Line> {
+    fn find<'a>(
+        &'a self,
+        first: usize,
+        needles: &'a [String],
+    ) -> impl Iterator<Item = &'a IndexLine> {
         let finders: Vec<_> = needles.iter().map(|needle| Finder::new(needle.as_str())).collect();
         let mut at = self.start_of(first);
         // The next place of each needle, once it was looked for.

@@ -1,4 +1,4 @@
-//! Finds users by what people know of them: a name, a mail address, a telephone number or the serial
+//! Finds users by what people know of them: a name, a mail address, a phone number or the serial
 //! number of a token.
 
 mod index;
@@ -7,49 +7,44 @@ mod user_flag;
 
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use index::Index;
 pub(crate) use index::SearchIndex;
-use user_count::Marker;
+use user_count::FlagReader;
 pub(crate) use user_count::covered;
-use watchword_api::{PAGE_MAX, UserFilter, UserStatus};
-use watchword_core::access::permission::Permission;
+use watchword_api::{self as api, Page, UserFilter, UserStatus, UserView, page_size};
 use watchword_core::access::role::Reach;
 use watchword_core::state::State;
 use watchword_core::user::name::UserName;
 use watchword_core::user::{User, UserEntry};
 
-use super::history::statistics::Tally;
+use super::history::statistics::StatisticsCache;
 use super::user::name::first_after;
 use super::user::view;
-use super::{Admin, AdminError, UsersPage};
+use super::{Admin, AdminError, Handler};
 
-impl Admin {
-    /// A page of the users whom the filter selects, by name.
-    ///
-    /// # Errors
-    /// When the caller may see nobody, or no fresh state can be read.
-    pub async fn find_users(&self, filter: UserFilter) -> Result<UsersPage, AdminError> {
-        let state = self.see(Permission::SeeUsers).await?;
-        let reach = state.reach(&self.by.actor, Permission::SeeUsers)?;
+#[async_trait]
+impl Handler<api::ListUsers> for Admin {
+    async fn handle(&self, op: api::ListUsers) -> Result<Page<UserView>, AdminError> {
+        let filter = op.query;
+        let state = self.state_for(api::ListUsers::NEEDS).await?;
+        let reach = state.reach(&self.context.actor, api::ListUsers::NEEDS)?;
         let after =
             filter.after.as_deref().map(|name| first_after(&state, &reach, name)).transpose()?;
-        let UserFilter { q, group, status, .. } = &filter;
-        let selects =
-            q.is_some() || group.is_some() || status.is_some() || reach != Reach::Everybody;
         // It may have to be written, which takes the runtime.
-        let index = selects.then(|| self.index.of(&state)).flatten();
-        let needs_logins = *status == Some(UserStatus::Inactive);
-        let find = move |tally: Option<&Tally>| {
-            if needs_logins && tally.is_none() {
+        let index = is_selective(&filter, &reach).then(|| self.index.of(&state)).flatten();
+        let needs_logins = filter.status == Some(UserStatus::Inactive);
+        let find = move |statistics: Option<&StatisticsCache>| {
+            if needs_logins && statistics.is_none() {
                 let reason =
                     "this node is still reading the record of logins; try again in a moment";
                 return Err(AdminError::Conflict(reason.to_owned()));
             }
-            let marker = Marker::new(&state, tally);
-            Ok(page(&filter, &state, &reach, &marker, index.as_deref(), after.as_ref()))
+            let flag_reader = FlagReader::new(&state, statistics);
+            Ok(page(&filter, &state, &reach, &flag_reader, index.as_deref(), after.as_ref()))
         };
         if needs_logins {
-            return self.with_tally(find).await;
+            return self.with_statistics(find).await;
         }
         let page = watchword_cluster::off_thread(move || find(None));
         page.await.map_err(|_| AdminError::UnexpectedResult)?
@@ -61,12 +56,41 @@ fn page(
     filter: &UserFilter,
     state: &State,
     reach: &Reach,
-    marker: &Marker<'_>,
+    flag_reader: &FlagReader<'_>,
     index: Option<&Index>,
     after: Option<&UserName>,
-) -> UsersPage {
-    let sought = filter.q.as_deref().map(Sought::new);
-    let needles = sought.as_ref().map(Sought::needles).unwrap_or_default();
+) -> Page<UserView> {
+    let (items, next) = select(filter, state, reach, flag_reader, index, after, |found| {
+        let mut found = found.peekable();
+        let items = found.by_ref().take(page_size(filter.limit));
+        let items: Vec<_> = items.map(|(id, user)| view(state, id, user)).collect();
+        let next = found.peek().and(items.last()).map(|last| last.username.clone());
+        (items, next)
+    });
+    let total = filter.count.then(|| match is_selective(filter, reach) {
+        true => select(filter, state, reach, flag_reader, index, None, |found| found.count()),
+        false => state.user_count(),
+    });
+    Page { items, next, total }
+}
+
+/// Whether some users may be left out.
+fn is_selective(UserFilter { q, group, status, .. }: &UserFilter, reach: &Reach) -> bool {
+    q.is_some() || group.is_some() || status.is_some() || *reach != Reach::Everybody
+}
+
+/// The users behind `after` whom the filter selects, by name. They go to `consume`.
+fn select<T>(
+    filter: &UserFilter,
+    state: &State,
+    reach: &Reach,
+    flag_reader: &FlagReader<'_>,
+    index: Option<&Index>,
+    after: Option<&UserName>,
+    consume: impl FnOnce(&mut dyn Iterator<Item = UserEntry<'_>>) -> T,
+) -> T {
+    let sought = filter.q.as_deref().map(SearchTerm::new);
+    let needles = sought.as_ref().map(SearchTerm::needles).unwrap_or_default();
     let takes_groups = |groups: &[Arc<str>]| {
         let is_in = |wanted: &String| groups.iter().any(|group| **group == **wanted);
         user_count::covers(reach, groups) && filter.group.as_ref().is_none_or(is_in)
@@ -76,34 +100,30 @@ fn page(
             let takes_groups = index.by_groups(takes_groups);
             let found = index.find(state, after, &needles, move |line| {
                 takes_groups(line)
-                    && filter.status.is_none_or(|status| marker.of_line(line).has(status))
+                    && filter.status.is_none_or(|status| flag_reader.of_line(line).has(status))
             });
             Box::new(found.filter_map(|id| Some((id, state.user(id)?))))
         }
         None => Box::new(state.users_after(after)),
     };
-    let found = all.filter(|(id, user)| {
+    let mut found = all.filter(|(id, user)| {
         takes_groups(&user.profile.groups)
             && sought.as_ref().is_none_or(|sought| sought.is_in(state, user))
-            && filter.status.is_none_or(|status| marker.of_user(*id, user).has(status))
+            && filter.status.is_none_or(|status| flag_reader.of_user(*id, user).has(status))
     });
-    let mut found = found.map(|(id, user)| view(state, id, user)).peekable();
-    let limit = filter.limit.unwrap_or(100).clamp(1, PAGE_MAX);
-    let users: Vec<_> = found.by_ref().take(limit).collect();
-    let next = found.peek().and(users.last()).map(|last| last.username.clone());
-    UsersPage { users, next, total: state.user_count() }
+    consume(&mut found)
 }
 
 /// What somebody looks for, in small letters.
-struct Sought {
+struct SearchTerm {
     text: String,
     /// The same as names are kept, without accents, if that differs.
     name: Option<String>,
-    /// Its digits, if it can be a telephone number.
+    /// Its digits, if it can be a phone number.
     digits: Option<String>,
 }
 
-impl Sought {
+impl SearchTerm {
     fn new(typed: &str) -> Self {
         let text = typed.trim().to_lowercase();
         let is_number = text.chars().all(|one| one.is_ascii_digit() || "+-/() .".contains(one));
@@ -160,11 +180,11 @@ mod tests {
 
     #[test]
     fn a_number_is_found_however_it_is_written() {
-        let digits = |typed| Sought::new(typed).digits;
+        let digits = |typed| SearchTerm::new(typed).digits;
         assert_eq!(digits("0151 234-567").as_deref(), Some("151234567"));
         assert_eq!(digits("+49 (151)").as_deref(), Some("49151"));
         assert_eq!(digits("jo 12"), None);
-        assert_eq!(Sought::new("Müller").needles(), ["müller", "muller"]);
+        assert_eq!(SearchTerm::new("Müller").needles(), ["müller", "muller"]);
         assert!(contains("Jo Müller", "müller") && contains("JO@Example.org", "jo@"));
         assert!(!contains("jo", "joe"));
     }

@@ -4,74 +4,82 @@ use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use watchword_api::{PeopleCount, PeopleReport, UserStatus};
-use watchword_base::{clock, compiled_here};
-use watchword_core::access::permission::Permission;
+use async_trait::async_trait;
+use watchword_api::{self as api, PeopleCount, PeopleReport, UserStatus};
+use watchword_base::clock;
 use watchword_core::access::role::Reach;
 use watchword_core::id::UserId;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::User;
 
-use super::index::{Ids, Index, Line};
-use super::user_flag::{INACTIVE_MS, Marks};
-use crate::history::statistics::Tally;
-use crate::{Admin, AdminError};
+use super::index::{Index, IndexLine, UserIdSet};
+use super::user_flag::{INACTIVE_MS, UserFlags};
+use crate::history::statistics::StatisticsCache;
+use crate::{Admin, AdminError, Handler};
 
-fn add_users(people: &mut PeopleCount, marks: Marks, count: u64) {
+fn add_users(people: &mut PeopleCount, flags: UserFlags, count: u64) {
     people.total += count;
     for status in UserStatus::ALL {
-        let count = if marks.has(status) { count } else { 0 };
+        let count = if flags.has(status) { count } else { 0 };
         *people.status.entry(status.name().to_owned()).or_default() += count;
     }
 }
 
 /// Finds out what is true of users now.
-pub(super) struct Marker<'a> {
+pub(super) struct FlagReader<'a> {
     state: &'a State,
     now: Timestamp,
-    invited: Ids,
+    invited: UserIdSet,
     /// `None`: the logins of the last weeks are not known.
-    tally: Option<&'a Tally>,
+    statistics: Option<&'a StatisticsCache>,
 }
 
-impl<'a> Marker<'a> {
-    pub(super) fn new(state: &'a State, tally: Option<&'a Tally>) -> Self {
+impl<'a> FlagReader<'a> {
+    pub(super) fn new(state: &'a State, statistics: Option<&'a StatisticsCache>) -> Self {
         let now = clock::now().max(state.time());
         // After a restore, or with a short history, a login of three weeks ago is not known.
         let begun = state.history().segments().next().map(|(_, segment)| segment.since);
-        let tally = tally.filter(|_| begun.is_some_and(|begun| now.ms_since(begun) >= INACTIVE_MS));
+        let statistics =
+            statistics.filter(|_| begun.is_some_and(|begun| now.ms_since(begun) >= INACTIVE_MS));
         let invited = state.activations().iter().filter(|one| one.expires > now);
-        Self { state, now, invited: invited.map(|one| one.user).collect(), tally }
+        Self { state, now, invited: invited.map(|one| one.user).collect(), statistics }
     }
 
-    pub(super) fn of_user(&self, id: UserId, user: &User) -> Marks {
-        let marks = Marks::of(self.state, user, self.now);
-        self.completed(id, marks, |tally| tally.last_login(id).max(user.created))
+    pub(super) fn of_user(&self, id: UserId, user: &User) -> UserFlags {
+        let flags = UserFlags::of(self.state, user, self.now);
+        self.completed(id, flags, |statistics| statistics.last_login(id).max(user.created))
     }
 
     /// The same from the index, for a user who has not changed since it was written.
-    pub(super) fn of_line(&self, line: &Line) -> Marks {
-        if line.marks.may_expire() {
-            return self.state.user(line.id).map_or(line.marks, |user| self.of_user(line.id, user));
+    pub(super) fn of_line(&self, line: &IndexLine) -> UserFlags {
+        if line.flags.may_expire() {
+            return self.state.user(line.id).map_or(line.flags, |user| self.of_user(line.id, user));
         }
         // To look up a million users would take too long. Most have logged in lately, and stay active
         // for weeks.
-        self.completed(line.id, line.marks, |tally| {
+        self.completed(line.id, line.flags, |statistics| {
             let known = Timestamp(line.active.load(Ordering::Relaxed));
             if self.now.ms_since(known) < INACTIVE_MS {
                 return known;
             }
-            let last = tally.last_login(line.id).max(known);
+            let last = statistics.last_login(line.id).max(known);
             line.active.store(last.0, Ordering::Relaxed);
             last
         })
     }
 
-    fn completed(&self, id: UserId, marks: Marks, last: impl Fn(&Tally) -> Timestamp) -> Marks {
-        let is_inactive = !marks.has(UserStatus::Disabled)
-            && self.tally.is_some_and(|tally| self.now.ms_since(last(tally)) >= INACTIVE_MS);
-        marks
+    fn completed(
+        &self,
+        id: UserId,
+        flags: UserFlags,
+        last: impl Fn(&StatisticsCache) -> Timestamp,
+    ) -> UserFlags {
+        let is_inactive = !flags.has(UserStatus::Disabled)
+            && self
+                .statistics
+                .is_some_and(|statistics| self.now.ms_since(last(statistics)) >= INACTIVE_MS);
+        flags
             .with(UserStatus::Invited, self.invited.contains(id))
             .with(UserStatus::Inactive, is_inactive)
     }
@@ -85,54 +93,50 @@ pub(super) fn covers(reach: &Reach, groups: &[Arc<str>]) -> bool {
     }
 }
 
-impl Admin {
-    /// Counts the users whom the caller may see.
-    ///
-    /// # Errors
-    /// When the caller may see nobody, or no fresh state can be read.
-    #[compiled_here]
-    pub async fn count_people(&self) -> Result<PeopleReport, AdminError> {
-        let state = self.see(Permission::SeeUsers).await?;
-        let reach = state.reach(&self.by.actor, Permission::SeeUsers)?;
+#[async_trait]
+impl Handler<api::CountPeople> for Admin {
+    async fn handle(&self, _: api::CountPeople) -> Result<PeopleReport, AdminError> {
+        let state = self.state_for(api::CountPeople::NEEDS).await?;
+        let reach = state.reach(&self.context.actor, api::CountPeople::NEEDS)?;
         let index = self.index.of(&state);
-        self.with_tally(move |tally| {
-            let report = count(&Marker::new(&state, tally), index.as_deref(), &reach);
-            Ok(PeopleReport { is_complete: tally.is_some(), ..report })
+        self.with_statistics(move |statistics| {
+            let report = count(&FlagReader::new(&state, statistics), index.as_deref(), &reach);
+            Ok(PeopleReport { is_complete: statistics.is_some(), ..report })
         })
         .await
     }
 }
 
-fn count(marker: &Marker<'_>, index: Option<&Index>, reach: &Reach) -> PeopleReport {
+fn count(flag_reader: &FlagReader<'_>, index: Option<&Index>, reach: &Reach) -> PeopleReport {
     // Few users differ in their groups and marks.
-    let mut alike: BTreeMap<&[Arc<str>], Vec<(Marks, u64)>> = BTreeMap::new();
-    let add = |counts: &mut Vec<(Marks, u64)>, marks| match counts
+    let mut alike: BTreeMap<&[Arc<str>], Vec<(UserFlags, u64)>> = BTreeMap::new();
+    let add = |counts: &mut Vec<(UserFlags, u64)>, flags| match counts
         .iter_mut()
-        .find(|(one, _)| *one == marks)
+        .find(|(one, _)| *one == flags)
     {
         Some((_, count)) => *count += 1,
-        None => counts.push((marks, 1)),
+        None => counts.push((flags, 1)),
     };
     if let Some(index) = index {
         let mut counts = vec![Vec::new(); index.groups().len()];
         for line in index.unchanged() {
             if let Some(counts) = counts.get_mut(line.groups as usize) {
-                add(counts, marker.of_line(line));
+                add(counts, flag_reader.of_line(line));
             }
         }
         alike.extend(index.groups().iter().map(|groups| &**groups).zip(counts));
     }
-    for (id, user) in super::index::unindexed(marker.state, index) {
-        add(alike.entry(&user.profile.groups).or_default(), marker.of_user(id, user));
+    for (id, user) in super::index::unindexed(flag_reader.state, index) {
+        add(alike.entry(&user.profile.groups).or_default(), flag_reader.of_user(id, user));
     }
     let mut report = PeopleReport::default();
-    add_users(&mut report.all, Marks::default(), 0);
+    add_users(&mut report.all, UserFlags::default(), 0);
     for (groups, counts) in alike.into_iter().filter(|(groups, _)| covers(reach, groups)) {
-        for (marks, count) in counts {
-            add_users(&mut report.all, marks, count);
+        for (flags, count) in counts {
+            add_users(&mut report.all, flags, count);
             // Of another group, the caller would see only some.
             for group in groups.iter().filter(|group| covers(reach, std::slice::from_ref(group))) {
-                add_users(report.groups.entry(group.to_string()).or_default(), marks, count);
+                add_users(report.groups.entry(group.to_string()).or_default(), flags, count);
             }
         }
     }
@@ -191,18 +195,18 @@ mod tests {
         fn the_index_counts_what_a_look_at_everybody_counts(
             changes in prop::collection::vec((0_u8..12, 0_u8..7), 1..60),
         ) {
-            let (mut state, tally) = (State::default(), Tally::default());
+            let (mut state, statistics) = (State::default(), StatisticsCache::default());
             let mut index = Index::write(&state);
             for (entry, (number, what)) in (1..).zip(changes) {
                 let command = command(&state, number, what);
                 state.apply(entry, &Entry { time: Timestamp(1), command });
                 index = index.followed_by(state.people()).unwrap_or_else(|| Index::write(&state));
-                let marker = Marker::new(&state, Some(&tally));
+                let flag_reader = FlagReader::new(&state, Some(&statistics));
                 for reach in [Reach::Everybody, Reach::Groups(["a".into()].into())] {
-                    let counted = count(&marker, Some(&index), &reach);
+                    let counted = count(&flag_reader, Some(&index), &reach);
                     let ids = covered(&state, Some(&index), &reach);
                     prop_assert_eq!(counted.all.total, ids.len() as u64);
-                    prop_assert_eq!(counted, count(&marker, None, &reach));
+                    prop_assert_eq!(counted, count(&flag_reader, None, &reach));
                     prop_assert_eq!(ids, covered(&state, None, &reach));
                 }
             }

@@ -11,9 +11,9 @@ pub(super) const INACTIVE_MS: u64 = 30 * 24 * 3_600 * 1_000;
 
 /// A set of [`UserStatus`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Marks(u16);
+pub(super) struct UserFlags(u16);
 
-impl Marks {
+impl UserFlags {
     /// What the user's own record says at `now`. Invitations and logins are recorded elsewhere.
     pub(super) fn of(state: &State, user: &User, now: Timestamp) -> Self {
         let block = user.block_at(now);

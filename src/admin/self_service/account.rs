@@ -5,11 +5,13 @@
 
 use std::collections::BTreeMap;
 
+use async_trait::async_trait;
 use watchword_api::{
-    AccountEdit, AccountView, AttemptQuery, AttemptView, CodesSpec, LoginView, MethodKind,
-    MethodView, OwnBypass, PortalView, QuestionsSpec, Reassurance, SessionView, Sheet,
+    self as api, AccountView, AttemptQuery, AttemptView, CodesSpec, LoginView, MethodKind,
+    MethodView, PortalView, SessionView, Sheet,
 };
-use watchword_base::{clock, compiled_here};
+use watchword_base::clock;
+use watchword_base::clock::rfc3339;
 use watchword_core::access::Holder;
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
@@ -28,15 +30,17 @@ use watchword_core::user::self_service::Offer;
 use watchword_core::{Command, Refusal};
 use zeroize::Zeroizing;
 
-use crate::history::attempt::Readers;
+use crate::history::attempt::AttemptReader;
 use crate::login::{timeout, view};
 use crate::user::device::parse_id;
 use crate::user::{check_method, parse_language, parse_method};
-use crate::{Admin, AdminError, rfc3339};
+use crate::{Admin, AdminError, Handler};
 use watchword_auth::{ApiLogin, LoginInput, LoginStatus};
 
 /// Recovery codes on a sheet that somebody makes without saying how many.
 const CODES: usize = 10;
+/// How many of their latest logins people see.
+const LOGINS_SHOWN: usize = 50;
 
 /// The person who calls, with the session.
 #[derive(Clone, Copy)]
@@ -47,27 +51,10 @@ pub(crate) struct SessionHolder {
     pub(crate) client: ClientId,
 }
 
-impl Admin {
-    /// The person who calls.
-    pub(crate) fn signed_in(&self) -> Result<SessionHolder, AdminError> {
-        let Actor::Session { user, session } = self.by.actor else {
-            return Err(AdminError::Invalid(
-                "only somebody who has signed in has an account".into(),
-            ));
-        };
-        let client = self.cluster.look(|state| match state.accesses().get(session)?.holder {
-            Holder::Person { client, .. } => Some(client),
-            Holder::Application { .. } => None,
-        });
-        let client = client.ok_or(Refusal::AccessUnknown)?;
-        Ok(SessionHolder { user, session, client })
-    }
-
-    /// How the portal looks. An answer also shows that this node reaches the others.
-    ///
-    /// # Errors
-    /// When no fresh state can be read.
-    pub async fn portal(&self) -> Result<PortalView, AdminError> {
+/// How the portal looks. An answer also shows that this node reaches the others.
+#[async_trait]
+impl Handler<api::ShowPortal> for Admin {
+    async fn handle(&self, _: api::ShowPortal) -> Result<PortalView, AdminError> {
         let state = self.state().await?;
         let settings = state.settings();
         Ok(PortalView {
@@ -79,13 +66,11 @@ impl Admin {
             time: rfc3339(clock::now()),
         })
     }
+}
 
-    /// The account of the caller.
-    ///
-    /// # Errors
-    /// When nobody has signed in, or no fresh state can be read.
-    #[compiled_here]
-    pub async fn account(&self) -> Result<AccountView, AdminError> {
+#[async_trait]
+impl Handler<api::ShowAccount> for Admin {
+    async fn handle(&self, _: api::ShowAccount) -> Result<AccountView, AdminError> {
         let (SessionHolder { user, session, .. }, state) = (self.signed_in()?, self.state().await?);
         let record = state.user(user).ok_or(Refusal::AccessUnknown)?;
         let used = last_uses(&state, user);
@@ -116,13 +101,12 @@ impl Admin {
             session: session.to_string(),
         })
     }
+}
 
-    /// Changes the account of the caller.
-    ///
-    /// # Errors
-    /// When a value is refused, or the second factor must be shown again first.
-    #[compiled_here]
-    pub async fn edit_account(&self, edit: AccountEdit) -> Result<AccountView, AdminError> {
+#[async_trait]
+impl Handler<api::EditAccount> for Admin {
+    async fn handle(&self, op: api::EditAccount) -> Result<AccountView, AdminError> {
+        let edit = op.body;
         let (SessionHolder { user, .. }, state) = (self.signed_in()?, self.state().await?);
         let record = state.user(user).ok_or(Refusal::AccessUnknown)?;
         let method = edit.method.as_deref().map(parse_method).transpose()?;
@@ -151,7 +135,162 @@ impl Admin {
         for change in [method, language, pin].into_iter().flatten() {
             self.propose(ChangeUser { user, change }.into()).await?;
         }
-        self.account().await
+        self.call(api::ShowAccount {}).await
+    }
+}
+
+#[async_trait]
+impl Handler<api::StepUp> for Admin {
+    async fn handle(&self, op: api::StepUp) -> Result<LoginView, AdminError> {
+        let shown = op.body;
+        let SessionHolder { user, session, client } = self.signed_in()?;
+        let username = self.cluster.look(|state| state.own_name(user));
+        let (asker, id) = (Asker::StepUp(client), RequestId(self.draw()?));
+        let (remote, text) = (self.context.from.clone(), Default::default());
+        let login = ApiLogin { asker, id, username, remote, text };
+        let typed = LoginInput { password: None, passcode: shown.passcode.map(Zeroizing::new) };
+        let (name, timeout) = (shown.login.as_deref(), timeout(shown.wait_seconds));
+        let standing = self.go_on(&login, name, (typed, shown.passkey), timeout).await?;
+        let unknown = || AdminError::NotFound {
+            what: "confirmation",
+            name: shown.login.clone().unwrap_or_default(),
+        };
+        let standing = standing.ok_or_else(unknown)?;
+        if let LoginStatus::Accepted { attempt, .. } = standing {
+            self.propose_alone(StepUp { session, attempt }.into()).await?;
+        }
+        Ok(view(&standing, false))
+    }
+}
+
+/// Removes a method of the caller. The last one is removed only if it `is_lost`.
+#[async_trait]
+impl Handler<api::RemoveOwnMethod> for Admin {
+    async fn handle(&self, op: api::RemoveOwnMethod) -> Result<(), AdminError> {
+        let (id, is_lost) = (op.id.as_str(), op.query.lost);
+        let (SessionHolder { user, .. }, state) = (self.signed_in()?, self.state().await?);
+        let device = parse_id(id)?;
+        let own = state.device(device).filter(|device| device.user == Some(user));
+        let own =
+            own.ok_or_else(|| AdminError::NotFound { what: "method", name: id.to_owned() })?;
+        self.propose(match is_lost {
+            true => LoseDevice { device }.into(),
+            false if own.serial.is_empty() => RevokeDevice { device }.into(),
+            false => AssignDevice { device, user: None }.into(),
+        })
+        .await
+    }
+}
+
+/// Makes recovery codes for the caller. Earlier ones end.
+#[async_trait]
+impl Handler<api::ReplaceOwnCodes> for Admin {
+    async fn handle(&self, _: api::ReplaceOwnCodes) -> Result<Sheet, AdminError> {
+        let state = self.state().await?;
+        let SessionHolder { user, .. } = self.check_offer(&state, Offer::Codes)?;
+        self.codes_for(user, CodesSpec { count: CODES }, renewal).await
+    }
+}
+
+/// Sets the questions of the caller. Earlier ones end.
+#[async_trait]
+impl Handler<api::ReplaceOwnQuestions> for Admin {
+    async fn handle(&self, op: api::ReplaceOwnQuestions) -> Result<(), AdminError> {
+        let state = self.state().await?;
+        let SessionHolder { user, .. } = self.check_offer(&state, Offer::Questions)?;
+        self.questions_for(user, op.body, renewal).await.map(drop)
+    }
+}
+
+#[async_trait]
+impl Handler<api::GrantOwnBypass> for Admin {
+    async fn handle(&self, op: api::GrantOwnBypass) -> Result<AccountView, AdminError> {
+        let (SessionHolder { user, .. }, state) = (self.signed_in()?, self.state().await?);
+        let seconds = op.body.seconds.unwrap_or(state.settings().bypass_seconds());
+        if !(10..=86_400).contains(&seconds) {
+            let reason = "a bypass lasts between 10 and 86400 seconds".to_owned();
+            return Err(AdminError::Field { name: "seconds", reason });
+        }
+        let (reason, by, for_ms) = ("by the user".into(), BY_USER.into(), seconds * 1000);
+        self.propose(GrantBypass { user, reason, by, for_ms }.into()).await?;
+        self.call(api::ShowAccount {}).await
+    }
+}
+
+#[async_trait]
+impl Handler<api::EndOwnBypass> for Admin {
+    async fn handle(&self, _: api::EndOwnBypass) -> Result<AccountView, AdminError> {
+        let SessionHolder { user, .. } = self.signed_in()?;
+        let (reason, by) = ("withdrawn".into(), BY_USER.into());
+        self.propose(GrantBypass { user, reason, by, for_ms: 0 }.into()).await?;
+        self.call(api::ShowAccount {}).await
+    }
+}
+
+#[async_trait]
+impl Handler<api::DisownLogin> for Admin {
+    async fn handle(&self, op: api::DisownLogin) -> Result<(), AdminError> {
+        let number = op.number;
+        let SessionHolder { user, session, .. } = self.signed_in()?;
+        let logins = self.own_logins(100).await?;
+        let login = logins
+            .iter()
+            .find(|login| login.number == number)
+            .ok_or_else(|| AdminError::NotFound { what: "login", name: number.to_string() })?;
+        let reason = format!("login {number} to {} at {}", login.client, login.time).into();
+        self.propose(DisownLogin { user, session, reason }.into()).await?;
+        self.logins.mail_fraud_report(&login.username, &login.application, &login.remote);
+        Ok(())
+    }
+}
+
+#[async_trait]
+impl Handler<api::ListOwnSessions> for Admin {
+    async fn handle(&self, _: api::ListOwnSessions) -> Result<Vec<SessionView>, AdminError> {
+        let (SessionHolder { user, .. }, state) = (self.signed_in()?, self.state().await?);
+        Ok(self.sessions_of(&state, user))
+    }
+}
+
+#[async_trait]
+impl Handler<api::EndOwnSession> for Admin {
+    async fn handle(&self, op: api::EndOwnSession) -> Result<(), AdminError> {
+        let id = op.id.as_str();
+        let unknown = || AdminError::NotFound { what: "session", name: id.to_owned() };
+        let (SessionHolder { user, .. }, access) =
+            (self.signed_in()?, id.parse().map_err(|_| unknown())?);
+        let state = self.state().await?;
+        if !state.accesses().sessions_of(user).any(|session| session == access) {
+            return Err(unknown());
+        }
+        match self.propose(EndAccess { access }.into()).await {
+            Err(AdminError::Refused(Refusal::AccessUnknown)) => Err(unknown()),
+            ended => ended,
+        }
+    }
+}
+
+#[async_trait]
+impl Handler<api::ListOwnLogins> for Admin {
+    async fn handle(&self, _: api::ListOwnLogins) -> Result<Vec<AttemptView>, AdminError> {
+        self.own_logins(LOGINS_SHOWN).await
+    }
+}
+
+impl Admin {
+    /// The person who calls.
+    pub(crate) fn signed_in(&self) -> Result<SessionHolder, AdminError> {
+        let Actor::Session { user, session } = self.context.actor else {
+            return Err(AdminError::Invalid(
+                "only somebody who has signed in has an account".into(),
+            ));
+        };
+        let client = self.cluster.look(|state| match state.accesses().get(session)?.holder {
+            Holder::Person { client, .. } => Some(client),
+            Holder::Application { .. } => None,
+        });
+        let client = client.ok_or(Refusal::AccessUnknown)?;
+        Ok(SessionHolder { user, session, client })
     }
 
     /// Refuses what is not offered to the caller, or needs the second factor first.
@@ -171,165 +310,29 @@ impl Admin {
         }
     }
 
-    /// Shows the second factor of the caller again, so that methods can be changed.
-    ///
-    /// # Errors
-    /// When nothing could be decided.
-    #[compiled_here]
-    pub async fn reassure(&self, shown: Reassurance) -> Result<LoginView, AdminError> {
-        let SessionHolder { user, session, client } = self.signed_in()?;
-        let username = self.cluster.look(|state| state.own_name(user));
-        let (asker, id) = (Asker::StepUp(client), RequestId(self.draw()?));
-        let (remote, text) = (self.by.from.clone(), Default::default());
-        let login = ApiLogin { asker, id, username, remote, text };
-        let typed = LoginInput { password: None, passcode: shown.passcode.map(Zeroizing::new) };
-        let (name, timeout) = (shown.login.as_deref(), timeout(shown.wait_seconds));
-        let standing = self.go_on(&login, name, (typed, shown.passkey), timeout).await?;
-        let unknown = || AdminError::NotFound {
-            what: "confirmation",
-            name: shown.login.clone().unwrap_or_default(),
-        };
-        let standing = standing.ok_or_else(unknown)?;
-        if let LoginStatus::Accepted { attempt, .. } = standing {
-            self.propose_alone(StepUp { session, attempt }.into()).await?;
-        }
-        Ok(view(&standing, false))
-    }
-
-    /// Removes a method of the caller. The last one is removed only if it `is_lost`.
-    ///
-    /// # Errors
-    /// When there is no such method, or the second factor must be shown again first.
-    pub async fn remove_own(&self, id: &str, is_lost: bool) -> Result<(), AdminError> {
-        let (SessionHolder { user, .. }, state) = (self.signed_in()?, self.state().await?);
-        let device = parse_id(id)?;
-        let own = state.device(device).filter(|device| device.user == Some(user));
-        let own =
-            own.ok_or_else(|| AdminError::NotFound { what: "method", name: id.to_owned() })?;
-        self.propose(match is_lost {
-            true => LoseDevice { device }.into(),
-            false if own.serial.is_empty() => RevokeDevice { device }.into(),
-            false => AssignDevice { device, user: None }.into(),
-        })
-        .await
-    }
-
-    /// Makes recovery codes for the caller. Earlier ones end.
-    ///
-    /// # Errors
-    /// When this is not offered, or the second factor must be shown again first.
-    #[compiled_here]
-    pub async fn own_codes(&self) -> Result<Sheet, AdminError> {
-        let state = self.state().await?;
-        let SessionHolder { user, .. } = self.check_offer(&state, Offer::Codes)?;
-        self.codes_for(user, CodesSpec { count: CODES }, renewal).await
-    }
-
-    /// Sets the questions of the caller. Earlier ones end.
-    ///
-    /// # Errors
-    /// When this is not offered, an answer is too short, or the second factor must be shown again first.
-    #[compiled_here]
-    pub async fn own_questions(&self, spec: QuestionsSpec) -> Result<(), AdminError> {
-        let state = self.state().await?;
-        let SessionHolder { user, .. } = self.check_offer(&state, Offer::Questions)?;
-        self.questions_for(user, spec, renewal).await.map(drop)
-    }
-
-    /// Lets the caller in once without second factor.
-    ///
-    /// # Errors
-    /// When this is not offered, or the second factor must be shown again first.
-    pub async fn own_bypass(&self, spec: OwnBypass) -> Result<AccountView, AdminError> {
-        let (SessionHolder { user, .. }, state) = (self.signed_in()?, self.state().await?);
-        let seconds = spec.seconds.unwrap_or(state.settings().bypass_seconds());
-        if !(10..=86_400).contains(&seconds) {
-            let reason = "a bypass lasts between 10 and 86400 seconds".to_owned();
-            return Err(AdminError::Field { name: "seconds", reason });
-        }
-        let (reason, by, for_ms) = ("by the user".into(), BY_USER.into(), seconds * 1000);
-        self.propose(GrantBypass { user, reason, by, for_ms }.into()).await?;
-        self.account().await
-    }
-
-    /// Takes that back.
-    ///
-    /// # Errors
-    /// When nobody has signed in.
-    pub async fn end_own_bypass(&self) -> Result<AccountView, AdminError> {
-        let SessionHolder { user, .. } = self.signed_in()?;
-        let (reason, by) = ("withdrawn".into(), BY_USER.into());
-        self.propose(GrantBypass { user, reason, by, for_ms: 0 }.into()).await?;
-        self.account().await
-    }
-
     /// The latest logins of the caller, the latest first.
-    ///
-    /// # Errors
-    /// When no fresh state can be read.
-    #[compiled_here]
-    pub async fn own_logins(&self, limit: usize) -> Result<Vec<AttemptView>, AdminError> {
+    async fn own_logins(&self, limit: usize) -> Result<Vec<AttemptView>, AdminError> {
         let (SessionHolder { user, .. }, state) = (self.signed_in()?, self.state().await?);
         let (name, limit) = (state.own_name(user).to_string(), Some(limit.clamp(1, 100)));
         let query = AttemptQuery { user: Some(name), limit, ..AttemptQuery::default() };
-        let page = self.attempts_page(&state, &query, Readers::Themselves(user)).await?;
-        let mut logins = page.attempts;
+        let page = self.attempts_page(&state, &query, AttemptReader::Themselves(user)).await?;
+        let mut logins = page.items;
         // The steps of a login are one login for its user.
         logins.retain(|login| !login.continued);
         logins.reverse();
         Ok(logins)
     }
 
-    /// The caller was not the one who logged in: ends all other sessions, and tells administrators.
-    ///
-    /// # Errors
-    /// When there is no such login.
-    #[compiled_here]
-    pub async fn disown_login(&self, number: u64) -> Result<(), AdminError> {
-        let SessionHolder { user, session, .. } = self.signed_in()?;
-        let logins = self.own_logins(100).await?;
-        let login = logins
-            .iter()
-            .find(|login| login.number == number)
-            .ok_or_else(|| AdminError::NotFound { what: "login", name: number.to_string() })?;
-        let reason = format!("login {number} to {} at {}", login.client, login.time).into();
-        self.propose(DisownLogin { user, session, reason }.into()).await?;
-        self.logins.mail_fraud_report(&login.username, &login.application, &login.remote);
-        Ok(())
-    }
-
-    /// The sessions of the caller.
-    ///
-    /// # Errors
-    /// When no fresh state can be read.
-    pub async fn own_sessions(&self) -> Result<Vec<SessionView>, AdminError> {
-        let (SessionHolder { user, .. }, state) = (self.signed_in()?, self.state().await?);
-        Ok(self.sessions_of(&state, user))
-    }
-
-    /// Ends another session of the caller.
-    ///
-    /// # Errors
-    /// When there is none with this id.
-    pub async fn end_own_session(&self, id: &str) -> Result<(), AdminError> {
-        let unknown = || AdminError::NotFound { what: "session", name: id.to_owned() };
-        let (SessionHolder { user, .. }, access) =
-            (self.signed_in()?, id.parse().map_err(|_| unknown())?);
-        let state = self.state().await?;
-        if !state.accesses().sessions_of(user).any(|session| session == access) {
-            return Err(unknown());
-        }
-        match self.propose(EndAccess { access }.into()).await {
-            Err(AdminError::Refused(Refusal::AccessUnknown)) => Err(unknown()),
-            ended => ended,
-        }
-    }
-
     /// Refuses a caller who may not see logins, unless they are the caller's own.
-    pub(crate) fn reads(&self, state: &State, readers: &Readers, user: Option<UserId>) -> bool {
-        match readers {
-            Readers::Permitted => self.sees(state, Permission::SeeLogins, user),
-            Readers::Themselves(own) => user == Some(*own),
+    pub(crate) fn reads(
+        &self,
+        state: &State,
+        reader: &AttemptReader,
+        user: Option<UserId>,
+    ) -> bool {
+        match reader {
+            AttemptReader::Permitted => self.is_permitted(state, Permission::SeeLogins, user),
+            AttemptReader::Themselves(own) => user == Some(*own),
         }
     }
 }

@@ -3,13 +3,15 @@
 //! Any node goes on with an enrolment, because the log has it. What its user must do next is in the
 //! answer to each request.
 
+use async_trait::async_trait;
 use data_encoding::{BASE32_NOPAD, BASE64URL_NOPAD};
 use watchword_api::{
-    Country, DeviceKind, DeviceSpec, EnrolmentAnswer, EnrolmentSpec, EnrolmentStep, EnrolmentView,
+    self as api, Country, DeviceKind, DeviceSpec, EnrolmentSpec, EnrolmentStep, EnrolmentView,
     PasskeyOptions, PhoneSpec, parse_phone,
 };
 use watchword_auth::{self as auth, ApiLogin, LoginInput, LoginStatus, new_passkey};
-use watchword_base::{clock, compiled_here};
+use watchword_base::clock;
+use watchword_base::clock::rfc3339;
 use watchword_core::command::{BeginEnrolment, CancelEnrolment, NewDevice, NewMethod};
 use watchword_core::id::{DeviceId, EnrolmentId, RequestId, UserId};
 use watchword_core::login::attempt::{Asker, Verdict};
@@ -25,23 +27,20 @@ use crate::self_service::account::SessionHolder;
 use crate::user::device::parse_id;
 use crate::user::invitation::activation_url;
 use crate::user::otpauth_uri::otpauth_uri;
-use crate::{Admin, AdminError, rfc3339};
+use crate::{Admin, AdminError, Handler};
 
 /// What a new method is shown with, once.
 #[derive(Default)]
-struct Secrets {
+struct EnrolmentSecrets {
     code: Option<String>,
     url: Option<String>,
     key: Option<String>,
     uri: Option<String>,
 }
 
-impl Admin {
-    /// What a browser needs to make a passkey for the caller.
-    ///
-    /// # Errors
-    /// When passkeys are not offered, or the nodes have no public address.
-    pub async fn passkey_options(&self) -> Result<PasskeyOptions, AdminError> {
+#[async_trait]
+impl Handler<api::ShowPasskeyOptions> for Admin {
+    async fn handle(&self, _: api::ShowPasskeyOptions) -> Result<PasskeyOptions, AdminError> {
         let state = self.state().await?;
         let SessionHolder { user, .. } = self.check_offer(&state, Offer::Passkey)?;
         let record = state.user(user).ok_or(Refusal::AccessUnknown)?;
@@ -54,18 +53,12 @@ impl Admin {
             known: passkeys.map(|one| BASE64URL_NOPAD.encode(&one.credential)).collect(),
         })
     }
+}
 
-    /// Whoever has the session may make passkeys in it, so they may all repeat the same.
-    fn creation_challenge(&self, caller: &SessionHolder) -> Result<String, AdminError> {
-        Ok(BASE64URL_NOPAD.encode(&self.keys.digest("new passkey", &[&caller.session.0])?))
-    }
-
-    /// Begins to add a method for the caller.
-    ///
-    /// # Errors
-    /// When it is not offered, a value is refused, or the second factor must be shown again first.
-    #[compiled_here]
-    pub async fn enrol(&self, spec: EnrolmentSpec) -> Result<EnrolmentView, AdminError> {
+#[async_trait]
+impl Handler<api::BeginEnrolment> for Admin {
+    async fn handle(&self, op: api::BeginEnrolment) -> Result<EnrolmentView, AdminError> {
+        let spec = op.body;
         let state = self.state().await?;
         let caller = self.check_offer(&state, offer(&spec.kind)?)?;
         let (method, secrets) = self.new_method(&state, &caller, &spec)?;
@@ -74,97 +67,26 @@ impl Admin {
         let new = BeginEnrolment { user, session, method, replaces };
         let id = new.id();
         self.propose(Command::BeginEnrolment(new)).await?;
-        let Secrets { code, url, key, uri } = secrets;
+        let EnrolmentSecrets { code, url, key, uri } = secrets;
         Ok(EnrolmentView { code, url, key, uri, ..self.enrolment_of(id, 0, true).await? })
     }
+}
 
-    fn new_method(
-        &self,
-        state: &State,
-        caller: &SessionHolder,
-        spec: &EnrolmentSpec,
-    ) -> Result<(NewMethod, Secrets), AdminError> {
-        let device = |kind: Kind| -> Result<_, AdminError> {
-            let (id, serial) = (DeviceId(self.draw()?), "".into());
-            let label = match (spec.label.trim(), &kind) {
-                ("", Kind::Phone(phone)) => phone.hint().into(),
-                ("", _) => spec.kind.as_str().into(),
-                (label, _) => label.into(),
-            };
-            Ok((NewMethod::Device(NewDevice { id, serial, label, kind }), Secrets::default()))
-        };
-        let wrong = |name, reason: String| AdminError::Field { name, reason };
-        match spec.kind.as_str() {
-            "app" => {
-                let (code, digest) = auth::new_activation(&self.keys, &self.draw()?)?;
-                let url = activation_url(state, &code);
-                let secrets = Secrets { code: Some(code), url, ..Secrets::default() };
-                Ok((NewMethod::App(digest), secrets))
-            }
-            "text" | "call" => {
-                let contact = if spec.kind == "call" { Contact::Call } else { Contact::Text };
-                let (number, extension) = (spec.number.clone(), spec.extension.clone());
-                let phone = PhoneSpec { number, extension, contact, label: String::new() };
-                let usual = || state.settings().country_of(state.user(caller.user)?).parse().ok();
-                let country = spec.country.parse::<Country>().ok().or_else(usual);
-                let phone = parse_phone(&phone, country);
-                device(Kind::Phone(phone.map_err(|error| wrong("number", error.to_string()))?))
-            }
-            "authenticator" => {
-                let label = match spec.label.trim() {
-                    "" => spec.kind.clone(),
-                    label => label.to_owned(),
-                };
-                let token = DeviceSpec { label, ..DeviceSpec::new(DeviceKind::Totp) };
-                let (device, key) = self.new_device(&token)?;
-                let name = state.own_name(caller.user);
-                let uri = otpauth_uri(&state.settings().oath_issuer(), &name, &token, &key);
-                let (key, uri) = (Some(BASE32_NOPAD.encode(&key)), Some(uri));
-                Ok((NewMethod::Device(device), Secrets { key, uri, ..Secrets::default() }))
-            }
-            "token" => {
-                self.count_trial(caller.user)?;
-                let serial = spec.number.trim();
-                let token =
-                    state.device_by_serial(serial).filter(|(_, token)| token.user.is_none());
-                let unknown = || {
-                    let reason = "no free token has this number; the help desk can look it up";
-                    wrong("number", reason.to_owned())
-                };
-                Ok((NewMethod::Stock(token.ok_or_else(unknown)?.0), Secrets::default()))
-            }
-            _ => {
-                let made = spec.passkey.as_ref();
-                let missing = || wrong("passkey", "the browser has made no passkey".to_owned());
-                let made = made.ok_or_else(missing)?;
-                let expected = (&*self.creation_challenge(caller)?, &*passkey_domain(state)?);
-                let passkey = new_passkey(&made.client_data, &made.attestation, expected);
-                let refused = |error| wrong("passkey", format!("the passkey was refused: {error}"));
-                device(Kind::Passkey(passkey.map_err(refused)?))
-            }
-        }
-    }
-
-    /// How an enrolment of the caller stands. Waits for a change for some seconds.
-    ///
-    /// # Errors
-    /// When there is none with this id, or it has ended.
-    #[compiled_here]
-    pub async fn enrolment(&self, id: &str, wait: u64) -> Result<EnrolmentView, AdminError> {
+/// How an enrolment of the caller stands. Waits for a change for some seconds.
+#[async_trait]
+impl Handler<api::ShowEnrolment> for Admin {
+    async fn handle(&self, op: api::ShowEnrolment) -> Result<EnrolmentView, AdminError> {
+        let id = op.id.as_str();
         let id = id.parse().map_err(|_| Refusal::EnrolmentUnknown)?;
-        self.enrolment_of(id, wait, false).await
+        self.enrolment_of(id, op.query.wait, false).await
     }
+}
 
-    /// Takes an answer to the trial of a method. Without an answer, the user wants to try it again.
-    ///
-    /// # Errors
-    /// When there is no such enrolment, or nothing could be decided.
-    #[compiled_here]
-    pub async fn answer_enrolment(
-        &self,
-        id: &str,
-        answer: EnrolmentAnswer,
-    ) -> Result<EnrolmentView, AdminError> {
+/// Takes an answer to the trial of a method. Without an answer, the user wants to try it again.
+#[async_trait]
+impl Handler<api::AnswerEnrolment> for Admin {
+    async fn handle(&self, op: api::AnswerEnrolment) -> Result<EnrolmentView, AdminError> {
+        let (id, answer) = (op.id.as_str(), op.body);
         let id = id.parse().map_err(|_| Refusal::EnrolmentUnknown)?;
         let (user, enrolment) = self.own_enrolment(id).await?;
         if enrolment.added.is_some() {
@@ -190,15 +112,95 @@ impl Admin {
         let known = self.enrolment_of(id, 0, false).await?;
         Ok(EnrolmentView { failed: failed || known.failed, ..known })
     }
+}
 
-    /// Gives a method up that was not tried.
-    ///
-    /// # Errors
-    /// When there is none with this id.
-    pub async fn cancel_enrolment(&self, id: &str) -> Result<(), AdminError> {
-        let enrolment = id.parse().map_err(|_| Refusal::EnrolmentUnknown)?;
+#[async_trait]
+impl Handler<api::CancelEnrolment> for Admin {
+    async fn handle(&self, op: api::CancelEnrolment) -> Result<(), AdminError> {
+        let enrolment = op.id.parse().map_err(|_| Refusal::EnrolmentUnknown)?;
         self.own_enrolment(enrolment).await?;
         self.propose(CancelEnrolment { enrolment }.into()).await
+    }
+}
+
+impl Admin {
+    /// Whoever has the session may make passkeys in it, so they may all repeat the same.
+    fn creation_challenge(&self, caller: &SessionHolder) -> Result<String, AdminError> {
+        Ok(BASE64URL_NOPAD.encode(&self.keys.digest("new passkey", &[&caller.session.0])?))
+    }
+
+    fn new_method(
+        &self,
+        state: &State,
+        caller: &SessionHolder,
+        spec: &EnrolmentSpec,
+    ) -> Result<(NewMethod, EnrolmentSecrets), AdminError> {
+        let device = |kind: Kind| -> Result<_, AdminError> {
+            let (id, serial) = (DeviceId(self.draw()?), "".into());
+            let label = match (spec.label.trim(), &kind) {
+                ("", Kind::Phone(phone)) => phone.hint().into(),
+                ("", _) => spec.kind.as_str().into(),
+                (label, _) => label.into(),
+            };
+            Ok((
+                NewMethod::Device(NewDevice { id, serial, label, kind }),
+                EnrolmentSecrets::default(),
+            ))
+        };
+        let wrong = |name, reason: String| AdminError::Field { name, reason };
+        match spec.kind.as_str() {
+            "app" => {
+                let (code, digest) = auth::new_activation(&self.keys, &self.draw()?)?;
+                let url = activation_url(state, &code);
+                let secrets =
+                    EnrolmentSecrets { code: Some(code), url, ..EnrolmentSecrets::default() };
+                Ok((NewMethod::App(digest), secrets))
+            }
+            "text" | "call" => {
+                let contact = if spec.kind == "call" { Contact::Call } else { Contact::Text };
+                let (number, extension) = (spec.number.clone(), spec.extension.clone());
+                let phone = PhoneSpec { number, extension, contact, label: String::new() };
+                let usual = || state.settings().country_of(state.user(caller.user)?).parse().ok();
+                let country = spec.country.parse::<Country>().ok().or_else(usual);
+                let phone = parse_phone(&phone, country);
+                device(Kind::Phone(phone.map_err(|error| wrong("number", error.to_string()))?))
+            }
+            "authenticator" => {
+                let label = match spec.label.trim() {
+                    "" => spec.kind.clone(),
+                    label => label.to_owned(),
+                };
+                let token = DeviceSpec { label, ..DeviceSpec::new(DeviceKind::Totp) };
+                let (device, key) = self.new_device(&token)?;
+                let name = state.own_name(caller.user);
+                let uri = otpauth_uri(&state.settings().oath_issuer(), &name, &token, &key);
+                let (key, uri) = (Some(BASE32_NOPAD.encode(&key)), Some(uri));
+                Ok((
+                    NewMethod::Device(device),
+                    EnrolmentSecrets { key, uri, ..EnrolmentSecrets::default() },
+                ))
+            }
+            "token" => {
+                self.count_trial(caller.user)?;
+                let serial = spec.number.trim();
+                let token =
+                    state.device_by_serial(serial).filter(|(_, token)| token.user.is_none());
+                let unknown = || {
+                    let reason = "no free token has this number; the help desk can look it up";
+                    wrong("number", reason.to_owned())
+                };
+                Ok((NewMethod::Stock(token.ok_or_else(unknown)?.0), EnrolmentSecrets::default()))
+            }
+            _ => {
+                let made = spec.passkey.as_ref();
+                let missing = || wrong("passkey", "the browser has made no passkey".to_owned());
+                let made = made.ok_or_else(missing)?;
+                let expected = (&*self.creation_challenge(caller)?, &*passkey_domain(state)?);
+                let passkey = new_passkey(&made.client_data, &made.attestation, expected);
+                let refused = |error| wrong("passkey", format!("the passkey was refused: {error}"));
+                device(Kind::Passkey(passkey.map_err(refused)?))
+            }
+        }
     }
 
     async fn own_enrolment(&self, id: EnrolmentId) -> Result<(UserId, Enrolment), AdminError> {
@@ -230,7 +232,7 @@ impl Admin {
         });
         let number = enrolment.failures.to_be_bytes();
         let request = RequestId(self.keys.short_digest("trial", &[&id.0, &number])?);
-        let (asker, remote) = (Asker::Trial(id), self.by.from.clone());
+        let (asker, remote) = (Asker::Trial(id), self.context.from.clone());
         Ok(ApiLogin { asker, id: request, username, remote, text: (&*text).into() })
     }
 

@@ -5,13 +5,14 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use async_trait::async_trait;
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 use data_encoding::HEXLOWER;
 use futures::StreamExt;
 use futures::future::join_all;
 use futures::stream::FuturesUnordered;
 use tokio_util::sync::CancellationToken;
-use watchword_api::PORTAL_PAGE;
+use watchword_api::{self as api, PORTAL_PAGE};
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
 use watchword_core::Refusal;
@@ -23,7 +24,7 @@ use watchword_core::user::notice::{News, Notice};
 use watchword_delivery::{Message, Sms};
 use zeroize::Zeroizing;
 
-use crate::{Admin, AdminError};
+use crate::{Admin, AdminError, Handler};
 
 /// Pause between two looks for notices that nobody has sent.
 const LOOK: Duration = Duration::from_secs(1);
@@ -33,58 +34,79 @@ const OF_USE: Duration = Duration::from_secs(60);
 const PAUSES: [u64; 4] = [1, 5, 30, 240];
 /// Notices that the leader begins to send at each look, so that logins still get their texts.
 const BEGUN_MAX: usize = 8;
-/// Telephones that are told of one change.
+/// Phones that are told of one change.
 const PHONES_MAX: usize = 2;
+
+/// Somebody says by the link in a notice that the change was not theirs. It is undone, and the account
+/// is blocked. The link works once.
+#[async_trait]
+impl Handler<api::DisputeChange> for Admin {
+    async fn handle(&self, op: api::DisputeChange) -> Result<(), AdminError> {
+        let parts = op
+            .body
+            .link
+            .split_once('-')
+            .and_then(|(number, proof)| Some((number.parse().ok()?, proof)));
+        let (notice, proof): (u64, &str) = parts.ok_or(Refusal::NoticeUnknown)?;
+        if verify_slices_are_equal(self.objection(notice)?.as_bytes(), proof.as_bytes()).is_err() {
+            return Err(Refusal::NoticeUnknown.into());
+        }
+        self.propose_alone(DisputeChange { notice }.into()).await
+    }
+}
 
 impl Admin {
     /// Until `stop`, tells people what was changed in their accounts. Only the leader does this.
     #[compiled_here]
-    pub async fn tell_people(self, stop: CancellationToken) {
+    pub async fn send_notices(self, stop: CancellationToken) {
         let mut look = tokio::time::interval(LOOK);
         // A provider that is slow with one notice holds up no other.
-        let (mut telling, mut begun) = (FuturesUnordered::new(), BTreeSet::new());
+        let (mut sending, mut begun) = (FuturesUnordered::new(), BTreeSet::new());
         loop {
             tokio::select! {
                 () = stop.cancelled() => return,
-                Some(number) = telling.next() => {
+                Some(number) = sending.next() => {
                     begun.remove(&number);
                     continue;
                 }
                 _ = look.tick() => {}
             }
             if !self.leads() {
-                telling.clear();
+                sending.clear();
                 begun.clear();
                 continue;
             }
             let notices = self.cluster.look(|state| state.notices().clone());
             let new = notices.untold().filter(|(number, _)| begun.insert(*number));
-            telling.extend(new.take(BEGUN_MAX).map(|(number, _)| self.tell(number)));
+            sending.extend(new.take(BEGUN_MAX).map(|(number, _)| self.deliver_notice(number)));
         }
     }
 
     /// Sends a notice until a provider takes it, and records that. Returns its number.
-    async fn tell(&self, number: u64) -> u64 {
+    async fn deliver_notice(&self, number: u64) -> u64 {
         let mut pauses = PAUSES.into_iter();
         while let Err(error) = self.send_notice(number).await {
             let Some(minutes) = pauses.next() else {
-                tracing::error!(error, "somebody was not told of a change");
+                tracing::error!(error, "cannot notify a user of a change; giving up");
                 break;
             };
-            tracing::warn!(error, minutes, "somebody is told of a change later");
+            tracing::warn!(error, minutes, "cannot notify a user of a change; will retry");
             tokio::time::sleep(Duration::from_secs(minutes * 60)).await;
         }
         if let Err(error) = self.propose_alone(NoteNotified { notice: number }.into()).await {
-            tracing::debug!(error = chain(&error), "somebody may be told once more");
+            tracing::debug!(
+                error = chain(&error),
+                "cannot record that a notice was sent; it may be sent again"
+            );
         }
         number
     }
 
-    /// Sends a notice to all its addresses. One is enough: a desk telephone takes no text.
+    /// Sends a notice to all its addresses. One is enough: a desk phone takes no text.
     async fn send_notice(&self, number: u64) -> Result<(), String> {
         let proof = self.objection(number).map_err(|error| chain(&error))?;
         let link = format!("not-me/{number}-{proof}");
-        let errands: Vec<_> = self.cluster.look(|state| {
+        let messages: Vec<_> = self.cluster.look(|state| {
             let notice = state.notices().get(number);
             let messages = notice.into_iter().flat_map(|notice| messages(state, notice, &link));
             let carried = messages.map(|message| match message {
@@ -94,7 +116,7 @@ impl Admin {
             carried.filter(|(carriers, _)| !carriers.is_empty()).collect()
         });
         let deliveries = &self.reach.deliveries;
-        let sending = errands.iter().map(|(by, message)| deliveries.send(by, message, OF_USE));
+        let sending = messages.iter().map(|(by, message)| deliveries.send(by, message, OF_USE));
         let sent = join_all(sending).await.into_iter().reduce(Result::or);
         sent.transpose().map(drop).map_err(|error| chain(&error))
     }
@@ -103,22 +125,6 @@ impl Admin {
     fn objection(&self, number: u64) -> Result<String, AdminError> {
         let proof = self.keys.short_digest("not me", &[&number.to_be_bytes()])?;
         Ok(HEXLOWER.encode(&proof))
-    }
-
-    /// Somebody says by the link in a notice that the change was not theirs. It is undone, and the account
-    /// is blocked. The link works once.
-    ///
-    /// # Errors
-    /// When the link is wrong, was used, or has expired.
-    #[compiled_here]
-    pub async fn object(&self, link: &str) -> Result<(), AdminError> {
-        let parts =
-            link.split_once('-').and_then(|(number, proof)| Some((number.parse().ok()?, proof)));
-        let (notice, proof): (u64, &str) = parts.ok_or(Refusal::NoticeUnknown)?;
-        if verify_slices_are_equal(self.objection(notice)?.as_bytes(), proof.as_bytes()).is_err() {
-            return Err(Refusal::NoticeUnknown.into());
-        }
-        self.propose_alone(DisputeChange { notice }.into()).await
     }
 }
 

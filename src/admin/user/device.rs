@@ -1,10 +1,12 @@
-//! Devices: enrol tokens, telephones and recovery codes, revoke, resynchronise.
+//! Devices: enrol tokens, phones and recovery codes, revoke, resynchronise.
 
+use async_trait::async_trait;
 use data_encoding::BASE32_NOPAD;
 use watchword_api::{
-    ANSWER_LETTERS_MIN, CodesSpec, DeviceKind, DeviceSpec, DeviceView, Enrolled, PhoneSpec,
-    QuestionsSpec, ResyncSpec, Sheet, parse_key, parse_phone,
+    self as api, ANSWER_LETTERS_MIN, CodesSpec, DeviceKind, DeviceSpec, DeviceView, Enrolled,
+    PhoneSpec, QuestionsSpec, Sheet, parse_key, parse_phone,
 };
+use watchword_base::clock::rfc3339;
 use watchword_core::Command;
 use watchword_core::access::permission::Permission;
 use watchword_core::command::{AddDevice, NewDevice, ResyncDevice, RevokeDevice, Seen};
@@ -21,7 +23,7 @@ use watchword_core::user::device::{Device, Kind, Oath, Question, Totp};
 use zeroize::Zeroizing;
 
 use crate::user::otpauth_uri::otpauth_uri;
-use crate::{Admin, AdminError, find_user, rfc3339};
+use crate::{Admin, AdminError, Handler, find_user};
 use watchword_auth as auth;
 use watchword_base::clock;
 use watchword_base::random;
@@ -70,15 +72,13 @@ pub(crate) fn device_view(id: DeviceId, device: &Device) -> DeviceView {
     }
 }
 
-impl Admin {
-    /// Enrols a device and returns it with its key.
-    ///
-    /// # Errors
-    /// When there is no such user, or a parameter is refused.
-    pub async fn add_device(&self, name: &str, spec: DeviceSpec) -> Result<Enrolled, AdminError> {
+#[async_trait]
+impl Handler<api::AddToken> for Admin {
+    async fn handle(&self, op: api::AddToken) -> Result<Enrolled, AdminError> {
+        let (name, spec) = (op.user.as_str(), op.body);
         let spec = spec.resolved()?;
         let state = self.state().await?;
-        let (_, record) = self.find_visible(&state, Permission::EditUsers, name)?;
+        let (_, record) = self.find_visible(&state, api::AddToken::NEEDS, name)?;
         let (device, key) = self.new_device(&spec)?;
         let id = device.id;
         let issuer = state.settings().oath_issuer();
@@ -95,26 +95,97 @@ impl Admin {
         .await?;
         Ok(Enrolled { device: self.current_device(id).await?, key: BASE32_NOPAD.encode(&key), uri })
     }
+}
 
-    /// Enrols a telephone.
-    ///
-    /// # Errors
-    /// When there is no such user, or it is no telephone number.
-    pub async fn add_phone(&self, name: &str, spec: PhoneSpec) -> Result<DeviceView, AdminError> {
+#[async_trait]
+impl Handler<api::AddPhone> for Admin {
+    async fn handle(&self, op: api::AddPhone) -> Result<DeviceView, AdminError> {
+        let spec = op.body;
         let phone = parse_phone(&spec, None)?;
-        let (user, _) = self.find_visible(&self.state().await?, Permission::EditUsers, name)?;
+        let (user, _) = self.find_visible(&self.state().await?, api::AddPhone::NEEDS, &op.user)?;
         self.add_other(user, &spec.label, |_| Ok(Kind::Phone(phone)), addition).await
     }
+}
 
-    /// Makes recovery codes. Codes of earlier sheets work until an administrator revokes them.
-    ///
-    /// # Errors
-    /// When there is no such user, or these are too many.
-    pub async fn add_codes(&self, name: &str, spec: CodesSpec) -> Result<Sheet, AdminError> {
-        let (user, _) = self.find_visible(&self.state().await?, Permission::EditUsers, name)?;
-        self.codes_for(user, spec, addition).await
+/// Makes recovery codes. Codes of earlier sheets work until an administrator revokes them.
+#[async_trait]
+impl Handler<api::AddCodes> for Admin {
+    async fn handle(&self, op: api::AddCodes) -> Result<Sheet, AdminError> {
+        let (user, _) = self.find_visible(&self.state().await?, api::AddCodes::NEEDS, &op.user)?;
+        self.codes_for(user, op.body, addition).await
     }
+}
 
+#[async_trait]
+impl Handler<api::AddQuestions> for Admin {
+    async fn handle(&self, op: api::AddQuestions) -> Result<DeviceView, AdminError> {
+        let (user, _) =
+            self.find_visible(&self.state().await?, api::AddQuestions::NEEDS, &op.user)?;
+        self.questions_for(user, op.body, addition).await
+    }
+}
+
+#[async_trait]
+impl Handler<api::RemoveMethod> for Admin {
+    async fn handle(&self, op: api::RemoveMethod) -> Result<(), AdminError> {
+        let device = self.find_visible_device(&self.state().await?, &op.id)?;
+        self.propose(RevokeDevice { device }.into()).await
+    }
+}
+
+/// Moves a device to where two consecutive passcodes show it to be. Both are used up.
+#[async_trait]
+impl Handler<api::ResyncToken> for Admin {
+    async fn handle(&self, op: api::ResyncToken) -> Result<DeviceView, AdminError> {
+        let name = op.id.as_str();
+        let state = self.state().await?;
+        let device = self.find_visible_device(&state, name)?;
+        let record = state.device(device).ok_or_else(|| unknown(name))?;
+        // Before the answer shows whether the passcodes are right.
+        state.check_permission(&self.context.actor, api::ResyncToken::NEEDS, record.user)?;
+        let passcode = |text: &str| {
+            let reason = || AdminError::Invalid("a passcode has 6 to 8 digits".to_owned());
+            Passcode::parse(text).ok_or_else(reason)
+        };
+        let (first, second) = (passcode(&op.body.first)?, passcode(&op.body.second)?);
+        let Kind::Oath { key, oath } = &record.kind else {
+            return Err(AdminError::Invalid("only a token can be resynchronised".to_owned()));
+        };
+        let generator = auth::generator(&self.keys, device, key, oath)?;
+        let settings = state.settings();
+        let found = match oath {
+            Oath::Hotp(token) => {
+                let window = settings.hotp_resync_counters();
+                hotp::resynchronise(&generator, &first, &second, token.next_counter, window)
+            }
+            Oath::Totp(token) => {
+                let window = u32::try_from(settings.totp_resync_steps()).unwrap_or(u32::MAX);
+                let current = totp::step(clock::now(), token.period_seconds);
+                let steps = totp::window(current, 0, window);
+                let after = token.last_step.map_or(0, |last| last.saturating_add(1));
+                let steps = *steps.start().max(&after)..=*steps.end();
+                totp::resynchronise(&generator, &first, &second, steps)
+            }
+        };
+        let first = found.ok_or_else(|| {
+            let reason = "these are not two new passcodes of this device in a row";
+            AdminError::Invalid(reason.to_owned())
+        })?;
+        self.propose(ResyncDevice { device, first }.into()).await?;
+        let state = self.state().await?;
+        let record = state.device(device).ok_or_else(|| unknown(name))?;
+        Ok(device_view(device, record))
+    }
+}
+
+#[async_trait]
+impl Handler<api::ListMethods> for Admin {
+    async fn handle(&self, op: api::ListMethods) -> Result<Vec<DeviceView>, AdminError> {
+        Ok(self.call(api::ShowUser { user: op.user }).await?.record.devices)
+    }
+}
+
+impl Admin {
     pub(crate) async fn codes_for(
         &self,
         user: UserId,
@@ -136,19 +207,6 @@ impl Admin {
         };
         let device = self.add_other(user, "recovery codes", digests, command).await?;
         Ok(Sheet { device, codes: codes.iter().map(|code| auth::in_groups(code)).collect() })
-    }
-
-    /// Enrols questions that only the user can answer.
-    ///
-    /// # Errors
-    /// When there is no such user, or an answer is too short.
-    pub async fn add_questions(
-        &self,
-        name: &str,
-        spec: QuestionsSpec,
-    ) -> Result<DeviceView, AdminError> {
-        let (user, _) = self.find_visible(&self.state().await?, Permission::EditUsers, name)?;
-        self.questions_for(user, spec, addition).await
     }
 
     pub(crate) async fn questions_for(
@@ -285,71 +343,14 @@ impl Admin {
     ) -> Result<DeviceId, AdminError> {
         let id = find_device(state, name)?;
         let owner = state.device(id).and_then(|device| state.user(device.user?));
-        match owner.zip(state.reach(&self.by.actor, Permission::HelpUsers).ok()) {
+        match owner.zip(state.reach(&self.context.actor, Permission::HelpUsers).ok()) {
             Some((owner, reach)) if !reach.covers(Some(owner)) => Err(unknown(name)),
             Some(_) | None => Ok(id),
         }
     }
-
-    /// Removes a device.
-    ///
-    /// # Errors
-    /// When there is no such device.
-    pub async fn revoke_device(&self, name: &str) -> Result<(), AdminError> {
-        let device = self.find_visible_device(&self.state().await?, name)?;
-        self.propose(RevokeDevice { device }.into()).await
-    }
-
-    /// Moves a device to where two consecutive passcodes show it to be. Both are used up.
-    ///
-    /// # Errors
-    /// When there is no such device, or the passcodes are not two in a row within the window.
-    pub async fn resync_device(
-        &self,
-        name: &str,
-        spec: ResyncSpec,
-    ) -> Result<DeviceView, AdminError> {
-        let state = self.state().await?;
-        let device = self.find_visible_device(&state, name)?;
-        let record = state.device(device).ok_or_else(|| unknown(name))?;
-        // Before the answer shows whether the passcodes are right.
-        state.check_permission(&self.by.actor, Permission::HelpUsers, record.user)?;
-        let passcode = |text: &str| {
-            let reason = || AdminError::Invalid("a passcode has 6 to 8 digits".to_owned());
-            Passcode::parse(text).ok_or_else(reason)
-        };
-        let (first, second) = (passcode(&spec.first)?, passcode(&spec.second)?);
-        let Kind::Oath { key, oath } = &record.kind else {
-            return Err(AdminError::Invalid("only a token can be brought in step".to_owned()));
-        };
-        let generator = auth::generator(&self.keys, device, key, oath)?;
-        let settings = state.settings();
-        let found = match oath {
-            Oath::Hotp(token) => {
-                let window = settings.hotp_resync_counters();
-                hotp::resynchronise(&generator, &first, &second, token.next_counter, window)
-            }
-            Oath::Totp(token) => {
-                let window = u32::try_from(settings.totp_resync_steps()).unwrap_or(u32::MAX);
-                let current = totp::step(clock::now(), token.period_seconds);
-                let steps = totp::window(current, 0, window);
-                let after = token.last_step.map_or(0, |last| last.saturating_add(1));
-                let steps = *steps.start().max(&after)..=*steps.end();
-                totp::resynchronise(&generator, &first, &second, steps)
-            }
-        };
-        let first = found.ok_or_else(|| {
-            let reason = "these are not two new passcodes of this device in a row";
-            AdminError::Invalid(reason.to_owned())
-        })?;
-        self.propose(ResyncDevice { device, first }.into()).await?;
-        let state = self.state().await?;
-        let record = state.device(device).ok_or_else(|| unknown(name))?;
-        Ok(device_view(device, record))
-    }
 }
 
-/// A telephone to enrol along with its user.
+/// A phone to enrol along with its user.
 pub(crate) fn new_phone(spec: &PhoneSpec) -> Result<NewDevice, AdminError> {
     let kind = Kind::Phone(parse_phone(spec, None)?);
     let label = spec.label.trim().into();

@@ -4,14 +4,14 @@
 //! row that exists already changes nothing, so an interrupted import can be run again. A batch that
 //! is repeated under its idempotency key also reports the rows that it has added before as added.
 
-use watchword_api::{BATCH_ROWS_MAX, ImportRow, RowOutcome};
-use watchword_core::access::permission::Permission;
+use async_trait::async_trait;
+use watchword_api::{self as api, BATCH_ROWS_MAX, ImportRow, RowOutcome};
 use watchword_core::command::Entry;
 use watchword_core::user::name_index::FullName;
 use watchword_core::{Applied, Command, Refusal, State};
 
 use crate::user::device::new_phone;
-use crate::{Admin, AdminError};
+use crate::{Admin, AdminError, Handler};
 use watchword_base::clock;
 
 /// Refuses a request that carries too many rows.
@@ -22,21 +22,16 @@ pub(crate) fn check_batch<T>(rows: &[T]) -> Result<(), AdminError> {
     }
 }
 
-impl Admin {
-    /// Adds the users of `rows`, in order, each on its own. With `dry_run`, only finds out what the
-    /// result would be. Answers in order.
-    ///
-    /// # Errors
-    /// When they could not be proposed, or nobody knows whether they were: run the import again.
-    pub async fn import_users(
-        &self,
-        rows: Vec<ImportRow>,
-        dry_run: bool,
-    ) -> Result<Vec<RowOutcome>, AdminError> {
+/// Adds the users of `rows`, in order, each on its own. With `dry_run`, only finds out what the
+/// result would be. Answers in order.
+#[async_trait]
+impl Handler<api::ImportUsers> for Admin {
+    async fn handle(&self, op: api::ImportUsers) -> Result<Vec<RowOutcome>, AdminError> {
+        let rows = op.body;
         check_batch(&rows)?;
         let state = self.state().await?;
         // A role for some groups adds nobody, and must not learn from the rows who exists.
-        state.check_permission(&self.by.actor, Permission::EditUsers, None)?;
+        state.check_permission(&self.context.actor, api::ImportUsers::NEEDS, None)?;
         let bare = |name: &str| FullName::canonical(name).map(|name| name.bare().clone());
         let names: Vec<_> = rows.iter().map(|row| bare(&row.user.username)).collect();
         let mut prepared = Vec::with_capacity(rows.len());
@@ -57,7 +52,11 @@ impl Admin {
             // The log would only answer that the user exists, and the second key would be lost.
             prepared.push(match is_other {
                 true => Err(without_token(&row.user.username)),
-                false => self.by(self.by.for_row(place)).prepare(&state, row, is_shared).await,
+                false => {
+                    self.with_context(self.context.for_row(place))
+                        .prepare(&state, row, is_shared)
+                        .await
+                }
             });
         }
         // The refusal may also be about an alias that is somebody else's.
@@ -69,9 +68,11 @@ impl Admin {
             };
             names.get(row) == Some(&bare(taken))
         };
-        self.propose_rows(&state, prepared, is_there, dry_run).await
+        self.propose_rows(&state, prepared, is_there, op.query.dry_run).await
     }
+}
 
+impl Admin {
     /// Proposes the commands that were made of rows, and answers in order. `is_there` recognises
     /// the refusal of a row, by its place, that was imported before. A bad row does not stop the others; any other
     /// error is returned before anything is proposed. With `dry_run`, the commands are
@@ -89,11 +90,11 @@ impl Admin {
         };
         let (mut outcomes, mut commands) = (Vec::new(), Vec::new());
         for (row, command) in prepared.into_iter().enumerate() {
-            let by = self.by.for_row(row);
+            let context = self.context.for_row(row);
             outcomes.push(match command {
-                _ if by.is_repeated(state) => Some(RowOutcome::Added),
+                _ if context.is_repeated(state) => Some(RowOutcome::Added),
                 Ok(command) => {
-                    commands.push((by, command));
+                    commands.push((context, command));
                     None
                 }
                 Err(AdminError::Refused(refusal)) => Some(refused(row, &refusal)),
@@ -108,7 +109,8 @@ impl Admin {
         }
         let applied = match dry_run {
             false => {
-                let signed = commands.into_iter().map(|(by, one)| by.sign(&self.cluster, one));
+                let signed =
+                    commands.into_iter().map(|(context, one)| context.sign(&self.cluster, one));
                 let signed = signed.collect::<Result<Vec<_>, _>>()?;
                 let is_signed = signed.iter().all(|one| matches!(one, Command::Change(_)));
                 self.until_known(is_signed, || self.cluster.propose_many(signed.clone())).await?

@@ -3,40 +3,35 @@
 //! An import adds users and changes none. If somebody has corrected the file, the administrator must
 //! hear which corrections have no effect: a group that was taken away there still counts here.
 
-use watchword_api::{Comparison, ImportRow, parse_phone};
+use async_trait::async_trait;
+use watchword_api::{self as api, Comparison, ImportRow, parse_phone};
 use watchword_core::State;
-use watchword_core::access::permission::Permission;
 use watchword_core::user::device::Kind;
 use watchword_core::user::name_index::FullName;
 use watchword_core::user::{User, UserEntry};
 
 use crate::user::import::check_batch;
-use crate::{Admin, AdminError};
+use crate::{Admin, AdminError, Handler};
 use watchword_keys::Owner;
 
-impl Admin {
-    /// Returns for each row, in order, how its user differs from it, in words. A row without a user
-    /// has no differences.
-    ///
-    /// Passwords in the clear are compared with nothing: that takes as long as a login for each row.
-    /// So only a missing password is a difference.
-    ///
-    /// # Errors
-    /// When no fresh state can be read.
-    pub async fn compare_users(
-        &self,
-        comparison: Comparison,
-    ) -> Result<Vec<Vec<String>>, AdminError> {
-        let Comparison { columns, rows } = comparison;
+/// Returns for each row, in order, how its user differs from it, in words. A row without a user
+/// has no differences.
+///
+/// Passwords in the clear are compared with nothing: that takes as long as a login for each row.
+/// So only a missing password is a difference.
+#[async_trait]
+impl Handler<api::CompareUsers> for Admin {
+    async fn handle(&self, op: api::CompareUsers) -> Result<Vec<Vec<String>>, AdminError> {
+        let Comparison { columns, rows } = op.body;
         check_batch(&rows)?;
-        let state = self.see(Permission::EditUsers).await?;
+        let state = self.state_for(api::CompareUsers::NEEDS).await?;
         let compare = |row: &ImportRow| -> Result<_, AdminError> {
             let name = FullName::canonical(&row.user.username)?;
             let id = state.namesake(&name);
             let Some((id, user)) = id.and_then(|id| Some((id, state.user(id)?))) else {
                 return Ok(Vec::new());
             };
-            if !self.sees(&state, Permission::EditUsers, Some(id)) {
+            if !self.is_permitted(&state, api::CompareUsers::NEEDS, Some(id)) {
                 return Ok(Vec::new());
             }
             let mut found = differences(&state, (id, user), row, &columns);
@@ -90,7 +85,7 @@ fn differences(
     let is_called = |name: &String| state.find_user(name).is_ok_and(|found| found == Some(id));
     let others = spec.aliases.iter().filter(|name| !is_called(name));
     found.extend(others.map(|name| format!("no further name {name:?}")));
-    found.extend(lacks_phone(state, user, row).map(|number| format!("no telephone {number}")));
+    found.extend(lacks_phone(state, user, row).map(|number| format!("no phone {number}")));
     let has_secret = spec.password.is_some() || spec.password_hash.is_some();
     if has_secret && user.password.is_none() {
         found.push("no password".to_owned());
@@ -102,7 +97,7 @@ fn differences(
     found
 }
 
-/// The number of a telephone that the row enrols and the user does not have.
+/// The number of a phone that the row enrols and the user does not have.
 fn lacks_phone(state: &State, user: &User, row: &ImportRow) -> Option<String> {
     let phone = parse_phone(row.phone.as_ref()?, None).ok()?;
     let is_it = |kind: &Kind| matches!(kind, Kind::Phone(held) if held.number == phone.number);
@@ -182,7 +177,7 @@ mod tests {
                 "full name \"Anna Koch\", not \"Anna Wolf\"",
                 "groups \"staff;vpn\", not \"vpn\"",
                 "enabled, not disabled",
-                "no telephone +491712345679",
+                "no phone +491712345679",
                 "no password",
             ][..],
             &["groups \"vpn\", not \"\"", "disabled, not enabled"],

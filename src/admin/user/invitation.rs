@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use async_trait::async_trait;
 use chrono::{DateTime, Datelike, Local, Offset, TimeZone};
-use watchword_api::{Invitation, InvitationSpec, UserView};
+use watchword_api::{self as api, Invitation, UserView};
+use watchword_base::clock::rfc3339;
 use watchword_core::Refusal;
-use watchword_core::access::permission::Permission;
 use watchword_core::command::{InviteApp, WithdrawInvitation};
 use watchword_core::language::Language;
 use watchword_core::limits::ACTIVATION_MS;
@@ -14,7 +15,7 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::User;
 
-use crate::{Admin, AdminError, rfc3339};
+use crate::{Admin, AdminError, Handler};
 use watchword_auth as auth;
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
@@ -38,20 +39,14 @@ const MONTHS: [&str; 12] = [
     "Dezember",
 ];
 
-impl Admin {
-    /// Makes a code with which the user can enrol an app. It replaces an earlier code. It is valid
-    /// even if no mail server accepts the mail with the link.
-    ///
-    /// # Errors
-    /// When there is no such user, the code would be valid for too short or too long a time, or a
-    /// mail is wanted but the user's address or the link is missing.
-    pub async fn invite_app(
-        &self,
-        name: &str,
-        spec: InvitationSpec,
-    ) -> Result<Invitation, AdminError> {
+/// Makes a code with which the user can enrol an app. It replaces an earlier code. It is valid
+/// even if no mail server accepts the mail with the link.
+#[async_trait]
+impl Handler<api::InviteUser> for Admin {
+    async fn handle(&self, op: api::InviteUser) -> Result<Invitation, AdminError> {
+        let spec = op.body;
         let state = self.state().await?;
-        let (user, record) = self.find_visible(&state, Permission::HelpUsers, name)?;
+        let (user, record) = self.find_visible(&state, api::InviteUser::NEEDS, &op.user)?;
         let missing = match spec.mail {
             true if record.profile.mail.is_empty() => Some("the user has no mail address"),
             true if state.settings().app_url().is_empty() => {
@@ -60,7 +55,7 @@ impl Admin {
             _ => None,
         };
         if let Some(missing) = missing {
-            return Err(AdminError::Invalid(format!("no invitation can be written: {missing}")));
+            return Err(AdminError::Invalid(format!("cannot mail the invitation: {missing}")));
         }
         let (code, digest) = auth::new_activation(&self.keys, &self.draw()?)?;
         let for_ms = spec.seconds.saturating_mul(1000);
@@ -69,7 +64,7 @@ impl Admin {
         }
         let url = activation_url(&state, &code);
         let expires = clock::now().plus_ms(for_ms);
-        let by = self.shown_as(&state);
+        let by = self.caller_name(&state);
         let replaces = spec.replaces.as_deref().map(crate::user::device::parse_id).transpose()?;
         self.propose(InviteApp { digest, user, by, for_ms, replaces }.into()).await?;
         let unsent = match url.as_ref().filter(|_| spec.mail) {
@@ -78,14 +73,13 @@ impl Admin {
         };
         Ok(Invitation { code, expires: rfc3339(expires), url, unsent })
     }
+}
 
-    /// Ends the user's invitation, if there is one: its code and its link no longer work.
-    ///
-    /// # Errors
-    /// When there is no such user, or the cluster still behaves as the first release.
-    pub async fn withdraw_invitation(&self, name: &str) -> Result<UserView, AdminError> {
+#[async_trait]
+impl Handler<api::WithdrawInvitation> for Admin {
+    async fn handle(&self, op: api::WithdrawInvitation) -> Result<UserView, AdminError> {
         let state = self.state().await?;
-        let (user, _) = self.find_visible(&state, Permission::HelpUsers, name)?;
+        let (user, _) = self.find_visible(&state, api::WithdrawInvitation::NEEDS, &op.user)?;
         let command = WithdrawInvitation { user }.into();
         self.check(&state, &command)?;
         if state.activations().invites(user, state.time()) {
@@ -93,7 +87,9 @@ impl Admin {
         }
         self.user_by_id(user).await
     }
+}
 
+impl Admin {
     /// Mails the link of an invitation to its user. The error says why no mail server accepted it.
     async fn mail_link(
         &self,

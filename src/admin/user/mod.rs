@@ -1,7 +1,8 @@
-//! Users: add, look up, edit, block, bypass, delete; their PINs.
+//! Users: add, show, change and delete them.
 
 pub(crate) mod calling_code;
 pub(crate) mod device;
+mod help_desk;
 pub(crate) mod import;
 pub(crate) mod import_diff;
 pub(crate) mod invitation;
@@ -13,64 +14,127 @@ pub(crate) mod token_stock;
 
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use data_encoding::HEXLOWER_PERMISSIVE;
 use device::device_view;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
-use watchword_api::{
-    BlockSpec, BypassSpec, PAGE_MAX, PinSpec, PinView, UserEdit, UserSpec, UserState, UserView,
-};
-use watchword_core::access::permission::Permission;
-use watchword_core::access::role::Reach;
+use watchword_api::{self as api, UserEdit, UserSpec, UserState, UserView, Versioned};
+use watchword_base::clock::rfc3339;
+use watchword_core::command::Seen;
 use watchword_core::command::{
-    AddUser, BlockUser, ChangeUser, DeleteUser, GrantBypass, NewDevice, NewPassword, UnblockUser,
-    UserChange,
+    AddUser, ChangeUser, DeleteUser, NewDevice, NewPassword, UserChange,
 };
 use watchword_core::factor::PASSWORD_BYTES;
-use watchword_core::factor::digits;
 use watchword_core::id::UserId;
 use watchword_core::language::Language;
-use watchword_core::limits::PIN_DIGITS;
-use watchword_core::login::lockout::Lockout;
 use watchword_core::normalize::{composed, plain};
 use watchword_core::state::State;
 use watchword_core::user::device::Device;
 use watchword_core::user::name::UserName;
-use watchword_core::user::{Method, Profile, User, UserEntry};
+use watchword_core::user::{Method, Profile, User};
 use watchword_core::{Command, Refusal};
 use zeroize::Zeroizing;
 
-use super::user::name::{NewNames, first_after, new_names, shown_name};
-use super::{Admin, AdminError, rfc3339};
-use watchword_auth::{PinError, check_hash, hash_password};
+use super::user::name::{NewNames, new_names, shown_name};
+use super::{Admin, AdminError, Handler};
+use crate::record_version::versioned;
+use watchword_auth::{check_hash, hash_password};
 use watchword_base::clock;
 use watchword_delivery::is_mail_address;
 use watchword_keys::Owner;
 use watchword_radius::mschap::NtHash;
 
-/// One page of users.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct UsersPage {
-    /// The users, by name.
-    pub users: Vec<UserView>,
-    /// The beginning of the next page, if there is one.
-    pub next: Option<String>,
-    /// The number of all users whom the caller may see.
-    pub total: usize,
-}
-
-impl Admin {
-    /// Adds a user and returns it.
-    ///
-    /// # Errors
-    /// When the name is taken, or a value is refused.
-    pub async fn add_user(&self, spec: UserSpec) -> Result<UserView, AdminError> {
-        let state = self.see(Permission::EditUsers).await?;
-        let (id, command) = self.addition(&state, spec, Vec::new(), false).await?;
+#[async_trait]
+impl Handler<api::AddUser> for Admin {
+    async fn handle(&self, op: api::AddUser) -> Result<UserView, AdminError> {
+        let state = self.state_for(api::AddUser::NEEDS).await?;
+        let (id, command) = self.addition(&state, op.body, Vec::new(), false).await?;
         self.propose(command).await?;
         self.user_by_id(id).await
     }
+}
 
+#[async_trait]
+impl Handler<api::ShowUser> for Admin {
+    async fn handle(&self, op: api::ShowUser) -> Result<Versioned<UserView>, AdminError> {
+        let state = self.state().await?;
+        let (id, user) = self.find_visible(&state, api::ShowUser::NEEDS, &op.user)?;
+        Ok(versioned(&Seen::user(&state, id), view(&state, id, user)))
+    }
+}
+
+#[async_trait]
+impl Handler<api::EditUser> for Admin {
+    async fn handle(&self, op: api::EditUser) -> Result<Versioned<UserView>, AdminError> {
+        let name = op.user.as_str();
+        let state = self.state().await?;
+        let (id, record) = self.find_visible(&state, api::EditUser::NEEDS, name)?;
+        let UserEdit {
+            username,
+            full_name,
+            mail,
+            groups: new_groups,
+            language,
+            enabled,
+            password,
+            mschap,
+            method,
+        } = op.body;
+        if password.is_none() && mschap == Some(true) {
+            return Err(no_password_for_mschap());
+        }
+        let method = method.as_deref().map(parse_method).transpose()?;
+        if let Some(Some(method)) = method {
+            check_method(&state, record, method)?;
+        }
+        let renamed = username.as_deref().map(|name| shown_name(&state, id, name));
+        let change = UserChange {
+            name: renamed.transpose()?,
+            full_name: full_name.map(|text| text.trim().into()),
+            mail: mail.as_deref().map(checked_mail).transpose()?,
+            groups: new_groups.map(|names| groups(&names)),
+            language: language.as_deref().map(parse_language).transpose()?,
+            enabled,
+            password: match password {
+                Some(password) => {
+                    let mschap = mschap.unwrap_or_default();
+                    Some(Some(self.sealed_password(id, password, mschap).await?))
+                }
+                None => None,
+            },
+            forget_nt_hash: mschap == Some(false),
+            pin: None,
+            method,
+        };
+        if change != UserChange::default() {
+            self.propose(ChangeUser { user: id, change }.into()).await?;
+        }
+        let state = self.state().await?;
+        let user = state.user(id).ok_or(Refusal::UserUnknown)?;
+        Ok(versioned(&Seen::user(&state, id), view(&state, id, user)))
+    }
+}
+
+#[async_trait]
+impl Handler<api::DeleteUser> for Admin {
+    async fn handle(&self, op: api::DeleteUser) -> Result<(), AdminError> {
+        if op.query.erase {
+            return self.erase_person(&op.user).await;
+        }
+        let (user, _) =
+            self.find_visible(&self.state().await?, api::DeleteUser::NEEDS, &op.user)?;
+        self.propose(DeleteUser { user }.into()).await
+    }
+}
+
+/// Its body has blank values for the fields that the caller has left out.
+#[async_trait]
+impl Handler<api::ReplaceUser> for Admin {
+    async fn handle(&self, op: api::ReplaceUser) -> Result<Versioned<UserView>, AdminError> {
+        self.handle(api::EditUser { user: op.user, body: op.body }).await
+    }
+}
+
+impl Admin {
     /// The command that adds the user of `spec` with `devices`, and the id of that user.
     pub(super) async fn addition(
         &self,
@@ -159,222 +223,11 @@ impl Admin {
         })
     }
 
-    /// The user called `name`.
-    ///
-    /// # Errors
-    /// When there is none.
-    pub async fn user(&self, name: &str) -> Result<UserView, AdminError> {
-        let state = self.state().await?;
-        let (id, user) = self.find_visible(&state, Permission::SeeUsers, name)?;
-        Ok(view(&state, id, user))
-    }
-
     /// The user with this id, who may have another name by now.
     pub(super) async fn user_by_id(&self, id: UserId) -> Result<UserView, AdminError> {
         let state = self.state().await?;
         let user = state.user(id).ok_or(Refusal::UserUnknown)?;
         Ok(view(&state, id, user))
-    }
-
-    /// Up to `limit` users by name, after the one called `after`.
-    ///
-    /// # Errors
-    /// When no fresh state can be read.
-    pub async fn users(&self, after: Option<&str>, limit: usize) -> Result<UsersPage, AdminError> {
-        let state = self.see(Permission::SeeUsers).await?;
-        let reach = state.reach(&self.by.actor, Permission::SeeUsers)?;
-        let after = after.map(|name| first_after(&state, &reach, name)).transpose()?;
-        let limit = limit.clamp(1, PAGE_MAX);
-        let is_visible = |(_, user): &UserEntry<'_>| reach.covers(Some(user));
-        let mut rest = state.users_after(after.as_ref()).filter(is_visible).peekable();
-        let users: Vec<UserView> =
-            rest.by_ref().take(limit).map(|(id, user)| view(&state, id, user)).collect();
-        let next = rest.peek().and(users.last()).map(|last| last.username.clone());
-        let total = match reach {
-            Reach::Everybody => state.user_count(),
-            Reach::Groups(_) => state.users_after(None).filter(is_visible).count(),
-        };
-        Ok(UsersPage { users, next, total })
-    }
-
-    /// Changes a user and returns it.
-    ///
-    /// # Errors
-    /// When there is no such user, or a value is refused.
-    pub async fn edit_user(&self, name: &str, edit: UserEdit) -> Result<UserView, AdminError> {
-        let state = self.state().await?;
-        let (id, record) = self.find_visible(&state, Permission::EditUsers, name)?;
-        let UserEdit {
-            username,
-            full_name,
-            mail,
-            groups: new_groups,
-            language,
-            enabled,
-            password,
-            mschap,
-            method,
-        } = edit;
-        if password.is_none() && mschap == Some(true) {
-            return Err(no_password_for_mschap());
-        }
-        let method = method.as_deref().map(parse_method).transpose()?;
-        if let Some(Some(method)) = method {
-            check_method(&state, record, method)?;
-        }
-        let renamed = username.as_deref().map(|name| shown_name(&state, id, name));
-        let change = UserChange {
-            name: renamed.transpose()?,
-            full_name: full_name.map(|text| text.trim().into()),
-            mail: mail.as_deref().map(checked_mail).transpose()?,
-            groups: new_groups.map(|names| groups(&names)),
-            language: language.as_deref().map(parse_language).transpose()?,
-            enabled,
-            password: match password {
-                Some(password) => {
-                    let mschap = mschap.unwrap_or_default();
-                    Some(Some(self.sealed_password(id, password, mschap).await?))
-                }
-                None => None,
-            },
-            forget_nt_hash: mschap == Some(false),
-            pin: None,
-            method,
-        };
-        if change != UserChange::default() {
-            self.propose(ChangeUser { user: id, change }.into()).await?;
-        }
-        self.user_by_id(id).await
-    }
-
-    /// Sets the PIN that a user must show along with each second factor, and returns it.
-    ///
-    /// # Errors
-    /// When there is no such user, or the PIN breaks a rule of the settings.
-    pub async fn set_pin(&self, name: &str, spec: PinSpec) -> Result<PinView, AdminError> {
-        let state = self.state().await?;
-        let (id, _) = self.find_visible(&state, Permission::EditUsers, name)?;
-        let pin = match spec.pin {
-            Some(typed) => {
-                let malformed = || AdminError::Invalid("a PIN is made of digits".to_owned());
-                let pin = Zeroizing::new(digits(&typed).ok_or_else(malformed)?);
-                if let Err(unfit) = self.logins.try_pin(id, &pin).await?
-                    && !(unfit == PinError::Used && self.by.is_repeated(&state))
-                {
-                    return Err(AdminError::Invalid(unfit.to_string()));
-                }
-                pin
-            }
-            None => self.draw_pin(&state, id).await?,
-        };
-        let new = self.logins.hashed_pin(id, &pin, spec.temporary).await?;
-        let change = UserChange { pin: Some(Some(new)), ..UserChange::default() };
-        self.propose(ChangeUser { user: id, change }.into()).await?;
-        Ok(PinView { pin: pin.as_str().to_owned() })
-    }
-
-    /// Removes a user's PIN.
-    ///
-    /// # Errors
-    /// When there is no such user.
-    pub async fn remove_pin(&self, name: &str) -> Result<UserView, AdminError> {
-        let (user, _) = self.find_visible(&self.state().await?, Permission::EditUsers, name)?;
-        let change = UserChange { pin: Some(None), ..UserChange::default() };
-        self.propose(ChangeUser { user, change }.into()).await?;
-        self.user_by_id(user).await
-    }
-
-    async fn draw_pin(&self, state: &State, id: UserId) -> Result<Zeroizing<String>, AdminError> {
-        let length = usize::try_from(state.settings().pin_digits_min()).unwrap_or_default();
-        loop {
-            let bytes = self.draw::<{ *PIN_DIGITS.end() as usize }>()?;
-            // 250 is the highest multiple of ten that a byte holds.
-            let digits = bytes.iter().filter(|byte| **byte < 250).take(length);
-            let pin: String = digits.map(|byte| char::from(b'0' + byte % 10)).collect();
-            let pin = Zeroizing::new(pin);
-            match self.logins.try_pin(id, &pin).await? {
-                Ok(()) => return Ok(pin),
-                // This very request has set it.
-                Err(PinError::Used) if self.by.is_repeated(state) => return Ok(pin),
-                Err(_) => {}
-            }
-        }
-    }
-
-    /// Removes a user and all devices.
-    ///
-    /// # Errors
-    /// When there is no such user.
-    pub async fn delete_user(&self, name: &str) -> Result<(), AdminError> {
-        let (user, _) = self.find_visible(&self.state().await?, Permission::EditUsers, name)?;
-        self.propose(DeleteUser { user }.into()).await
-    }
-
-    /// Refuses every attempt of a user from now on.
-    ///
-    /// # Errors
-    /// When there is no such user, or no reason.
-    pub async fn block_user(&self, name: &str, spec: BlockSpec) -> Result<UserView, AdminError> {
-        let state = self.state().await?;
-        let (user, _) = self.find_visible(&state, Permission::HelpUsers, name)?;
-        let seconds = spec.seconds.unwrap_or(state.settings().block_days() * 86_400);
-        let (reason, by) = (spec.reason.into(), self.shown_as(&state));
-        let for_ms = Some(seconds.saturating_mul(1000));
-        self.propose(BlockUser { user, reason, by, for_ms }.into()).await?;
-        self.user_by_id(user).await
-    }
-
-    /// Lifts a block and any lock.
-    ///
-    /// # Errors
-    /// When there is no such user.
-    pub async fn unblock_user(&self, name: &str, reason: &str) -> Result<UserView, AdminError> {
-        let state = self.state().await?;
-        let (user, held) = self.find_visible(&state, Permission::HelpUsers, name)?;
-        let (reason, by) = (reason.into(), self.shown_as(&state));
-        let command = UnblockUser { user, reason, by }.into();
-        self.check(&state, &command)?;
-        let open = Lockout::default();
-        // The history tells what was changed, and nothing else.
-        if held.block.is_some() || [held.password_lockout, held.passcode_lockout] != [open; 2] {
-            self.propose(command).await?;
-        }
-        self.user_by_id(user).await
-    }
-
-    /// Lets a user in once without second factor.
-    ///
-    /// # Errors
-    /// When there is no such user, or no reason.
-    pub async fn bypass_user(&self, name: &str, spec: BypassSpec) -> Result<UserView, AdminError> {
-        let state = self.state().await?;
-        let (user, _) = self.find_visible(&state, Permission::HelpUsers, name)?;
-        let seconds = spec.seconds.unwrap_or(state.settings().bypass_seconds());
-        if !(10..=86_400).contains(&seconds) {
-            let reason = "a bypass lasts between 10 and 86400 seconds";
-            return Err(AdminError::Invalid(reason.to_owned()));
-        }
-        let (reason, by) = (spec.reason.into(), self.shown_as(&state));
-        let for_ms = seconds * 1000;
-        self.propose(GrantBypass { user, reason, by, for_ms }.into()).await?;
-        self.user_by_id(user).await
-    }
-
-    /// Takes back a bypass that was not used.
-    ///
-    /// # Errors
-    /// When there is no such user.
-    pub async fn withdraw_bypass(&self, name: &str) -> Result<UserView, AdminError> {
-        let state = self.state().await?;
-        let (user, held) = self.find_visible(&state, Permission::HelpUsers, name)?;
-        // A bypass that ends at once replaces it.
-        let (reason, by) = ("withdrawn".into(), self.shown_as(&state));
-        let command = GrantBypass { user, reason, by, for_ms: 0 }.into();
-        self.check(&state, &command)?;
-        if held.bypass.is_some() {
-            self.propose(command).await?;
-        }
-        self.user_by_id(user).await
     }
 }
 
@@ -418,7 +271,7 @@ pub(super) fn check_method(state: &State, user: &User, method: Method) -> Result
         true => Ok(()),
         false => {
             let (name, method) = (&user.name, method.name());
-            Err(AdminError::Invalid(format!("{name} holds nothing to be asked by {method}")))
+            Err(AdminError::Invalid(format!("{name} has no device for the method {method}")))
         }
     }
 }

@@ -1,15 +1,15 @@
 //! The names of people: how a typed name becomes one, and further names.
 
-use watchword_api::{NamesEdit, UserView};
+use async_trait::async_trait;
+use watchword_api::{self as api, UserView};
 use watchword_core::State;
-use watchword_core::access::permission::Permission;
 use watchword_core::access::role::Reach;
 use watchword_core::command::ChangeNames;
 use watchword_core::id::UserId;
 use watchword_core::user::name::UserName;
 use watchword_core::user::name_index::FullName;
 
-use crate::{Admin, AdminError};
+use crate::{Admin, AdminError, Handler};
 
 /// The names of a new user.
 pub(crate) struct NewNames {
@@ -19,18 +19,16 @@ pub(crate) struct NewNames {
     pub(crate) others: Vec<FullName>,
 }
 
-impl Admin {
-    /// Gives a user further names, or takes them away.
-    ///
-    /// # Errors
-    /// When there is no such user, or somebody else has one of the names.
-    pub async fn edit_names(&self, name: &str, edit: NamesEdit) -> Result<UserView, AdminError> {
+#[async_trait]
+impl Handler<api::EditNames> for Admin {
+    async fn handle(&self, op: api::EditNames) -> Result<UserView, AdminError> {
+        let name = op.user.as_str();
         let state = self.state().await?;
-        let (user, _) = self.find_visible(&state, Permission::EditUsers, name)?;
+        let (user, _) = self.find_visible(&state, api::EditNames::NEEDS, name)?;
         let names = |typed: &[String]| {
             typed.iter().map(|name| FullName::canonical(name)).collect::<Result<Vec<_>, _>>()
         };
-        let (add, remove) = (names(&edit.add)?, names(&edit.remove)?);
+        let (add, remove) = (names(&op.body.add)?, names(&op.body.remove)?);
         self.propose(ChangeNames { user, add, remove }.into()).await?;
         self.user_by_id(user).await
     }

@@ -2,7 +2,12 @@
 
 use std::ops::ControlFlow;
 
-use watchword_api::{AttemptQuery, AttemptView, AuditQuery, AuditView, FormerUser, PersonalData};
+use async_trait::async_trait;
+use watchword_api::{
+    self as api, AttemptQuery, AttemptView, AuditQuery, AuditView, FormerUser, PAGE_MAX,
+    PersonalData,
+};
+use watchword_base::clock::rfc3339;
 use watchword_cluster::Order;
 use watchword_core::access::permission::Permission;
 use watchword_core::command::ErasePerson;
@@ -11,40 +16,40 @@ use watchword_core::id::UserId;
 use watchword_core::state::State;
 use watchword_core::user::name_index::FullName;
 
-use crate::{Admin, AdminError, rfc3339};
+use crate::{Admin, AdminError, Handler};
 
-/// Records that are read at once.
-const PAGE: usize = 1_000;
-
-impl Admin {
-    /// All that the nodes know of a present or former user.
-    ///
-    /// # Errors
-    /// When nobody is or was called so, or the caller may not see all of it.
-    pub async fn personal_data(&self, name: &str) -> Result<PersonalData, AdminError> {
-        let state = self.see(Permission::EditUsers).await?;
+#[async_trait]
+impl Handler<api::ShowPersonalData> for Admin {
+    async fn handle(&self, op: api::ShowPersonalData) -> Result<PersonalData, AdminError> {
+        let name = op.user.as_str();
+        let state = self.state_for(api::ShowPersonalData::NEEDS).await?;
         let id = self.person(&state, name).await?;
         let user = match state.user(id) {
-            Some(_) => Some(self.user(&state.own_name(id)).await?),
+            Some(_) => Some(
+                self.call(api::ShowUser { user: state.own_name(id).to_string() }).await?.record,
+            ),
             None => None,
         };
         // Former users are in no group.
-        let namesakes = match user.is_some() && self.sees(&state, Permission::EditUsers, None) {
-            true => self.former_users(state.clone(), name).await?,
-            false => Vec::new(),
-        };
-        let (sessions, whose) = (self.sessions_of(&state, id), id.to_string());
+        let namesakes =
+            match user.is_some() && self.is_permitted(&state, api::ShowPersonalData::NEEDS, None) {
+                true => self.former_users(state.clone(), name).await?,
+                false => Vec::new(),
+            };
+        let (sessions, owner) = (self.sessions_of(&state, id), id.to_string());
         Ok(PersonalData {
             user,
             sessions,
-            logins: self.all_attempts(&whose, false).await?,
-            confirmations: self.all_attempts(&whose, true).await?,
-            changes: self.all_changes(&whose).await?,
+            logins: self.all_attempts(&owner, false).await?,
+            confirmations: self.all_attempts(&owner, true).await?,
+            changes: self.all_changes(&owner).await?,
             namesakes,
-            id: whose,
+            id: owner,
         })
     }
+}
 
+impl Admin {
     /// The person whom a name or an id means. A present user comes first.
     async fn person(&self, state: &State, name: &str) -> Result<UserId, AdminError> {
         let unknown = || AdminError::NotFound { what: "user", name: name.to_owned() };
@@ -75,15 +80,13 @@ impl Admin {
                 user: Some(name.to_owned()),
                 events,
                 from: Some(from),
-                limit: Some(PAGE),
+                limit: Some(PAGE_MAX),
                 ..AttemptQuery::default()
             };
-            let page = self.attempts(query).await?;
-            all.extend(page.attempts);
-            if !page.is_full {
-                return Ok(all);
-            }
-            from = page.next;
+            let page = self.call(api::ListAttempts { query }).await?;
+            all.extend(page.items);
+            let Some(next) = page.next else { return Ok(all) };
+            from = next;
         }
     }
 
@@ -93,25 +96,20 @@ impl Admin {
             let query = AuditQuery {
                 user: Some(name.to_owned()),
                 from: Some(from),
-                limit: Some(PAGE),
+                limit: Some(PAGE_MAX),
                 ..AuditQuery::default()
             };
-            let page = self.audit(query).await?;
-            all.extend(page.changes);
-            if !page.is_full {
-                return Ok(all);
-            }
-            from = page.next;
+            let page = self.call(api::ListChanges { query }).await?;
+            all.extend(page.items);
+            let Some(next) = page.next else { return Ok(all) };
+            from = next;
         }
     }
 
     /// Deletes a user, and has the nodes erase their records about the person. The same for somebody
     /// who was deleted earlier.
-    ///
-    /// # Errors
-    /// When nobody is or was called so, or several former users were.
-    pub async fn erase_person(&self, name: &str) -> Result<(), AdminError> {
-        let state = self.see(Permission::EditUsers).await?;
+    pub(super) async fn erase_person(&self, name: &str) -> Result<(), AdminError> {
+        let state = self.state_for(api::DeleteUser::NEEDS).await?;
         let user = self.person(&state, name).await?;
         self.propose(ErasePerson { user }.into()).await
     }

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use data_encoding::BASE64;
-use watchword_api::{ExportPage, ExportSpec, ExportedToken};
+use watchword_api::{self as api, ExportPage, ExportedToken};
 use watchword_core::State;
 use watchword_core::command::ExportDevices;
 use watchword_core::id::DeviceId;
@@ -11,18 +12,16 @@ use watchword_core::user::device::{Device, Kind, Oath};
 use zeroize::Zeroizing;
 
 use crate::user::device::parse_id;
-use crate::{Admin, AdminError};
+use crate::{Admin, AdminError, Handler};
 use watchword_keys::Owner;
 
 /// Tokens that are handed out in one request.
 const PAGE_TOKENS: usize = 500;
-impl Admin {
-    /// Hands out keys of tokens. Before that, all nodes record it with each token.
-    ///
-    /// # Errors
-    /// When it cannot be recorded, or a key does not open.
-    pub async fn export_tokens(&self, spec: ExportSpec) -> Result<ExportPage, AdminError> {
-        let after = spec.after.as_deref().map(parse_id).transpose()?;
+/// Hands out keys of tokens. Before that, all nodes record it with each token.
+#[async_trait]
+impl Handler<api::ExportTokens> for Admin {
+    async fn handle(&self, op: api::ExportTokens) -> Result<ExportPage, AdminError> {
+        let after = op.body.after.as_deref().map(parse_id).transpose()?;
         let state = self.state().await?;
         let mut tokens = tokens_after(&state, after);
         let is_last = tokens.len() <= PAGE_TOKENS;
@@ -30,8 +29,8 @@ impl Admin {
         let devices: Vec<_> = tokens.iter().map(|(id, _)| *id).collect();
         let next = devices.last().filter(|_| !is_last).map(ToString::to_string);
         if !devices.is_empty() {
-            let by = self.shown_as(&state);
-            tracing::warn!(%by, count = devices.len(), "keys of tokens are handed out");
+            let by = self.caller_name(&state);
+            tracing::warn!(%by, count = devices.len(), "token keys exported");
             self.propose(ExportDevices { devices, by }.into()).await?;
         }
         let exported = tokens.iter().map(|(id, device)| {
@@ -40,7 +39,9 @@ impl Admin {
         });
         Ok(ExportPage { tokens: exported.collect::<Result<_, _>>()?, next })
     }
+}
 
+impl Admin {
     fn exported(
         &self,
         id: DeviceId,

@@ -45,8 +45,8 @@ pub struct AttemptQuery {
     /// What users have confirmed or declined in place of logins: events, new methods, and their second
     /// factor in the portal.
     pub events: bool,
-    /// If there is no attempt yet, wait for one, for at most so many seconds, and no longer than a
-    /// minute.
+    /// If there is no attempt yet, wait for one, for at most so many seconds, and no longer than
+    /// 50.
     pub wait_seconds: Option<u64>,
 }
 

@@ -59,7 +59,7 @@ pub struct AuditQuery {
     /// At most so many changes.
     pub limit: Option<usize>,
     /// If there is no such change yet, wait for one, for at most so many seconds, and no longer than
-    /// a minute.
+    /// 50.
     pub wait_seconds: Option<u64>,
 }
 

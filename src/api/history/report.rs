@@ -135,7 +135,7 @@ pub struct UsageReport {
     pub periods: Vec<PeriodCount>,
     /// The refused logins, by their reasons.
     pub reasons: BTreeMap<String, u64>,
-    /// The logins by text or call, by the country of the telephone, such as `GB +44`.
+    /// The logins by text or call, by the country of the phone, such as `GB +44`.
     pub countries: BTreeMap<String, DeliveryCount>,
     /// Whether this node has read all logins. Until then the report is empty.
     pub is_complete: bool,
@@ -161,6 +161,6 @@ pub struct DeliveryCount {
     pub reached: u64,
     /// No provider has taken it, or the text did not arrive.
     pub undelivered: u64,
-    /// The telephone rang, and nobody confirmed.
+    /// The phone rang, and nobody confirmed.
     pub unanswered: u64,
 }

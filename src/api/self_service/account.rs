@@ -167,7 +167,7 @@ pub struct MethodView {
     pub kind: MethodKind,
     /// The name that the person has given it.
     pub label: String,
-    /// The last digits of its number (telephone), or its serial number (token).
+    /// The last digits of its number (phone), or its serial number (token).
     pub number: Option<String>,
     /// Codes that are left (recovery codes).
     pub codes_left: Option<usize>,

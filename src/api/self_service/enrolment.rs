@@ -60,7 +60,7 @@ pub struct EnrolmentSpec {
     /// `app`, `passkey`, `text`, `call`, `authenticator` or `token`.
     #[schemars(regex(pattern = "^(app|passkey|text|call|authenticator|token)$"))]
     pub kind: String,
-    /// The telephone's number, or the serial number on a token.
+    /// The phone's number, or the serial number on a token.
     pub number: String,
     /// The digits to dial when somebody has answered a call.
     pub extension: String,

@@ -192,7 +192,7 @@ pub struct ProviderView {
     pub through: Vec<String>,
 }
 
-/// A telephone to try a provider with.
+/// A phone to try a provider with.
 #[derive(Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ProviderTest {

@@ -177,7 +177,7 @@ pub struct Enrolled {
     pub uri: String,
 }
 
-/// A telephone to enrol.
+/// A phone to enrol.
 #[derive(Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PhoneSpec {
@@ -272,11 +272,11 @@ pub struct DeviceView {
     pub next_counter: Option<u64>,
     /// Whether a passcode of it has been used (OATH).
     pub used: Option<bool>,
-    /// Its number (telephone).
+    /// Its number (phone).
     pub number: Option<String>,
-    /// The digits to dial when somebody has answered (telephone).
+    /// The digits to dial when somebody has answered (phone).
     pub extension: Option<String>,
-    /// How its user is asked (telephone).
+    /// How its user is asked (phone).
     #[schemars(with = "Option<schema::Contact>")]
     pub contact: Option<Contact>,
     /// Codes that are left (recovery codes).

@@ -41,7 +41,7 @@ pub enum RowOutcome {
     Refused(String),
 }
 
-/// One row: a user with at most one token and one telephone.
+/// One row: a user with at most one token and one phone.
 #[derive(Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ImportRow {
@@ -49,7 +49,7 @@ pub struct ImportRow {
     pub user: UserSpec,
     /// A token to enrol.
     pub device: Option<DeviceSpec>,
-    /// A telephone to enrol.
+    /// A phone to enrol.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub phone: Option<PhoneSpec>,
 }

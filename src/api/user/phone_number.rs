@@ -1,4 +1,4 @@
-//! Telephone numbers, as people write them.
+//! Phone numbers, as people write them.
 
 use std::str::FromStr;
 

@@ -256,12 +256,15 @@ pub struct UserFilter {
     pub after: Option<String>,
     /// How many users at most: 1 to 1,000. Another number counts as the nearest of these.
     pub limit: Option<usize>,
-    /// Only users with this in a name, the mail address, a telephone number or a serial number.
+    /// Only users with this in a name, the mail address, a phone number or a serial number.
     pub q: Option<String>,
     /// Only users in this group.
     pub group: Option<String>,
     /// Only users of whom this is true.
     pub status: Option<UserStatus>,
+    /// Also count all users whom this selects: the answer has `total`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub count: bool,
 }
 
 /// Something that is true of some users.

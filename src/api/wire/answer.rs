@@ -56,7 +56,7 @@ impl<T: Serialize + DeserializeOwned + JsonSchema> AnswerFormat for Json<T> {
     type Value = T;
 
     fn write(value: T) -> serde_json::Result<Response<Bytes>> {
-        Ok(with_body(JSON, serde_json::to_vec(&value)?))
+        write_json(&value)
     }
 
     fn read(response: Response<Bytes>) -> Result<T, UnexpectedAnswer> {
@@ -180,6 +180,14 @@ impl AnswerFormat for Download {
     fn describe(description: &mut Description<'_>) {
         description.download();
     }
+}
+
+/// An answer in JSON, with the status 200.
+///
+/// # Errors
+/// When `value` has no form in JSON.
+pub fn write_json(value: &impl Serialize) -> serde_json::Result<Response<Bytes>> {
+    Ok(with_body(JSON, serde_json::to_vec(value)?))
 }
 
 /// A version as the headers `ETag` and `If-Match` have it.

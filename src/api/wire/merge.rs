@@ -88,7 +88,7 @@ fn named_fields(change: &impl Serialize) -> serde_json::Result<Value> {
 }
 
 /// The same without the fields that are `null`.
-pub fn without_nulls(value: Value) -> Value {
+fn without_nulls(value: Value) -> Value {
     match value {
         Value::Object(fields) => {
             let kept = fields.into_iter().filter(|(_, value)| !value.is_null());

@@ -11,9 +11,9 @@ mod request;
 use std::marker::PhantomData;
 
 pub(crate) use answer::entity_tag;
-pub use answer::{AnswerFormat, Created, Download, Items, NoContent, UnexpectedAnswer};
+pub use answer::{AnswerFormat, Created, Download, Items, NoContent, UnexpectedAnswer, write_json};
 pub use json::read_json;
-pub use merge::{Blank, Patch, Put, without_nulls};
+pub use merge::{Blank, Patch, Put};
 pub use request::{BodyFormat, InvalidRequest, RequestParts};
 pub(crate) use request::{RequestWriter, percent_encoded};
 

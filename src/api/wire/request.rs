@@ -69,7 +69,7 @@ impl<T: Serialize + DeserializeOwned + JsonSchema> BodyFormat for Json<T> {
     }
 }
 
-/// A value for a path, or for a query that is written by hand.
+/// A value for a path.
 pub(crate) fn percent_encoded(value: &impl Display) -> String {
     utf8_percent_encode(&value.to_string(), RESERVED).to_string()
 }

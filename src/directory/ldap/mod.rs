@@ -29,7 +29,7 @@ use zeroize::Zeroizing;
 
 pub(super) use failure::ServerError;
 pub use lockout::Lockout;
-pub use person::Person;
+pub use person::DirectoryUser;
 
 use super::failover::{FailoverServer, first_answer};
 use super::name::without_domain;
@@ -111,7 +111,7 @@ impl LdapDirectory {
     }
 
     /// Lists all users that the search can find. `None`: the directory's settings name no search.
-    pub(super) async fn people(&self) -> Result<Option<Vec<Person>>, DirectoryError> {
+    pub(super) async fn people(&self) -> Result<Option<Vec<DirectoryUser>>, DirectoryError> {
         let Bind::Search(search) = &self.bind else { return Ok(None) };
         let Some(name) = person::name_attribute(&search.filter) else { return Ok(None) };
         let filter = search.filter.replace(USER, "*");
@@ -120,7 +120,7 @@ impl LdapDirectory {
             server.list(&search.base, &filter, self.account(search), &attributes)
         });
         let entries = listed.await.map_err(|failure| self.silent(failure))?;
-        Ok(Some(entries.iter().filter_map(|entry| Person::read(entry, name)).collect()))
+        Ok(Some(entries.iter().filter_map(|entry| DirectoryUser::read(entry, name)).collect()))
     }
 
     /// Returns the rules by which the directory locks accounts, if the account that searches for

@@ -11,7 +11,7 @@ pub(super) const ATTRIBUTES: [&str; 6] =
 
 /// A user of a directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Person {
+pub struct DirectoryUser {
     /// The name with which the user logs in.
     pub username: String,
     /// Full name; empty if there is none.
@@ -26,7 +26,7 @@ pub struct Person {
     pub entry: String,
 }
 
-impl Person {
+impl DirectoryUser {
     /// Reads an entry. `name` is the attribute with the login name; `None` if the entry does not
     /// have it.
     pub(super) fn read(entry: &SearchEntry, name: &str) -> Option<Self> {
@@ -186,10 +186,10 @@ mod tests {
             .into(),
             bin_attrs: [("objectGUID".to_owned(), vec![id])].into(),
         };
-        let person = Person::read(&entry, "sAMAccountName").expect("a person");
+        let person = DirectoryUser::read(&entry, "sAMAccountName").expect("a person");
         assert_eq!((&*person.username, &*person.full_name, &*person.mail), ("jo", "Jo Doe", ""));
         assert_eq!(person.groups, ["VPN, all", "café"]);
         assert_eq!(person.id, "03020100-0504-0706-0809-0a0b0c0d0e0f");
-        assert_eq!(Person::read(&entry, "uid"), None);
+        assert_eq!(DirectoryUser::read(&entry, "uid"), None);
     }
 }

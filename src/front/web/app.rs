@@ -15,6 +15,8 @@ use axum::{Extension, Router};
 use data_encoding::BASE64;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use watchword_api::SDK_PATH;
+use watchword_base::clock::rfc3339;
 use watchword_core::Refusal;
 use watchword_core::id::{ChallengeId, DeviceId};
 use watchword_core::recording::Prompt;
@@ -24,11 +26,11 @@ use zeroize::Zeroizing;
 use super::error::ApiError;
 use super::origin::is_own;
 use super::page;
-use super::request::{Anything, Form, Json, Path};
-use super::route::{Bodies, Origins, Routes, get, post};
-use super::sdk::{self, SDK_PATH};
-use super::server::Source;
-use watchword_admin::{Admin, rfc3339};
+use super::request::{AnyInput, Form, Json, Path};
+use super::route::{BodyLimits, Origins, Routes, get, post};
+use super::sdk;
+use super::server::RemoteAddress;
+use watchword_admin::Admin;
 use watchword_auth::{AppAnswer, AppError, EnrolledApp, Logins, ProviderCallback, Subscription};
 use watchword_base::log_throttle;
 use watchword_keys::certificate::ServerCertificate;
@@ -56,17 +58,17 @@ impl AppRequest for Activation {
     type Answer = Activated;
 }
 
-impl AppRequest for Asking {
+impl AppRequest for LoginsRequest {
     const PATH: &str = "/logins";
     type Answer = Vec<WaitingLogin>;
 }
 
-impl AppRequest for Answering {
+impl AppRequest for AnswerRequest {
     const PATH: &str = "/answer";
     type Answer = ();
 }
 
-impl AppRequest for Waking {
+impl AppRequest for PushRequest {
     const PATH: &str = "/push";
     type Answer = ();
 }
@@ -98,7 +100,7 @@ pub struct Activated {
 /// Asks for the logins that wait for the app's user, or for the name of that user.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Asking {
+pub struct LoginsRequest {
     /// Id of the device.
     pub device: String,
     /// The app's time, in milliseconds since 1970.
@@ -142,7 +144,7 @@ pub struct WaitingLogin {
 /// The user's answer to a login.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Answering {
+pub struct AnswerRequest {
     /// Id of the device.
     pub device: String,
     /// Id of the login's challenge.
@@ -162,7 +164,7 @@ pub struct Answering {
 /// Sets how the app is woken when a login waits.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Waking {
+pub struct PushRequest {
     /// Id of the device.
     pub device: String,
     /// The app's time, in milliseconds since 1970.
@@ -177,7 +179,7 @@ pub struct Waking {
 /// Hands over the key of the passcodes that the app shows.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct GivingKey {
+struct PasscodeKeyRequest {
     /// Id of the device.
     device: String,
     /// The app's time, in milliseconds since 1970.
@@ -200,9 +202,9 @@ pub fn router(logins: Logins, certificate: Arc<ServerCertificate>) -> Router {
     let routes = Routes::new()
         .route(Activation::PATH, post(activate))
         .route("/account", post(account))
-        .route(Asking::PATH, post(waiting_logins))
-        .route(Answering::PATH, post(answer))
-        .route(Waking::PATH, get(push_key).post(wake))
+        .route(LoginsRequest::PATH, post(waiting_logins))
+        .route(AnswerRequest::PATH, post(answer))
+        .route(PushRequest::PATH, get(push_key).post(wake))
         .route("/passcodes", post(take_key))
         .route("/text", post(process_sms_callback))
         .route("/text/{login}/{proof}", get(note_lost_sms).post(note_lost_sms))
@@ -216,7 +218,7 @@ pub fn router(logins: Logins, certificate: Arc<ServerCertificate>) -> Router {
         .with_state(state)
         .merge(page::router())
         .layer(Extension(origins));
-    Bodies { bytes_max: BODY_BYTES_MAX, timeout: Some(BODY_TIMEOUT) }.of(routes)
+    BodyLimits { bytes_max: BODY_BYTES_MAX, timeout: Some(BODY_TIMEOUT) }.of(routes)
 }
 
 /// The API for programs, beside the routes of `router`.
@@ -232,7 +234,7 @@ pub fn with_sdk(
 
 /// Pages of another front, below `path`. Their forms have `bytes_max` at most.
 pub fn with_pages(router: Router, path: &str, pages: Router, bytes_max: usize) -> Router {
-    let bodies = Bodies { bytes_max, timeout: Some(BODY_TIMEOUT) };
+    let bodies = BodyLimits { bytes_max, timeout: Some(BODY_TIMEOUT) };
     router.nest_service(path, bodies.limit(pages))
 }
 
@@ -246,7 +248,7 @@ fn own_pages(logins: Logins, certificate: Arc<ServerCertificate>) -> Origins {
 
 async fn activate(
     State(logins): State<Logins>,
-    Extension(Source(address)): Extension<Source>,
+    Extension(RemoteAddress(address)): Extension<RemoteAddress>,
     Json(new): Json<Activation>,
 ) -> Result<Json<Activated>, ApiError> {
     let key = bytes(&new.public_key)?;
@@ -261,10 +263,10 @@ async fn activate(
 
 async fn account(
     State(logins): State<Logins>,
-    Json(asking): Json<Asking>,
+    Json(request): Json<LoginsRequest>,
 ) -> Result<Json<Activated>, ApiError> {
-    let device = asking.device.parse().map_err(|_| AppError::Unknown)?;
-    let (time, signature) = (Timestamp(asking.time), bytes(&asking.signature)?);
+    let device = request.device.parse().map_err(|_| AppError::Unknown)?;
+    let (time, signature) = (Timestamp(request.time), bytes(&request.signature)?);
     Ok(Json(activated(&logins.app_account(device, time, &signature).await?)))
 }
 
@@ -278,11 +280,11 @@ fn activated(app: &EnrolledApp) -> Activated {
 
 async fn waiting_logins(
     State(logins): State<Logins>,
-    Json(asking): Json<Asking>,
+    Json(request): Json<LoginsRequest>,
 ) -> Result<Json<Vec<WaitingLogin>>, ApiError> {
-    let device = asking.device.parse().map_err(|_| AppError::Unknown)?;
-    let (time, signature) = (Timestamp(asking.time), bytes(&asking.signature)?);
-    let timeout = Duration::from_secs(asking.wait_seconds.min(WAIT_SECONDS_MAX));
+    let device = request.device.parse().map_err(|_| AppError::Unknown)?;
+    let (time, signature) = (Timestamp(request.time), bytes(&request.signature)?);
+    let timeout = Duration::from_secs(request.wait_seconds.min(WAIT_SECONDS_MAX));
     let questions = logins.approval_requests(device, time, &signature, timeout).await?;
     let waiting = questions.into_iter().map(|question| WaitingLogin {
         login: question.challenge.to_string(),
@@ -301,13 +303,13 @@ async fn waiting_logins(
 
 async fn answer(
     State(logins): State<Logins>,
-    Json(answering): Json<Answering>,
+    Json(request): Json<AnswerRequest>,
 ) -> Result<StatusCode, ApiError> {
-    let device = answering.device.parse().map_err(|_| AppError::Unknown)?;
-    let login = answering.login.parse();
+    let device = request.device.parse().map_err(|_| AppError::Unknown)?;
+    let login = request.login.parse();
     let login = login.map_err(|_| AppError::Malformed("there is no such login"))?;
-    let signature = bytes(&answering.signature)?;
-    let Answering { answer, number, pin, .. } = answering;
+    let signature = bytes(&request.signature)?;
+    let AnswerRequest { answer, number, pin, .. } = request;
     let pin = pin.map(|pin| Zeroizing::new(pin.as_bytes().to_vec()));
     logins.answer_login(device, login, answer, number, pin, &signature).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -319,21 +321,21 @@ async fn push_key(State(logins): State<Logins>) -> Result<Json<PushKey>, ApiErro
 
 async fn wake(
     State(logins): State<Logins>,
-    Json(waking): Json<Waking>,
+    Json(request): Json<PushRequest>,
 ) -> Result<StatusCode, ApiError> {
-    let device = waking.device.parse().map_err(|_| AppError::Unknown)?;
-    let (time, signature) = (Timestamp(waking.time), bytes(&waking.signature)?);
-    logins.wake_app(device, time, &waking.subscription, &signature).await?;
+    let device = request.device.parse().map_err(|_| AppError::Unknown)?;
+    let (time, signature) = (Timestamp(request.time), bytes(&request.signature)?);
+    logins.wake_app(device, time, &request.subscription, &signature).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 async fn take_key(
     State(logins): State<Logins>,
-    Json(giving): Json<GivingKey>,
+    Json(request): Json<PasscodeKeyRequest>,
 ) -> Result<StatusCode, ApiError> {
-    let device = giving.device.parse().map_err(|_| AppError::Unknown)?;
-    let (time, signature) = (Timestamp(giving.time), bytes(&giving.signature)?);
-    let key = Zeroizing::new(bytes(&giving.key)?);
+    let device = request.device.parse().map_err(|_| AppError::Unknown)?;
+    let (time, signature) = (Timestamp(request.time), bytes(&request.signature)?);
+    let key = Zeroizing::new(bytes(&request.key)?);
     logins.take_app_key(device, time, &key, &signature).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -344,7 +346,7 @@ async fn process_sms_callback(
     State(logins): State<Logins>,
     news: Form,
 ) -> Result<Response, ApiError> {
-    logins.process_sms_callback(&said_by(&news)).await?;
+    logins.process_sms_callback(&provider_report(&news)).await?;
     Ok(([(CONTENT_TYPE, "text/xml")], "<Response/>").into_response())
 }
 
@@ -353,7 +355,7 @@ async fn process_sms_callback(
 async fn note_lost_sms(
     State(logins): State<Logins>,
     Path((login, proof)): Path<(String, String)>,
-    Anything: Anything,
+    AnyInput: AnyInput,
 ) -> Result<StatusCode, ApiError> {
     let login = login.parse().map_err(|_| AppError::Unknown)?;
     logins.note_lost_sms(login, &proof).await?;
@@ -385,7 +387,7 @@ async fn say(
     news: &Form,
 ) -> Result<Response, ApiError> {
     let (login, device) = ids(login, device)?;
-    let said = logins.next_voice(login, device, turn, &said_by(news)).await?;
+    let said = logins.next_voice(login, device, turn, &provider_report(news)).await?;
     Ok(([(CONTENT_TYPE, "text/xml")], said).into_response())
 }
 
@@ -393,7 +395,7 @@ async fn say(
 async fn recording(
     State(logins): State<Logins>,
     Path((language, prompt)): Path<(String, String)>,
-    Anything: Anything,
+    AnyInput: AnyInput,
 ) -> Response {
     let spoken = language.parse().ok().zip(Prompt::parse(&prompt));
     match spoken.and_then(|spoken| logins.recording(spoken)) {
@@ -412,7 +414,7 @@ async fn end_call(
     news: Form,
 ) -> Result<StatusCode, ApiError> {
     let (login, device) = ids(&login, &device)?;
-    logins.end_call(login, device, &said_by(&news)).await?;
+    logins.end_call(login, device, &provider_report(&news)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -422,7 +424,7 @@ fn ids(login: &str, device: &str) -> Result<(ChallengeId, DeviceId), AppError> {
 }
 
 /// A signed form.
-fn said_by(form: &Form) -> ProviderCallback<'_> {
+fn provider_report(form: &Form) -> ProviderCallback<'_> {
     let signature = form.headers.get("x-twilio-signature");
     let signature = signature.and_then(|value| value.to_str().ok()).unwrap_or_default();
     ProviderCallback { path: &form.path, fields: &form.fields, signature }

@@ -3,7 +3,8 @@
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
+use watchword_api::InvalidRequest;
 use watchword_core::Refusal;
 
 use watchword_admin::AdminError;
@@ -11,13 +12,13 @@ use watchword_auth::AppError;
 use watchword_base::error_chain::chain;
 use watchword_base::log_throttle;
 
-/// Body of every answer that is not a success.
-#[derive(Debug, Serialize, Deserialize)]
-pub struct ErrorBody {
+/// The body of an error outside [`SDK_PATH`](watchword_api::SDK_PATH).
+#[derive(Serialize)]
+struct ErrorBody {
     /// For programs.
-    pub error: String,
+    error: String,
     /// For people, one line.
-    pub message: String,
+    message: String,
 }
 
 /// What a handler returns.
@@ -26,12 +27,12 @@ pub(super) type ApiResult<T> = Result<T, ApiError>;
 /// An error of a handler.
 pub(super) struct ApiError {
     status: StatusCode,
-    told: Told,
+    details: ErrorDetails,
 }
 
 /// What an error says, as an extension of the answer. Each API has a form of its own for it.
 #[derive(Clone)]
-pub(super) struct Told {
+pub(super) struct ErrorDetails {
     /// For programs.
     pub(super) code: &'static str,
     /// For people, one line.
@@ -40,7 +41,7 @@ pub(super) struct Told {
     pub(super) pointer: Option<String>,
 }
 
-impl Told {
+impl ErrorDetails {
     fn new(code: &'static str, message: String) -> Self {
         Self { code, message, pointer: None }
     }
@@ -60,30 +61,18 @@ impl ApiError {
             StatusCode::SERVICE_UNAVAILABLE => "unavailable",
             _ => return Self::invalid(reason.into()),
         };
-        Self { status, told: Told::new(code, reason.into()) }
+        Self { status, details: ErrorDetails::new(code, reason.into()) }
     }
 
     /// A request that makes no sense.
     pub(super) fn invalid(message: String) -> Self {
-        Self { status: StatusCode::BAD_REQUEST, told: Told::new("invalid", message) }
-    }
-
-    /// What it says to people.
-    #[cfg(test)]
-    pub(super) fn message(&self) -> &str {
-        &self.told.message
-    }
-
-    /// The field that is wrong.
-    #[cfg(test)]
-    pub(super) fn pointer(&self) -> Option<String> {
-        self.told.pointer.clone()
+        Self { status: StatusCode::BAD_REQUEST, details: ErrorDetails::new("invalid", message) }
     }
 
     /// The same, about the field at `pointer`.
-    pub(super) fn at(self, pointer: String) -> Self {
+    fn at(self, pointer: String) -> Self {
         let pointer = Some(pointer).filter(|pointer| !pointer.is_empty());
-        Self { told: Told { pointer, ..self.told }, ..self }
+        Self { details: ErrorDetails { pointer, ..self.details }, ..self }
     }
 
     /// A request without the content type of JSON.
@@ -108,21 +97,34 @@ impl From<AdminError> for ApiError {
             AdminError::Field { name, .. } => format!("/{name}"),
             _ => String::new(),
         };
-        Self { status, told: Told::new(code, chain(&error)) }.at(pointer)
+        Self { status, details: ErrorDetails::new(code, chain(&error)) }.at(pointer)
+    }
+}
+
+impl From<InvalidRequest> for ApiError {
+    fn from(InvalidRequest { reason, pointer }: InvalidRequest) -> Self {
+        Self::invalid(reason).at(pointer)
+    }
+}
+
+impl From<serde_json::Error> for ApiError {
+    fn from(error: serde_json::Error) -> Self {
+        let details = ErrorDetails::new("internal", format!("cannot encode the answer: {error}"));
+        Self { status: StatusCode::INTERNAL_SERVER_ERROR, details }
     }
 }
 
 impl From<AppError> for ApiError {
     fn from(error: AppError) -> Self {
         let (status, code) = classify_app(&error);
-        Self { status, told: Told::new(code, chain(&error)) }
+        Self { status, details: ErrorDetails::new(code, chain(&error)) }
     }
 }
 
 impl IntoResponse for ApiError {
     fn into_response(self) -> Response {
-        let Self { status, told } = self;
-        let Told { code, message, .. } = told.clone();
+        let Self { status, details } = self;
+        let ErrorDetails { code, message, .. } = details.clone();
         if status.is_server_error() {
             log_throttle::once_a_second("http", |suppressed| {
                 tracing::error!(code, error = message, suppressed, "a request over HTTP failed");
@@ -130,7 +132,7 @@ impl IntoResponse for ApiError {
         }
         // Programs of the first release know only this word.
         let error = if code == "changed" { "conflict" } else { code }.to_owned();
-        (status, Extension(told), Json(ErrorBody { error, message })).into_response()
+        (status, Extension(details), Json(ErrorBody { error, message })).into_response()
     }
 }
 

@@ -13,8 +13,9 @@ use axum::routing::get;
 use metrics::gauge;
 use metrics_exporter_prometheus::PrometheusHandle;
 
-use super::route::Bodies;
-use watchword_admin::{Admin, StatusView};
+use super::route::BodyLimits;
+use watchword_admin::Admin;
+use watchword_api::StatusView;
 
 /// Largest request body, in bytes. No handler reads one.
 const BODY_BYTES_MAX: usize = 4_096;
@@ -22,7 +23,7 @@ const BODY_BYTES_MAX: usize = 4_096;
 const BODY_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Clone)]
-struct Parts {
+struct HealthState {
     admin: Admin,
     recorder: PrometheusHandle,
 }
@@ -35,17 +36,17 @@ pub fn router(admin: Admin, recorder: PrometheusHandle) -> Router {
         .route("/metrics", get(render))
         .route("/health/live", get(async || "live\n"))
         .route("/health/ready", get(ready))
-        .with_state(Parts { admin, recorder });
-    Bodies { bytes_max: BODY_BYTES_MAX, timeout: Some(BODY_TIMEOUT) }.of(routes)
+        .with_state(HealthState { admin, recorder });
+    BodyLimits { bytes_max: BODY_BYTES_MAX, timeout: Some(BODY_TIMEOUT) }.of(routes)
 }
 
-async fn render(State(parts): State<Parts>) -> impl IntoResponse {
-    record_status(&parts.admin.status());
-    ([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], parts.recorder.render())
+async fn render(State(state): State<HealthState>) -> impl IntoResponse {
+    record_status(&state.admin.status());
+    ([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], state.recorder.render())
 }
 
-async fn ready(State(parts): State<Parts>) -> (StatusCode, String) {
-    let status = parts.admin.status();
+async fn ready(State(state): State<HealthState>) -> (StatusCode, String) {
+    let status = state.admin.status();
     match status.not_ready {
         None => (StatusCode::OK, "ready\n".to_owned()),
         Some(reason) => (StatusCode::SERVICE_UNAVAILABLE, format!("not ready: {reason}\n")),

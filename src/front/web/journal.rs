@@ -1,78 +1,66 @@
-//! Logs what administrators have changed here, and who they are.
+//! Logs what administrators have changed through this node's socket, and who they are.
 //!
 //! A line names the changed record and its fields. It contains no values except yes and no, because
 //! others may be secret.
 
-use axum::body::{Body, to_bytes};
-use axum::extract::rejection::RawPathParamsRejection;
-use axum::extract::{ConnectInfo, MatchedPath, RawPathParams, Request};
-use axum::middleware::Next;
-use axum::response::Response;
+use axum::extract::ConnectInfo;
+use axum::http::request::Parts;
 use serde_json::Value;
+use watchword_api::{self as api, Declaration, Operation, RequestParts};
 use watchword_core::user::name::UserName;
 
+use super::dispatch::Route;
 use super::server::LocalProcess;
 
-/// Requests that look like a change but are none, or that are one step of many and are logged
+/// Operations that look like a change but are none, or that are one step of many and are logged
 /// elsewhere.
-const TOLD_NOT: [&str; 5] = [
-    "/v1/test",
-    "/v1/directories/{name}/test",
-    "/v1/providers/{name}/test",
-    "/v1/import/differences",
-    "/v1/rekey",
+const UNLOGGED: [Declaration; 6] = [
+    api::TryLogin::DECLARATION,
+    api::TestDirectory::DECLARATION,
+    api::TestProvider::DECLARATION,
+    api::TestPhone::DECLARATION,
+    api::CompareUsers::DECLARATION,
+    api::ReplaceDataKey::DECLARATION,
 ];
 
 /// The longest body whose fields are logged, in bytes. Longer ones are imports.
 const FIELDS_BYTES_MAX: usize = 64 * 1024;
 
-/// Passes a request on, and logs it if it has changed something.
-pub(super) async fn tell(
-    path: MatchedPath,
-    names: Result<RawPathParams, RawPathParamsRejection>,
-    request: Request,
-    next: Next,
-) -> Response {
-    let (parts, body) = request.into_parts();
-    let is_trial = parts.uri.query().is_some_and(|query| query.contains("dry_run=true"));
-    if parts.method.is_safe() || is_trial || TOLD_NOT.contains(&path.as_str()) {
-        return next.run(Request::from_parts(parts, body)).await;
+/// Logs a request that has succeeded, if it has changed something.
+pub(super) fn record(route: &Route, head: &Parts, request: &RequestParts<'_>) {
+    let Some(process) = head.extensions.get::<ConnectInfo<LocalProcess>>() else { return };
+    let operation = &route.declaration;
+    let is_change = !operation.is_safe() && operation.needs().is_some();
+    let is_unlogged = UNLOGGED.iter().any(|one| one.name == operation.name);
+    if !is_change || request.query.contains("dry_run=true") || is_unlogged {
+        return;
     }
-    let by = parts.extensions.get::<ConnectInfo<LocalProcess>>();
-    let by = by.map_or_else(String::new, |ConnectInfo(caller)| caller.name());
-    let method = parts.method.clone();
-    // The body has arrived completely, and its length was checked.
-    let body = to_bytes(body, usize::MAX).await.unwrap_or_default();
-    let said = if body.len() > FIELDS_BYTES_MAX { &[] } else { &body[..] };
-    let said: Value = serde_json::from_slice(said).unwrap_or_default();
-    let response = next.run(Request::from_parts(parts, Body::from(body))).await;
-    if response.status().is_success() {
-        let named = names.as_ref().ok().and_then(|names| Some(names.iter().next()?.1));
-        let (of, fields) = (subject(path.as_str(), named, &said), fields(&said));
-        let what = format!("{method} {}", path.as_str());
-        tracing::info!(by, what, of, fields, "an administrator has changed something");
-    }
-    response
+    let body = if request.body.len() > FIELDS_BYTES_MAX { &[] } else { request.body };
+    let body: Value = serde_json::from_slice(body).unwrap_or_default();
+    let named = request.path.first().map(|(_, value)| *value);
+    let (of, fields) = (subject(operation.path, named, &body), fields(&body));
+    let (by, what) = (process.name(), format!("{} {}", operation.method, route.path));
+    tracing::info!(by, what, of, fields, "an administrator has changed something");
 }
 
 /// What a request to `path` is about: the name in the path, or the name of the new record.
-fn subject(path: &str, named: Option<&str>, said: &Value) -> String {
-    let added = || ["username", "name", "user"].iter().find_map(|key| said.get(key)?.as_str());
+fn subject(path: &str, named: Option<&str>, body: &Value) -> String {
+    let added = || ["username", "name", "user"].iter().find_map(|key| body.get(key)?.as_str());
     let Some(name) = named.or_else(added) else { return String::new() };
     // Some administrators type a mail address. The log must contain none, so it gets the canonical
     // name.
-    let user = path.starts_with("/v1/users").then(|| UserName::canonical(name).ok()).flatten();
+    let user = path.starts_with("/users").then(|| UserName::canonical(name).ok()).flatten();
     user.map_or_else(|| name.to_owned(), |user| user.as_str().to_owned())
 }
 
 /// The fields of a request that have a value.
-fn fields(said: &Value) -> String {
+fn fields(body: &Value) -> String {
     let field = |(name, value): (&String, &Value)| match value {
         Value::Null => None,
         Value::Bool(value) => Some(format!("{name}={value}")),
         _ => Some(name.clone()),
     };
-    let mut fields: Vec<_> = said.as_object().into_iter().flatten().filter_map(field).collect();
+    let mut fields: Vec<_> = body.as_object().into_iter().flatten().filter_map(field).collect();
     fields.sort_unstable();
     fields.join(", ")
 }
@@ -93,10 +81,10 @@ mod tests {
 
     #[test]
     fn users_are_named_as_the_nodes_know_them() {
-        let of = |path, named, said| subject(path, named, &said);
-        assert_eq!(of("/v1/users/{name}", Some("Jo@example.org"), Value::Null), "jo");
-        assert_eq!(of("/v1/users", None, json!({ "username": "CORP\\Jo" })), "jo");
-        assert_eq!(of("/v1/clients/{name}", Some("VPN"), json!({ "name": "new" })), "VPN");
-        assert_eq!(of("/v1/drain", None, json!(true)), "");
+        let of = |path, named, body| subject(path, named, &body);
+        assert_eq!(of("/users/{user}", Some("Jo@example.org"), Value::Null), "jo");
+        assert_eq!(of("/users", None, json!({ "username": "CORP\\Jo" })), "jo");
+        assert_eq!(of("/applications/{name}", Some("VPN"), json!({ "name": "new" })), "VPN");
+        assert_eq!(of("/drain", None, json!(true)), "");
     }
 }

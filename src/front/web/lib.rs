@@ -1,12 +1,12 @@
-//! The HTTP front: administration, apps, metrics and health.
+//! The HTTP front: the API, apps, metrics and health.
 //!
-//! Handlers translate and decide nothing. Each calls one function of [`watchword_admin`], or of
-//! [`watchword_auth`] for apps. `error.rs` translates the errors.
+//! It translates, and decides nothing. `dispatch.rs` hands each operation of [`watchword_api`] to
+//! [`watchword_admin`]; `app.rs` calls [`watchword_auth`]; `error.rs` translates their errors.
 
-mod api;
 mod app;
-mod asked;
+mod caller;
 mod config;
+mod dispatch;
 mod error;
 mod health;
 mod journal;
@@ -16,14 +16,15 @@ mod request;
 mod route;
 mod sdk;
 mod server;
+mod socket;
 
-pub use api::router as admin_router;
 pub use app::{
-    APP_PATH, Activated, Activation, Answering, AppRequest, Asking, WaitingLogin, Waking,
+    APP_PATH, Activated, Activation, AnswerRequest, AppRequest, LoginsRequest, PushRequest,
+    WaitingLogin,
 };
 pub use app::{router as app_router, with_pages, with_sdk};
 pub use config::{HttpsConfig, MetricsConfig};
-pub use error::ErrorBody;
 pub use health::router as health_router;
-pub use sdk::{Inside, SDK_PATH, inside, without_nulls};
-pub use server::{Beside, HttpListener, HttpStream, Server, tls};
+pub use sdk::{InProcessApi, in_process_api};
+pub use server::{AlpnHandoff, HttpListener, HttpStream, Server, tls};
+pub use socket::router as admin_router;

@@ -8,7 +8,7 @@ use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, HeaderName};
 use axum::response::{IntoResponse, Redirect};
 use axum::routing::get;
 
-use watchword_admin::PORTAL_PAGE;
+use watchword_api::PORTAL_PAGE;
 use watchword_auth::APP_PAGE;
 
 const SCRIPT: &str = "text/javascript; charset=utf-8";

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use axum::Router;
 use axum::body::{Body, Bytes, HttpBody};
-use axum::extract::{ConnectInfo, Extension, Request, State};
+use axum::extract::{Extension, Request, State};
 use axum::handler::Handler;
 use axum::http::header::{HOST, ORIGIN};
 use axum::http::uri::Authority;
@@ -20,13 +20,12 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::MethodRouter;
 use futures::future::BoxFuture;
 use http_body_util::BodyExt;
-use watchword_core::access::permission::Permission;
+use watchword_api::IDEMPOTENCY_KEY;
 use watchword_core::history::Digest;
 use watchword_core::mutant::Mutant;
 
-use super::asked::KEY;
 use super::error::ApiError;
-use super::request::{Anything, Form, Json, Nothing, Path, Query, is_json, query};
+use super::request::{AnyInput, Form, Json, Path, is_json, query};
 use watchword_base::connection_limit::ConnectionSlot;
 
 /// How much of a body that is too long is read and forgotten, in bytes.
@@ -45,15 +44,8 @@ pub(super) trait Reads {
 
 impl<T> Reads for State<T> {}
 impl<T> Reads for Extension<T> {}
-impl<T> Reads for ConnectInfo<T> {}
 impl<T> Reads for Path<T> {}
-impl<T> Reads for Query<T> {
-    const QUERY: bool = true;
-}
 impl<T> Reads for Json<T> {
-    const BODY: bool = true;
-}
-impl Reads for Nothing {
     const BODY: bool = true;
 }
 impl Reads for Form {
@@ -61,7 +53,7 @@ impl Reads for Form {
     const BODY: bool = true;
     const FOREIGN: bool = true;
 }
-impl Reads for Anything {
+impl Reads for AnyInput {
     const QUERY: bool = true;
     const BODY: bool = true;
     const FOREIGN: bool = true;
@@ -104,24 +96,18 @@ impl Origins {
 }
 
 /// A handler that is called only if it reads all of the request.
-struct Whole<H, T> {
+struct StrictHandler<H, T> {
     handler: H,
-    needs: Option<Permission>,
     reads: PhantomData<fn() -> T>,
 }
 
-impl<H: Clone, T> Clone for Whole<H, T> {
+impl<H: Clone, T> Clone for StrictHandler<H, T> {
     fn clone(&self) -> Self {
-        Self { handler: self.handler.clone(), needs: self.needs, reads: PhantomData }
+        Self { handler: self.handler.clone(), reads: PhantomData }
     }
 }
 
-/// What the caller of a request must be allowed, for some users at least, as an extension of the
-/// request. So somebody who is not allowed it is refused before the body is read.
-#[derive(Clone, Copy)]
-pub(super) struct Needs(pub(super) Permission);
-
-impl<H, T, S> Handler<T, S> for Whole<H, T>
+impl<H, T, S> Handler<T, S> for StrictHandler<H, T>
 where
     H: Handler<T, S>,
     T: Reads + 'static,
@@ -129,12 +115,9 @@ where
 {
     type Future = BoxFuture<'static, Response>;
 
-    fn call(self, mut request: Request, state: S) -> Self::Future {
+    fn call(self, request: Request, state: S) -> Self::Future {
         Box::pin(async move {
-            if let Some(permission) = self.needs {
-                request.extensions_mut().insert(Needs(permission));
-            }
-            match check::<T>(&request) {
+            match check(&request, Inputs { query: T::QUERY, body: T::BODY, foreign: T::FOREIGN }) {
                 Ok(()) => self.handler.call(request, state).await,
                 Err(error) => error.into_response(),
             }
@@ -142,7 +125,16 @@ where
     }
 }
 
-fn check<T: Reads>(request: &Request) -> Result<(), ApiError> {
+/// What a handler reads of a request; see [`Reads`].
+#[derive(Clone, Copy)]
+pub(super) struct Inputs {
+    pub(super) query: bool,
+    pub(super) body: bool,
+    pub(super) foreign: bool,
+}
+
+/// Refuses a request from a page of another site, and one with parts that its handler would ignore.
+pub(super) fn check(request: &Request, reads: Inputs) -> Result<(), ApiError> {
     let (method, headers) = (request.method(), request.headers());
     if !method.is_safe() {
         let origin = headers.get(ORIGIN).map(|origin| origin.to_str().unwrap_or_default());
@@ -152,76 +144,41 @@ fn check<T: Reads>(request: &Request) -> Result<(), ApiError> {
         if let Some(origin) = origin.filter(is_foreign) {
             return Err(ApiError::foreign(origin));
         }
-        if method == Method::POST && !T::FOREIGN && !is_json(headers) {
+        if method == Method::POST && !reads.foreign && !is_json(headers) {
             return Err(ApiError::not_json());
         }
     }
-    if let Some(unread) = query(request.uri()).filter(|_| !T::QUERY) {
-        let reason =
-            format!("nothing here reads {unread:?}, which stands behind the question mark");
+    if let Some(unread) = query(request.uri()).filter(|_| !reads.query) {
+        let reason = format!("this request takes no query, but has {unread:?}");
         return Err(ApiError::invalid(reason));
     }
     // The body has arrived completely; see [`Bodies::take`].
-    if !T::BODY && !request.body().is_end_stream() {
-        return Err(ApiError::invalid("nothing here reads a body".to_owned()));
+    if !reads.body && !request.body().is_end_stream() {
+        return Err(ApiError::invalid("this request takes no body".to_owned()));
     }
     Ok(())
 }
 
 /// The handlers of one path.
-#[derive(Clone)]
-pub(super) struct Methods<S> {
-    all: MethodRouter<S>,
-    /// What those that are added next need.
-    needs: Option<Permission>,
-}
+pub(super) struct Methods<S>(MethodRouter<S>);
 
-macro_rules! methods {
-    ($($method:ident)*) => {
-        impl<S: Clone + Send + Sync + 'static> Methods<S> {
-            $(
-                pub(super) fn $method<H, T>(self, handler: H) -> Self
-                where
-                    H: Handler<T, S>,
-                    T: Reads + 'static,
-                {
-                    let Self { all, needs } = self;
-                    let whole = Whole { handler, needs, reads: PhantomData };
-                    Self { all: all.$method(whole), needs }
-                }
-            )*
-        }
-    };
-}
-methods!(get post put patch delete);
-
-impl<S> Methods<S> {
-    /// The same, but the handlers that are added next need this permission.
-    pub(super) fn needing(self, needs: Option<Permission>) -> Self {
-        Self { needs, ..self }
+impl<S: Clone + Send + Sync + 'static> Methods<S> {
+    /// Also answers POST.
+    pub(super) fn post<T: Reads + 'static>(self, handler: impl Handler<T, S>) -> Self {
+        Self(self.0.post(StrictHandler { handler, reads: PhantomData }))
     }
 }
 
-macro_rules! first_methods {
-    ($($method:ident)*) => {
-        $(
-            pub(super) fn $method<H, T, S>(handler: H) -> Methods<S>
-            where
-                H: Handler<T, S>,
-                T: Reads + 'static,
-                S: Clone + Send + Sync + 'static,
-            {
-                Methods::default().$method(handler)
-            }
-        )*
-    };
+pub(super) fn get<T: Reads + 'static, S: Clone + Send + Sync + 'static>(
+    handler: impl Handler<T, S>,
+) -> Methods<S> {
+    Methods(axum::routing::get(StrictHandler { handler, reads: PhantomData }))
 }
-first_methods!(get post patch delete);
 
-impl<S: Clone + Send + Sync + 'static> Default for Methods<S> {
-    fn default() -> Self {
-        Self { all: MethodRouter::new(), needs: None }
-    }
+pub(super) fn post<T: Reads + 'static, S: Clone + Send + Sync + 'static>(
+    handler: impl Handler<T, S>,
+) -> Methods<S> {
+    Methods(MethodRouter::new()).post(handler)
 }
 
 /// Routes by path.
@@ -233,7 +190,7 @@ impl<S: Clone + Send + Sync + 'static> Routes<S> {
     }
 
     pub(super) fn route(self, path: &str, methods: Methods<S>) -> Self {
-        Self(self.0.route(path, methods.all))
+        Self(self.0.route(path, methods.0))
     }
 
     pub(super) fn into_router(self) -> Router<S> {
@@ -243,14 +200,14 @@ impl<S: Clone + Send + Sync + 'static> Routes<S> {
 
 /// Limits for request bodies.
 #[derive(Clone, Copy)]
-pub(super) struct Bodies {
+pub(super) struct BodyLimits {
     /// The largest, in bytes.
     pub(super) bytes_max: usize,
     /// How long a body may take to arrive. `None`: there is no limit.
     pub(super) timeout: Option<Duration>,
 }
 
-impl Bodies {
+impl BodyLimits {
     /// Both of the following.
     pub(super) fn of(self, router: Router) -> Router {
         Self::otherwise(self.limit(router))
@@ -270,7 +227,7 @@ impl Bodies {
         };
         let otherwise = |request| async {
             discard(request).await;
-            let reason = "this page is not asked by this method";
+            let reason = "this page does not take this method";
             ApiError::refused(StatusCode::METHOD_NOT_ALLOWED, reason)
         };
         router.fallback(nowhere).method_not_allowed_fallback(otherwise)
@@ -310,7 +267,7 @@ async fn read_whole(mut body: Body, bytes_max: usize) -> Option<Bytes> {
     (count <= bytes_max).then(|| read.into())
 }
 
-impl Bodies {
+impl BodyLimits {
     /// Reads the whole body first, so that nobody can keep a connection with a body that never
     /// ends. Only then the connection counts as busy, and does not have to make room for others.
     pub(super) async fn take(self, request: Request, next: Next) -> Result<Response, ApiError> {
@@ -343,7 +300,7 @@ impl Bodies {
             })?),
         };
         let mut request = Request::from_parts(parts, Body::from(bytes.clone()));
-        if request.headers().contains_key(KEY) {
+        if request.headers().contains_key(IDEMPOTENCY_KEY) {
             request.extensions_mut().insert(BodyDigest(Digest::default().then(&bytes)));
         }
         Ok(next.run(request).await)

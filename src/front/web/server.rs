@@ -76,18 +76,18 @@ pub fn tls(
 
 /// Another protocol at the same port. If a client names it in the TLS handshake (RFC 7301), its
 /// connection is passed on.
-pub struct Beside {
+pub struct AlpnHandoff {
     /// Its name.
     pub protocol: &'static [u8],
     /// The TLS configuration of its connections.
     pub tls: Arc<ServerConfig>,
     /// The receiver of its connections.
-    pub taken: mpsc::Sender<TlsStream<TcpStream>>,
+    pub connections: mpsc::Sender<TlsStream<TcpStream>>,
 }
 
 /// The address from which a request comes. Each request over TCP carries it as an extension.
 #[derive(Clone, Copy)]
-pub(super) struct Source(pub(super) IpAddr);
+pub(super) struct RemoteAddress(pub(super) IpAddr);
 
 /// The SHA-256 digest of the certificate that the client of a request has shown, as an extension of
 /// the request.
@@ -95,7 +95,7 @@ pub(super) struct Source(pub(super) IpAddr);
 pub(super) struct ClientCertificate(pub(super) [u8; 32]);
 
 /// Whoever sends a request.
-trait Sender: Clone + Send + Sync + 'static {
+trait RequestSender: Clone + Send + Sync + 'static {
     /// The address, for pages that do not know this crate.
     fn address(&self) -> Option<IpAddr>;
 
@@ -103,7 +103,7 @@ trait Sender: Clone + Send + Sync + 'static {
     fn of(self, headers: &HeaderMap, proxies: &[IpNet]) -> Self;
 }
 
-impl Sender for Source {
+impl RequestSender for RemoteAddress {
     fn address(&self) -> Option<IpAddr> {
         Some(self.0)
     }
@@ -126,7 +126,7 @@ impl Sender for Source {
     }
 }
 
-impl Sender for ConnectInfo<LocalProcess> {
+impl RequestSender for ConnectInfo<LocalProcess> {
     fn address(&self) -> Option<IpAddr> {
         None
     }
@@ -205,10 +205,10 @@ impl Listener for HttpListener {
 /// An HTTP server.
 pub struct Server {
     router: Router,
-    tls: Option<(Arc<ServerConfig>, Option<Beside>)>,
+    tls: Option<(Arc<ServerConfig>, Option<AlpnHandoff>)>,
     connections_max: usize,
     per_source_max: usize,
-    is_patient: bool,
+    has_no_timeouts: bool,
     proxies: Arc<[IpNet]>,
 }
 
@@ -226,14 +226,14 @@ impl Server {
             tls: None,
             connections_max,
             per_source_max: most,
-            is_patient: false,
+            has_no_timeouts: false,
             proxies: [].into(),
         }
     }
 
     /// The same over TLS, with another protocol at the same port.
-    pub fn over(self, tls: Arc<ServerConfig>, beside: Beside) -> Self {
-        Self { tls: Some((tls, Some(beside))), ..self }
+    pub fn over(self, tls: Arc<ServerConfig>, handoff: AlpnHandoff) -> Self {
+        Self { tls: Some((tls, Some(handoff))), ..self }
     }
 
     /// The same over TLS.
@@ -247,8 +247,8 @@ impl Server {
     }
 
     /// The same, but a connection may be idle until another one needs its place.
-    pub fn patient(self) -> Self {
-        Self { is_patient: true, ..self }
+    pub fn without_timeouts(self) -> Self {
+        Self { has_no_timeouts: true, ..self }
     }
 
     /// Accepts connections from `listener` until `stop`.
@@ -258,7 +258,7 @@ impl Server {
         let serve = |IncomingConnection { stream, source, slot }| {
             let (server, slot, stop) = (server.clone(), Arc::new(slot), stop.clone());
             connections.spawn(async move {
-                let served = server.greet(stream, Source(source.ip()), &slot, stop);
+                let served = server.greet(stream, RemoteAddress(source.ip()), &slot, stop);
                 if let Some(Err(error)) = slot.until_evicted(served).await {
                     tracing::debug!(%error, "a connection has ended before its first request");
                 }
@@ -266,9 +266,9 @@ impl Server {
         };
         let limit = ConnectionLimit::new(server.connections_max).per_source(server.per_source_max);
         accept_loop(listener, limit, stop.cancelled(), serve, report).await;
-        // Only a patient server, which serves administrators, finishes its requests. A phone that
+        // Only a server without time-outs, which serves administrators, finishes its requests. A phone that
         // waits for a login asks another node.
-        if server.is_patient {
+        if server.has_no_timeouts {
             connections.close();
             connections.wait().await;
         }
@@ -277,7 +277,7 @@ impl Server {
     async fn greet(
         &self,
         stream: HttpStream,
-        source: Source,
+        source: RemoteAddress,
         slot: &Arc<ConnectionSlot>,
         stop: CancellationToken,
     ) -> io::Result<()> {
@@ -289,24 +289,24 @@ impl Server {
                 return Ok(());
             }
         };
-        let Some((tls, beside)) = &self.tls else {
+        let Some((tls, handoff)) = &self.tls else {
             self.serve_connection(stream, (source, None), slot, stop).await;
             return Ok(());
         };
         let greeting = LazyConfigAcceptor::new(Acceptor::default(), stream);
         let greeting = tokio::time::timeout(TIMEOUT, greeting).await??;
-        let beside = beside.as_ref().filter(|beside| {
+        let handoff = handoff.as_ref().filter(|handoff| {
             let mut named = greeting.client_hello().alpn().into_iter().flatten();
-            named.any(|protocol| protocol == beside.protocol)
+            named.any(|protocol| protocol == handoff.protocol)
         });
-        let tls = beside.map_or(tls, |beside| &beside.tls);
+        let tls = handoff.map_or(tls, |handoff| &handoff.tls);
         let stream = tokio::time::timeout(TIMEOUT, greeting.into_stream(tls.clone())).await??;
         let session = stream.get_ref().1;
         let shown = session.peer_certificates().and_then(<[_]>::first);
         let sender = (source, shown.map(|shown| ClientCertificate(fingerprint(shown))));
-        match beside {
+        match handoff {
             // If this fails, the receiver has stopped, or has too many connections already.
-            Some(beside) => drop(beside.taken.try_send(stream)),
+            Some(handoff) => drop(handoff.connections.try_send(stream)),
             None if session.alpn_protocol() == Some(HTTP_2) => {
                 let service = self.service(sender, slot);
                 let mut http = http2::Builder::new(TokioExecutor::new());
@@ -322,7 +322,7 @@ impl Server {
     }
 
     /// Answers requests, each of which carries the sender and `slot`.
-    fn service<S: Sender>(
+    fn service<S: RequestSender>(
         &self,
         (source, certificate): (S, Option<ClientCertificate>),
         slot: &Arc<ConnectionSlot>,
@@ -343,7 +343,7 @@ impl Server {
     async fn serve_connection<S>(
         &self,
         stream: S,
-        sender: (impl Sender, Option<ClientCertificate>),
+        sender: (impl RequestSender, Option<ClientCertificate>),
         slot: &Arc<ConnectionSlot>,
         stop: CancellationToken,
     ) where
@@ -352,7 +352,7 @@ impl Server {
         let service = self.service(sender, slot);
         let mut http = http1::Builder::new();
         http.timer(TokioTimer::new()).max_buf_size(HEAD_BYTES_MAX);
-        http.header_read_timeout((!self.is_patient).then_some(TIMEOUT));
+        http.header_read_timeout((!self.has_no_timeouts).then_some(TIMEOUT));
         self.serve_until(http.serve_connection(TokioIo::new(stream), service), stop).await;
     }
 
@@ -360,7 +360,7 @@ impl Server {
     async fn serve_until(&self, connection: impl GracefulConnection, stop: CancellationToken) {
         let mut connection = std::pin::pin!(connection);
         let lifetime = async {
-            match self.is_patient {
+            match self.has_no_timeouts {
                 true => std::future::pending().await,
                 false => tokio::time::sleep(LIFETIME).await,
             }
@@ -404,7 +404,7 @@ mod tests {
         ] {
             let mut headers = HeaderMap::new();
             headers.insert("x-forwarded-for", named.parse().expect("a value"));
-            let found = Source(from.parse().expect("an address")).of(&headers, &proxies);
+            let found = RemoteAddress(from.parse().expect("an address")).of(&headers, &proxies);
             assert_eq!(found.0.to_string(), sender, "{from} {named}");
         }
     }

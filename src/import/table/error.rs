@@ -194,7 +194,7 @@ pub enum RowError {
     /// Two keys in one row.
     #[error("give totp_key or hotp_key, not both")]
     TwoKeys,
-    /// It is no telephone number.
+    /// It is no phone number.
     #[error("{0}")]
     Phone(String),
 }

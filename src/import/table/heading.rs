@@ -89,7 +89,7 @@ impl Heading {
 /// Text in parentheses only explains the name. Separators stay: where one is within a name, another
 /// one separates the columns.
 fn folded(name: &str) -> String {
-    // In Active Directory, this is a number of the country, and none that a telephone has.
+    // In Active Directory, this is a number of the country, and none that a phone has.
     if name == "countryCode" {
         return "isocountry".to_owned();
     }

@@ -45,7 +45,7 @@ const SAMPLE_LINES: usize = 1_000;
 pub struct Reading {
     /// The encodings that it may have.
     pub pages: CodePages,
-    /// The country of telephone numbers that do not name theirs.
+    /// The country of phone numbers that do not name theirs.
     pub country: Option<Country>,
 }
 

@@ -1,4 +1,4 @@
-//! The names, groups and telephones of people in tables.
+//! The names, groups and phones of people in tables.
 
 use watchword_api::{Country, PhoneSpec, parse_phone};
 use watchword_core::user::device::Contact;
@@ -87,7 +87,7 @@ fn is_distinguished(text: &str) -> bool {
     })
 }
 
-/// The user's telephone. A country of its own goes before the one that the administrator has named.
+/// The user's phone. A country of its own goes before the one that the administrator has named.
 pub(super) fn read_phone(
     row: &Row<'_>,
     country: Option<Country>,

@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use tokio_util::sync::CancellationToken;
+use watchword_api::{self as api, NewToken, TokenSpec};
 use watchword_cluster::{Cluster, node_name};
 use watchword_core::State;
 use watchword_core::command::Found;
@@ -17,8 +18,8 @@ use super::recover::still_running;
 use super::{NodeError, open_keys, options, prepare_data_dir};
 use crate::config::Config;
 use crate::node::setup_stage::{SetupCommand, Stage, StageError};
+use watchword_admin::Admin;
 use watchword_admin::backup_file::Backup;
-use watchword_admin::{Admin, NewToken, TokenSpec};
 use watchword_auth::{Backends, Logins};
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
@@ -72,7 +73,7 @@ async fn first_token(
     let admin = Admin::new(cluster.clone(), keys, reach, logins, CancellationToken::new());
     found(config, identity, &admin).await?;
     admin.enable_newest().await?;
-    Ok(admin.create_token(FIRST_TOKEN).await?)
+    Ok(admin.call(api::AddJoinToken { body: FIRST_TOKEN }).await?)
 }
 
 /// Makes the first node of a new cluster from a backup. Returns the state that it begins with, and

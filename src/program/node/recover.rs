@@ -13,8 +13,8 @@ use watchword_core::node::NodeId;
 
 use super::{NodeError, identity, options};
 use crate::config::Config;
-use watchword_admin::rfc3339;
 use watchword_base::clock;
+use watchword_base::clock::rfc3339;
 use watchword_keys::pki::{Authority, PrivateKey};
 use watchword_keys::{Keyring, Owner};
 

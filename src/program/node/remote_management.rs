@@ -20,7 +20,7 @@ impl Management for ManagementService {
             Some(&Caller::Node(node)) if self.0.is_member(node) => node,
             _ => return Err(Status::permission_denied("for members only")),
         };
-        let answer = self.0.carry_out(caller, &request.into_inner().data).await;
+        let answer = self.0.serve_peer(caller, &request.into_inner().data).await;
         Ok(Response::new(Frame { data: answer.into(), ..Frame::default() }))
     }
 }

@@ -33,7 +33,7 @@ use watchword_front_radius::udp::UdpListener;
 use watchword_front_radius::{RadiusConfig, RadsecConfig};
 use watchword_front_web as web;
 use watchword_front_web::HttpsConfig;
-use watchword_front_web::{Beside, HttpListener, Server};
+use watchword_front_web::{AlpnHandoff, HttpListener, Server};
 use watchword_keys::Keyring;
 use watchword_keys::certificate::{ServerCertificate, mutual_tls};
 
@@ -197,8 +197,8 @@ impl Sockets {
         let named = ["radsec", "https"].into_iter().zip(shown.clone());
         let named = named.filter_map(|(section, shown)| Some((section, shown?)));
         let admin = Admin::new(cluster.clone(), keys.clone(), reach, listener, halt)
-            .showing(named)
-            .keeping(config.data_dir.clone());
+            .with_certificates(named)
+            .with_data_dir(config.data_dir.clone());
         if let Some(socket) = self.https {
             let HttpsSocket { listener, certificate, tls, relays, sdk, local, config, .. } = socket;
             let limited = |router| {
@@ -206,7 +206,7 @@ impl Sockets {
                     Server::per_address(router, app_connections(), config.connections_per_address);
                 server.behind(&config.proxies)
             };
-            let nodes = pages::NodeApi::new(web::inside(admin.clone()));
+            let nodes = pages::NodeApi::new(web::in_process_api(admin.clone()));
             // The console is where the API is: an operator may keep both from the public address.
             let with_sdk = |router| {
                 let console = pages::console(nodes.clone(), stop.clone());
@@ -230,21 +230,21 @@ impl Sockets {
             let portal = pages::portal(nodes.clone());
             let router =
                 web::with_pages(router, pages::PORTAL_PATH, portal, pages::PORTAL_FORM_BYTES_MAX);
-            let (taken, hosts) = mpsc::channel(RELAYS_MAX);
-            let beside = Beside { protocol: RELAY_PROTOCOL, tls: relays, taken };
+            let (connections, hosts) = mpsc::channel(RELAYS_MAX);
+            let handoff = AlpnHandoff { protocol: RELAY_PROTOCOL, tls: relays, connections };
             tasks.spawn(logins.clone().accept_delivery_hosts(hosts, stop.clone()));
             if let Some(listener) = local {
                 tasks.spawn(
                     limited(router.clone()).serve(HttpListener::Tcp(listener), stop.clone()),
                 );
             }
-            let server = limited(router).over(tls, beside);
+            let server = limited(router).over(tls, handoff);
             tasks.spawn(server.serve(HttpListener::Tcp(listener), stop.clone()));
             tasks.spawn(certificate.follow(stop.clone()));
         }
         tasks.spawn(logins.clone().conclude_unanswered(stop.clone()));
         tasks.spawn(logins.clone().process_sms_reports(stop.clone()));
-        tasks.spawn(admin.clone().tell_people(stop.clone()));
+        tasks.spawn(admin.clone().send_notices(stop.clone()));
         tasks.spawn(admin.clone().send_alerts());
         tasks.spawn(admin.clone().send_to_syslog());
         let exchanges = Arc::new(RadiusHandler::new(logins.clone(), keys.clone(), &config.radius));
@@ -262,7 +262,7 @@ impl Sockets {
         tasks.spawn(upkeep(recorder.clone(), stop.clone()));
         // A client that reads a long file, or waits for an answer, keeps its connection meanwhile.
         let server = Server::new(web::admin_router(admin.clone()), ADMIN_CONNECTIONS_MAX);
-        tasks.spawn(server.patient().serve(HttpListener::Unix(self.admin), stop.clone()));
+        tasks.spawn(server.without_timeouts().serve(HttpListener::Unix(self.admin), stop.clone()));
         let health = web::health_router(admin.clone(), recorder);
         let server = Server::new(health, METRICS_CONNECTIONS_MAX);
         tasks.spawn(server.serve(HttpListener::Tcp(self.metrics), stop.clone()));

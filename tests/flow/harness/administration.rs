@@ -1,9 +1,10 @@
 //! What an administrator does at a node, with the same types as the command line.
 
-use watchword_admin::{
-    Admin, AdminError, AttemptQuery, AttemptView, BypassSpec, ClientEdit, ClientSpec, ClientView,
-    CodesSpec, DeviceView, PinSpec, PolicyChange, QuestionSpec, QuestionsSpec, SettingsEdit,
-    UserEdit, UserView,
+use watchword_admin::{Admin, AdminError, Handler};
+use watchword_api::{
+    self as api, AttemptQuery, AttemptView, BypassSpec, ClientEdit, ClientSpec, ClientView,
+    CodesSpec, DeviceView, DryRun, Operation, PinSpec, PolicyChange, QuestionSpec, QuestionsSpec,
+    SettingsEdit, UserEdit, UserView,
 };
 
 use super::nas::Nas;
@@ -37,11 +38,19 @@ impl Scene {
         self.run(move |node| work(node.admin)).await
     }
 
+    /// Carries out one operation as an administrator.
+    pub(crate) async fn perform<O: Operation>(&self, operation: O) -> Result<O::Answer, AdminError>
+    where
+        Admin: Handler<O>,
+    {
+        self.admin(async move |admin| admin.call(operation).await).await
+    }
+
     /// Sets a setting.
     pub(crate) async fn set(&self, key: &str, value: &str) {
         let changes = [(key.to_owned(), text(value))].into();
         let edit = SettingsEdit { changes, ..SettingsEdit::default() };
-        self.admin(async move |admin| admin.edit_settings(edit).await).await.done();
+        self.perform(api::EditSettings { query: DryRun::default(), body: edit }).await.done();
     }
 
     /// Adds a client with the default policy.
@@ -59,7 +68,7 @@ impl Scene {
         let addresses = vec![nas.address().to_owned()];
         let mut spec = ClientSpec::radius(name.to_owned(), addresses, SECRET.to_owned());
         change(&mut spec.policy);
-        self.admin(async move |admin| admin.add_client(spec).await).await.done();
+        self.perform(api::AddApplication { body: spec }).await.done();
         nas
     }
 
@@ -71,7 +80,7 @@ impl Scene {
     ) -> Result<ClientView, AdminError> {
         let (name, mut edit) = (name.to_owned(), ClientEdit::default());
         change(&mut edit.policy);
-        self.admin(async move |admin| admin.edit_client(&name, edit).await).await
+        self.perform(api::EditApplication { name, body: edit }).await.map(|edited| edited.record)
     }
 
     /// Changes a user.
@@ -82,31 +91,31 @@ impl Scene {
     ) -> Result<UserView, AdminError> {
         let (name, mut edit) = (name.to_owned(), UserEdit::default());
         change(&mut edit);
-        self.admin(async move |admin| admin.edit_user(&name, edit).await).await
+        self.perform(api::EditUser { user: name, body: edit }).await.map(|edited| edited.record)
     }
 
     /// Returns a user as administrators see it.
     pub(crate) async fn view(&self, name: &str) -> UserView {
         let name = name.to_owned();
-        self.admin(async move |admin| admin.user(&name).await).await.done()
+        self.perform(api::ShowUser { user: name }).await.done().record
     }
 
     /// Gives a user a PIN.
     pub(crate) async fn set_pin(&self, name: &str, pin: &str) -> Result<(), AdminError> {
         let (name, spec) = (name.to_owned(), PinSpec { pin: text(pin), temporary: false });
-        self.admin(async move |admin| admin.set_pin(&name, spec).await.map(drop)).await
+        self.perform(api::SetPin { user: name, body: spec }).await.map(drop)
     }
 
     /// Gives a user a PIN that the next login asks to change.
     pub(crate) async fn set_temporary_pin(&self, name: &str, pin: &str) {
         let (name, spec) = (name.to_owned(), PinSpec { pin: text(pin), temporary: true });
-        self.admin(async move |admin| admin.set_pin(&name, spec).await).await.done();
+        self.perform(api::SetPin { user: name, body: spec }).await.done();
     }
 
     /// Gives a user recovery codes.
     pub(crate) async fn add_codes(&self, name: &str, count: usize) -> Vec<String> {
         let (name, spec) = (name.to_owned(), CodesSpec { count });
-        self.admin(async move |admin| admin.add_codes(&name, spec).await).await.done().codes
+        self.perform(api::AddCodes { user: name, body: spec }).await.done().codes
     }
 
     /// Gives a user questions, each with its answer.
@@ -121,7 +130,7 @@ impl Scene {
         };
         let spec = QuestionsSpec { questions: answers.iter().map(question).collect() };
         let name = name.to_owned();
-        self.admin(async move |admin| admin.add_questions(&name, spec).await).await
+        self.perform(api::AddQuestions { user: name, body: spec }).await
     }
 
     /// Allows the user one login without a second factor within `seconds`, or within the time of
@@ -133,19 +142,19 @@ impl Scene {
     ) -> Result<UserView, AdminError> {
         let spec = BypassSpec { reason: "token at home".to_owned(), seconds };
         let name = name.to_owned();
-        self.admin(async move |admin| admin.bypass_user(&name, spec).await).await
+        self.perform(api::BypassUser { user: name, body: spec }).await
     }
 
     /// Revokes the oldest device of a user.
     pub(crate) async fn revoke_first_device(&self, name: &str) {
         let device = self.view(name).await.devices.remove(0).id;
-        self.admin(async move |admin| admin.revoke_device(&device).await).await.done();
+        self.perform(api::RemoveMethod { id: device }).await.done();
     }
 
     /// Returns the latest attempts, oldest first.
     pub(crate) async fn attempts(&self) -> Vec<AttemptView> {
         let query = AttemptQuery { limit: Some(ATTEMPTS_MAX), ..AttemptQuery::default() };
-        self.admin(async move |admin| admin.attempts(query).await).await.done().attempts
+        self.perform(api::ListAttempts { query }).await.done().items
     }
 
     /// Returns how many attempts have ended for this reason.

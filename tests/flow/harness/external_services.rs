@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use tokio::time::sleep;
-use watchword_admin::{DirectoryFields, PhoneSpec};
+use watchword_api::{self as api, DirectoryFields, PhoneSpec};
 use watchword_core::user::device::Contact;
 use watchword_sim::directory::{self, CORP, Said};
 use watchword_sim::phone::{Call, hear, next_turn, tell_of_call, tell_of_text};
@@ -39,7 +39,7 @@ impl Scene {
         if let DirectoryFields::Radius(radius) = &mut spec.fields {
             radius.timeout_ms = Some(DIRECTORY_TIMEOUT_MS);
         }
-        self.admin(async move |admin| admin.add_directory(spec).await).await.done();
+        self.perform(api::AddDirectory { body: spec }).await.done();
     }
 
     /// Adds a provider of texts, calls and pushes, which does everything that the nodes ask. A text
@@ -61,7 +61,7 @@ impl Scene {
         }
         self.set("app.url", APP_URL).await;
         for provider in providers(self.world.office.fingerprint()) {
-            self.admin(async move |admin| admin.put_provider(provider).await).await.done();
+            self.perform(api::PutProvider { body: provider }).await.done();
         }
         carrier
     }
@@ -71,7 +71,7 @@ impl Scene {
         let (user, number) = (user.to_owned(), number.to_owned());
         let (extension, label) = (String::new(), String::new());
         let phone = PhoneSpec { number, extension, contact, label };
-        self.admin(async move |admin| admin.add_phone(&user, phone).await).await.done();
+        self.perform(api::AddPhone { user, body: phone }).await.done();
     }
 
     /// Reports something about texts to the node as the provider, in the format of Twilio.

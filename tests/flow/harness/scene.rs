@@ -250,7 +250,11 @@ async fn software(host: Rc<Host>) -> turmoil::Result {
         };
         let stop = CancellationToken::new();
         let concluding = logins.clone().conclude_unanswered(stop.clone());
-        tokio::join!(concluding, admin.tell_people(stop.clone()), logins.process_sms_reports(stop));
+        tokio::join!(
+            concluding,
+            admin.send_notices(stop.clone()),
+            logins.process_sms_reports(stop)
+        );
     });
     host::software(host).await
 }

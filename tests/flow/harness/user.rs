@@ -3,7 +3,7 @@
 use std::pin::Pin;
 
 use data_encoding::BASE32_NOPAD;
-use watchword_admin::{DeviceKind, DeviceSpec, ImportRow, RowOutcome, UserSpec};
+use watchword_api::{self as api, DeviceKind, DeviceSpec, DryRun, ImportRow, RowOutcome, UserSpec};
 use watchword_core::factor::{Algorithm, Generator};
 use watchword_sim::cluster_setup::cheap_hash;
 
@@ -74,7 +74,8 @@ impl IntoFuture for NewUser {
         Box::pin(async move {
             let Self { scene, row, password } = self;
             let name = row.user.username.clone();
-            let added = scene.admin(async move |admin| admin.import_users(vec![row], false).await);
+            let added =
+                scene.perform(api::ImportUsers { query: DryRun::default(), body: vec![row] });
             assert_eq!(added.await.done(), [RowOutcome::Added], "{name}");
             User { password }
         })

@@ -83,7 +83,7 @@ fn who_is_there_already_with_other_data_is_named_and_not_changed() {
         let sum = format!("1 {verb}, 2 there already, 1 of them with other data, 0 bad");
         assert_eq!(said.stdout, sum, "{said}");
         let differences = "line 3: this user is there already, with other data: groups \"staff;vpn\", not \"staff\"; \
-                           enabled, not disabled; no telephone +491712345679";
+                           enabled, not disabled; no phone +491712345679";
         assert_eq!(said.stderr, differences, "{said}");
     }
     node.cli(&["user", "delete", "--yes", "cid"]).done();

@@ -91,6 +91,37 @@ fn a_released_program_leaves_out_a_field_by_null() {
 }
 
 #[test]
+fn the_released_routes_of_the_socket_keep_their_statuses_and_shapes() {
+    let node = Node::start();
+    let socket = node.directory().path("data/admin.sock").display().to_string();
+    let ask = |path: &str, more: &[&str]| {
+        let url = format!("http://watchword{path}");
+        let answer = fetch(&url, &[&["--unix-socket", &socket], more].concat());
+        assert_eq!(answer.status, 200, "{path}: {answer:?}");
+        serde_json::from_str::<Value>(&answer.body).expect("JSON")
+    };
+    let fields = |page: Value| Vec::from_iter(page.as_object().expect("an object").keys().cloned());
+    for user in ["jo", "mo"] {
+        let added = ask("/v1/users", &["--json", &json!({ "username": user }).to_string()]);
+        assert_eq!(added["username"], user);
+    }
+    let users = ask("/v1/users?limit=1", &[]);
+    assert_eq!(
+        json!([users["users"][0]["username"], users["next"], users["total"]]),
+        json!(["jo", "jo", 2])
+    );
+    let token = |serial| json!({ "device": { "kind": "hotp", "serial": serial } });
+    let tokens = json!([token("1"), token("2")]).to_string();
+    assert_eq!(ask("/v1/stock", &["--json", &tokens]), json!(["added", "added"]));
+    assert_eq!(ask("/v1/stock?limit=0", &[]), json!({ "tokens": [], "total": 2 }));
+    assert_eq!(ask("/v1/stock", &[])["tokens"][1]["serial"], "2");
+    assert_eq!(ask("/v1/attempts", &[]), json!({ "attempts": [], "next": 0 }));
+    assert_eq!(fields(ask("/v1/audit", &[])), ["changes", "missing", "next"]);
+    assert_eq!(ask("/v1/events", &[]), json!([]));
+    assert!(ask("/v1/clients", &[]).is_array());
+}
+
+#[test]
 fn every_port_has_one_form_of_error() {
     let certificates = Certificates::new();
     let node = node(&certificates, &[]);

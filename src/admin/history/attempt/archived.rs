@@ -12,35 +12,35 @@ use watchword_core::limits::CHALLENGE_MS_MAX;
 use watchword_core::login::attempt::{Attempt, Verdict};
 use watchword_core::state::State;
 
-use crate::history::attempt::{Wanted, in_words, view};
+use crate::history::attempt::{AttemptFilter, in_words, view};
 use crate::history::audit::{first_since, visit_places};
-use crate::history::statistics::{Sample, Tallied};
-use crate::history::user_records::Whose;
+use crate::history::statistics::{AttemptKind, SharedStatistics};
+use crate::history::user_records::RecordOwner;
 
 /// A search in the archive. Its methods block.
-pub(crate) struct Archived<'a> {
+pub(crate) struct ArchiveSearch<'a> {
     pub(crate) cluster: &'a Cluster,
-    pub(crate) tallied: &'a Tallied,
+    pub(crate) shared_statistics: &'a SharedStatistics,
     pub(crate) state: &'a State,
-    pub(crate) wanted: &'a Wanted<'a>,
+    pub(crate) wanted: &'a AttemptFilter<'a>,
 }
 
 /// What a search has read.
 #[derive(Default)]
-struct Found {
+struct SearchResult {
     attempts: Vec<(u64, Attempt)>,
     /// What later records say about attempts, by their numbers.
     went_on: BTreeSet<u64>,
     texts: BTreeMap<u64, Arc<str>>,
 }
 
-impl Found {
+impl SearchResult {
     fn went_on(&self, number: u64, attempt: &Attempt) -> bool {
         attempt.is_superseded() || self.went_on.contains(&number)
     }
 }
 
-impl Archived<'_> {
+impl ArchiveSearch<'_> {
     /// The latest `limit` attempts, the oldest first.
     pub(crate) fn latest(&self, limit: usize) -> Result<Vec<AttemptView>, HistoryError> {
         let end = self.state.attempts().first().min(self.wanted.query.before.unwrap_or(u64::MAX));
@@ -66,9 +66,14 @@ impl Archived<'_> {
     }
 
     /// Reads up to `limit` wanted attempts with these numbers, and the records about them.
-    fn read(&self, numbers: Range<u64>, order: Order, limit: usize) -> Result<Found, HistoryError> {
+    fn read(
+        &self,
+        numbers: Range<u64>,
+        order: Order,
+        limit: usize,
+    ) -> Result<SearchResult, HistoryError> {
         let Self { cluster, state, wanted, .. } = self;
-        let mut found = Found::default();
+        let mut found = SearchResult::default();
         let see = |_, record| {
             match record {
                 Record::Attempt { number, attempt } if found.attempts.len() < limit => {
@@ -91,7 +96,7 @@ impl Archived<'_> {
             }
             ControlFlow::Continue(())
         };
-        let key = wanted.whose.as_ref().and_then(Whose::key);
+        let key = wanted.owner.as_ref().and_then(RecordOwner::key);
         let may_be_wanted =
             |login: &LoginPreview<'_>| numbers.contains(&login.number) && wanted.may_be(login);
         let mut places = self.places(&numbers, key.is_some());
@@ -111,15 +116,17 @@ impl Archived<'_> {
         let since = self.wanted.query.since.map_or(0, |since| first_since(history, Some(since)));
         let behind = history.segments().find(|(_, segment)| segment.attempts >= numbers.end);
         let records = begun.max(since)..behind.map_or(history.next(), |(first, _)| first);
-        let name = self.wanted.whose.as_ref().map(Whose::bare_name);
+        let name = self.wanted.owner.as_ref().map(RecordOwner::bare_name);
         // The archive's own index finds the few records of one user sooner.
-        match self.tallied.as_it_is().filter(|_| !is_of_user) {
-            Some(tally) => tally.places_of(records, name, |sample| self.wanted.may_be_like(sample)),
+        match self.shared_statistics.current().filter(|_| !is_of_user) {
+            Some(statistics) => {
+                statistics.places_of(records, name, |sample| self.wanted.may_be_like(sample))
+            }
             None => vec![records],
         }
     }
 
-    fn views(&self, found: &Found) -> Vec<AttemptView> {
+    fn views(&self, found: &SearchResult) -> Vec<AttemptView> {
         let view = |(number, attempt): &(u64, Attempt)| {
             let text = found.texts.get(number).map(|text| &**text);
             view(self.state, (*number, attempt), found.went_on(*number, attempt), text)
@@ -128,7 +135,7 @@ impl Archived<'_> {
     }
 }
 
-impl Wanted<'_> {
+impl AttemptFilter<'_> {
     /// Whether this attempt may be wanted, so that it is worth reading.
     fn may_be(&self, login: &LoginPreview<'_>) -> bool {
         let AttemptQuery { since, until, accepted, .. } = self.query;
@@ -137,11 +144,11 @@ impl Wanted<'_> {
             && until.is_none_or(|until| login.time.0 < until.saturating_add(CHALLENGE_MS_MAX + 1))
             && accepted.is_none_or(|accepted| accepted == login.is_accepted)
             && self.client.is_none_or(|client| login.client == Some(client))
-            && self.whose.as_ref().is_none_or(|whose| whose.may_be(&login.username))
+            && self.owner.as_ref().is_none_or(|owner| owner.may_be(&login.username))
     }
 
     /// Whether attempts like this one may be wanted.
-    fn may_be_like(&self, Sample { asker, verdict }: &Sample) -> bool {
+    fn may_be_like(&self, AttemptKind { asker, verdict }: &AttemptKind) -> bool {
         let AttemptQuery { events, accepted, reason, .. } = self.query;
         let is_accepted = matches!(verdict, Verdict::Accepted(_));
         // The reason of an accepted attempt may end with the id of a device, and the sample has only one of them.

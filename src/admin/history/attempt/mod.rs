@@ -2,56 +2,34 @@
 
 mod archived;
 
-use archived::Archived;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
-use watchword_api::{AttemptQuery, AttemptView};
-use watchword_core::access::permission::Permission;
+use archived::ArchiveSearch;
+use async_trait::async_trait;
+use watchword_api::{self as api, AttemptQuery, AttemptView, Records, page_size};
+use watchword_base::clock::rfc3339;
 use watchword_core::id::{ClientId, UserId};
 use watchword_core::login::attempt::{Asker, Attempt, Reason, Verdict};
 use watchword_core::state::State;
 
 use crate::client::find_client;
-use crate::history::user_records::Whose;
+use crate::history::user_records::RecordOwner;
 use crate::login::refusal_advice::advice;
-use crate::{Admin, AdminError, rfc3339};
+use crate::login::timeout;
+use crate::{Admin, AdminError, Handler};
 
-/// One page of attempts.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct AttemptsPage {
-    /// The attempts, oldest first.
-    pub attempts: Vec<AttemptView>,
-    /// The beginning of the next page.
-    pub next: u64,
-    /// Whether there may be more at once.
-    #[serde(skip)]
-    pub is_full: bool,
-    /// How many records this node is still fetching from others. Some attempts may be among them.
-    #[serde(skip)]
-    pub missing: u64,
-}
-
-impl AttemptsPage {
-    /// Attempts on one page at most.
-    pub const MAX: usize = 1_000;
-}
-
-impl Admin {
-    /// Attempts, filtered.
-    ///
-    /// # Errors
-    /// When nobody is or was called so, or no fresh state can be read.
-    pub async fn attempts(&self, query: AttemptQuery) -> Result<AttemptsPage, AdminError> {
-        let wait = std::time::Duration::from_secs(query.wait_seconds.unwrap_or(0).min(60));
+#[async_trait]
+impl Handler<api::ListAttempts> for Admin {
+    async fn handle(&self, op: api::ListAttempts) -> Result<Records<AttemptView>, AdminError> {
+        let query = op.query;
+        let wait = timeout(query.wait_seconds.unwrap_or(0));
         let mut changes = self.cluster.changes();
         let deadline = tokio::time::Instant::now() + wait;
         let from = query.from;
         loop {
-            let state = self.see(Permission::SeeLogins).await?;
-            self.check_whose(&state, Permission::SeeLogins, query.user.as_deref())?;
-            let page = self.attempts_page(&state, &query, Readers::Permitted).await?;
+            let state = self.state_for(api::ListAttempts::NEEDS).await?;
+            self.check_record_owner(&state, api::ListAttempts::NEEDS, query.user.as_deref())?;
+            let page = self.attempts_page(&state, &query, AttemptReader::Permitted).await?;
             let waits = from.is_some_and(|from| state.attempts().next() <= from);
-            if !page.attempts.is_empty() || !waits {
+            if !page.items.is_empty() || !waits {
                 return Ok(page);
             }
             let changed = self.stop.run_until_cancelled(changes.changed());
@@ -62,30 +40,36 @@ impl Admin {
             }
         }
     }
+}
 
+impl Admin {
     /// One page, from memory and from the archive.
     pub(crate) async fn attempts_page(
         &self,
         state: &State,
         query: &AttemptQuery,
-        readers: Readers,
-    ) -> Result<AttemptsPage, AdminError> {
+        reader: AttemptReader,
+    ) -> Result<Records<AttemptView>, AdminError> {
         let (one, state, query) = (self.clone(), state.clone(), query.clone());
         let reading = watchword_cluster::off_thread(move || {
-            let page = one.read_attempts(&state, &query, &readers)?;
+            let page = one.read_attempts(&state, &query, &reader)?;
             if let Some(name) = &query.user
-                && page.attempts.is_empty()
+                && page.items.is_empty()
             {
                 let any = AttemptQuery { user: query.user.clone(), ..AttemptQuery::default() };
                 let has_any = || {
                     let any = AttemptQuery { limit: Some(1), ..any };
-                    let any = one.read_attempts(&state, &any, &readers);
-                    any.is_ok_and(|page| !page.attempts.is_empty())
+                    let any = one.read_attempts(&state, &any, &reader);
+                    any.is_ok_and(|page| !page.items.is_empty())
                 };
-                Whose::called(&state, name)?.check(has_any)?;
+                RecordOwner::called(&state, name)?.check(has_any)?;
             }
-            let is_full = query.from.is_some() && page.attempts.len() == limit_of(&query);
-            Ok(AttemptsPage { is_full, missing: one.cluster.missing_history(), ..page })
+            let is_full = query.from.is_some() && page.items.len() == page_size(query.limit);
+            Ok(Records {
+                next: is_full.then_some(page.end),
+                missing: one.cluster.missing_history(),
+                ..page
+            })
         });
         reading.await.map_err(|_| AdminError::UnexpectedResult)?
     }
@@ -95,20 +79,24 @@ impl Admin {
         &self,
         state: &State,
         query: &AttemptQuery,
-        readers: &Readers,
-    ) -> Result<AttemptsPage, AdminError> {
-        let is_visible = |user| self.reads(state, readers, user);
-        let mut wanted = Wanted::new(state, query, &is_visible)?;
-        if let Readers::Themselves(user) = readers {
+        reader: &AttemptReader,
+    ) -> Result<Records<AttemptView>, AdminError> {
+        let is_visible = |user| self.reads(state, reader, user);
+        let mut wanted = AttemptFilter::new(state, query, &is_visible)?;
+        if let AttemptReader::Themselves(user) = reader {
             wanted.only = Some(*user);
         }
-        let archive =
-            Archived { cluster: &self.cluster, tallied: &self.tallied, state, wanted: &wanted };
-        let (kept, limit) = (state.attempts().first(), limit_of(query));
+        let archive = ArchiveSearch {
+            cluster: &self.cluster,
+            shared_statistics: &self.shared_statistics,
+            state,
+            wanted: &wanted,
+        };
+        let (kept, limit) = (state.attempts().first(), page_size(query.limit));
         let Some(mut from) = query.from else {
             let mut page = page(state, &wanted, None, limit);
-            if page.attempts.len() < limit && kept > 0 {
-                page.attempts.splice(..0, archive.latest(limit - page.attempts.len())?);
+            if page.items.len() < limit && kept > 0 {
+                page.items.splice(..0, archive.latest(limit - page.items.len())?);
             }
             return Ok(page);
         };
@@ -120,15 +108,15 @@ impl Admin {
         }
         if attempts.len() < limit {
             let rest = page(state, &wanted, Some(from), limit - attempts.len());
-            attempts.extend(rest.attempts);
-            from = rest.next;
+            attempts.extend(rest.items);
+            from = rest.end;
         }
-        Ok(AttemptsPage { attempts, next: from, is_full: false, missing: 0 })
+        Ok(Records { items: attempts, next: None, end: from, missing: 0 })
     }
 }
 
 /// Who reads attempts.
-pub(crate) enum Readers {
+pub(crate) enum AttemptReader {
     /// Somebody who may see logins.
     Permitted,
     /// This user, who sees only their own.
@@ -136,37 +124,37 @@ pub(crate) enum Readers {
 }
 
 /// What was asked for, with everything looked up.
-struct Wanted<'a> {
+struct AttemptFilter<'a> {
     query: &'a AttemptQuery,
-    whose: Option<Whose>,
+    owner: Option<RecordOwner>,
     client: Option<ClientId>,
     /// Nobody else's are wanted.
     only: Option<UserId>,
     is_visible: &'a (dyn Fn(Option<UserId>) -> bool + Sync),
 }
 
-impl<'a> Wanted<'a> {
+impl<'a> AttemptFilter<'a> {
     fn new(
         state: &State,
         query: &'a AttemptQuery,
         is_visible: &'a (dyn Fn(Option<UserId>) -> bool + Sync),
     ) -> Result<Self, AdminError> {
-        let whose = query.user.as_ref().map(|name| Whose::called(state, name)).transpose()?;
+        let owner = query.user.as_ref().map(|name| RecordOwner::called(state, name)).transpose()?;
         let client = query.client.as_deref().map(|name| find_client(state, name)).transpose()?;
-        Ok(Self { query, whose, client: client.map(|(id, _)| id), only: None, is_visible })
+        Ok(Self { query, owner, client: client.map(|(id, _)| id), only: None, is_visible })
     }
 
     /// Whether the attempt is one of those that are asked for. The last attempt of a login says how
     /// it ended, so an earlier one is neither accepted nor refused.
     fn takes(&self, state: &State, attempt: &Attempt, went_on: impl FnOnce() -> bool) -> bool {
-        let Self { query, whose, client, is_visible, only: _ } = self;
+        let Self { query, owner, client, is_visible, only: _ } = self;
         let is_accepted = matches!(attempt.verdict, Verdict::Accepted(_));
         let is_its = |client: &ClientId| attempt.asker.client() == Some(*client);
         let is_event = !attempt.asker.is_login();
         let is_erased = attempt.user.is_some() && attempt.username.is_empty();
         is_event == query.events
             && !is_erased
-            && whose.as_ref().is_none_or(|whose| whose.is(state, attempt.user, &attempt.username))
+            && owner.as_ref().is_none_or(|owner| owner.is(state, attempt.user, &attempt.username))
             && client.as_ref().is_none_or(is_its)
             && query.since.is_none_or(|since| attempt.time.0 >= since)
             && query.until.is_none_or(|until| attempt.time.0 < until)
@@ -178,7 +166,12 @@ impl<'a> Wanted<'a> {
 }
 
 /// Attempts that this node has in memory: the latest.
-fn page(state: &State, wanted: &Wanted<'_>, from: Option<u64>, limit: usize) -> AttemptsPage {
+fn page(
+    state: &State,
+    wanted: &AttemptFilter<'_>,
+    from: Option<u64>,
+    limit: usize,
+) -> Records<AttemptView> {
     let record = state.attempts();
     let is_wanted =
         |number: u64, attempt: &Attempt| wanted.takes(state, attempt, || state.went_on(number));
@@ -221,11 +214,7 @@ fn page(state: &State, wanted: &Wanted<'_>, from: Option<u64>, limit: usize) -> 
             Some(view(state, (number, record.get(number)?), state.went_on(number), text))
         })
         .collect();
-    AttemptsPage { attempts, next, is_full: false, missing: 0 }
-}
-
-fn limit_of(query: &AttemptQuery) -> usize {
-    query.limit.unwrap_or(100).clamp(1, AttemptsPage::MAX)
+    Records { items: attempts, next: None, end: next, missing: 0 }
 }
 
 /// The basis of a decision, in words.

@@ -16,12 +16,12 @@ const ATTEMPTS: u64 = if cfg!(test) { 4 } else { 2_048 };
 
 /// An attempt that stands for all which have ended alike at one client. They may differ in the device.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Sample {
+pub(crate) struct AttemptKind {
     pub(crate) asker: Asker,
     pub(crate) verdict: Verdict,
 }
 
-impl Sample {
+impl AttemptKind {
     fn is_like(&self, other: &Self) -> bool {
         let asker = |sample: &Self| (sample.asker.client(), discriminant(&sample.asker));
         asker(self) == asker(other) && without_device(self.verdict) == without_device(other.verdict)
@@ -30,22 +30,22 @@ impl Sample {
 
 /// The blocks, the oldest first.
 #[derive(Default)]
-pub(crate) struct Blocks(Vec<Block>);
+pub(crate) struct BlockIndex(Vec<Block>);
 
 struct Block {
     /// The number of its first attempt among the attempts.
     first_attempt: u64,
     /// From its first attempt to the last record about any of its attempts. The next block may begin earlier.
     records: Range<u64>,
-    samples: Vec<Sample>,
+    samples: Vec<AttemptKind>,
 }
 
-impl Blocks {
+impl BlockIndex {
     /// Takes the records in their order.
     pub(crate) fn see(&mut self, number: u64, record: &Record) {
         let (attempt, sample) = match record {
             Record::Attempt { number, attempt } => {
-                (*number, Some(Sample { asker: attempt.asker, verdict: attempt.verdict }))
+                (*number, Some(AttemptKind { asker: attempt.asker, verdict: attempt.verdict }))
             }
             Record::WentOn { attempt, .. } | Record::Explained { attempt, .. } => (*attempt, None),
             Record::Event(_) | Record::Signed(_) => return,
@@ -58,7 +58,8 @@ impl Blocks {
         let mut newest_first = self.0.iter_mut().rev();
         let Some(block) = newest_first.find(|block| block.first_attempt <= attempt) else { return };
         block.records.end = number + 1;
-        let is_new = |sample: &Sample| !block.samples.iter().any(|known| known.is_like(sample));
+        let is_new =
+            |sample: &AttemptKind| !block.samples.iter().any(|known| known.is_like(sample));
         let new = sample.filter(is_new);
         block.samples.extend(new);
     }
@@ -69,7 +70,7 @@ impl Blocks {
         &self,
         records: Range<u64>,
         unread: u64,
-        wanted: impl Fn(&Sample) -> bool,
+        wanted: impl Fn(&AttemptKind) -> bool,
     ) -> Vec<Range<u64>> {
         let within = |some: Range<u64>| some.start.max(records.start)..some.end.min(records.end);
         let blocks = self.0.iter().filter(|block| {
@@ -100,7 +101,7 @@ mod tests {
     const USUAL: Verdict = Verdict::Refused(Reason::PinWrong);
 
     fn places(records: &[Record], unread: u64, within: Range<u64>) -> Vec<Range<u64>> {
-        let mut blocks = Blocks::default();
+        let mut blocks = BlockIndex::default();
         (0..unread).zip(records).for_each(|(number, record)| blocks.see(number, record));
         blocks.places_of(within, unread, |sample| sample.verdict == RARE)
     }

@@ -15,16 +15,16 @@ use watchword_core::id::UserId;
 use watchword_core::state::State;
 
 use crate::history::audit::first_since;
-use crate::history::statistics::Hours;
+use crate::history::statistics::HourlyCounts;
 
 /// For how many sets of groups the counts are kept.
 const KEPT_MAX: usize = 64;
 
 /// The counts that were asked for last, the latest first.
 #[derive(Default)]
-pub(crate) struct GroupCounts(Mutex<VecDeque<(Reach, Kept)>>);
+pub(crate) struct GroupCounts(Mutex<VecDeque<(Reach, CountsSlot)>>);
 
-type Kept = Arc<Mutex<Option<Counts>>>;
+type CountsSlot = Arc<Mutex<Option<Counts>>>;
 
 struct Counts {
     /// Whose logins these are: the sum of their ids. Ids are random, so other users have another sum.
@@ -33,7 +33,7 @@ struct Counts {
     since: u64,
     /// The first record that was not read.
     next: u64,
-    hours: Hours,
+    hours: HourlyCounts,
 }
 
 impl GroupCounts {
@@ -44,7 +44,7 @@ impl GroupCounts {
         (cluster, state): (&Cluster, &State),
         (reach, users): (&Reach, &HashSet<UserId>),
         since: u64,
-        look: impl FnOnce(&Hours) -> T,
+        look: impl FnOnce(&HourlyCounts) -> T,
     ) -> Result<Option<T>, HistoryError> {
         let sum = users.iter().map(|id| u128::from_le_bytes(id.0)).fold(0, u128::wrapping_add);
         let kept = self.kept_for(reach);
@@ -53,7 +53,7 @@ impl GroupCounts {
         let usable = kept.take().filter(|counts| counts.users == sum && counts.since <= since);
         let mut counts = usable.unwrap_or_else(|| {
             let next = first_since(state.history(), Some(since));
-            Counts { users: sum, since, next, hours: Hours::default() }
+            Counts { users: sum, since, next, hours: HourlyCounts::default() }
         });
         let new = counts.next..state.history().next().max(counts.next);
         if cluster.lacks_history(&new) {
@@ -70,7 +70,7 @@ impl GroupCounts {
         Ok(Some(look(&kept.insert(counts).hours)))
     }
 
-    fn kept_for(&self, reach: &Reach) -> Kept {
+    fn kept_for(&self, reach: &Reach) -> CountsSlot {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let known = all.iter().position(|(one, _)| one == reach).and_then(|at| all.remove(at));
         let (reach, counts) = known.unwrap_or_else(|| (reach.clone(), Arc::default()));

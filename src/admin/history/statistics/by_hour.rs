@@ -18,29 +18,29 @@ const RECENT_MAX: usize = 131_071;
 
 /// How a login has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Ending {
+pub(crate) struct LoginResult {
     /// The name of its basis, or why it was refused.
     pub(crate) verdict: Result<&'static str, Reason>,
-    /// The calling code of the telephone, if one was texted or called.
+    /// The calling code of the phone, if one was texted or called.
     pub(crate) country: Option<u16>,
 }
 
 /// How many logins have ended in which way, by hours since 1970.
 #[derive(Default)]
-pub(crate) struct Hours {
-    counts: BTreeMap<u64, HashMap<Ending, u64>>,
+pub(crate) struct HourlyCounts {
+    counts: BTreeMap<u64, HashMap<LoginResult, u64>>,
     /// The latest attempts, each with its number. If the login goes on, the attempt does not count.
-    recent: VecDeque<(u64, Timestamp, Option<Ending>)>,
+    recent: VecDeque<(u64, Timestamp, Option<LoginResult>)>,
 }
 
-impl Hours {
+impl HourlyCounts {
     /// Takes the records in their order.
     pub(crate) fn see(&mut self, state: &State, record: &Record) {
         match record {
             Record::Attempt { number, attempt }
                 if attempt.asker.is_login() && !attempt.is_superseded() =>
             {
-                let ending = Ending::of(state, attempt);
+                let ending = LoginResult::of(state, attempt);
                 *self.count(attempt.time, ending) += 1;
                 self.recent.push_back((*number, attempt.time, Some(ending)));
                 while let Some((_, time, _)) = self.recent.front()
@@ -65,12 +65,15 @@ impl Hours {
         }
     }
 
-    fn count(&mut self, time: Timestamp, ending: Ending) -> &mut u64 {
+    fn count(&mut self, time: Timestamp, ending: LoginResult) -> &mut u64 {
         self.counts.entry(time.0 / HOUR_MS).or_default().entry(ending).or_default()
     }
 
     /// Each of these hours with how many logins have ended in one way.
-    pub(crate) fn within(&self, hours: Range<u64>) -> impl Iterator<Item = (u64, Ending, u64)> {
+    pub(crate) fn within(
+        &self,
+        hours: Range<u64>,
+    ) -> impl Iterator<Item = (u64, LoginResult, u64)> {
         let hours = self.counts.range(hours.start..hours.end.max(hours.start));
         let all = hours.flat_map(|(hour, counts)| {
             counts.iter().map(|(ending, count)| (*hour, *ending, *count))
@@ -84,13 +87,13 @@ impl Hours {
     }
 }
 
-impl Ending {
+impl LoginResult {
     fn of(state: &State, attempt: &Attempt) -> Self {
         let phone: Option<&Phone> = match attempt.verdict {
             Verdict::Accepted(
                 Acceptance::Texted(id) | Acceptance::Called(id) | Acceptance::Replied(id),
             ) => state.device(id).and_then(|device| device.phone()),
-            // The record does not name the telephone. Few people have several in different countries.
+            // The record does not name the phone. Few people have several in different countries.
             Verdict::Refused(reason) if reason.is_unreached() || reason == Reason::TextLost => {
                 let user = attempt.user.and_then(|user| state.user(user));
                 user.and_then(|user| state.devices_of(user).find_map(|(_, device)| device.phone()))

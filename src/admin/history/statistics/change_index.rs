@@ -14,13 +14,13 @@ use watchword_core::history::record::Event;
 use watchword_core::user::name::UserName;
 
 #[derive(Default)]
-pub(crate) struct Changes {
+pub(crate) struct ChangeIndex {
     /// The oldest first.
-    by_action: BTreeMap<SmolStr, Vec<Noted>>,
+    by_action: BTreeMap<SmolStr, Vec<IndexedChange>>,
     hasher: RandomState,
 }
 
-struct Noted {
+struct IndexedChange {
     number: u64,
     by: u32,
     about: u32,
@@ -37,11 +37,11 @@ pub(crate) struct ChangeFilter<'a> {
     pub(crate) about: Option<&'a UserName>,
 }
 
-impl Changes {
+impl ChangeIndex {
     /// Adds the record with this number, which follows all that were added.
     pub(crate) fn add(&mut self, number: u64, event: &Event) {
         let about = UserName::canonical(&event.about).map_or(0, |name| self.hash(name.as_str()));
-        let noted = Noted { number, by: self.hash(&event.by), about };
+        let noted = IndexedChange { number, by: self.hash(&event.by), about };
         self.by_action.entry(event.action.clone()).or_default().push(noted);
     }
 
@@ -55,7 +55,7 @@ impl Changes {
     ) -> Vec<u64> {
         let by = sought.by.map(|name| self.hash(name));
         let about = sought.about.map(|name| self.hash(name.as_str()));
-        let fits = |one: &&Noted| {
+        let fits = |one: &&IndexedChange| {
             by.is_none_or(|by| by == one.by) && about.is_none_or(|about| about == one.about)
         };
         let mut found = Vec::new();
@@ -107,7 +107,7 @@ mod tests {
 
     #[test]
     fn changes_are_found_by_action_by_actor_and_by_user_with_any_domain() {
-        let mut changes = Changes::default();
+        let mut changes = ChangeIndex::default();
         let events = [
             event("user.block", "desk", "jo"),
             event("user.edit", "owner", "jo@a.example"),

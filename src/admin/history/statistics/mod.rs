@@ -2,7 +2,7 @@
 //! when each user has last logged in, and where the changes and the rare kinds of logins are.
 //!
 //! Ten million logins take some seconds to read, and a page must not. So the node reads them when
-//! somebody first asks, and from then on only what is new. The tally grows with the hours and the
+//! somebody first asks, and from then on only what is new. The cache grows with the hours and the
 //! users, and by about a thousandth of the archive.
 
 mod block_index;
@@ -17,13 +17,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 use std::time::Duration;
 
-use block_index::Blocks;
-pub(crate) use block_index::Sample;
+pub(crate) use block_index::AttemptKind;
+use block_index::BlockIndex;
 use by_group::GroupCounts;
-pub(crate) use by_hour::{HOUR_MS, Hours};
+pub(crate) use by_hour::{HOUR_MS, HourlyCounts};
 pub(crate) use change_index::ChangeFilter;
-use change_index::Changes;
-use name_index::Names;
+use change_index::ChangeIndex;
+use name_index::NameFilter;
 use watchword_base::error_chain::chain;
 use watchword_cluster::{Cluster, HistoryError, Order, off_thread};
 use watchword_core::history::record::Record;
@@ -44,26 +44,26 @@ const FRAUDS: [&str; 2] = ["user.report_fraud", "user.object"];
 
 /// What the first records of the archive say.
 #[derive(Default)]
-pub(crate) struct Tally {
+pub(crate) struct StatisticsCache {
     /// The first record that was not read.
     next: u64,
-    pub(crate) hours: Hours,
-    blocks: Blocks,
-    names: Names,
+    pub(crate) hours: HourlyCounts,
+    blocks: BlockIndex,
+    names: NameFilter,
     last_logins: HashMap<UserId, Timestamp>,
-    changes: Changes,
+    changes: ChangeIndex,
     /// When users have reported a fraud.
     pub(crate) frauds: Vec<(Timestamp, UserId)>,
 }
 
-impl Tally {
+impl StatisticsCache {
     /// When the user has last got in. Zero: never, as far as the archive goes back.
     pub(crate) fn last_login(&self, user: UserId) -> Timestamp {
         self.last_logins.get(&user).copied().unwrap_or(Timestamp(0))
     }
 
     /// The first `limit` changes among `records`, in this order, that may be `sought`. Also returns the
-    /// first record that the tally has not read.
+    /// first record that the cache has not read.
     pub(crate) fn changes(
         &self,
         sought: ChangeFilter<'_>,
@@ -80,7 +80,7 @@ impl Tally {
         &self,
         records: Range<u64>,
         name: Option<&UserName>,
-        wanted: impl Fn(&Sample) -> bool,
+        wanted: impl Fn(&AttemptKind) -> bool,
     ) -> Vec<Range<u64>> {
         let may_be_there = name.is_none_or(|name| self.names.may_have(name));
         self.blocks.places_of(records, self.next, |sample| may_be_there && wanted(sample))
@@ -134,10 +134,10 @@ impl Tally {
     }
 }
 
-/// The tally of this node.
+/// The cache of this node.
 #[derive(Default)]
-pub(crate) struct Tallied {
-    tally: RwLock<Tally>,
+pub(crate) struct SharedStatistics {
+    statistics: RwLock<StatisticsCache>,
     pub(crate) of_groups: GroupCounts,
     /// Whether a task reads on, because there is too much for a request.
     is_reading: AtomicBool,
@@ -145,76 +145,85 @@ pub(crate) struct Tallied {
     is_kept: AtomicBool,
 }
 
-impl Tallied {
+impl SharedStatistics {
     /// Returns whether there is more to read. Blocks.
     fn read_on(&self, cluster: &Cluster) -> Result<bool, HistoryError> {
-        self.tally.write().unwrap_or_else(PoisonError::into_inner).read_on(cluster)
+        self.statistics.write().unwrap_or_else(PoisonError::into_inner).read_on(cluster)
     }
 
-    /// The tally as it is, unless a task is busy with it.
-    pub(crate) fn as_it_is(&self) -> Option<RwLockReadGuard<'_, Tally>> {
-        let read = || self.tally.read().unwrap_or_else(PoisonError::into_inner);
+    /// The cache as it is, unless a task is busy with it.
+    pub(crate) fn current(&self) -> Option<RwLockReadGuard<'_, StatisticsCache>> {
+        let read = || self.statistics.read().unwrap_or_else(PoisonError::into_inner);
         (!self.is_reading.load(Ordering::Relaxed)).then(read)
     }
 }
 
 impl Admin {
-    /// Does `work` on a thread that may block, with the tally. It gets none while the node still reads
+    /// Does `work` on a thread that may block, with the cache. It gets none while the node still reads
     /// its archive.
-    pub(crate) async fn with_tally<T: Send + 'static>(
+    pub(crate) async fn with_statistics<T: Send + 'static>(
         &self,
-        work: impl FnOnce(Option<&Tally>) -> Result<T, AdminError> + Send + 'static,
+        work: impl FnOnce(Option<&StatisticsCache>) -> Result<T, AdminError> + Send + 'static,
     ) -> Result<T, AdminError> {
-        if !self.tallied.is_kept.swap(true, Ordering::Relaxed) {
-            tokio::spawn(self.stop.clone().run_until_cancelled_owned(self.clone().keep_tally()));
+        if !self.shared_statistics.is_kept.swap(true, Ordering::Relaxed) {
+            tokio::spawn(
+                self.stop.clone().run_until_cancelled_owned(self.clone().keep_statistics()),
+            );
         }
-        let is_whole = self.update_tally().await?;
-        let tallied = self.tallied.clone();
-        let done =
-            off_thread(move || work(is_whole.then(|| tallied.as_it_is()).flatten().as_deref()));
+        let is_whole = self.update_statistics().await?;
+        let shared_statistics = self.shared_statistics.clone();
+        let done = off_thread(move || {
+            work(is_whole.then(|| shared_statistics.current()).flatten().as_deref())
+        });
         done.await.map_err(|_| AdminError::UnexpectedResult)?
     }
 
     /// Reads what is new from time to time, so that the first page of a morning need not.
-    async fn keep_tally(self) {
+    async fn keep_statistics(self) {
         loop {
             tokio::time::sleep(PAUSE).await;
-            if let Err(error) = self.update_tally().await {
-                tracing::debug!(error = chain(&error), "the logins are counted later");
+            if let Err(error) = self.update_statistics().await {
+                tracing::debug!(
+                    error = chain(&error),
+                    "cannot update the login statistics; will retry"
+                );
             }
         }
     }
 
-    /// Returns whether the tally is up to date. If not, a task goes on with it.
-    async fn update_tally(&self) -> Result<bool, AdminError> {
-        if self.tallied.is_reading.load(Ordering::Relaxed) {
+    /// Returns whether the cache is up to date. If not, a task goes on with it.
+    async fn update_statistics(&self) -> Result<bool, AdminError> {
+        if self.shared_statistics.is_reading.load(Ordering::Relaxed) {
             return Ok(false);
         }
         let end = self.cluster.look(|state| state.history().next());
-        if !read_on(&self.tallied, &self.cluster).await? {
+        if !read_on(&self.shared_statistics, &self.cluster).await? {
             return Ok(!self.cluster.lacks_history(&(0..end)));
         }
-        if !self.tallied.is_reading.swap(true, Ordering::Relaxed) {
-            let (tallied, cluster, stop) =
-                (self.tallied.clone(), self.cluster.clone(), self.stop.clone());
+        if !self.shared_statistics.is_reading.swap(true, Ordering::Relaxed) {
+            let (shared_statistics, cluster, stop) =
+                (self.shared_statistics.clone(), self.cluster.clone(), self.stop.clone());
             tokio::spawn(async move {
                 let reading = async {
-                    while !stop.is_cancelled() && read_on(&tallied, &cluster).await? {}
+                    while !stop.is_cancelled() && read_on(&shared_statistics, &cluster).await? {}
                     Ok::<_, AdminError>(())
                 };
                 if let Err(error) = reading.await {
-                    tracing::warn!(error = chain(&error), "the logins are not counted");
+                    tracing::warn!(error = chain(&error), "cannot build the login statistics");
                 }
-                tallied.is_reading.store(false, Ordering::Relaxed);
+                shared_statistics.is_reading.store(false, Ordering::Relaxed);
             });
         }
         Ok(false)
     }
 }
 
-async fn read_on(tallied: &Arc<Tallied>, cluster: &Cluster) -> Result<bool, AdminError> {
-    let (tallied, cluster) = (tallied.clone(), cluster.clone());
-    Ok(off_thread(move || tallied.read_on(&cluster))
+async fn read_on(
+    shared_statistics: &Arc<SharedStatistics>,
+    cluster: &Cluster,
+) -> Result<bool, AdminError> {
+    let (shared_statistics, cluster) = (shared_statistics.clone(), cluster.clone());
+    Ok(off_thread(move || shared_statistics.read_on(&cluster))
         .await
         .map_err(|_| AdminError::UnexpectedResult)??)
 }
@@ -238,7 +247,7 @@ pub(crate) mod tests {
 
     #[test]
     fn a_login_counts_once_by_its_last_attempt_and_a_confirmation_is_no_login() {
-        let (state, mut tally) = (State::default(), Tally::default());
+        let (state, mut statistics) = (State::default(), StatisticsCache::default());
         let records = [
             login(0, 5, Asker::Client(PORTAL), Verdict::Refused(Reason::PinExpired)),
             login(1, 5, Asker::Client(PORTAL), Verdict::Refused(Reason::PinWrong)),
@@ -250,13 +259,15 @@ pub(crate) mod tests {
             login(4, 6, Asker::Client(PORTAL), Verdict::Refused(Reason::Superseded)),
             login(5, 7, Asker::Event(PORTAL), Verdict::Accepted(Acceptance::NewPin)),
         ];
-        (0..).zip(&records).for_each(|(number, record)| tally.see(&state, number, record));
-        let counted =
-            tally.hours.within(0..9).map(|(hour, ending, count)| (hour, ending.verdict, count));
+        (0..).zip(&records).for_each(|(number, record)| statistics.see(&state, number, record));
+        let counted = statistics
+            .hours
+            .within(0..9)
+            .map(|(hour, ending, count)| (hour, ending.verdict, count));
         assert_eq!(
             counted.collect::<Vec<_>>(),
             [(5, Err(Reason::PinWrong), 1), (6, Ok("new PIN"), 1)]
         );
-        assert_eq!(tally.last_login(UserId([1; 16])), Timestamp(6 * HOUR_MS));
+        assert_eq!(statistics.last_login(UserId([1; 16])), Timestamp(6 * HOUR_MS));
     }
 }

@@ -13,13 +13,13 @@ const BITS: u64 = 1 << 25;
 const BITS_OF_NAME: u64 = 4;
 
 #[derive(Default)]
-pub(crate) struct Names {
+pub(crate) struct NameFilter {
     /// Empty until the first name comes.
     words: Vec<u64>,
     hasher: RandomState,
 }
 
-impl Names {
+impl NameFilter {
     /// Adds a name as it was presented.
     pub(crate) fn add(&mut self, presented: &str) {
         // No search can ask for what is no name.
@@ -52,7 +52,7 @@ mod tests {
 
     #[test]
     fn a_name_is_known_in_any_spelling_and_another_is_not() {
-        let mut names = Names::default();
+        let mut names = NameFilter::default();
         let [jo, mo] = ["jo", "mo"].map(|name| UserName::canonical(name).expect("a name"));
         assert!(!names.may_have(&jo));
         names.add("CORP\\Jo");

@@ -3,11 +3,7 @@
 use std::fmt::Write;
 
 use serde_json::Value;
-
-use super::SDK_PATH;
-use super::document::{Version, document};
-use super::operations::Operation;
-use super::problem::PROBLEMS;
+use watchword_api::{Declaration, OpenApiVersion, ProblemKind, SDK_PATH, declarations, openapi};
 
 const STYLE: &str = "
 :root { color-scheme: light dark; font: 16px/1.5 system-ui, sans-serif }
@@ -31,8 +27,9 @@ pre { overflow-wrap: anywhere; padding: .8rem; white-space: pre-wrap; border: 1p
 ";
 
 /// The reference.
-pub(super) fn page(operations: &[Operation]) -> String {
-    let document = document(Version::V3_1, operations);
+pub(super) fn page() -> String {
+    let document = openapi(OpenApiVersion::V3_1);
+    let operations: Vec<_> = declarations().into_iter().filter(|one| !one.is_local()).collect();
     let mut body = format!(
         "<h1>Watchword's API for programs</h1>\
          <p>Every node answers alike, at <code>{SDK_PATH}</code>. For programs: \
@@ -64,7 +61,8 @@ pub(super) fn problems() -> String {
     let mut body =
         "<h1>Errors</h1><p>The <code>type</code> of an error is the address of its entry here.</p>"
             .to_owned();
-    for (code, title, meaning) in PROBLEMS {
+    for (code, meaning) in ProblemKind::CODES {
+        let title = ProblemKind::of(code).title();
         let _ = write!(body, "<h3 id=\"{code}\">{title}</h3><p>{meaning}</p>");
     }
     whole("Errors of Watchword's API", &body)
@@ -78,9 +76,10 @@ fn whole(title: &str, body: &str) -> String {
     )
 }
 
-fn describe(page: &mut String, document: &Value, operation: &Operation) {
-    let Operation { path, method, summary, needs, .. } = operation;
-    let described = at(document, &["paths", path, method]);
+fn describe(page: &mut String, document: &Value, operation: &Declaration) {
+    let Declaration { path, summary, .. } = operation;
+    let (method, needs) = (operation.method.as_str().to_ascii_lowercase(), operation.needs());
+    let described = at(document, &["paths", path, &method]);
     let needs = needs.map(|needs| format!(" Needs <code>{needs}</code>.")).unwrap_or_default();
     let _ = write!(
         page,

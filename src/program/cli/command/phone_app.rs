@@ -25,7 +25,9 @@ use watchword_auth::{
 };
 use watchword_base::clock;
 use watchword_base::random;
-use watchword_front_web::{Activated, Activation, Answering, Asking, WaitingLogin, Waking};
+use watchword_front_web::{
+    Activated, Activation, AnswerRequest, LoginsRequest, PushRequest, WaitingLogin,
+};
 use watchword_keys::{read_private, replace_private};
 
 #[derive(Subcommand)]
@@ -273,8 +275,12 @@ impl Phone {
         let time = clock::now();
         let signature = self.sign(&question_text(self.device, time))?;
         let wait_seconds = wait.as_secs();
-        let asking =
-            Asking { device: self.device.to_string(), time: time.0, signature, wait_seconds };
+        let asking = LoginsRequest {
+            device: self.device.to_string(),
+            time: time.0,
+            signature,
+            wait_seconds,
+        };
         self.node.call_as_app(&asking)
     }
 
@@ -290,7 +296,7 @@ impl Phone {
             self.sign(&answer_text(self.device, question, word, number, &login.text))?;
         let (device, login) = (self.device.to_string(), login.login.clone());
         let pin = pin.map(Zeroizing::new);
-        let answering = Answering { device, login, answer: word, number, pin, signature };
+        let answering = AnswerRequest { device, login, answer: word, number, pin, signature };
         self.node.call_as_app(&answering)
     }
 
@@ -298,7 +304,7 @@ impl Phone {
         let time = clock::now();
         let signature = self.sign(&subscription_text(self.device, time, &subscription))?;
         let waking =
-            Waking { device: self.device.to_string(), time: time.0, subscription, signature };
+            PushRequest { device: self.device.to_string(), time: time.0, subscription, signature };
         self.node.call_as_app(&waking)
     }
 

@@ -9,7 +9,7 @@ use crate::cli::host::ownership::keeping;
 use crate::cli::terminal::output::{Format, FormatArgs, counted, print_exactly, print_line};
 use crate::cli::{Done, Failure, NodeArgs};
 use crate::config::Config;
-use watchword_admin::rfc3339;
+use watchword_base::clock::rfc3339;
 
 #[derive(Subcommand)]
 pub(crate) enum LogCommand {

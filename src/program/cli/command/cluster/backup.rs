@@ -14,9 +14,9 @@ use crate::config::Config;
 use crate::logging;
 use crate::node;
 use watchword_admin::backup_file::{self, Backup};
-use watchword_admin::rfc3339;
 use watchword_api::{BackupSpec, TakeBackup};
 use watchword_base::clock;
+use watchword_base::clock::rfc3339;
 use watchword_keys::{create_private, read_private};
 
 #[derive(Args)]

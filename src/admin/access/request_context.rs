@@ -19,7 +19,7 @@ use crate::{Admin, AdminError, find_user};
 
 /// Who asks, from where, and by which request.
 #[derive(Clone, Debug)]
-pub struct By {
+pub struct RequestContext {
     pub(crate) actor: Actor,
     pub(crate) from: SmolStr,
     request: Option<RequestId>,
@@ -38,8 +38,8 @@ impl Admin {
     }
 
     /// Who asks, as people read it.
-    pub(crate) fn shown_as(&self, state: &State) -> Arc<str> {
-        match &self.by.actor {
+    pub(crate) fn caller_name(&self, state: &State) -> Arc<str> {
+        match &self.context.actor {
             Actor::Administrator { user, through } if through.is_empty() => {
                 state.own_name(*user).to_string().into()
             }
@@ -65,7 +65,7 @@ impl Admin {
     }
 }
 
-impl By {
+impl RequestContext {
     /// A request of `actor`, who is at the address `from`. The same `request` makes the same
     /// changes once, whichever node gets it, and however often.
     pub fn new(actor: Actor, from: &str, request: Option<RequestId>) -> Self {

@@ -1,0 +1,131 @@
+//! What a help desk does for a user: blocks, bypasses and PINs.
+
+use async_trait::async_trait;
+use watchword_api::{self as api, PinView, UserView};
+use watchword_auth::PinError;
+use watchword_core::command::{BlockUser, ChangeUser, GrantBypass, UnblockUser, UserChange};
+use watchword_core::factor::digits;
+use watchword_core::id::UserId;
+use watchword_core::limits::PIN_DIGITS;
+use watchword_core::login::lockout::Lockout;
+use watchword_core::state::State;
+use zeroize::Zeroizing;
+
+use crate::{Admin, AdminError, Handler};
+
+#[async_trait]
+impl Handler<api::BlockUser> for Admin {
+    async fn handle(&self, op: api::BlockUser) -> Result<UserView, AdminError> {
+        let state = self.state().await?;
+        let (user, _) = self.find_visible(&state, api::BlockUser::NEEDS, &op.user)?;
+        let seconds = op.body.seconds.unwrap_or(state.settings().block_days() * 86_400);
+        let (reason, by) = (op.body.reason.into(), self.caller_name(&state));
+        let for_ms = Some(seconds.saturating_mul(1000));
+        self.propose(BlockUser { user, reason, by, for_ms }.into()).await?;
+        self.user_by_id(user).await
+    }
+}
+
+#[async_trait]
+impl Handler<api::UnblockUser> for Admin {
+    async fn handle(&self, op: api::UnblockUser) -> Result<UserView, AdminError> {
+        let state = self.state().await?;
+        let (user, held) = self.find_visible(&state, api::UnblockUser::NEEDS, &op.user)?;
+        let (reason, by) = (op.query.reason.into(), self.caller_name(&state));
+        let command = UnblockUser { user, reason, by }.into();
+        self.check(&state, &command)?;
+        let open = Lockout::default();
+        // The history tells what was changed, and nothing else.
+        if held.block.is_some() || [held.password_lockout, held.passcode_lockout] != [open; 2] {
+            self.propose(command).await?;
+        }
+        self.user_by_id(user).await
+    }
+}
+
+#[async_trait]
+impl Handler<api::BypassUser> for Admin {
+    async fn handle(&self, op: api::BypassUser) -> Result<UserView, AdminError> {
+        let state = self.state().await?;
+        let (user, _) = self.find_visible(&state, api::BypassUser::NEEDS, &op.user)?;
+        let seconds = op.body.seconds.unwrap_or(state.settings().bypass_seconds());
+        if !(10..=86_400).contains(&seconds) {
+            let reason = "a bypass lasts between 10 and 86400 seconds";
+            return Err(AdminError::Invalid(reason.to_owned()));
+        }
+        let (reason, by) = (op.body.reason.into(), self.caller_name(&state));
+        let for_ms = seconds * 1000;
+        self.propose(GrantBypass { user, reason, by, for_ms }.into()).await?;
+        self.user_by_id(user).await
+    }
+}
+
+#[async_trait]
+impl Handler<api::WithdrawBypass> for Admin {
+    async fn handle(&self, op: api::WithdrawBypass) -> Result<UserView, AdminError> {
+        let state = self.state().await?;
+        let (user, held) = self.find_visible(&state, api::WithdrawBypass::NEEDS, &op.user)?;
+        // A bypass that ends at once replaces it.
+        let (reason, by) = ("withdrawn".into(), self.caller_name(&state));
+        let command = GrantBypass { user, reason, by, for_ms: 0 }.into();
+        self.check(&state, &command)?;
+        if held.bypass.is_some() {
+            self.propose(command).await?;
+        }
+        self.user_by_id(user).await
+    }
+}
+
+#[async_trait]
+impl Handler<api::SetPin> for Admin {
+    async fn handle(&self, op: api::SetPin) -> Result<PinView, AdminError> {
+        let state = self.state().await?;
+        let (id, _) = self.find_visible(&state, api::SetPin::NEEDS, &op.user)?;
+        let pin = match op.body.pin {
+            Some(typed) => {
+                let malformed = || AdminError::Invalid("a PIN is made of digits".to_owned());
+                let pin = Zeroizing::new(digits(&typed).ok_or_else(malformed)?);
+                if let Err(unfit) = self.logins.try_pin(id, &pin).await?
+                    && !(unfit == PinError::Used && self.context.is_repeated(&state))
+                {
+                    return Err(AdminError::Invalid(unfit.to_string()));
+                }
+                pin
+            }
+            None => self.draw_pin(&state, id).await?,
+        };
+        let new = self.logins.hashed_pin(id, &pin, op.body.temporary).await?;
+        let change = UserChange { pin: Some(Some(new)), ..UserChange::default() };
+        self.propose(ChangeUser { user: id, change }.into()).await?;
+        Ok(PinView { pin: pin.as_str().to_owned() })
+    }
+}
+
+#[async_trait]
+impl Handler<api::RemovePin> for Admin {
+    async fn handle(&self, op: api::RemovePin) -> Result<UserView, AdminError> {
+        let (user, _) = self.find_visible(&self.state().await?, api::RemovePin::NEEDS, &op.user)?;
+        let change = UserChange { pin: Some(None), ..UserChange::default() };
+        self.propose(ChangeUser { user, change }.into()).await?;
+        self.user_by_id(user).await
+    }
+}
+
+impl Admin {
+    async fn draw_pin(&self, state: &State, id: UserId) -> Result<Zeroizing<String>, AdminError> {
+        let length = usize::try_from(state.settings().pin_digits_min()).unwrap_or_default();
+        loop {
+            let bytes = self.draw::<{ *PIN_DIGITS.end() as usize }>()?;
+            // 250 is the highest multiple of ten that a byte holds.
+            let digits = bytes.iter().filter(|byte| **byte < 250).take(length);
+            let pin: String = digits.map(|byte| char::from(b'0' + byte % 10)).collect();
+            let pin = Zeroizing::new(pin);
+            match self.logins.try_pin(id, &pin).await? {
+                Ok(()) => return Ok(pin),
+                // This very request has set it.
+                Err(PinError::Used) if self.context.is_repeated(state) => return Ok(pin),
+                Err(_) => {}
+            }
+        }
+    }
+}

@@ -1,0 +1,139 @@
+//! Who sends a request: a program with its key, somebody who has signed in, or a process at the node's
+//! own socket.
+//!
+//! A process at the socket may do everything. With the header `watchword-as`, it has only the rights of
+//! that administrator. With the header `idempotency-key`, a request that is sent again makes its changes
+//! once, at any node.
+
+use axum::extract::{ConnectInfo, Request};
+use axum::http::header::{AUTHORIZATION, IF_MATCH};
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, HeaderName, StatusCode};
+use data_encoding::BASE64;
+use watchword_admin::{Admin, RequestContext};
+use watchword_api::{ACTING_AS, Audience, Declaration, IDEMPOTENCY_KEY};
+use watchword_core::access::actor::Actor;
+use watchword_core::history::Digest;
+use watchword_core::id::{RequestId, UserId};
+
+use super::error::{ApiError, ApiResult};
+use super::route::BodyDigest;
+use super::server::{ClientCertificate, LocalProcess, RemoteAddress};
+
+/// Longest idempotency key, in bytes.
+const KEY_BYTES_MAX: usize = 255;
+
+/// The caller of a request over the network, as an extension of the request.
+#[derive(Clone)]
+struct Authenticated(Actor);
+
+/// Checks the key, session or certificate of a request over the network. This happens before its body is
+/// read, so that strangers cannot fill the node's memory.
+pub(super) async fn authenticate(admin: &Admin, request: &mut Request) -> ApiResult<()> {
+    if request.extensions().get::<RemoteAddress>().is_none() {
+        return Ok(());
+    }
+    let certificate = request.extensions().get::<ClientCertificate>();
+    let holder = match (secret(request.headers()), certificate) {
+        (Some(secret), _) => admin.holder(&secret).await?,
+        (None, Some(ClientCertificate(digest))) => admin.holder_of_certificate(*digest).await?,
+        (None, None) => {
+            let missing =
+                "show a key: Authorization: Bearer KEY, or HTTP Basic with the key as the password";
+            return Err(ApiError::refused(StatusCode::UNAUTHORIZED, missing));
+        }
+    };
+    let Some(actor) = holder else {
+        let reason = "the key or sign-in is wrong, was removed, or has ended";
+        return Err(ApiError::refused(StatusCode::UNAUTHORIZED, reason));
+    };
+    request.extensions_mut().insert(Authenticated(actor));
+    Ok(())
+}
+
+/// Returns `admin` acting for the sender of a request, if the sender may call this operation.
+pub(super) async fn authorize(
+    admin: &Admin,
+    head: &Parts,
+    operation: &Declaration,
+) -> ApiResult<Admin> {
+    let source = head.extensions.get::<RemoteAddress>().map(|source| source.0.to_string());
+    let source = source.unwrap_or_default();
+    if operation.audience == Audience::Anybody {
+        // No user has this id, so nothing is permitted.
+        return Ok(admin.with_context(RequestContext::new(
+            Actor::User(UserId([0; 16])),
+            &source,
+            None,
+        )));
+    }
+    let actor = actor(admin, head).await?;
+    let request = request_id(head, &actor)?;
+    let admin = admin.with_context(RequestContext::new(actor, &source, request));
+    admin.authorize(operation)?;
+    match header(head, &IF_MATCH).filter(|version| version.trim() != "*") {
+        None => Ok(admin),
+        Some(version) => admin.if_version(version.trim().trim_matches('"')).ok_or_else(|| {
+            ApiError::invalid(format!("{version} is no version: send the ETag of the record"))
+        }),
+    }
+}
+
+async fn actor(admin: &Admin, head: &Parts) -> ApiResult<Actor> {
+    let process = head.extensions.get::<ConnectInfo<LocalProcess>>();
+    match (head.extensions.get::<Authenticated>(), process, header(head, &ACTING_AS)) {
+        (Some(Authenticated(actor)), _, None) => Ok(actor.clone()),
+        (Some(_), _, Some(_)) => {
+            Err(ApiError::invalid(format!("{ACTING_AS} counts only at a node's own socket")))
+        }
+        (None, Some(process), None) => {
+            Ok(Actor::Local { node: admin.node(), name: process.name().into() })
+        }
+        (None, Some(process), Some(user)) => Ok(Actor::Administrator {
+            user: admin.id_of(&user).await?,
+            through: process.name().into(),
+        }),
+        (None, None, _) => Err(ApiError::refused(StatusCode::UNAUTHORIZED, "show a key")),
+    }
+}
+
+/// The id of a request that has an idempotency key. Nodes of all releases must derive the same.
+fn request_id(head: &Parts, actor: &Actor) -> ApiResult<Option<RequestId>> {
+    let Some(key) = header(head, &IDEMPOTENCY_KEY) else { return Ok(None) };
+    let invalid = |expected: &str| ApiError::invalid(format!("{IDEMPOTENCY_KEY} takes {expected}"));
+    let key = if head.extensions.get::<Authenticated>().is_none() {
+        key.parse().map_err(|_| invalid("32 hexadecimal digits"))?
+    } else if (1..=KEY_BYTES_MAX).contains(&key.len()) {
+        let Digest(digest) = Digest::default().then(key.as_bytes());
+        RequestId(std::array::from_fn(|at| digest.get(at).copied().unwrap_or_default()))
+    } else {
+        return Err(invalid(&format!("1 to {KEY_BYTES_MAX} letters")));
+    };
+    // The same key for something else, or from somebody else, is another request. But an
+    // administrator at a node's socket draws the key at random, and may repeat the request at
+    // another node.
+    let caller = (!matches!(actor, Actor::Local { .. })).then_some(actor);
+    let body = head.extensions.get::<BodyDigest>().map(|BodyDigest(digest)| digest);
+    // With HTTP/2, the whole address would name the node as well.
+    let path = head.uri.path_and_query();
+    Ok(Some(RequestContext::request(key, &format!("{} {path:?} {caller:?} {body:?}", head.method))))
+}
+
+/// A header as text. Names of users may have any letters.
+fn header(head: &Parts, name: &HeaderName) -> Option<String> {
+    Some(String::from_utf8_lossy(head.headers.get(name)?.as_bytes()).into_owned())
+}
+
+/// The key or the secret of a sign-in. HTTP Basic takes it as the password (RFC 7617).
+fn secret(headers: &HeaderMap) -> Option<String> {
+    let (scheme, shown) = headers.get(AUTHORIZATION)?.to_str().ok()?.trim().split_once(' ')?;
+    let shown = shown.trim();
+    if scheme.eq_ignore_ascii_case("bearer") {
+        return Some(shown.to_owned());
+    }
+    if !scheme.eq_ignore_ascii_case("basic") {
+        return None;
+    }
+    let both = String::from_utf8(BASE64.decode(shown.as_bytes()).ok()?).ok()?;
+    both.split_once(':').map(|(_, password)| password.to_owned())
+}

@@ -1,0 +1,98 @@
+//! Serves the operations of [`watchword_api`]: one handler for all of them, and a route for each.
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::body::{Body, Bytes};
+use axum::extract::{FromRequestParts, RawPathParams, Request, State};
+use axum::http::{Method, Response};
+use axum::routing::{MethodFilter, on};
+use futures::future::BoxFuture;
+use watchword_admin::{Admin, Handler};
+use watchword_api::wire::AnswerFormat;
+use watchword_api::{Declaration, InvalidRequest, Operation, RequestParts, Visit, visit_all};
+
+use super::error::{ApiError, ApiResult};
+use super::request::{is_json, read_body};
+use super::route::{Inputs, check};
+use super::{caller, journal};
+
+/// An answer, or why it cannot be encoded.
+pub(super) type Encoded = serde_json::Result<Response<Bytes>>;
+/// An operation that is being carried out.
+pub(super) type Pending = BoxFuture<'static, ApiResult<Response<Bytes>>>;
+/// Reads an operation from a request, and starts it.
+pub(super) type Start = fn(Admin, &RequestParts<'_>) -> Result<Pending, InvalidRequest>;
+
+/// An operation at a path.
+pub(super) struct Route {
+    pub(super) declaration: Declaration,
+    pub(super) path: String,
+    pub(super) start: Start,
+}
+
+/// Collects the routes. This does not compile if [`Admin`] lacks the handler of an operation.
+struct RouteTable(Vec<Route>);
+
+impl<O: Operation> Visit<O> for RouteTable
+where
+    Admin: Handler<O>,
+{
+    fn visit(&mut self) {
+        self.0.push(Route {
+            declaration: O::DECLARATION,
+            path: O::DECLARATION.path.to_owned(),
+            start: |admin, request| Ok(call(admin, O::read(request)?, O::Format::write)),
+        });
+    }
+}
+
+/// The routes of the operations that `selects` takes, as they are declared.
+pub(super) fn routes(selects: impl Fn(&Declaration) -> bool) -> impl Iterator<Item = Route> {
+    let mut table = RouteTable(Vec::new());
+    visit_all(&mut table);
+    table.0.into_iter().filter(move |route| selects(&route.declaration))
+}
+
+/// Carries an operation out, and encodes its answer by `write`.
+pub(super) fn call<O: Operation>(
+    admin: Admin,
+    operation: O,
+    write: fn(O::Answer) -> Encoded,
+) -> Pending
+where
+    Admin: Handler<O>,
+{
+    Box::pin(async move { Ok(write(admin.call(operation).await?)?) })
+}
+
+/// A router for these routes. A layer around it must read the bodies: see [`BodyLimits`](super::route::Bodies).
+pub(super) fn router(admin: Admin, routes: impl Iterator<Item = Route>) -> Router {
+    let router = routes.map(Arc::new).fold(Router::new(), |router, route| {
+        #[expect(clippy::expect_used, reason = "axum knows every method that `http` names")]
+        let method = MethodFilter::try_from(route.declaration.method.clone()).expect("a method");
+        let path = route.path.clone();
+        router.route(&path, on(method, move |State(admin), request| serve(route, admin, request)))
+    });
+    router.with_state(admin)
+}
+
+async fn serve(route: Arc<Route>, admin: Admin, request: Request) -> ApiResult<Response<Body>> {
+    let Declaration { method, has_query, has_body, .. } = &route.declaration;
+    let body = *has_body || method == Method::POST;
+    check(&request, Inputs { query: *has_query, body, foreign: false })?;
+    let (mut head, body) = request.into_parts();
+    // A caller without the permission learns nothing from errors about the body.
+    let admin = caller::authorize(&admin, &head, &route.declaration).await?;
+    if *has_body && !is_json(&head.headers) {
+        return Err(ApiError::not_json());
+    }
+    let path = RawPathParams::from_request_parts(&mut head, &()).await;
+    let path = path.map_err(|error| ApiError::refused(error.status(), error.body_text()))?;
+    let (path, body) = (Vec::from_iter(&path), read_body(body).await?);
+    let request =
+        RequestParts { path: &path, query: head.uri.query().unwrap_or_default(), body: &body };
+    let response = (route.start)(admin, &request)?.await?;
+    journal::record(&route, &head, &request);
+    Ok(response.map(Body::from))
+}
