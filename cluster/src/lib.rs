@@ -4,42 +4,12 @@
 //! [`Cluster::propose`], are written to the log of a quorum, and come out applied, in the same
 //! order on every node. DESIGN.md says what survives which failure, and why.
 //!
-//! The modules in reading order:
+//! Begin with `open`, then `propose`, `read` and `state_machine`. The folders:
 //!
-//! * `options`: the options of a replica
-//! * `open`: opens a replica and closes it
-//! * `propose`, `read`, `status`: the operations for callers
-//! * `runtime`: the types that openraft is instantiated with
-//! * `state_machine`: applies entries, and lets other code read the state
-//! * `snapshot`: the state on the medium, in pieces
-//! * `log_store`: the log as openraft sees it
-//! * `medium`: the store as `snapshot` and `log_store` use it
-//! * `disk`: the thread that writes the store, and group commit
-//! * `storage`: the store on sled; `memory`: the same in a simulation
-//! * `sidecar`: the least vote and log position that the store must have
-//! * `block`, `logged`, `record`: layouts
-//! * `net`: the network below the connections: TCP, or a simulation's
-//! * `transport`, `reception`: connections to peers and from them, and the identity of the peer;
-//!   `dateless`: the dates of certificates do not count
-//! * `network`, `service`: the calls to peers, and the answers to their calls
-//! * `contact`: the last contact with the leader; `quorum`: whether a leader still has a quorum
-//! * `survey`: the clocks of the members, and the digests of their states
-//! * `promise`: the votes and entries that the members have acknowledged to each other
-//! * `clock_sync`: whether this node knows the time; `doubt`: whether that time can be right;
-//!   `correction`: corrects the state's time after clocks were ahead
-//! * `message`: the messages between peers, in one list
-//! * `membership`: makes the recorded nodes followers and voters
-//! * `hand_over`, `candidacy`: moves leadership, and decides whether this node stands for election
-//! * `absence`: whether the others could decide without a node that is to stop or to leave
-//! * `address`, `search`: tries an address before it is recorded, and finds members that have moved
-//! * `apart`: finds two nodes that have each continued alone
-//! * `hand_out`: gives a new data key to every node
-//! * `history`: the archive of all logins and changes; `signing`: signatures of it
-//! * `rescue`: continues without a lost majority, and starts from a saved state
-//! * `dump`: the store in readable form
-//! * `catch_panic`: turns a panic of the database into an error
-//! * `blocking`: runs work that keeps a core busy
-//! * `probe`: what happens between two steps of a write
+//! * `log`: the Raft log and its snapshots; `storage`: the store on sled below them
+//! * `peer`: connections and calls between nodes
+//! * `member`: who is a member, who leads, and who is fit to serve
+//! * `time`: whether this node may trust its clock
 
 use std::fmt;
 use std::sync::Arc;

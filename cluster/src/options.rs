@@ -144,7 +144,7 @@ pub(crate) fn config(options: &Options) -> Result<Config, OpenError> {
         enable_leader_restore: Some(false),
         // A follower that was sent a snapshot may have known that all of it is committed, without
         // having written it yet. A follower that has forgotten what it has acknowledged refuses by
-        // itself, see `promise`.
+        // itself, see `rollback_guard`.
         allow_log_reversion: Some(true),
         snapshot_policy: SnapshotPolicy::LogsSinceLast(options.snapshot_after_entries),
         max_in_snapshot_log_to_keep: LOG_TAIL_ENTRIES.min(options.snapshot_after_entries / 2),

@@ -12,8 +12,8 @@
 //!
 //! * `archive`: what callers use
 //! * `state`: where a record belongs; `chain`: pieces without a gap, and their growing end
-//! * `recover`: from the files to an open archive; `synced`: what it need not read for that
-//! * `view`: what readers see while others append; `visit`: how they find records in it
+//! * `recover`: from the files to an open archive; `sync_mark`: what it need not read for that
+//! * `read_view`: what readers see while others append; `scan`: how they find records in it
 //! * `verify`: compares the archive with the digests; `erase`: puts digests in place of records
 //! * `piece`, `record`, `index`: how files look
 //! * `files`: a folder on a disk, or files in memory for simulations

@@ -1,6 +1,6 @@
 //! RADIUS on the wire.
 //!
-//! The codec ([`packet`], [`attribute`], [`authenticator`], [`password`], [`mschap`], [`hidden`],
+//! The codec ([`packet`], [`attribute`], [`authenticator`], [`password`], [`mschap`], [`salt_encryption`],
 //! [`request`], [`reply`]) reads and writes bytes, and has no policy. [`stream`] reads packets
 //! from a connection. [`relay`] converts the attributes that a proxy passes on between a client and
 //! another server. [`dictionary`] has the names of attributes. The crate `front/radius` uses all

@@ -47,7 +47,7 @@ perf script --no-inline -i "$dir/perf.data" -F comm,ip,sym 2> /dev/null | awk '
             ";sled=^sled-io|sled::|ext4_|pwrite" \
             ";store thread=^watchword-store" \
             ";TLS=rustls|ring_core|aws_lc" \
-            ";tonic=h2::|hyper|tonic|tcp_sendmsg|tcp_recvmsg|watchword_cluster::network" \
+            ";tonic=h2::|hyper|tonic|tcp_sendmsg|tcp_recvmsg|watchword_cluster::peer" \
             ";Raft=openraft|watchword_cluster" \
             ";RADIUS=watchword_radius|watchword_front_radius|udp_sendmsg|udp_recvmsg|__sys_sendto|__sys_recvfrom", rule, ";")
         for (i = 1; i <= n; i++) { split(rule[i], part, "="); name[i] = part[1]; pattern[i] = part[2] }

@@ -6,12 +6,12 @@
 //!
 //! * `scenario`: what follows from a seed
 //! * `world`: one run, from the creation of the cluster to its healing
-//! * [`host`], [`net`], [`office`]: a host with its node, the network, and the office that
+//! * [`host`], [`net`], [`cluster_setup`]: a host with its node, the network, and the office that
 //!   certifies nodes
-//! * `nas`, `people`, `operator`, `engineer`: clients, users with phones, administrators, and the
-//!   engineer who replaces nodes; [`phone`]: the phones; [`carrier`], [`corp`]: a provider of texts
+//! * `nas`, `app_users`, `administrator`, `membership_changes`: clients, users with phones, administrators, and the
+//!   engineer who replaces nodes; [`phone`]: the phones; [`provider`], [`directory`]: a provider of texts
 //!   and calls, and a directory
-//! * `deputy`: an administrator whose role comes and goes; `record`: what must be true of the history
+//! * `role_changes`: an administrator whose role comes and goes; `archive_check`: what must be true of the history
 //! * `fault`: causes faults; `link`: the links between hosts
 //! * `history`: the logins and changes of a run; `observe`: the nodes as they are after a tick
 //! * `invariant`: what must be true

@@ -6,7 +6,7 @@ use std::iter::once;
 use std::path::Path;
 
 use crate::document::{documents, prose};
-use crate::files::root;
+use crate::files::{root, sources};
 
 #[test]
 fn every_link_leads_somewhere() {
@@ -36,6 +36,24 @@ fn a_broken_link_is_noticed() {
             "docs/made_up.md:10: ../README.md#made-up: there is no such heading",
         ]
     );
+}
+
+#[test]
+fn every_source_file_that_a_document_names_exists() {
+    let sources = sources(&["src", "core", "cluster", "proto", "tests", "jepsen"]);
+    let paths: Vec<String> = sources.iter().map(|file| format!("/{}", file.name())).collect();
+    for document in documents() {
+        assert_eq!(missing_sources(&document.text, &paths), [""; 0], "in {}", document.name());
+    }
+    let control = "`log/block.rs`, `lock.rs`, `set_example.rs`";
+    assert_eq!(missing_sources(control, &paths), ["lock.rs", "set_example.rs"]);
+}
+
+/// The Rust files that `text` names between backquotes, and with which none of `paths` ends.
+fn missing_sources<'t>(text: &'t str, paths: &[String]) -> Vec<&'t str> {
+    let named = prose(text).flat_map(|(_, line)| line.split('`').skip(1).step_by(2));
+    let exists = |name: &str| paths.iter().any(|path| path.ends_with(&format!("/{name}")));
+    named.filter(|name| name.ends_with(".rs") && !name.contains(' ') && !exists(name)).collect()
 }
 
 /// The links of the document `name` that lead nowhere.

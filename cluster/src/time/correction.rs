@@ -1,6 +1,6 @@
 //! Puts the time right after clocks were wrong.
 //!
-//! A node does not use a time that has leapt (`doubt.rs`) until something confirms it. Here the
+//! A node does not use a time that has leapt (`clock_sanity.rs`) until something confirms it. Here the
 //! node asks the system, and an administrator can confirm the time. If clocks that ran ahead have
 //! stamped entries, the leader puts the state's time back as soon as it knows the time. Otherwise
 //! the state's time would stand still until the clocks have caught up.

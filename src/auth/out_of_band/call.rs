@@ -1,4 +1,4 @@
-//! Logins that are approved in a call. `dialogue` says what the user hears, and what each key does.
+//! Logins that are approved in a call. `call_dialogue` says what the user hears, and what each key does.
 //!
 //! The node that has opened the challenge calls the user. If that node ends, no other node calls:
 //! the leader refuses the login, and the user must log in again. If the provider makes the call

@@ -1,6 +1,6 @@
 //! Calls by SIP (RFC 3261).
 //!
-//! `agent` is the user agent that the PBX reaches, `attend` answers the PBX's requests
+//! `agent` is the user agent that the PBX reaches, `in_dialog` answers the PBX's requests
 //! during a call, `refusal` explains why a call has failed, and `media` carries speech and keys.
 //! This module does not judge the pressed keys; its caller does.
 

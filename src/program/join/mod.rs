@@ -6,7 +6,7 @@
 //! command with the same token continues it, and the node gets the same id.
 //!
 //! The key with which the node asks is removed when the store is there. That tells an interrupted
-//! join from a node that has lost its store (`stage.rs`).
+//! join from a node that has lost its store (`setup_stage.rs`).
 
 use std::path::{Path, PathBuf};
 

@@ -2,7 +2,7 @@
 //!
 //! If a step is interrupted, the same command continues from there. A mark, written before
 //! everything else, distinguishes such an unfinished node from one that has lost its store
-//! (`stage.rs`).
+//! (`setup_stage.rs`).
 
 use std::sync::Arc;
 
