@@ -18,7 +18,7 @@ use openraft::type_config::TypeConfigExt;
 use serde::{Deserialize, Serialize};
 use watchword_archive::{Archive, Defect, EraseOutcome, Error, Files, Mark, Order, Record};
 use watchword_core::format::LoginPreview;
-use watchword_core::history::Told;
+use watchword_core::history::EncodedRecord;
 use watchword_core::history::record;
 use watchword_core::id::UserId;
 
@@ -80,10 +80,11 @@ pub fn read_record(bytes: &[u8]) -> Option<record::Record> {
 }
 
 /// Puts records into the archive that the state machine has made.
-pub(crate) fn store(archive: &Archive, told: Vec<Told>) -> io::Result<()> {
+pub(crate) fn store(archive: &Archive, told: Vec<EncodedRecord>) -> io::Result<()> {
     let Some(first) = told.first().map(|one| one.number) else { return Ok(()) };
-    let records =
-        told.into_iter().map(|Told { begins_segment, bytes, .. }| Record { begins_segment, bytes });
+    let records = told
+        .into_iter()
+        .map(|EncodedRecord { begins_segment, bytes, .. }| Record { begins_segment, bytes });
     archive.append(first, records).map_err(io::Error::other)
 }
 

@@ -14,7 +14,7 @@ use openraft::type_config::TypeConfigExt;
 use watchword_archive::Order;
 use watchword_core::command::SignHistory;
 use watchword_core::history::Digest;
-use watchword_core::history::record::Signed;
+use watchword_core::history::record::SignedDigest;
 use watchword_core::id::ClusterId;
 use watchword_core::state::State;
 
@@ -109,7 +109,7 @@ impl Cluster {
             }
         }
         if signatures.len() > status.voters.len() / 2 {
-            let signed = Signed { records, digest, signatures };
+            let signed = SignedDigest { records, digest, signatures };
             // If this fails, the next signatures cover these records as well.
             drop(self.propose(SignHistory(signed).into()).await);
         } else {

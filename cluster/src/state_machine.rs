@@ -137,7 +137,7 @@ impl StateMachine {
         let view = self.view.clone();
         let told = view.change(|state| {
             entries.iter().try_for_each(|entry| self.apply_one(state, entry).map(drop))?;
-            io::Result::Ok(state.take_told())
+            io::Result::Ok(state.take_records())
         })?;
         history::store(&self.archive, told)?;
         view.announce(self.applied);
@@ -156,7 +156,7 @@ impl StateMachine {
                 }
                 answers.extend(responder.map(|responder| (responder, applied)));
             }
-            io::Result::Ok((answers, state.take_told()))
+            io::Result::Ok((answers, state.take_records()))
         })?;
         history::store(&self.archive, told)?;
         view.announce(self.applied);

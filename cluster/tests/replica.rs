@@ -23,7 +23,7 @@ use watchword_core::command::BlockUser;
 use watchword_core::id::UserId;
 use watchword_core::limits::ENTRY_BYTES_MAX;
 use watchword_core::time::Timestamp;
-use watchword_core::{Applied, Command, Refusal, State};
+use watchword_core::{Applied, Refusal, State};
 
 fn options(dir: &Path) -> Options {
     Options::new(dir, 1, Arc::new(|| Timestamp(1_700_000_000_000)))

@@ -49,16 +49,16 @@ pub const TEXT_AGAIN_MS: u64 = 30_000;
 /// Texts of one login that are remembered besides the latest.
 pub const TEXTS_MAX: usize = 8;
 /// How long an answer by text is remembered, in milliseconds.
-pub const HEARD_TEXT_MS: u64 = 24 * 60 * 60 * 1000;
+pub const SEEN_SMS_MS: u64 = 24 * 60 * 60 * 1000;
 /// Answers by text that are remembered; the oldest is dropped first.
-pub const HEARD_TEXTS_MAX: usize = 16_384;
+pub const SEEN_SMS_MAX: usize = 16_384;
 /// Clients in the cluster.
 pub const CLIENTS_MAX: usize = 10_000;
 /// Address ranges of one client.
 pub const CLIENT_ADDRESSES_MAX: usize = 64;
-/// Addresses of clients whose habits are remembered; the one that was learnt first is dropped
+/// Addresses of clients whose capabilities are remembered; the one that was learnt first is dropped
 /// first.
-pub const HABITS_MAX: usize = 65_536;
+pub const CAPABILITIES_MAX: usize = 65_536;
 /// Networks whose users one client trusts.
 pub const TRUSTED_NETWORKS_MAX: usize = 64;
 /// How long a client may remember that both factors were shown, in milliseconds: up to a day.

@@ -155,7 +155,7 @@ impl Nodes {
 
     /// Corrects the times that lie ahead. A token ends no later than it would have; one that was
     /// made before the clock ran ahead may end earlier.
-    pub(crate) fn put_back(&mut self, shift: Shift) {
+    pub(crate) fn correct_time(&mut self, shift: Shift) {
         let moved = |node: &Node| Node {
             admitted: shift.moment(node.admitted),
             removed: node.removed.map(|removed| shift.moment(removed)),

@@ -93,4 +93,4 @@ impl fmt::Debug for Recording {
 }
 
 /// A prompt in one language.
-pub type Spoken = (Language, Prompt);
+pub type PromptKey = (Language, Prompt);

@@ -88,8 +88,8 @@ mod tests {
         ) {
             let sealed = [&KeyId(id).header()[..], &rest].concat();
             prop_assert_eq!(KeyId::split(&sealed), Some((KeyId(id), &rest[..])));
-            let told = KeyId::split(&rest);
-            prop_assert_eq!(told.is_some(), rest.len() >= 5 && rest[0] == FORMAT);
+            let unarchived = KeyId::split(&rest);
+            prop_assert_eq!(unarchived.is_some(), rest.len() >= 5 && rest[0] == FORMAT);
         }
     }
 }

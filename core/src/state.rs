@@ -9,7 +9,7 @@ use std::sync::Arc;
 use crate::access::Accesses;
 use crate::access::idempotency::Requests;
 use crate::access::role::{Grant, Role};
-use crate::client::capabilities::Habits;
+use crate::client::capabilities::CapabilityTable;
 use crate::client::dictionary::Dictionary;
 use crate::client::{CONSOLE, Client, PORTAL, built_in};
 use crate::command::{Applied, Entry, Moment};
@@ -27,12 +27,12 @@ use crate::login::held_reply::HeldReplies;
 use crate::login::open_challenge::OpenChallenges;
 use crate::login::recent_accepts::AcceptedLogins;
 use crate::login::remembered::RecentLogins;
-use crate::login::sms_dedup::HeardTexts;
-use crate::login::unfinished::{SoFar, TextBefore, UnfinishedLogins, texts_of};
+use crate::login::sms_dedup::SmsDedup;
+use crate::login::unfinished::{EarlierSms, LoginProgress, UnfinishedLogins, texts_of};
 use crate::node::Nodes;
 use crate::persistent_map::OrdMap;
 use crate::provider::Provider;
-use crate::recording::{Recording, Spoken};
+use crate::recording::{PromptKey, Recording};
 use crate::settings::Settings;
 use crate::time::Timestamp;
 use crate::user::activation::Activations;
@@ -52,8 +52,8 @@ pub struct State {
     pub(crate) user_names: OrdMap<UserName, UserId>,
     /// Who has each of the users' [`User::names`].
     pub(crate) names: Names,
-    /// Names that the first release stored, as later releases fold them. Empty from feature level 2
-    /// on.
+    /// Names that the first release stored, as later releases fold them. Empty once users have
+    /// full names.
     pub(crate) respelled: OrdMap<UserName, UserId>,
     pub(crate) devices: OrdMap<DeviceId, Arc<Device>>,
     /// The devices that have serial numbers.
@@ -69,7 +69,7 @@ pub struct State {
     /// Log index of the last change of any dictionary.
     pub(crate) dictionaries_revision: u64,
     pub(crate) providers: OrdMap<ProviderId, Arc<Provider>>,
-    pub(crate) recordings: OrdMap<Spoken, Recording>,
+    pub(crate) recordings: OrdMap<PromptKey, Recording>,
     pub(crate) settings: Settings,
     pub(crate) answered_challenges: AnsweredChallenges,
     pub(crate) open_challenges: OpenChallenges,
@@ -80,15 +80,13 @@ pub struct State {
     pub(crate) events: Events,
     pub(crate) nodes: Nodes,
     pub(crate) data_keys: DataKeys,
-
     pub(crate) unfinished: UnfinishedLogins,
-    pub(crate) heard_texts: HeardTexts,
-
+    pub(crate) sms_dedup: SmsDedup,
     /// For each TOTP token: the first and the last time step whose passcodes may have been accepted
     /// while the clock ran ahead.
     pub(crate) spent_steps: OrdMap<DeviceId, (u64, u64)>,
     pub(crate) accepted_logins: AcceptedLogins,
-    pub(crate) habits: Habits,
+    pub(crate) capabilities: CapabilityTable,
     pub(crate) requests: Requests,
     pub(crate) roles: OrdMap<Arc<str>, Arc<Role>>,
     pub(crate) administrators: OrdMap<UserId, Arc<[Grant]>>,
@@ -96,7 +94,6 @@ pub struct State {
     pub(crate) accesses: Accesses,
     pub(crate) enrolments: Enrolments,
     pub(crate) notices: Notices,
-
     /// The first record of the history that the syslog server lacks.
     pub(crate) forwarded: Option<u64>,
 }
@@ -132,11 +129,11 @@ impl Default for State {
             data_keys: DataKeys::default(),
             unfinished: UnfinishedLogins::default(),
 
-            heard_texts: HeardTexts::default(),
+            sms_dedup: SmsDedup::default(),
 
             spent_steps: OrdMap::default(),
             accepted_logins: AcceptedLogins::default(),
-            habits: Habits::default(),
+            capabilities: CapabilityTable::default(),
             requests: Requests::default(),
             roles: OrdMap::default(),
             administrators: OrdMap::default(),
@@ -375,12 +372,12 @@ impl State {
     }
 
     /// The recording for `spoken`, if an administrator has added one.
-    pub fn recording(&self, spoken: Spoken) -> Option<&Recording> {
+    pub fn recording(&self, spoken: PromptKey) -> Option<&Recording> {
         self.recordings.get(&spoken)
     }
 
     /// All recordings.
-    pub fn recordings(&self) -> impl Iterator<Item = (Spoken, &Recording)> {
+    pub fn recordings(&self) -> impl Iterator<Item = (PromptKey, &Recording)> {
         self.recordings.iter().map(|(spoken, sound)| (*spoken, sound))
     }
 
@@ -425,15 +422,15 @@ impl State {
         &self,
         id: ChallengeId,
         now: Timestamp,
-    ) -> impl Iterator<Item = TextBefore> {
+    ) -> impl Iterator<Item = EarlierSms> {
         let before = move |id| match self
             .unfinished
             .get(texts_of(id))
             .filter(|login| login.expires > now)?
-            .so_far
+            .progress
         {
-            SoFar::Texted(text) => Some(text),
-            SoFar::Shown { .. } | SoFar::Unasked | SoFar::Over(_) => None,
+            LoginProgress::Texted(text) => Some(text),
+            LoginProgress::Shown { .. } | LoginProgress::Unasked | LoginProgress::Over(_) => None,
         };
         std::iter::successors(before(id), move |text| before(text.challenge)).take(TEXTS_MAX)
     }
@@ -458,7 +455,7 @@ impl State {
     pub(crate) fn note_step(&mut self, number: u64) {
         self.attempts.note_step(number);
         let user = self.attempts.get(number).and_then(|attempt| attempt.user);
-        self.tell(Record::WentOn { attempt: number, user });
+        self.add_record(Record::WentOn { attempt: number, user });
     }
 
     /// What a program has told the user of attempt `number`.
@@ -469,7 +466,7 @@ impl State {
     pub(crate) fn note_explanation(&mut self, number: u64, text: Arc<str>) {
         let Some(attempt) = self.attempts.get(number) else { return };
         let (user, request) = (attempt.user, attempt.request);
-        self.tell(Record::Explained { attempt: number, user, request, text: text.clone() });
+        self.add_record(Record::Explained { attempt: number, user, request, text: text.clone() });
         self.attempts.explain(number, text);
     }
 }

@@ -18,7 +18,7 @@ use crate::login::held_reply::HeldReplies;
 use crate::login::open_challenge::OpenChallenges;
 use crate::login::recent_accepts::{AcceptedLogin, AcceptedLogins};
 use crate::login::remembered::RecentLogins;
-use crate::login::sms_dedup::{HeardText, HeardTexts};
+use crate::login::sms_dedup::{SeenSms, SmsDedup};
 use crate::login::unfinished::UnfinishedLogins;
 use crate::mutant::Mutant;
 use crate::persistent_map::OrdMap;
@@ -68,13 +68,13 @@ impl Shift {
 
 impl State {
     /// Puts the time back to `now`, if the latest entry is more than [`TIME_AHEAD_MS`] ahead of it.
-    pub fn put_back(&mut self, now: Timestamp) {
+    pub fn correct_time(&mut self, now: Timestamp) {
         let by_ms = self.time.ms_since(now);
         if by_ms <= TIME_AHEAD_MS {
             return;
         }
         let shift = Shift { now, by_ms };
-        self.put_back_steps(shift);
+        self.correct_steps(shift);
         // This names all tables, so that the compiler asks you what to do with the times of a new
         // one.
         let Self {
@@ -95,8 +95,8 @@ impl State {
             spent_steps: _,
             accepted_logins,
 
-            heard_texts,
-            habits: _,
+            sms_dedup,
+            capabilities: _,
             feature_level: _,
             user_names: _,
             names: _,
@@ -123,11 +123,11 @@ impl State {
         } = self;
         let ahead = *time;
         *time = now;
-        change(users, |user| is_user_ahead(user, shift), |user| put_user_back(user, shift));
+        change(users, |user| is_user_ahead(user, shift), |user| correct_user(user, shift));
         change(
             devices,
             |device| is_device_ahead(device, shift),
-            |device| put_device_back(device, shift),
+            |device| correct_device(device, shift),
         );
         // An end that lies after the latest entry moves back with it. An earlier end may have been
         // set before the clock ran ahead, so it stays as the administrator set it.
@@ -147,17 +147,17 @@ impl State {
                 }
             },
         );
-        accesses.put_back(shift, ahead);
-        notices.put_back(shift);
-        let heard = heard_texts.iter().map(|one| HeardText { at: shift.moment(one.at), ..one });
-        *heard_texts = HeardTexts::from_records(heard.collect::<Vec<_>>());
+        accesses.correct_time(shift, ahead);
+        notices.correct_time(shift);
+        let heard = sms_dedup.iter().map(|one| SeenSms { at: shift.moment(one.at), ..one });
+        *sms_dedup = SmsDedup::from_records(heard.collect::<Vec<_>>());
         let accepted = accepted_logins.iter();
         let accepted = accepted.map(|one| AcceptedLogin { since: shift.moment(one.since), ..*one });
         *accepted_logins = AcceptedLogins::from_records(accepted.collect::<Vec<_>>());
-        settings.put_back(shift);
-        attempts.put_back(shift);
-        events.put_back(shift);
-        nodes.put_back(shift);
+        settings.correct_time(shift);
+        attempts.correct_time(shift);
+        events.correct_time(shift);
+        nodes.correct_time(shift);
         // Keeps the answers to challenges that could still be shown again.
         let answered = answered_challenges.iter().filter(|one| !shift.outlives(one.expires));
         *answered_challenges = AnsweredChallenges::from_records(answered.collect());
@@ -185,7 +185,7 @@ impl State {
     /// Makes TOTP tokens work again whose passcodes were accepted while the time was ahead.
     /// Remembers the time steps of those passcodes, because the time will reach these steps again,
     /// and no passcode may be accepted twice.
-    fn put_back_steps(&mut self, shift: Shift) {
+    fn correct_steps(&mut self, shift: Shift) {
         // The furthest step that `apply` accepts from a token whose clock is ahead.
         let margin = self.settings.totp_drift_steps_max() + self.settings.totp_window_steps() + 1;
         let latest =
@@ -237,7 +237,7 @@ fn is_user_ahead(user: &User, shift: Shift) -> bool {
         || [password_lockout, passcode_lockout].into_iter().any(|lockout| lockout.is_ahead(shift))
 }
 
-fn put_user_back(user: &mut User, shift: Shift) {
+fn correct_user(user: &mut User, shift: Shift) {
     user.created = shift.moment(user.created);
     if let Some(pin) = &mut user.pin {
         pin.set = shift.moment(pin.set);
@@ -250,8 +250,8 @@ fn put_user_back(user: &mut User, shift: Shift) {
     let lapses =
         |bypass: &Bypass| shift.is_ahead(bypass.until) && !Mutant::KeepWhatWasAhead.is_active();
     user.bypass = user.bypass.take().filter(|bypass| !lapses(bypass));
-    user.password_lockout.put_back(shift);
-    user.passcode_lockout.put_back(shift);
+    user.password_lockout.correct_time(shift);
+    user.passcode_lockout.correct_time(shift);
 }
 
 fn is_device_ahead(device: &Device, shift: Shift) -> bool {
@@ -259,9 +259,9 @@ fn is_device_ahead(device: &Device, shift: Shift) -> bool {
     shift.is_ahead(device.created) || device.exported.is_some() || is_token_ahead
 }
 
-fn put_device_back(device: &mut Device, shift: Shift) {
+fn correct_device(device: &mut Device, shift: Shift) {
     if let Some(token) = &mut device.token {
-        put_device_back(Arc::make_mut(token), shift);
+        correct_device(Arc::make_mut(token), shift);
     }
     device.created = shift.moment(device.created);
     if let Some(export) = &mut device.exported {

@@ -41,7 +41,7 @@ use tokio_util::sync::CancellationToken;
 use watchword_api::{Declaration, Operation};
 use watchword_cluster::{Cluster, ProposeError, ReadError};
 use watchword_core::access::permission::Permission;
-use watchword_core::access::role::Reach as Covered;
+use watchword_core::access::role::UserScope as Covered;
 use watchword_core::id::{AccessId, UserId};
 use watchword_core::state::State;
 use watchword_core::user::UserEntry;

@@ -8,7 +8,9 @@ use data_encoding::HEXLOWER;
 use watchword_api::{
     self as api, GatewaySpec, PhoneSpec, ProviderReport, ProviderView, parse_phone,
 };
-use watchword_core::command::{AddProvider, EditProvider, PutProvider, RemoveProvider, Seen};
+use watchword_core::command::{
+    AddProvider, EditProvider, PutProvider, RecordVersion, RemoveProvider,
+};
 use watchword_core::directory::{Security, Trust};
 use watchword_core::id::ProviderId;
 use watchword_core::provider::{Body, Gateway, Medium, Provider, ProviderEntry, ProviderFields};
@@ -98,7 +100,8 @@ impl Handler<api::PutProvider> for Admin {
             Some(_) => EditProvider(put).into(),
             None => AddProvider(put).into(),
         };
-        let proposed = self.propose(guarded(&state, Seen::provider(&state, id), command)).await;
+        let proposed =
+            self.propose(guarded(&state, RecordVersion::provider(&state, id), command)).await;
         proposed.map_err(|error| validation_hint::of_provider(error, &needs))?;
         let state = self.state().await?;
         let (id, provider) = find_provider(&state, &name)?;

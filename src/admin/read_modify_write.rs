@@ -2,7 +2,7 @@
 //! same moment.
 
 use watchword_core::Command;
-use watchword_core::command::{IfUnchanged, Refusal, Seen};
+use watchword_core::command::{IfUnchanged, RecordVersion, Refusal};
 use watchword_core::state::State;
 
 use super::{Admin, AdminError};
@@ -15,7 +15,7 @@ impl Admin {
     /// this asks `make` again, with the new state. So both changes take effect.
     pub(super) async fn change(
         &self,
-        make: impl Fn(&State) -> Result<(Seen, Command), AdminError>,
+        make: impl Fn(&State) -> Result<(RecordVersion, Command), AdminError>,
     ) -> Result<(), AdminError> {
         for _ in 0..TRIES_MAX {
             let state = self.state().await?;
@@ -31,7 +31,7 @@ impl Admin {
 
 /// A command that is carried out only if the record is still as it was `seen`. Nodes of the first
 /// release do not know such commands.
-pub(super) fn guarded(state: &State, seen: Seen, command: Command) -> Command {
+pub(super) fn guarded(state: &State, seen: RecordVersion, command: Command) -> Command {
     match state.rules().guards_changes {
         true => IfUnchanged { seen, command: Box::new(command) }.into(),
         false => command,

@@ -5,7 +5,7 @@
 
 use data_encoding::HEXLOWER;
 use watchword_api::Versioned;
-use watchword_core::command::{IfUnchanged, RecordDigest, Seen};
+use watchword_core::command::{IfUnchanged, RecordDigest, RecordVersion};
 use watchword_core::{Command, Refusal};
 
 use super::{Admin, AdminError};
@@ -21,7 +21,7 @@ impl Admin {
 }
 
 /// A record with the version that it has in the state in which it was `seen`.
-pub(crate) fn versioned<T>(seen: &Seen, record: T) -> Versioned<T> {
+pub(crate) fn versioned<T>(seen: &RecordVersion, record: T) -> Versioned<T> {
     let version = seen.digest().map(|digest| HEXLOWER.encode(&digest)).unwrap_or_default();
     Versioned { version, record }
 }

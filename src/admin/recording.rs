@@ -8,7 +8,7 @@ use hound::{SampleFormat, WavReader, WavSpec};
 use watchword_api::{self as api, RecordingView};
 use watchword_core::command::{PutRecording, RemoveRecording};
 use watchword_core::limits::RECORDING_BYTES_MAX;
-use watchword_core::recording::{Prompt, Recording, Spoken};
+use watchword_core::recording::{Prompt, PromptKey, Recording};
 
 use super::{Admin, AdminError, Handler};
 use watchword_delivery::in_mu_law;
@@ -43,7 +43,7 @@ impl Handler<api::RemoveRecording> for Admin {
     }
 }
 
-fn spoken(language: &str, prompt: &str) -> Result<Spoken, AdminError> {
+fn spoken(language: &str, prompt: &str) -> Result<PromptKey, AdminError> {
     let language = language.parse();
     let language = language.map_err(|error| AdminError::Invalid(format!("{error}")))?;
     let prompt = Prompt::parse(prompt).ok_or_else(|| {
@@ -53,7 +53,7 @@ fn spoken(language: &str, prompt: &str) -> Result<Spoken, AdminError> {
     Ok((language, prompt))
 }
 
-fn view((language, prompt): Spoken, sound: &Recording) -> RecordingView {
+fn view((language, prompt): PromptKey, sound: &Recording) -> RecordingView {
     let (prompt, language) = (prompt.name().to_owned(), language.to_string());
     RecordingView { prompt, language, milliseconds: sound.as_ref().len() / 8 }
 }

@@ -12,12 +12,14 @@ use std::time::Duration;
 use data_encoding::BASE64;
 use smol_str::SmolStr;
 use watchword_base::clock;
-use watchword_core::command::{AnswerChallenge, Decision, Finding, Opened, Report};
+use watchword_core::command::{
+    AnswerChallenge, ChallengeReport, Decision, Finding, OpenedChallenge,
+};
 use watchword_core::factor::Factor;
 use watchword_core::id::{RequestId, UserId};
 use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
 use watchword_core::login::challenge::ChallengeRef;
-use watchword_core::login::open_challenge::{Asked, OpenChallenge};
+use watchword_core::login::open_challenge::{ChallengeMethod, OpenChallenge};
 use watchword_core::login::policy;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -254,8 +256,12 @@ impl Logins {
         };
         self.cluster.catch_up().await?;
         if let Some(open) = self.open_challenge_of(asker, id) {
-            let cancel =
-                AnswerChallenge { challenge: open.id, answer: Report::Cancelled, sms: None }.into();
+            let cancel = AnswerChallenge {
+                challenge: open.id,
+                answer: ChallengeReport::Cancelled,
+                sms: None,
+            }
+            .into();
             // If somebody has answered meanwhile, the answer counts.
             let _decided: Applied = self.propose(cancel).await?;
         }
@@ -361,11 +367,11 @@ impl Logins {
     async fn open_status(&self, open: &OpenChallenge) -> Result<LoginStatus, Error> {
         let (asker, username) = (open.unanswered.asker, &open.unanswered.username);
         let (action, number) = match open.asked {
-            Asked::App { number } => (UserAction::App, number),
-            Asked::Call { .. } => (UserAction::Call, None),
-            Asked::Reply { .. } => (UserAction::Reply, None),
-            Asked::Text { is_due: false, .. } => (UserAction::Text, None),
-            Asked::Text { is_due: true, .. } => {
+            ChallengeMethod::App { number } => (UserAction::App, number),
+            ChallengeMethod::Call { .. } => (UserAction::Call, None),
+            ChallengeMethod::Reply { .. } => (UserAction::Reply, None),
+            ChallengeMethod::Text { is_due: false, .. } => (UserAction::Text, None),
+            ChallengeMethod::Text { is_due: true, .. } => {
                 let login = ApiLogin::known(asker, open.unanswered.request, username.clone());
                 let nothing = Credential::Typed(Zeroizing::default());
                 let request = self.api_request(&login, nothing, None);
@@ -375,7 +381,8 @@ impl Logins {
                 let (first, challenge) = (open.first, open.unanswered.challenge);
                 let prompted_login =
                     PromptedLogin { user, first, challenge, reply_attributes: None };
-                let outcome = self.prompt_user(&request, prompted_login, Opened::of(open)).await?;
+                let outcome =
+                    self.prompt_user(&request, prompted_login, OpenedChallenge::of(open)).await?;
                 return self.challenge_status(asker, username, outcome);
             }
         };

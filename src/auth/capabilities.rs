@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use watchword_cluster::ProposeError;
-use watchword_core::client::RadiusHabits;
+use watchword_core::client::RadiusCapabilities;
 use watchword_core::command::{LearnClient, LearnServer, LoginOrigin};
 use watchword_core::id::{ClientId, DirectoryId};
 use watchword_core::state::State;
@@ -21,11 +21,11 @@ impl Logins {
         &self,
         (client, revision): (ClientId, u64),
         address: IpAddr,
-        habits: RadiusHabits,
+        capabilities: RadiusCapabilities,
     ) -> Result<(), ProposeError> {
         let by_address = self.cluster.look(State::rules).learns_by_address;
         let origin = by_address.then_some(LoginOrigin { revision, address });
-        self.cluster.propose(LearnClient { client, habits, origin }.into()).await.map(drop)
+        self.cluster.propose(LearnClient { client, capabilities, origin }.into()).await.map(drop)
     }
 
     /// Records that a directory's server signs its replies, so that all nodes demand signatures. No

@@ -27,7 +27,7 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use watchword_cluster::{Cluster, ProposeError, ReadError};
-use watchword_core::recording::{Recording, Spoken};
+use watchword_core::recording::{PromptKey, Recording};
 use watchword_core::state::State;
 use watchword_core::{Applied, Command};
 use watchword_keys::Keyring;
@@ -141,7 +141,7 @@ impl Logins {
     }
 
     /// The recording that an administrator has made for calls, if there is one.
-    pub fn recording(&self, spoken: Spoken) -> Option<Recording> {
+    pub fn recording(&self, spoken: PromptKey) -> Option<Recording> {
         self.cluster.look(|state| state.recording(spoken).cloned())
     }
 

@@ -12,7 +12,7 @@ use watchword_core::command::{Decision, FirstProof, Proof};
 use watchword_core::directory::Directory;
 use watchword_core::factor::Factor;
 use watchword_core::id::{ClusterId, DeviceId, DirectoryId, RequestId, UserId};
-use watchword_core::login::attempt::{Asker, Decided, Exemption, Reason, Verdict};
+use watchword_core::login::attempt::{Asker, Exemption, PastDecision, Reason, Verdict};
 use watchword_core::login::policy;
 use watchword_core::provider::Medium;
 use watchword_core::settings::Settings;
@@ -261,7 +261,7 @@ pub(crate) fn recent_decision(
     now: Timestamp,
 ) -> Option<Decision> {
     match state.attempts().decision(request, now)? {
-        Decided::Lately(attempt, earlier) => Some(Decision::again(attempt, earlier)),
-        Decided::LongAgo => None,
+        PastDecision::Lately(attempt, earlier) => Some(Decision::again(attempt, earlier)),
+        PastDecision::LongAgo => None,
     }
 }

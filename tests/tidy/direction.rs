@@ -89,9 +89,7 @@ fn a_crate_that_uses_one_above_it_is_noticed() {
 /// Who may name the replica besides `auth` and `admin`, and why.
 const CLUSTER_USERS: &[(&str, &str)] = &[
     ("src/program/node/", "opens and closes it"),
-    ("src/program/node/renewal.rs", "follows the data key in force"),
     ("src/program/join/", "makes an empty one"),
-    ("src/program/node/setup_stage.rs", "asks whether there is one"),
     ("src/program/cli/host/log_dump.rs", "reads the store of a stopped node"),
 ];
 

@@ -5,6 +5,7 @@
 //!
 //! * `direction`: who may import, name and propose to whom
 //! * `text`: what a source says about itself, and what it may not hold
+//! * `format`: who may encode the state, and name feature levels
 //! * `document`: what people read
 //! * `links`: where the documents lead
 //! * `supply_chain`: what is built in, under which licences
@@ -15,6 +16,7 @@
 mod direction;
 mod document;
 mod files;
+mod format;
 mod links;
 mod supply_chain;
 mod text;

@@ -226,11 +226,11 @@ impl<'a> BlockReader<'a> {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
+    use watchword_core::Entry;
     use watchword_core::command::BlockUser;
     use watchword_core::format::Format;
     use watchword_core::id::UserId;
     use watchword_core::time::Timestamp;
-    use watchword_core::{Command, Entry};
 
     use super::*;
 

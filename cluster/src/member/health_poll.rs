@@ -20,7 +20,7 @@ use openraft::type_config::TypeConfigExt;
 use serde::{Deserialize, Serialize};
 use watchword_base::compiled_here;
 use watchword_core::State;
-use watchword_core::format::FEATURE_LEVEL;
+use watchword_core::format::{FEATURE_LEVEL, Format};
 use watchword_core::time::Timestamp;
 use watchword_proto::Frame;
 
@@ -456,7 +456,7 @@ async fn ask(cluster: &Cluster, id: NodeId, address: String) {
     let distance = in_ms(report.clock).saturating_sub(i64::midpoint(asked, answered));
     let Frame { feature_level, not_ready, drained, unreached, .. } = answer.into_inner();
     // The first release does not send its feature level.
-    let feature_level = feature_level.max(1);
+    let feature_level = feature_level.max(Format::OLDEST.level());
     survey.note(
         id,
         distance,

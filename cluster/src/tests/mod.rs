@@ -25,9 +25,9 @@ use std::sync::Arc;
 use futures::executor::block_on;
 use openraft::EntryPayload;
 use openraft::entry::RaftEntry as _;
+use watchword_core::Entry;
 use watchword_core::format::Format;
 use watchword_core::time::Timestamp;
-use watchword_core::{Command, Entry};
 
 use common::add_user;
 

@@ -18,7 +18,7 @@ pub(crate) struct Requests {
 }
 
 /// What is known about a request.
-pub(crate) enum Fate {
+pub(crate) enum RequestStatus {
     /// Its change was made.
     Made,
     /// Its change was not made.
@@ -29,11 +29,11 @@ pub(crate) enum Fate {
 
 impl Requests {
     /// What has become of `request`, whose node knew the log up to `since` when the request came.
-    pub(crate) fn fate(&self, request: RequestId, since: u64) -> Fate {
+    pub(crate) fn status(&self, request: RequestId, since: u64) -> RequestStatus {
         match self.made.get(&request) {
-            Some(_) => Fate::Made,
-            None if since < self.forgotten => Fate::Forgotten,
-            None => Fate::New,
+            Some(_) => RequestStatus::Made,
+            None if since < self.forgotten => RequestStatus::Forgotten,
+            None => RequestStatus::New,
         }
     }
 
@@ -81,13 +81,13 @@ mod tests {
         let mut requests = Requests::default();
         let last = CHANGES_MAX as u64 + 10;
         (1..=last).for_each(|index| requests.note(request(index), index));
-        assert!(matches!(requests.fate(request(last), 0), Fate::Made));
-        assert!(matches!(requests.fate(request(11), 0), Fate::Made));
-        assert!(matches!(requests.fate(request(10), 0), Fate::Forgotten));
-        assert!(matches!(requests.fate(request(last + 1), 9), Fate::Forgotten));
-        assert!(matches!(requests.fate(request(last + 1), 10), Fate::New));
+        assert!(matches!(requests.status(request(last), 0), RequestStatus::Made));
+        assert!(matches!(requests.status(request(11), 0), RequestStatus::Made));
+        assert!(matches!(requests.status(request(10), 0), RequestStatus::Forgotten));
+        assert!(matches!(requests.status(request(last + 1), 9), RequestStatus::Forgotten));
+        assert!(matches!(requests.status(request(last + 1), 10), RequestStatus::New));
         let copy = Requests::from_parts(requests.to_parts());
         assert_eq!(copy.to_parts(), requests.to_parts());
-        assert!(matches!(copy.fate(request(10), 0), Fate::Forgotten));
+        assert!(matches!(copy.status(request(10), 0), RequestStatus::Forgotten));
     }
 }

@@ -198,7 +198,7 @@ impl Accesses {
 
     /// Corrects times that a clock has stamped while it ran ahead. An end that lies after the
     /// latest entry, at `ahead`, moves back with it.
-    pub(crate) fn put_back(&mut self, shift: Shift, ahead: Timestamp) {
+    pub(crate) fn correct_time(&mut self, shift: Shift, ahead: Timestamp) {
         let moved = |(id, access): (AccessId, &Access)| {
             let until = access.until.map(|end| if end > ahead { shift.back(end) } else { end });
             let moment = |at| shift.moment(at);

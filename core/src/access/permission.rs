@@ -5,12 +5,10 @@
 
 use std::fmt;
 
-use serde::{Deserialize, Serialize};
-
 macro_rules! permissions {
     ($($variant:ident = $name:literal: $doc:literal,)*) => {
         /// A permission.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Permission {
             $(#[doc = $doc] $variant,)*
         }

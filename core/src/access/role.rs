@@ -56,14 +56,14 @@ pub struct Grant {
 
 /// The users to whom somebody may do something.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Reach {
+pub enum UserScope {
     /// All of them, and everything else.
     Everybody,
     /// Those who are in one of these groups.
     Groups(BTreeSet<Arc<str>>),
 }
 
-impl Reach {
+impl UserScope {
     /// Whether it covers `user`. `None` stands for anything but a user.
     pub fn covers(&self, user: Option<&User>) -> bool {
         match self {
@@ -154,7 +154,7 @@ impl State {
     ///
     /// # Errors
     /// When there are none.
-    pub fn reach(&self, actor: &Actor, permission: Permission) -> Result<Reach, Refusal> {
+    pub fn reach(&self, actor: &Actor, permission: Permission) -> Result<UserScope, Refusal> {
         let person = |id| {
             self.check_admitted(id)?;
             let grants = self.grants(id).iter().filter(|grant| {
@@ -163,7 +163,7 @@ impl State {
             Ok::<_, Refusal>(grants.map(|grant| &*grant.groups).collect::<Vec<_>>())
         };
         let covered = match actor {
-            Actor::Node(_) | Actor::Local { .. } => return Ok(Reach::Everybody),
+            Actor::Node(_) | Actor::Local { .. } => return Ok(UserScope::Everybody),
             Actor::Administrator { user, .. } => person(*user)?,
             Actor::User(_) => Vec::new(),
             Actor::Session { user, session } => {
@@ -188,11 +188,11 @@ impl State {
         };
         let is_unlimited = covered.iter().any(|groups| groups.is_empty());
         match is_unlimited {
-            true => Ok(Reach::Everybody),
+            true => Ok(UserScope::Everybody),
             false if covered.is_empty() || !permission.is_about_users() => {
                 Err(Refusal::NotPermitted(permission))
             }
-            false => Ok(Reach::Groups(covered.into_iter().flatten().cloned().collect())),
+            false => Ok(UserScope::Groups(covered.into_iter().flatten().cloned().collect())),
         }
     }
 

@@ -73,7 +73,7 @@ pub struct ClientPolicy {
     pub trusted_networks: Arc<[IpNet]>,
     /// Whether a user who has shown both factors recently needs only the first one. `None`: the
     /// user always needs both.
-    pub remembering: Option<Remembering>,
+    pub remembering: Option<RememberRule>,
 
     /// Whether the login shows a number that the user must repeat in the app. For this, the client
     /// must support challenges.
@@ -123,7 +123,7 @@ impl SecondFactor {
 
 /// How long, and where, a login with both factors counts for later logins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Remembering {
+pub struct RememberRule {
     /// How long it counts, in milliseconds. The logins that it helps do not extend this time.
     pub for_ms: u64,
     /// Where it counts.
@@ -339,8 +339,8 @@ pub struct RadiusClient {
     /// Whether a request with Proxy-State but without Message-Authenticator is dropped.
     pub limit_proxy_state: Requirement,
     /// What accepted logins from any of its addresses have shown. From feature level 2 on, `auto`
-    /// looks at each address for itself: see [`crate::State::habits`].
-    pub habits: RadiusHabits,
+    /// looks at each address for itself: see [`crate::State::capabilities`].
+    pub capabilities: RadiusCapabilities,
     /// What an accept carries.
     pub reply: ReplyPolicy,
 }
@@ -388,15 +388,15 @@ impl Requirement {
 /// What accepted logins have shown about a RADIUS client. Only an accepted login proves that the
 /// request came from somebody who knows the shared secret.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct RadiusHabits {
+pub struct RadiusCapabilities {
     /// It signs requests with Message-Authenticator.
     pub signs: bool,
     /// It sends requests without Proxy-State, so it is no proxy.
     pub is_no_proxy: bool,
 }
 
-impl RadiusHabits {
-    /// Returns the habits that at least one of the two has.
+impl RadiusCapabilities {
+    /// Returns the capabilities that at least one of the two has.
     #[must_use]
     pub fn or(self, other: Self) -> Self {
         Self {

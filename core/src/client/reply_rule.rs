@@ -126,12 +126,13 @@ impl ReplyFilter {
 
 /// Whether `bytes` are one or more whole attributes with values, none of which the protocol writes
 /// itself.
-pub(crate) fn is_sayable(bytes: &[u8]) -> bool {
+pub(crate) fn is_valid_reply(bytes: &[u8]) -> bool {
     let Some(attributes) = split(bytes) else { return false };
     !attributes.is_empty()
         && attributes.into_iter().all(|(kind, value)| {
-            let is_sayable = kind != 0 && !value.is_empty();
-            is_sayable && ids(kind, value).is_some_and(|ids| !ids.iter().any(|id| id.is_reserved()))
+            let is_valid_reply = kind != 0 && !value.is_empty();
+            is_valid_reply
+                && ids(kind, value).is_some_and(|ids| !ids.iter().any(|id| id.is_reserved()))
         })
 }
 
@@ -191,7 +192,7 @@ mod tests {
             &[26, 9, 0, 0, 1, 0x37, 28, 3, 1],
             &[18, 3, b'a'],
         ] {
-            assert!(is_sayable(bytes), "{bytes:?}");
+            assert!(is_valid_reply(bytes), "{bytes:?}");
         }
         for bytes in [
             &[][..],
@@ -209,7 +210,7 @@ mod tests {
             &[26, 12, 0, 0, 1, 0x37, 28, 3, 1, 26, 3, 1],
             &[26, 7, 0, 0, 1, 0x37, 16],
         ] {
-            assert!(!is_sayable(bytes), "{bytes:?}");
+            assert!(!is_valid_reply(bytes), "{bytes:?}");
         }
     }
 

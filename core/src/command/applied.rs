@@ -3,7 +3,7 @@
 use super::Refusal;
 use crate::id::ChallengeId;
 use crate::login::attempt::{Attempt, Verdict};
-use crate::login::open_challenge::{Asked, OpenChallenge};
+use crate::login::open_challenge::{ChallengeMethod, OpenChallenge};
 use crate::node::NodeId;
 use crate::time::Timestamp;
 
@@ -24,7 +24,7 @@ pub enum Applied {
     /// The node has this id.
     Admitted(NodeId),
     /// The login waits for its user.
-    Opened(Opened),
+    Opened(OpenedChallenge),
     /// It decided these attempts, in order; `None`: as [`Applied::Stale`].
     ConcludedAll(Vec<Option<Decision>>),
 }
@@ -58,16 +58,16 @@ impl Decision {
 
 /// A challenge that a request waits for, or has asked its user to answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Opened {
+pub struct OpenedChallenge {
     /// Its id. If this is the proposer's own, this entry has opened the challenge.
     pub id: ChallengeId,
     /// The time at which it expires.
     pub expires: Timestamp,
     /// How the user is asked.
-    pub asked: Asked,
+    pub asked: ChallengeMethod,
 }
 
-impl Opened {
+impl OpenedChallenge {
     /// Returns the data for a request that waits for `open`.
     pub fn of(open: &OpenChallenge) -> Self {
         let &OpenChallenge { id, expires, asked, .. } = open;

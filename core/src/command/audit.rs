@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use smol_str::SmolStr;
 
-use super::{Moment, RecordDigest, Refusal, Seen};
+use super::{Moment, RecordDigest, RecordVersion, Refusal};
 use crate::access::actor::Actor;
 use crate::format::Fields;
 use crate::history::record::{Event, Record};
 use crate::id::{AccessId, ClientId, DeviceId, DirectoryId, ProviderId, TokenId, UserId};
 use crate::node::NodeId;
-use crate::recording::Spoken;
+use crate::recording::PromptKey;
 use crate::settings::Value;
 use crate::state::State;
 use crate::user::self_service::SelfService;
@@ -33,7 +33,7 @@ pub(super) trait Audited {
     }
 
     /// Its record with this version, if a caller may make it depend on that.
-    fn expecting(&self, _version: RecordDigest) -> Option<Seen> {
+    fn expecting(&self, _version: RecordDigest) -> Option<RecordVersion> {
         None
     }
 
@@ -68,7 +68,7 @@ pub(super) enum Target {
     Directory(DirectoryId),
     Provider(ProviderId),
     Dictionary(Arc<str>),
-    Recording(Spoken),
+    Recording(PromptKey),
     Settings(Vec<Arc<str>>),
     Node(NodeId),
     Token(TokenId),
@@ -96,7 +96,7 @@ impl Subject {
     }
 
     /// A recording.
-    pub(super) fn recording(spoken @ (language, prompt): Spoken) -> Self {
+    pub(super) fn recording(spoken @ (language, prompt): PromptKey) -> Self {
         Self::new(&format!("{} in {language}", prompt.name()), Target::Recording(spoken))
     }
 
@@ -145,9 +145,7 @@ impl Subject {
                     exported.for_each(|(serial, exported)| fields.add(serial, exported));
                 }
             },
-            Target::Client(id) => {
-                state.client(*id).into_iter().for_each(|it| fields.add_client(it))
-            }
+            Target::Client(id) => state.client(*id).into_iter().for_each(|it| fields.add("", it)),
             Target::Directory(id) => {
                 state.directory(*id).into_iter().for_each(|it| fields.add("", it));
             }
@@ -226,7 +224,7 @@ pub(super) fn record_own_change(
 ) {
     let changes = before.changes(&subject.fields(state));
     let actor = Actor::User(user);
-    state.tell(Record::Event(Box::new(Event {
+    state.add_record(Record::Event(Box::new(Event {
         time: at.now,
         by: state.actor_name(&actor),
         actor,

@@ -10,13 +10,13 @@ use super::access::end_sessions::end_other_sessions;
 use super::audit::Audited;
 use super::{Applied, Apply, Command, Moment, Refusal};
 use crate::access::actor::Actor;
-use crate::access::idempotency::Fate;
+use crate::access::idempotency::RequestStatus;
 use crate::history::record::{Event, FieldChange, Record};
 use crate::id::RequestId;
 use crate::mutant::Mutant;
 use crate::sealed::Sealed;
 use crate::state::State;
-use crate::user::notice::{News, Notice};
+use crate::user::notice::{Notice, NoticeKind};
 
 /// Makes a change for somebody, once.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,11 +35,11 @@ pub struct Change {
 
 impl Apply<Applied> for Change {
     fn apply(&self, state: &mut State, at: Moment) -> Result<Applied, Refusal> {
-        let Change { request, since, actor, from, command } = self;
-        match state.requests.fate(*request, *since) {
-            Fate::Made if !Mutant::ChangeAgain.is_active() => return Ok(Applied::Done),
-            Fate::Forgotten => return Err(Refusal::RequestForgotten),
-            Fate::Made | Fate::New => {}
+        let Self { request, since, actor, from, command } = self;
+        match state.requests.status(*request, *since) {
+            RequestStatus::Made if !Mutant::ChangeAgain.is_active() => return Ok(Applied::Done),
+            RequestStatus::Forgotten => return Err(Refusal::RequestForgotten),
+            RequestStatus::Made | RequestStatus::New => {}
         }
         let audited = command.audited().ok_or(Refusal::NoChange)?;
         match state.check_change(actor, command) {
@@ -72,7 +72,7 @@ impl Apply<Applied> for Change {
             let after = Some(reason.clone());
             changes.push(FieldChange { field: "reason".into(), before: None, after });
         }
-        state.tell(Record::Event(Box::new(Event {
+        state.add_record(Record::Event(Box::new(Event {
             time: at.now,
             actor: actor.clone(),
             by,
@@ -120,7 +120,7 @@ fn self_service(
     state: &State,
     actor: &Actor,
     change: &dyn Audited,
-) -> Option<Result<Option<News>, Refusal>> {
+) -> Option<Result<Option<NoticeKind>, Refusal>> {
     let &Actor::Session { user, session } = actor else { return None };
     Some(change.self_service(state, user, session)?.check(state, user, session))
 }

@@ -16,7 +16,7 @@ use crate::state::State;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IfUnchanged {
     /// The record as it was read.
-    pub seen: Seen,
+    pub seen: RecordVersion,
     /// The command to apply if the record is still the same.
     pub command: Box<Command>,
 }
@@ -38,7 +38,7 @@ impl Apply<Applied> for IfUnchanged {
 
 /// A record as it was read. `None`: there was none.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Seen {
+pub enum RecordVersion {
     /// A client.
     Client(ClientId, Option<RecordDigest>),
     /// A directory.
@@ -54,7 +54,7 @@ pub enum Seen {
 /// A digest of a record.
 pub type RecordDigest = [u8; 16];
 
-impl Seen {
+impl RecordVersion {
     /// The client as `state` has it.
     pub fn client(state: &State, id: ClientId) -> Self {
         Self::Client(id, state.client(id).map(|it| state.format().version(it)))

@@ -118,7 +118,7 @@ mod user {
     pub(super) mod validation;
 }
 
-pub use applied::{Applied, Decision, Opened};
+pub use applied::{Applied, Decision, OpenedChallenge};
 pub use client::put_client::{ClientFields, PutClient, RadiusFields};
 pub use device::new_device::NewDevice;
 pub use directory::put_directory::PutDirectory;
@@ -313,7 +313,7 @@ impl Command {
     }
 
     /// The record that it changes, with this version. `None`: it changes no record that has one.
-    pub fn expecting(&self, version: RecordDigest) -> Option<Seen> {
+    pub fn expecting(&self, version: RecordDigest) -> Option<RecordVersion> {
         self.audited()?.expecting(version)
     }
 

@@ -16,15 +16,16 @@
 //!   field that no format declares, or whose type has changed.
 //! * Older formats leave an added field out, and read it as its default. A command in which it has
 //!   another value needs the newer feature level, like a command with an added variant.
-//! * The history names fields and variants as they stand here. After a rename, `new as old` keeps the
-//!   released name.
-//! * `#[moved]` marks a field that older formats store somewhere else. The history leaves it out.
-//!   `#![earlier(Type)]` names the code that stores such a field; see [`Earlier`].
+//! * The history and `log dump` name fields and variants as they stand here. After a rename, `new as old`
+//!   keeps the released name.
+//! * `#[moved]` marks a field that older formats store somewhere else, and `#![earlier(Type)]` names the
+//!   code that puts it there; see [`Earlier`].
 //!
 //! [`Stored`]: super::stored::Stored
 
 use super::Format;
 use super::bytes::{Malformed, Reader, Writer};
+use super::description::Description;
 
 /// The format that has added a field.
 #[derive(Clone, Copy)]
@@ -50,6 +51,9 @@ pub(super) trait Earlier<T> {
 
     /// Reads the next value if it is one of these.
     fn read(input: &mut Reader<'_>) -> Result<Option<T>, Malformed>;
+
+    /// Shows `value` in that arrangement, whatever the format. `plain` is what its layout shows.
+    fn describe(value: &T, format: Format, plain: Description) -> Description;
 }
 
 /// Declares the types that a format introduces.
@@ -65,7 +69,10 @@ macro_rules! layouts {
 /// declaration of each type passes.
 macro_rules! additions {
     ($format:ident: $($kind:ident $name:ident $body:tt)*) => {
-        $($crate::format::layout::check_types!($kind $name $body);)*
+        $(
+            const _: Option<&$name> = None;
+            $crate::format::layout::check_types!($kind $name $body);
+        )*
         $crate::format::layout::additions!(($) $format $($name $body)*);
     };
     // A macro that defines another cannot write `$` itself.
@@ -139,28 +146,29 @@ macro_rules! implement {
             impl Stored for $name {
                 fn write(&self, out: &mut Writer) {
                     $($(write_earlier!($earlier, $since, self, out);)?)*
-                    // An error here: declare the field in core/src/format/v3.rs.
-                    let Self { $($field,)* $($($added,)*)* } = self;
+                    let Self { $($field,)* $($($added,)*)* } = self; // A new field goes into v3.rs.
                     $($field.write(out);)*
                     $($(out.added(Since::new(Format::$since)$(.$mode())?, $added);)*)*
                 }
 
                 fn read(input: &mut Reader<'_>) -> Result<Self, Malformed> {
                     $($(read_earlier!($earlier, $since, input);)?)*
-                    Ok(Self {
+                    Ok(Self { // A new field goes into v3.rs.
                         $($field: input.read()?,)*
                         $($($added: input.added(Since::new(Format::$since)$(.$mode())?)?,)*)*
                     })
                 }
 
                 fn describe(&self, format: Format) -> Description {
-                    Description::Nothing
+                    let described = Description::EMPTY
                         $(.with(label!($field $($label)?), self.$field.describe(format)))*
                         $($(.with_added(
                             (Since::new(Format::$since)$(.$mode())?, format),
                             label!($added $($added_label)?),
                             &self.$added,
-                        ))*)*
+                        ))*)*;
+                    $($(describe_earlier!($earlier, self, format, described);)?)*
+                    described
                 }
             }
         };
@@ -177,8 +185,8 @@ macro_rules! implement {
             impl Stored for $name {
                 fn write(&self, out: &mut Writer) {
                     $($(write_earlier!($earlier, $since, self, out);)?)*
-                    // An error here: declare the variant in core/src/format/v3.rs.
-                    match self {$($(
+                    match self { // A new variant goes into v3.rs.
+                        $($(
                         Self::$variant $((each!($one, one) $(, each!($two, two))?))? $({ $($field),* })? => {
                             out.tag(Format::$since, $tag);
                             $(each!($one, one).write(out); $(each!($two, two).write(out);)?)?
@@ -198,16 +206,19 @@ macro_rules! implement {
                 }
 
                 fn describe(&self, _format: Format) -> Description {
-                    match self {$($(
+                    let described = match self {$($(
                         Self::$variant $((each!($one, one) $(, each!($two, two))?))? $({ $($field),* })? => {
-                            Description::Variant(label!($variant $($label)?))
-                                $(.with_items(vec![
-                                    each!($one, one).describe(_format),
-                                    $(each!($two, two).describe(_format))?
-                                ]))?
-                                $($(.with(label!($field $($field_label)?), $field.describe(_format)))*)?
+                            let _content = Description::EMPTY
+                                $($(.with(label!($field $($field_label)?), $field.describe(_format)))*)?;
+                            $(let _content = Description::items(vec![
+                                each!($one, one).describe(_format),
+                                $(each!($two, two).describe(_format))?
+                            ]);)?
+                            _content.in_variant(label!($variant $($label)?))
                         }
-                    )*)*}
+                    )*)*};
+                    $($(describe_earlier!($earlier, self, _format, described);)?)*
+                    described
                 }
             }
         };
@@ -232,7 +243,13 @@ macro_rules! read_earlier {
     };
 }
 
-/// The name of a field or variant in the history.
+macro_rules! describe_earlier {
+    ($earlier:path, $value:expr, $format:ident, $described:ident) => {
+        let $described = <$earlier as Earlier<Self>>::describe($value, $format, $described);
+    };
+}
+
+/// The released name of a field or variant.
 macro_rules! label {
     ($name:ident) => {
         stringify!($name)
@@ -250,15 +267,18 @@ macro_rules! each {
 }
 
 pub(super) use {
-    additions, check_types, each, implement, label, layouts, read_earlier, write_earlier,
+    additions, check_types, describe_earlier, each, implement, label, layouts, read_earlier,
+    write_earlier,
 };
 
 /// What the conversions need.
 pub(super) mod prelude {
-    pub(in crate::format) use super::{Earlier, Since, each, label, read_earlier, write_earlier};
+    pub(in crate::format) use super::{
+        Earlier, Since, describe_earlier, each, label, read_earlier, write_earlier,
+    };
     pub(in crate::format) use crate::format::Format;
     pub(in crate::format) use crate::format::bytes::{Malformed, Reader, Writer};
-    pub(in crate::format) use crate::format::describe::Description;
+    pub(in crate::format) use crate::format::description::Description;
     pub(in crate::format) use crate::format::stored::Stored;
 }
 

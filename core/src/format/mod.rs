@@ -13,9 +13,10 @@
 //! compute the same digests, and a cluster can go back until its level is raised. [`Rules`] says
 //! which rules `apply` follows at each level.
 
+mod audit_fields;
 mod bytes;
 pub mod codec;
-mod describe;
+mod description;
 mod embedded;
 mod layout;
 mod preview;
@@ -26,11 +27,12 @@ mod v1;
 mod v2;
 mod v3;
 
-pub(crate) use describe::Fields;
+pub(crate) use audit_fields::Fields;
 pub use preview::LoginPreview;
 pub use rules::Rules;
 pub use snapshot::SnapshotError;
 
+use serde::Serialize;
 use sha2::{Digest, Sha256};
 
 use crate::command::{Command, Entry, RecordDigest, Refusal};
@@ -158,6 +160,11 @@ impl Entry {
     /// When it cannot be written in `format`.
     pub fn encode(&self, format: Format) -> Result<Vec<u8>, EncodeError> {
         Writer::of(self, format).finish_whole()
+    }
+
+    /// The entry with the released names of its fields, for JSON. Secrets stay sealed.
+    pub fn described(&self) -> impl Serialize + use<> {
+        self.describe(Format::NEWEST)
     }
 
     /// Reads an entry in any format.

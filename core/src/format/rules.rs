@@ -44,7 +44,7 @@ rules! {
         corrects_time,
         /// Two nodes can swap their addresses.
         swaps_node_addresses,
-        /// Each address of a RADIUS client has its own habits.
+        /// Each address of a RADIUS client has its own capabilities.
         learns_by_address,
         /// A request still counts after a change of its client that keeps its secret and address.
         survives_client_edits,

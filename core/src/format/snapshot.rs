@@ -10,12 +10,12 @@ use sha2::{Digest, Sha256};
 use super::Format;
 use super::bytes::{Malformed, Reader, Writer};
 use super::codec::{DecodeError, EncodeError};
-use super::describe::Description;
+use super::description::Description;
 use super::stored::Stored;
 use super::v2::SideTables;
 use crate::access::Accesses;
 use crate::access::idempotency::Requests;
-use crate::client::capabilities::Habits;
+use crate::client::capabilities::CapabilityTable;
 use crate::history::History;
 use crate::history::event::Events;
 use crate::login::attempt::Attempts;
@@ -24,7 +24,7 @@ use crate::login::held_reply::HeldReplies;
 use crate::login::open_challenge::OpenChallenges;
 use crate::login::recent_accepts::AcceptedLogins;
 use crate::login::remembered::RecentLogins;
-use crate::login::sms_dedup::HeardTexts;
+use crate::login::sms_dedup::SmsDedup;
 use crate::login::unfinished::UnfinishedLogins;
 use crate::mutant::Mutant;
 use crate::persistent_map::OrdMap;
@@ -74,7 +74,7 @@ parts! { |state, side|
     1.. => state.nodes, state.data_keys;
     2.. => state.unfinished, state.attempts.steps;
     2 => side.valid_since;
-    2.. => state.heard_texts, state.spent_steps, state.accepted_logins, state.habits;
+    2.. => state.sms_dedup, state.spent_steps, state.accepted_logins, state.capabilities;
     2 => side.names;
     2.. => state.requests, state.roles, state.administrators, state.history, state.accesses;
     2 => side.explanations;
@@ -109,10 +109,10 @@ const _: fn(State) = |state| {
         nodes: _,
         data_keys: _,
         unfinished: _,
-        heard_texts: _,
+        sms_dedup: _,
         spent_steps: _,
         accepted_logins: _,
-        habits: _,
+        capabilities: _,
         requests: _,
         roles: _,
         administrators: _,
@@ -228,7 +228,7 @@ macro_rules! sequences {
 }
 
 sequences!(AnsweredChallenges, OpenChallenges, Activations, HeldReplies, RecentLogins, Events);
-sequences!(UnfinishedLogins, HeardTexts, AcceptedLogins, Habits);
+sequences!(UnfinishedLogins, SmsDedup, AcceptedLogins, CapabilityTable);
 
 tables! {
     <K: Ord, V: Sized> for OrdMap<K, V> {
@@ -249,7 +249,7 @@ tables! {
         },
     }
     for History {
-        write(Self { next, digest, segments, signed, erased, told: _ }, out) => {
+        write(Self { next, digest, segments, signed, erased, unarchived: _ }, out) => {
             (*next, *digest).write(out);
             segments.write(out);
             signed.write(out);
@@ -257,7 +257,7 @@ tables! {
         },
         read(input) => {
             let ((next, digest), segments, (signed, erased)) = input.read()?;
-            Ok(Self { next, digest, segments, signed, erased, told: Vec::new() })
+            Ok(Self { next, digest, segments, signed, erased, unarchived: Vec::new() })
         },
     }
     for Requests {

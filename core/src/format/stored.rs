@@ -9,7 +9,7 @@ use smol_str::SmolStr;
 
 use super::Format;
 use super::bytes::{Malformed, Reader, Writer};
-use super::describe::Description;
+use super::description::Description;
 use crate::history::Digest;
 use crate::id::{
     AccessId, ChallengeId, ClientId, ClusterId, DeviceId, DirectoryId, EnrolmentId, ProviderId,
@@ -114,7 +114,7 @@ macro_rules! numbers {
             for $type {
                 write(&number, out) => out.number(number.into()),
                 read(input) => input.number()?.try_into().map_err(|_| Malformed::Invalid("number")),
-                describe(number, _) => Description::text(number),
+                describe(&number, _) => Description::Number(number.into()),
             }
         )*}
     };
@@ -127,12 +127,12 @@ stored! {
     for i32 {
         write(number, out) => ((number << 1) ^ (number >> 31)).cast_unsigned().write(out),
         read(input) => u32::read(input).map(|it| (it >> 1).cast_signed() ^ -(it & 1).cast_signed()),
-        describe(number, _) => Description::text(number),
+        describe(&number, _) => Description::Number(number.into()),
     }
     for bool {
         write(&is_so, out) => out.byte(is_so.into()),
         read(input) => input.byte()?.try_into().map_err(|_| Malformed::Invalid("boolean")),
-        describe(&is_so, _) => Description::text(if is_so { "yes" } else { "no" }),
+        describe(&is_so, _) => Description::Bool(is_so),
     }
     for Arc<str> {
         write(text, out) => u8::write_all(text.as_bytes(), out),
@@ -193,9 +193,14 @@ stored! {
         },
     }
     <T> for Option<T> {
-        write(value, out) => { value.is_some().write(out); value.iter().for_each(|it| it.write(out)) },
+        write(value, out) => {
+            value.is_some().write(out);
+            value.iter().for_each(|it| it.write(out))
+        },
         read(input) => bool::read(input)?.then(|| input.read()).transpose(),
-        describe(value, format) => value.as_ref().map_or(Description::Nothing, |it| it.describe(format)),
+        describe(value, format) => {
+            value.as_ref().map_or(Description::Nothing, |it| it.describe(format))
+        },
     }
     <T> for Box<T> {
         write(value, out) => T::write(value, out),
@@ -215,7 +220,9 @@ stored! {
     <T> for Arc<[T]> {
         write(all, out) => T::write_all(all, out),
         // Empty sequences share one allocation.
-        read(input) => T::read_all(input).map(|all| if all.is_empty() { Self::default() } else { all.into() }),
+        read(input) => {
+            T::read_all(input).map(|all| if all.is_empty() { Self::default() } else { all.into() })
+        },
         describe(all, format) => Description::list(all, format),
     }
 }
@@ -240,9 +247,8 @@ wrappers! {
     Digest([u8; 32]) => Stored::describe,
     PublicKey(Arc<[u8]>) => Stored::describe,
     UserName(SmolStr) => Stored::describe,
-    Sealed(Arc<[u8]>) => |ciphertext, _| Description::secret(ciphertext),
+    Sealed(Arc<[u8]>) => |ciphertext, _| Description::Sealed(ciphertext.clone()),
     Recording(Arc<[u8]>) => |sound, _| Description::length(sound.len()),
-    Language([u8; 2]) => |letters, _| Description::Text(letters.map(char::from).iter().collect()),
-    // Nodes that show the history write such times as people do.
-    Timestamp(u64) => |ms, _| Description::Text(format!("@{ms}")),
+    Language([u8; 2]) => |letters, _| Description::Language(Language(*letters)),
+    Timestamp(u64) => |ms, _| Description::Time(Timestamp(*ms)),
 }

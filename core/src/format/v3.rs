@@ -1,7 +1,8 @@
 //! Format 3. It is open until the next release, so new fields, variants and types go here.
 //!
 //! A field or variant of an earlier type goes into `additions!`, and a new type into `layouts!`. A new
-//! variant takes the next free tag. [`super::layout`] explains both macros.
+//! variant takes the next free tag. [`super::layout`] explains both macros. A new field is never
+//! `#[moved]`: that marks the fields that format 2 keeps in twins and side tables.
 
 use core::net::IpAddr;
 use std::sync::Arc;
@@ -10,11 +11,11 @@ use super::layout::{additions, layouts};
 use crate::client::reply_rule::{ReplyFilter, ReplyPolicy, ReplyRule};
 use crate::client::{Client, RadiusClient, RadsecClient};
 use crate::command::{
-    AddUser, AnswerChallenge, Conclude, InviteApp, LearnClient, LoginOrigin, RadiusFields,
-    StartChallenge,
+    AddUser, AnswerChallenge, Command, Conclude, InviteApp, LearnClient, LoginOrigin, PutClient,
+    RadiusFields, StartChallenge,
 };
 use crate::id::DeviceId;
-use crate::login::open_challenge::{LoginMark, OpenChallenge, TextDigest};
+use crate::login::open_challenge::{LoginMark, OpenChallenge, SmsDigest};
 use crate::user::User;
 use crate::user::activation::Activation;
 use crate::user::device::Device;
@@ -62,7 +63,7 @@ additions! { V3:
         #[moved] explanation: Option<Arc<str>>,
     }
     struct AnswerChallenge {
-        #[moved] sms: Option<TextDigest>,
+        #[moved] sms: Option<SmsDigest>,
     }
     struct LearnClient {
         #[moved] origin: Option<LoginOrigin>,

@@ -32,12 +32,12 @@ pub struct UserEvent {
     /// The administrator who did it, [`BY_USER`] or [`BY_TEST`].
     pub by: Arc<str>,
     /// The event.
-    pub deed: Deed,
+    pub kind: UserEventKind,
 }
 
 /// An event about a user.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Deed {
+pub enum UserEventKind {
     /// Every login is refused.
     Blocked {
         /// Until when; `None` for ever.
@@ -100,7 +100,7 @@ impl Events {
         *self = Self::from_records(of_others);
     }
 
-    pub(crate) fn put_back(&mut self, shift: Shift) {
+    pub(crate) fn correct_time(&mut self, shift: Shift) {
         let moved =
             |event: &UserEvent| UserEvent { time: shift.moment(event.time), ..event.clone() };
         *self = Self::from_records(self.iter().map(moved).collect());
@@ -125,9 +125,9 @@ impl State {
         time: Timestamp,
         user: UserId,
         by: &Arc<str>,
-        deed: Deed,
+        kind: UserEventKind,
     ) {
         let Some(username) = self.user(user).map(|user| user.name.clone()) else { return };
-        self.events.record(UserEvent { time, user, username, by: by.clone(), deed });
+        self.events.record(UserEvent { time, user, username, by: by.clone(), kind });
     }
 }

@@ -19,7 +19,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::command::Refusal;
 use crate::format::Format;
-use crate::history::record::{Record, Signed};
+use crate::history::record::{Record, SignedDigest};
 use crate::id::UserId;
 use crate::limits::{NODES_MAX, SEGMENT_RECORDS_MAX, SIGNATURE_BYTES_MAX};
 use crate::node::NodeId;
@@ -61,7 +61,7 @@ pub struct History {
     /// People whose records the nodes erase, each with the number of the first record that stays.
     pub(crate) erased: OrdMap<UserId, u64>,
     /// Records that the archive does not have yet. They are no part of the state.
-    pub(crate) told: Vec<Told>,
+    pub(crate) unarchived: Vec<EncodedRecord>,
 }
 
 /// The beginning of a segment.
@@ -77,7 +77,7 @@ pub struct Segment {
 
 /// A record for the archive.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Told {
+pub struct EncodedRecord {
     /// Its number.
     pub number: u64,
     /// Whether a new segment begins with it.
@@ -122,7 +122,7 @@ impl History {
         self.erased.insert(user, self.next);
     }
 
-    fn tell(&mut self, record: &Record, format: Format, now: Timestamp, attempts: u64) {
+    fn add_record(&mut self, record: &Record, format: Format, now: Timestamp, attempts: u64) {
         let bytes = record.encode(format);
         let day = |time: Timestamp| time.0 / DAY_MS;
         let begins_segment = self.last_segment().is_none_or(|(first, segment)| {
@@ -140,13 +140,13 @@ impl History {
             self.segments.insert(self.next, segment);
         }
         self.digest = self.digest.then(&bytes);
-        self.told.push(Told { number: self.next, begins_segment, bytes });
+        self.unarchived.push(EncodedRecord { number: self.next, begins_segment, bytes });
         self.next += 1;
     }
 
     /// The same history, which goes on in a new archive. Nobody has the records so far.
     pub(crate) fn begun_anew(&self) -> Self {
-        Self { segments: OrdMap::default(), told: Vec::new(), ..self.clone() }
+        Self { segments: OrdMap::default(), unarchived: Vec::new(), ..self.clone() }
     }
 
     fn last_segment(&self) -> Option<(u64, Segment)> {
@@ -186,12 +186,12 @@ impl State {
     }
 
     /// Takes the records that were made since the last call. The caller puts them into the archive.
-    pub fn take_told(&mut self) -> Vec<Told> {
-        std::mem::take(&mut self.history.told)
+    pub fn take_records(&mut self) -> Vec<EncodedRecord> {
+        std::mem::take(&mut self.history.unarchived)
     }
 
     /// Records signatures of the history, if they say more than the last ones.
-    pub(crate) fn sign_history(&mut self, signed: &Signed) -> Result<(), Refusal> {
+    pub(crate) fn sign_history(&mut self, signed: &SignedDigest) -> Result<(), Refusal> {
         let fits = |(_, signature): &(NodeId, Arc<[u8]>)| signature.len() <= SIGNATURE_BYTES_MAX;
         let is_new = (self.history.signed..=self.history.next).contains(&signed.records);
         let count = u32::try_from(signed.signatures.len()).unwrap_or(u32::MAX);
@@ -199,26 +199,26 @@ impl State {
             return Err(Refusal::NoChange);
         }
         self.history.signed = signed.records;
-        self.tell(Record::Signed(Box::new(signed.clone())));
+        self.add_record(Record::Signed(Box::new(signed.clone())));
         Ok(())
     }
 
     /// Begins the history with the logins that the first release has remembered.
-    pub(crate) fn tell_earlier_attempts(&mut self) {
+    pub(crate) fn record_earlier_attempts(&mut self) {
         let attempts: Vec<_> =
             self.attempts.iter_from(0).map(|(n, one)| (n, one.clone())).collect();
         for (number, attempt) in attempts {
-            self.tell(Record::Attempt { number, attempt });
+            self.add_record(Record::Attempt { number, attempt });
         }
     }
 
     /// Adds a record to the history. The first release keeps none.
-    pub(crate) fn tell(&mut self, record: Record) {
+    pub(crate) fn add_record(&mut self, record: Record) {
         if !self.rules().keeps_history {
             return;
         }
         let (now, before) = (self.time, self.history.last_segment());
-        self.history.tell(&record, self.format(), now, self.attempts.next());
+        self.history.add_record(&record, self.format(), now, self.attempts.next());
         if self.history.last_segment() != before {
             let kept_ms = self.settings.history_days().saturating_mul(DAY_MS);
             self.history.forget_before(Timestamp(now.0.saturating_sub(kept_ms)));

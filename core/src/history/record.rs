@@ -34,7 +34,7 @@ pub enum Record {
     /// Something was changed.
     Event(Box<Event>),
     /// Nodes have signed the history so far.
-    Signed(Box<Signed>),
+    Signed(Box<SignedDigest>),
     /// What a program has told the user of an earlier attempt.
     Explained {
         /// The number of that attempt.
@@ -50,7 +50,7 @@ pub enum Record {
 
 /// What several nodes have signed: that the first records of the history have this digest.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Signed {
+pub struct SignedDigest {
     /// How many records there were.
     pub records: u64,
     /// Their digest.

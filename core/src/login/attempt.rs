@@ -382,7 +382,7 @@ impl Reason {
 
 /// The time at which a request was decided.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Decided<'a> {
+pub enum PastDecision<'a> {
     /// In the last [`DECISION_MS`], as this attempt: a copy of the request gets the same answer.
     Lately(u64, &'a Attempt),
     /// Earlier. No client waits that long; somebody has kept the packet.
@@ -443,11 +443,11 @@ impl Attempts {
     }
 
     /// The latest decision on `request` while it is kept.
-    pub fn decision(&self, request: RequestId, now: Timestamp) -> Option<Decided<'_>> {
+    pub fn decision(&self, request: RequestId, now: Timestamp) -> Option<PastDecision<'_>> {
         let number = self.decisions.find(request)?;
         let attempt = self.get(number)?;
         let is_over = now.ms_since(attempt.time) >= DECISION_MS;
-        Some(if is_over { Decided::LongAgo } else { Decided::Lately(number, attempt) })
+        Some(if is_over { PastDecision::LongAgo } else { PastDecision::Lately(number, attempt) })
     }
 
     /// The attempt that has decided `request`, with its number, while it is kept.
@@ -470,11 +470,11 @@ impl Attempts {
     }
 
     /// Corrects the times of attempts that a clock stamped while it ran ahead.
-    pub(crate) fn put_back(&mut self, shift: Shift) {
+    pub(crate) fn correct_time(&mut self, shift: Shift) {
         let is_ahead = |block: &[Attempt]| {
             block.last().is_some_and(|attempt| shift.moment(attempt.time) != attempt.time)
         };
-        let put_back = |block: &mut Arc<Vec<Attempt>>| {
+        let correct_time = |block: &mut Arc<Vec<Attempt>>| {
             for attempt in Arc::make_mut(block) {
                 attempt.time = shift.moment(attempt.time);
             }
@@ -482,9 +482,9 @@ impl Attempts {
         let blocks: Vec<_> = self.blocks.iter().filter(|(_, block)| is_ahead(block)).collect();
         let blocks: Vec<_> = blocks.into_iter().map(|(&number, _)| number).collect();
         for number in blocks {
-            self.blocks.get_mut(&number).into_iter().for_each(put_back);
+            self.blocks.get_mut(&number).into_iter().for_each(correct_time);
         }
-        put_back(&mut self.tail);
+        correct_time(&mut self.tail);
     }
 
     /// Removes what names a person from the attempts of this user.
@@ -594,8 +594,8 @@ mod tests {
         record.record(attempt(7, 1_000), 1_000);
         let first = record.get(0).expect("kept");
         let decided = |now| record.decision(first.request, Timestamp(now));
-        assert_eq!(decided(60_999), Some(Decided::Lately(0, first)));
-        assert_eq!(decided(61_000), Some(Decided::LongAgo));
+        assert_eq!(decided(60_999), Some(PastDecision::Lately(0, first)));
+        assert_eq!(decided(61_000), Some(PastDecision::LongAgo));
     }
 
     #[test]
@@ -605,7 +605,7 @@ mod tests {
         record.record(attempt(1, DECISION_MS), 1_000);
         record.record(attempt(2, DECISION_MS), 1_000);
         let found = record.decision(attempt(1, 0).request, Timestamp(DECISION_MS));
-        assert!(matches!(found, Some(Decided::Lately(1, _))), "{found:?}");
+        assert!(matches!(found, Some(PastDecision::Lately(1, _))), "{found:?}");
     }
 
     #[test]

@@ -78,7 +78,7 @@ impl Lockout {
     }
 
     /// Corrects the times of the failures, and of a lock.
-    pub(crate) fn put_back(&mut self, shift: Shift) {
+    pub(crate) fn correct_time(&mut self, shift: Shift) {
         if self.locked_until.0 != 0 {
             self.locked_until = shift.end(self.last_failure, self.locked_until);
         }

@@ -32,11 +32,11 @@ const TURNS_KEPT: usize = 4_096;
 pub type LoginMark = [u8; 16];
 
 /// A keyed digest of a texted passcode and its challenge.
-pub type TextDigest = [u8; 16];
+pub type SmsDigest = [u8; 16];
 
 /// How a user is asked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Asked {
+pub enum ChallengeMethod {
     /// In the user's apps.
     App {
         /// The number that the login shows and the user must repeat in the app: 10 to 99.
@@ -53,7 +53,7 @@ pub enum Asked {
         /// The telephone that gets the text.
         phone: DeviceId,
         /// The digest of the passcode.
-        passcode: TextDigest,
+        passcode: SmsDigest,
         /// Whether the user can type it now. If not, no provider has taken the text yet; if none
         /// does, the user is asked in another way.
         is_due: bool,
@@ -63,11 +63,11 @@ pub enum Asked {
         /// The telephone that gets the text.
         phone: DeviceId,
         /// The digest of the passcode.
-        passcode: TextDigest,
+        passcode: SmsDigest,
     },
 }
 
-impl Asked {
+impl ChallengeMethod {
     /// Whether the login shows its user something, and then continues with another request.
     pub fn tells(self) -> bool {
         match self {
@@ -105,9 +105,9 @@ pub struct OpenChallenge {
     /// How the first factor was shown.
     pub first: FirstProof,
     /// How the user is asked.
-    pub asked: Asked,
+    pub asked: ChallengeMethod,
     /// How the user should be asked at first.
-    pub asked_first: Asked,
+    pub asked_first: ChallengeMethod,
     /// The user's approval, if the login has not continued yet.
     pub approved: Option<Approval>,
     /// The mark of the login. Another request with the same mark is the same login.

@@ -3,32 +3,32 @@
 //! Providers deliver some texts twice. Somebody can also send a provider's signed request again, to
 //! another node. Such a copy must not count for a login that waits by then.
 
-use crate::limits::{HEARD_TEXT_MS, HEARD_TEXTS_MAX};
-use crate::login::open_challenge::TextDigest;
+use crate::limits::{SEEN_SMS_MAX, SEEN_SMS_MS};
+use crate::login::open_challenge::SmsDigest;
 use crate::persistent_map::OrdMap;
 use crate::time::Timestamp;
 
 /// An answer that was considered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct HeardText {
+pub(crate) struct SeenSms {
     /// A keyed digest of the sender and the text.
-    pub(crate) text: TextDigest,
+    pub(crate) text: SmsDigest,
     /// The time at which it came.
     pub(crate) at: Timestamp,
 }
 
 /// The latest of them.
 #[derive(Clone, Default)]
-pub(crate) struct HeardTexts {
-    by_text: OrdMap<TextDigest, Timestamp>,
-    by_time: OrdMap<(Timestamp, TextDigest), ()>,
+pub(crate) struct SmsDedup {
+    by_text: OrdMap<SmsDigest, Timestamp>,
+    by_time: OrdMap<(Timestamp, SmsDigest), ()>,
 }
 
-impl HeardTexts {
+impl SmsDedup {
     /// Records that `text` has come. Returns whether it is new.
-    pub(crate) fn hear(&mut self, text: TextDigest, now: Timestamp) -> bool {
+    pub(crate) fn note(&mut self, text: SmsDigest, now: Timestamp) -> bool {
         while let Some(&(at, oldest)) = self.by_time.first().map(|(key, ())| key) {
-            if now.ms_since(at) < HEARD_TEXT_MS && self.by_time.len() < HEARD_TEXTS_MAX {
+            if now.ms_since(at) < SEEN_SMS_MS && self.by_time.len() < SEEN_SMS_MAX {
                 break;
             }
             self.by_time.remove(&(at, oldest));
@@ -36,22 +36,22 @@ impl HeardTexts {
         }
         let is_new = !self.by_text.contains_key(&text);
         if is_new {
-            self.insert(HeardText { text, at: now });
+            self.insert(SeenSms { text, at: now });
         }
         is_new
     }
 
-    fn insert(&mut self, HeardText { text, at }: HeardText) {
+    fn insert(&mut self, SeenSms { text, at }: SeenSms) {
         self.by_text.insert(text, at);
         self.by_time.insert((at, text), ());
     }
 
     /// Returns all of them, the oldest first.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = HeardText> {
-        self.by_time.iter().map(|(&(at, text), ())| HeardText { text, at })
+    pub(crate) fn iter(&self) -> impl Iterator<Item = SeenSms> {
+        self.by_time.iter().map(|(&(at, text), ())| SeenSms { text, at })
     }
 
-    pub(crate) fn from_records(records: impl IntoIterator<Item = HeardText>) -> Self {
+    pub(crate) fn from_records(records: impl IntoIterator<Item = SeenSms>) -> Self {
         let mut heard = Self::default();
         records.into_iter().for_each(|one| heard.insert(one));
         heard

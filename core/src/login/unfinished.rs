@@ -12,26 +12,26 @@ use crate::command::FirstProof;
 use crate::id::{ChallengeId, DeviceId};
 use crate::limits::CHALLENGES_MAX;
 use crate::login::attempt::{Acceptance, Reason};
-use crate::login::open_challenge::TextDigest;
+use crate::login::open_challenge::SmsDigest;
 use crate::persistent_map::OrdMap;
 use crate::time::Timestamp;
 
 /// A login that may go on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Unfinished {
+pub struct UnfinishedLogin {
     /// The challenge that its next request answers.
     pub challenge: ChallengeId,
     /// Number of the attempt so far.
     pub attempt: u64,
     /// The result of that attempt.
-    pub so_far: SoFar,
+    pub progress: LoginProgress,
     /// The time after which it can no longer go on.
     pub expires: Timestamp,
 }
 
 /// The result of the attempt so far.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum SoFar {
+pub enum LoginProgress {
     /// Both factors were right, but the PIN must be changed.
     Shown {
         /// How the first factor was shown.
@@ -44,7 +44,7 @@ pub enum SoFar {
     /// The login is over: a request that goes on with it is refused for the same reason.
     Over(Reason),
     /// The user was texted again, and either text may be the one that arrives.
-    Texted(TextBefore),
+    Texted(EarlierSms),
 }
 
 /// Under which id the texts are kept that were sent before the one of the login `id`. The login has an
@@ -55,31 +55,31 @@ pub(crate) fn texts_of(id: ChallengeId) -> ChallengeId {
 
 /// A text that nobody has typed or answered before the next one was sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct TextBefore {
+pub struct EarlierSms {
     /// The challenge that it was sent for. The digest of its passcode depends on it.
     pub challenge: ChallengeId,
     /// The telephone that it was sent to.
     pub phone: DeviceId,
     /// The digest of its passcode.
-    pub passcode: TextDigest,
+    pub passcode: SmsDigest,
 }
 
 /// All logins that may go on.
 #[derive(Clone, Default)]
 pub struct UnfinishedLogins {
-    by_challenge: OrdMap<ChallengeId, Unfinished>,
+    by_challenge: OrdMap<ChallengeId, UnfinishedLogin>,
     by_expiry: OrdMap<(Timestamp, ChallengeId), ()>,
 }
 
 impl UnfinishedLogins {
     /// The login that goes on with an answer to `challenge`.
-    pub fn get(&self, challenge: ChallengeId) -> Option<&Unfinished> {
+    pub fn get(&self, challenge: ChallengeId) -> Option<&UnfinishedLogin> {
         self.by_challenge.get(&challenge)
     }
 
     /// Keeps `login`. Drops logins that have expired at `now`; if there are still too many, also
     /// those that expire first.
-    pub(crate) fn keep(&mut self, login: Unfinished, now: Timestamp) {
+    pub(crate) fn keep(&mut self, login: UnfinishedLogin, now: Timestamp) {
         self.insert(login);
         while let Some(&oldest) = self.by_expiry.first().map(|(key, ())| key) {
             if oldest.0 > now && self.by_expiry.len() <= CHALLENGES_MAX {
@@ -89,25 +89,25 @@ impl UnfinishedLogins {
         }
     }
 
-    fn insert(&mut self, login: Unfinished) {
+    fn insert(&mut self, login: UnfinishedLogin) {
         self.take(login.challenge);
         self.by_expiry.insert((login.expires, login.challenge), ());
         self.by_challenge.insert(login.challenge, login);
     }
 
     /// Removes a login.
-    pub(crate) fn take(&mut self, challenge: ChallengeId) -> Option<Unfinished> {
+    pub(crate) fn take(&mut self, challenge: ChallengeId) -> Option<UnfinishedLogin> {
         let login = self.by_challenge.remove(&challenge)?;
         self.by_expiry.remove(&(login.expires, challenge));
         Some(login)
     }
 
     /// Returns all logins, by challenge.
-    pub fn iter(&self) -> impl Iterator<Item = &Unfinished> {
+    pub fn iter(&self) -> impl Iterator<Item = &UnfinishedLogin> {
         self.by_challenge.iter().map(|(_, login)| login)
     }
 
-    pub(crate) fn from_records(records: Vec<Unfinished>) -> Self {
+    pub(crate) fn from_records(records: Vec<UnfinishedLogin>) -> Self {
         let mut logins = Self::default();
         records.into_iter().for_each(|login| logins.insert(login));
         logins

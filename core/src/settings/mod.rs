@@ -556,7 +556,7 @@ impl Settings {
         }
     }
 
-    pub(crate) fn put_back(&mut self, shift: Shift) {
+    pub(crate) fn correct_time(&mut self, shift: Shift) {
         for change in Arc::make_mut(&mut self.history) {
             change.time = shift.moment(change.time);
         }

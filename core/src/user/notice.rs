@@ -24,18 +24,18 @@ pub struct Notice {
     /// When it happened.
     pub time: Timestamp,
     /// What was changed.
-    pub news: News,
+    pub news: NoticeKind,
     /// The mail address before the change. May be empty.
     pub mail: Arc<str>,
     /// The telephones that were texted or called before the change.
     pub phones: Arc<[Arc<str>]>,
     /// Whether it was sent.
-    pub is_told: bool,
+    pub is_sent: bool,
 }
 
 /// What somebody has changed about the own account.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum News {
+pub enum NoticeKind {
     /// A method was added.
     Added {
         /// The method.
@@ -67,9 +67,9 @@ impl Notices {
     }
 
     /// Those that nobody has sent yet, the oldest first.
-    pub fn untold(&self) -> impl Iterator<Item = (u64, &Arc<Notice>)> {
+    pub fn unsent(&self) -> impl Iterator<Item = (u64, &Arc<Notice>)> {
         let all = self.by_number.iter().map(|(number, notice)| (*number, notice));
-        all.filter(|(_, notice)| !notice.is_told)
+        all.filter(|(_, notice)| !notice.is_sent)
     }
 
     /// Adds a notice, and forgets old ones.
@@ -85,9 +85,9 @@ impl Notices {
     }
 
     /// Records that a notice was sent.
-    pub(crate) fn note_told(&mut self, number: u64) {
+    pub(crate) fn mark_sent(&mut self, number: u64) {
         if let Some(notice) = self.by_number.get_mut(&number) {
-            Arc::make_mut(notice).is_told = true;
+            Arc::make_mut(notice).is_sent = true;
         }
     }
 
@@ -99,7 +99,7 @@ impl Notices {
         theirs.into_iter().filter_map(|number| self.by_number.remove(&number)).collect()
     }
 
-    pub(crate) fn put_back(&mut self, shift: Shift) {
+    pub(crate) fn correct_time(&mut self, shift: Shift) {
         let moved = |(&number, notice): (&u64, &Arc<Notice>)| {
             (number, Arc::new(Notice { time: shift.moment(notice.time), ..Notice::clone(notice) }))
         };
@@ -139,7 +139,7 @@ impl State {
     }
 
     /// A notice for `user`, who is reached as the state knows now.
-    pub(crate) fn notice(&self, user: UserId, time: Timestamp, news: News) -> Option<Notice> {
+    pub(crate) fn notice(&self, user: UserId, time: Timestamp, news: NoticeKind) -> Option<Notice> {
         let record = self.user(user)?;
         let number = |device: &Arc<Device>| Some(device.phone()?.number.clone());
         let mut phones: Vec<_> =
@@ -147,6 +147,6 @@ impl State {
         phones.sort_unstable();
         phones.dedup();
         let (mail, phones) = (record.profile.mail.clone(), phones.into());
-        Some(Notice { user, time, news, mail, phones, is_told: false })
+        Some(Notice { user, time, news, mail, phones, is_sent: false })
     }
 }

@@ -15,7 +15,7 @@ use crate::mutant::Mutant;
 use crate::state::State;
 use crate::user::User;
 use crate::user::device::{Device, Kind};
-use crate::user::notice::News;
+use crate::user::notice::NoticeKind;
 
 macro_rules! offers {
     ($($variant:ident = $name:literal: $doc:literal,)*) => {
@@ -64,7 +64,7 @@ pub(crate) struct SelfService {
     /// Why it goes further than people may go by themselves, if it does.
     pub(crate) refusal: Option<Refusal>,
     /// What the person is told of it.
-    pub(crate) news: Option<News>,
+    pub(crate) news: Option<NoticeKind>,
 }
 
 /// What somebody must have shown for a change.
@@ -96,7 +96,7 @@ impl SelfService {
     /// One that removes a lost device. `None`: it is not the user's.
     pub(crate) fn losing(state: &State, user: UserId, device: DeviceId) -> Option<Self> {
         let device = state.device(device).filter(|device| device.user == Some(user))?;
-        let news = News::Removed { label: device.shown_name() };
+        let news = NoticeKind::Removed { label: device.shown_name() };
         Some(Self { needs: Needs::Second, ..Self::harmless(None) }.announcing(news))
     }
 
@@ -110,7 +110,7 @@ impl SelfService {
     }
 
     /// The same change, of which the person is told.
-    pub(crate) fn announcing(self, news: News) -> Self {
+    pub(crate) fn announcing(self, news: NoticeKind) -> Self {
         Self { news: Some(news), ..self }
     }
 
@@ -120,7 +120,7 @@ impl SelfService {
         state: &State,
         user: UserId,
         session: AccessId,
-    ) -> Result<Option<News>, Refusal> {
+    ) -> Result<Option<NoticeKind>, Refusal> {
         let access = state.own_access(user, session).ok_or(Refusal::AccessUnknown)?;
         let record = state.user(user).ok_or(Refusal::AccessUnknown)?;
         if self.needs != Needs::Session && !state.settings.is_portal_open(record) {

@@ -4,7 +4,7 @@ use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::Grant;
 use watchword_core::client::{
-    CONSOLE, CONSOLE_NAME, ClientPolicy, FirstFactor, Remembering, Scope, SecondFactor,
+    CONSOLE, CONSOLE_NAME, ClientPolicy, FirstFactor, RememberRule, Scope, SecondFactor,
 };
 use watchword_core::command::{
     AddClient, AddKey, Change, ChangeUser, ClientFields, EditClient, EndAccess, EndSessions,
@@ -173,7 +173,7 @@ fn no_program_stands_between_administrators_and_the_nodes() {
         |policy| policy.second_factor = SecondFactor::None,
         |policy| policy.second_factor_of = [("staff".into(), SecondFactor::None)].into(),
         |policy| policy.trusted_networks = ["192.0.2.0/24".parse().expect("a network")].into(),
-        |policy| policy.remembering = Some(Remembering { for_ms: 60_000, scope: Scope::User }),
+        |policy| policy.remembering = Some(RememberRule { for_ms: 60_000, scope: Scope::User }),
         |policy| policy.exemptions.undelivered = true,
         |policy| policy.require_user_match = false,
     ];

@@ -2,16 +2,16 @@
 
 use watchword_core::client::FirstFactor;
 use watchword_core::command::{
-    ActivateApp, AddClient, AddDevice, AnswerChallenge, BlockUser, ChangeSettings, ChangeUser,
-    Decision, DeleteUser, Finding, FirstProof, InviteApp, LoginClaim, NewPassword, NewPin, Opened,
-    Proof, RenewPin, Report, RevokeDevice, ShownBy, StartChallenge, SubscribeApp, Unreached,
-    UnsubscribeApp, UserChange,
+    ActivateApp, AddClient, AddDevice, AnswerChallenge, BlockUser, ChallengeReport, ChangeSettings,
+    ChangeUser, ContactFailure, Decision, DeleteUser, Finding, FirstProof, InviteApp, LoginClaim,
+    NewPassword, NewPin, OpenedChallenge, PinLogin, Proof, RenewPin, RevokeDevice, StartChallenge,
+    SubscribeApp, UnsubscribeApp, UserChange,
 };
 use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::id::{ChallengeId, DeviceId};
-use watchword_core::login::attempt::{Acceptance, Asker, Decided, Reason, Verdict};
+use watchword_core::login::attempt::{Acceptance, Asker, PastDecision, Reason, Verdict};
 use watchword_core::login::challenge::ChallengeRef;
-use watchword_core::login::open_challenge::{Approval, Asked};
+use watchword_core::login::open_challenge::{Approval, ChallengeMethod};
 use watchword_core::sealed::Sealed;
 use watchword_core::time::Timestamp;
 use watchword_core::user::device::{Contact, PublicKey};
@@ -59,7 +59,7 @@ pub(crate) fn open(n: u8, mark: u8) -> StartChallenge {
         id: ChallengeId([n; 16]),
         unanswered: conclude(n.into(), Finding::Failed(Reason::Unanswered)),
         first: FirstProof::Client,
-        asked: Asked::App { number: None },
+        asked: ChallengeMethod::App { number: None },
         mark: [mark; 16],
         received: Timestamp(START + u64::from(n)),
         for_ms: SECONDS * 1000,
@@ -69,11 +69,11 @@ pub(crate) fn open(n: u8, mark: u8) -> StartChallenge {
 }
 
 /// A challenge with a call.
-pub(crate) const CALL: Asked = Asked::Call { by: 7 };
+pub(crate) const CALL: ChallengeMethod = ChallengeMethod::Call { by: 7 };
 
 /// The same, but with a text to device 10.
 pub(crate) fn texted(n: u8, mark: u8) -> StartChallenge {
-    let asked = Asked::Text { phone: device_id(10), passcode: [3; 16], is_due: true };
+    let asked = ChallengeMethod::Text { phone: device_id(10), passcode: [3; 16], is_due: true };
     StartChallenge { asked, ..open(n, mark) }
 }
 
@@ -81,14 +81,14 @@ fn asks(replica: &mut Replica, n: u8, mark: u8) -> Applied {
     replica.apply(Command::StartChallenge(open(n, mark)))
 }
 
-fn answers(replica: &mut Replica, n: u8, answer: Report) -> Applied {
+fn answers(replica: &mut Replica, n: u8, answer: ChallengeReport) -> Applied {
     replica.apply(AnswerChallenge { challenge: ChallengeId([n; 16]), answer, sms: None }.into())
 }
 
 /// The challenge that the login waits for. The node that opened it asks the user.
 fn opened(applied: &Applied) -> Option<ChallengeId> {
     match applied {
-        Applied::Opened(Opened { id, .. }) => Some(*id),
+        Applied::Opened(OpenedChallenge { id, .. }) => Some(*id),
         _ => None,
     }
 }
@@ -97,8 +97,8 @@ fn id(n: u8) -> Option<ChallengeId> {
     Some(ChallengeId([n; 16]))
 }
 
-fn approval() -> Report {
-    Report::Approved(Approval { device: device_id(9), pin: None })
+fn approval() -> ChallengeReport {
+    ChallengeReport::Approved(Approval { device: device_id(9), pin: None })
 }
 
 fn verdict(applied: &Applied) -> Option<Verdict> {
@@ -133,7 +133,7 @@ fn shows(replica: &mut Replica, request: u64, goes_on: Option<Timestamp>) -> App
     let mut open = open(1, 1);
     open.unanswered.request = request_id(request);
     match goes_on {
-        None => open.asked = Asked::App { number: Some(42) },
+        None => open.asked = ChallengeMethod::App { number: Some(42) },
         Some(expires) => open.unanswered.challenge = Some(ChallengeRef { id: open.id, expires }),
     }
     replica.apply(Command::StartChallenge(open))
@@ -171,7 +171,7 @@ fn an_approval_waits_for_the_login_to_go_on_and_can_be_taken_back() {
     replica.now += 1;
     let expires = expiry(&shows(&mut replica, 8, None));
     assert_eq!(approve(&mut replica), Applied::Done);
-    let declined = answers(&mut replica, 1, Report::Declined(device_id(9)));
+    let declined = answers(&mut replica, 1, ChallengeReport::Declined(device_id(9)));
     assert_eq!(verdict(&declined), Some(Verdict::Refused(Reason::Declined)));
     let declined = Some(Verdict::Refused(Reason::Declined));
     assert_eq!(verdict(&shows(&mut replica, 9, expires)), declined, "it is the same login");
@@ -203,7 +203,7 @@ fn an_approval_that_nobody_has_come_back_for_lapses() {
     assert_eq!(answers(&mut replica, 1, approval()), Applied::Done);
     replica.now += SECONDS * 1000;
     let abandoned = Some(Verdict::Refused(Reason::Abandoned));
-    assert_eq!(verdict(&answers(&mut replica, 1, Report::None)), abandoned);
+    assert_eq!(verdict(&answers(&mut replica, 1, ChallengeReport::None)), abandoned);
     assert!(replica.state.open_challenges().is_empty());
     let alice = replica.state.user(user_id(1)).expect("alice");
     let limits = replica.state.settings().passcode_limits();
@@ -217,8 +217,8 @@ fn an_approval_that_nobody_has_come_back_for_lapses() {
 #[test]
 fn the_first_answer_counts() {
     for (first, reason) in [
-        (Report::Declined(device_id(9)), Reason::Declined),
-        (Report::Fraud(device_id(9)), Reason::FraudReported),
+        (ChallengeReport::Declined(device_id(9)), Reason::Declined),
+        (ChallengeReport::Fraud(device_id(9)), Reason::FraudReported),
     ] {
         let mut replica = with_app();
         asks(&mut replica, 1, 1);
@@ -235,7 +235,7 @@ fn one_approval_lets_in_the_latest_request_of_a_login_alone() {
     answers(&mut replica, 1, approval());
     let now = replica.state.time();
     let verdict = |n: u64| match replica.state.attempts().decision(request_id(n), now) {
-        Some(Decided::Lately(attempt, earlier)) => Decision::again(attempt, earlier).verdict,
+        Some(PastDecision::Lately(attempt, earlier)) => Decision::again(attempt, earlier).verdict,
         _ => panic!("decided lately"),
     };
     assert_eq!([verdict(1), verdict(2)], [Verdict::Refused(Reason::Superseded), APPROVED]);
@@ -286,7 +286,7 @@ fn an_approval_for_which_the_client_has_not_waited_lets_its_next_request_in_once
     replica.now += 50_000;
     assert_eq!(answers(&mut replica, 1, approval()), Applied::Done);
     assert_eq!(replica.state.attempts().next(), 0, "nobody is in");
-    let hung_up = Report::Unreached(Unreached::HungUp);
+    let hung_up = ChallengeReport::Unreached(ContactFailure::HungUp);
     assert_eq!(answers(&mut replica, 1, hung_up), Applied::Done, "as a call ends");
     let abandoned = replica.clone();
     // The time to answer is over, and the user has just begun again.
@@ -300,7 +300,7 @@ fn an_approval_for_which_the_client_has_not_waited_lets_its_next_request_in_once
 
     let mut replica = abandoned;
     replica.now += 60_000;
-    let over = verdict(&answers(&mut replica, 1, Report::None));
+    let over = verdict(&answers(&mut replica, 1, ChallengeReport::None));
     assert_eq!(over, Some(Verdict::Refused(Reason::Abandoned)));
     assert_eq!(failures(&replica), 0);
     assert_eq!(opened(&asks_at_client(&mut replica, 4)), id(4), "too late");
@@ -323,7 +323,7 @@ fn a_copy_that_gets_in_another_way_ends_the_question() {
     asks(&mut replica, 1, 1);
     let accepted = replica.apply(Command::from(conclude(1, passcode(1, 0))));
     assert!(matches!(verdict(&accepted), Some(Verdict::Accepted(_))));
-    assert_eq!(answers(&mut replica, 1, Report::Declined(device_id(9))), unknown());
+    assert_eq!(answers(&mut replica, 1, ChallengeReport::Declined(device_id(9))), unknown());
 }
 
 #[test]
@@ -354,8 +354,11 @@ fn an_approval_is_worth_nothing_once_things_have_changed() {
     // Another device of the user is not an app.
     let mut replica = with_app();
     asks(&mut replica, 1, 1);
-    let approved =
-        answers(&mut replica, 1, Report::Approved(Approval { device: device_id(1), pin: None }));
+    let approved = answers(
+        &mut replica,
+        1,
+        ChallengeReport::Approved(Approval { device: device_id(1), pin: None }),
+    );
     assert_eq!(verdict(&approved), Some(Verdict::Refused(Reason::DeviceRevoked)));
 }
 
@@ -367,14 +370,14 @@ fn nobody_is_asked_for_ever_or_about_too_much() {
     }
     let fourth = asks(&mut replica, 4, 4);
     assert_eq!(verdict(&fourth), Some(Verdict::Refused(Reason::TooManyQuestions)));
-    let early = answers(&mut replica, 1, Report::None);
+    let early = answers(&mut replica, 1, ChallengeReport::None);
     assert_eq!(early, Applied::Refused(Refusal::ChallengeOpen));
     replica.now += SECONDS * 1000;
     let expired: Vec<_> = replica.state.open_challenges().expired(replica.state.time()).collect();
     assert!(expired.len() <= 3);
     let unanswered = Some(Verdict::Refused(Reason::Unanswered));
     assert_eq!(verdict(&answers(&mut replica, 1, approval())), unanswered);
-    assert_eq!(verdict(&answers(&mut replica, 2, Report::None)), unanswered);
+    assert_eq!(verdict(&answers(&mut replica, 2, ChallengeReport::None)), unanswered);
     assert_eq!(opened(&asks(&mut replica, 5, 3)), id(5), "the one before is over");
 }
 
@@ -384,10 +387,10 @@ fn logins_that_are_not_approved_lock_like_wrong_passcodes() {
     for n in 1..=10 {
         assert_eq!(opened(&asks(&mut replica, n, n)), id(n));
         if n % 2 == 0 {
-            answers(&mut replica, n, Report::Declined(device_id(9)));
+            answers(&mut replica, n, ChallengeReport::Declined(device_id(9)));
         } else {
             replica.now += SECONDS * 1000;
-            answers(&mut replica, n, Report::None);
+            answers(&mut replica, n, ChallengeReport::None);
         }
     }
     let locked = asks(&mut replica, 11, 11);
@@ -486,7 +489,7 @@ fn an_empty_answer_to_a_text_counts_as_a_failure() {
         let mut answer = conclude(100 + u64::from(request), finding);
         answer.challenge = Some(ChallengeRef { id: ChallengeId([request; 16]), expires });
         replica.apply(Command::from(answer));
-        assert_eq!(failures(&replica), request.into());
+        assert_eq!(failures(&replica), u32::from(request));
     }
     let locked = Some(Verdict::Refused(Reason::PasscodeLocked));
     assert_eq!(verdict(&text(&mut replica, 11, 11)), locked);
@@ -503,7 +506,7 @@ fn a_client_that_repeats_itself_gets_no_second_text_and_a_user_who_lost_one_does
     assert_eq!(failures(&replica), 1, "else a password would be good for texts without end");
     assert!(replica.state.open_challenges().get(ChallengeId([1; 16])).is_none());
     // The same happens at once if the text did not arrive.
-    let lost = Report::Unreached(Unreached::TextLost);
+    let lost = ChallengeReport::Unreached(ContactFailure::TextLost);
     assert_eq!(answers(&mut replica, 3, lost), Applied::Done, "it may have arrived all the same");
     assert_eq!(opened(&text(&mut replica, 5, 1)), id(5));
     let (_, latest) = replica.state.attempts().iter_from(0).last().expect("an attempt");
@@ -528,7 +531,7 @@ fn of_two_texts_either_passcode_counts_while_it_is_good() {
         let mut replica = with_phones();
         text(&mut replica, 1, 1);
         replica.now += 30_000;
-        let asked = Asked::Text { phone: device_id(10), passcode: [4; 16], is_due: true };
+        let asked = ChallengeMethod::Text { phone: device_id(10), passcode: [4; 16], is_due: true };
         let again = StartChallenge { asked, ..open(2, 1) };
         assert_eq!(opened(&replica.apply(Command::StartChallenge(again))), id(2));
         replica.now += after_ms;
@@ -567,7 +570,7 @@ fn a_login_turns_to_the_next_way_and_is_the_same_one() {
     let call = |n: u8| StartChallenge { asked: CALL, ..open(n, 1) }.into();
     assert_eq!(opened(&replica.apply(call(1))), id(1));
     let to = texted(1, 1).asked;
-    let turned = Report::Turned { from: CALL, to, for_ms: 300_000 };
+    let turned = ChallengeReport::Turned { from: CALL, to, for_ms: 300_000 };
     for _ in 0..2 {
         let Applied::Opened(now) = answers(&mut replica, 1, turned) else { panic!("turned") };
         assert_eq!((now.asked, now.expires), (to, Timestamp(replica.now + 300_000)));
@@ -581,12 +584,16 @@ fn a_login_turns_to_the_next_way_and_is_the_same_one() {
     // A client that asks again causes no second call, and no second text.
     assert_eq!(opened(&replica.apply(call(2))), id(1));
     assert_eq!(turned(&replica, replica.now), [request_id(1), request_id(2)]);
-    let other = Report::Turned { from: Asked::App { number: None }, to: CALL, for_ms: 1 };
+    let other = ChallengeReport::Turned {
+        from: ChallengeMethod::App { number: None },
+        to: CALL,
+        for_ms: 1,
+    };
     assert_eq!(answers(&mut replica, 1, other), unknown());
     assert_eq!(failures(&replica), 0);
     replica.now += 300_000;
     assert_eq!(
-        verdict(&answers(&mut replica, 1, Report::None)),
+        verdict(&answers(&mut replica, 1, ChallengeReport::None)),
         Some(Verdict::Refused(Reason::Unanswered))
     );
 }
@@ -595,12 +602,15 @@ fn a_login_turns_to_the_next_way_and_is_the_same_one() {
 fn a_text_may_be_lost_before_its_login_is_told_of_it() {
     let mut replica = with_phones();
     let due = texted(1, 1).asked;
-    let Asked::Text { phone, passcode, .. } = due else { panic!("a text") };
-    let sending = Asked::Text { phone, passcode, is_due: false };
+    let ChallengeMethod::Text { phone, passcode, .. } = due else { panic!("a text") };
+    let sending = ChallengeMethod::Text { phone, passcode, is_due: false };
     let first = StartChallenge { asked: sending, ..open(1, 1) };
     replica.apply(Command::StartChallenge(first));
-    assert_eq!(answers(&mut replica, 1, Report::Unreached(Unreached::TextLost)), Applied::Done);
-    answers(&mut replica, 1, Report::Turned { from: sending, to: due, for_ms: 300_000 });
+    assert_eq!(
+        answers(&mut replica, 1, ChallengeReport::Unreached(ContactFailure::TextLost)),
+        Applied::Done
+    );
+    answers(&mut replica, 1, ChallengeReport::Turned { from: sending, to: due, for_ms: 300_000 });
     assert_eq!(opened(&text(&mut replica, 2, 1)), id(2), "another text, at once");
 }
 
@@ -608,7 +618,10 @@ fn a_text_may_be_lost_before_its_login_is_told_of_it() {
 fn a_passcode_is_good_though_its_text_is_said_to_be_lost() {
     let mut replica = with_phones();
     text(&mut replica, 1, 1);
-    assert_eq!(answers(&mut replica, 1, Report::Unreached(Unreached::TextLost)), Applied::Done);
+    assert_eq!(
+        answers(&mut replica, 1, ChallengeReport::Unreached(ContactFailure::TextLost)),
+        Applied::Done
+    );
     let accepted = Verdict::Accepted(Acceptance::Texted(device_id(10)));
     assert_eq!(types(&mut replica, 1, 2, 3), Some(accepted));
 }
@@ -623,7 +636,9 @@ fn nobody_waits_for_a_user_who_was_deleted() {
     assert!(replica.state.open_challenges().is_empty());
     let decided = replica.state.attempts().decision(request_id(2), Timestamp(replica.now));
     let unknown = Verdict::Refused(Reason::UserUnknown);
-    assert!(matches!(decided, Some(Decided::Lately(_, earlier)) if earlier.verdict == unknown));
+    assert!(
+        matches!(decided, Some(PastDecision::Lately(_, earlier)) if earlier.verdict == unknown)
+    );
 }
 
 #[test]
@@ -631,7 +646,11 @@ fn a_login_that_turns_to_a_number_shows_it_to_nobody_else() {
     let mut replica = with_phones();
     let call = |n: u8| StartChallenge { asked: CALL, ..open(n, 9) }.into();
     replica.apply(call(1));
-    let turned = Report::Turned { from: CALL, to: Asked::App { number: Some(42) }, for_ms: 1_000 };
+    let turned = ChallengeReport::Turned {
+        from: CALL,
+        to: ChallengeMethod::App { number: Some(42) },
+        for_ms: 1_000,
+    };
     answers(&mut replica, 1, turned);
     assert_eq!(opened(&replica.apply(call(2))), id(2), "whoever else begins the same login");
 }
@@ -640,19 +659,19 @@ fn a_login_that_turns_to_a_number_shows_it_to_nobody_else() {
 fn a_call_is_answered_by_the_telephone_or_tells_why_not() {
     let call = |n: u8| StartChallenge { asked: CALL, ..open(n, n) }.into();
     for (n, (why, reason)) in (1..).zip([
-        (Unreached::Undelivered, Reason::Undelivered),
-        (Unreached::Busy, Reason::PhoneBusy),
-        (Unreached::Unanswered, Reason::PhoneUnanswered),
-        (Unreached::HungUp, Reason::PhoneHungUp),
-        (Unreached::Silent, Reason::PhoneSilent),
-        (Unreached::Machine, Reason::PhoneMachine),
-        (Unreached::WrongKeys, Reason::PhoneWrongKeys),
-        (Unreached::Refused, Reason::Undelivered),
-        (Unreached::Abandoned, Reason::Undelivered),
+        (ContactFailure::Undelivered, Reason::Undelivered),
+        (ContactFailure::Busy, Reason::PhoneBusy),
+        (ContactFailure::Unanswered, Reason::PhoneUnanswered),
+        (ContactFailure::HungUp, Reason::PhoneHungUp),
+        (ContactFailure::Silent, Reason::PhoneSilent),
+        (ContactFailure::Machine, Reason::PhoneMachine),
+        (ContactFailure::WrongKeys, Reason::PhoneWrongKeys),
+        (ContactFailure::Refused, Reason::Undelivered),
+        (ContactFailure::Abandoned, Reason::Undelivered),
     ]) {
         let mut replica = with_phones();
         assert_eq!(opened(&replica.apply(call(n))), id(n));
-        let said = answers(&mut replica, n, Report::Unreached(why));
+        let said = answers(&mut replica, n, ChallengeReport::Unreached(why));
         assert_eq!(verdict(&said), Some(Verdict::Refused(reason)));
         let alice = replica.state.user(user_id(1)).expect("alice");
         let counts = !alice.passcode_lockout.is_clear();
@@ -661,7 +680,7 @@ fn a_call_is_answered_by_the_telephone_or_tells_why_not() {
     let mut replica = with_phones();
     replica.apply(call(1));
     let called = Approval { device: device_id(11), pin: None };
-    let called = answers(&mut replica, 1, Report::Approved(called));
+    let called = answers(&mut replica, 1, ChallengeReport::Approved(called));
     assert_eq!(verdict(&called), Some(Verdict::Accepted(Acceptance::Called(device_id(11)))));
 }
 
@@ -670,12 +689,13 @@ fn after_a_telephone_that_rang_in_vain_one_node_alone_calls_the_next() {
     let mut replica = with_phones();
     let call = StartChallenge { asked: CALL, ..open(1, 1) };
     replica.apply(Command::StartChallenge(call));
-    let mut in_vain =
-        |phone, by| answers(&mut replica, 1, Report::RangInVain { phone: device_id(phone), by });
+    let mut in_vain = |phone, by| {
+        answers(&mut replica, 1, ChallengeReport::RangInVain { phone: device_id(phone), by })
+    };
     assert_eq!((in_vain(11, 1), in_vain(11, 2)), (Applied::Done, unknown()));
     assert_eq!(in_vain(11, 1), Applied::Done, "it did not hear that it was done");
     assert_eq!((in_vain(12, 3), in_vain(11, 2)), (Applied::Done, unknown()));
-    let late = Report::Unreached(Unreached::Busy);
+    let late = ChallengeReport::Unreached(ContactFailure::Busy);
     assert!(verdict(&answers(&mut replica, 1, late)).is_some(), "it is open still");
 }
 
@@ -699,11 +719,11 @@ fn a_text_lets_in_a_user_who_was_asked_to_answer_by_text() {
         // This telephone gets passcodes that the user types into the login.
         (2, 10, Verdict::Refused(Reason::DeviceRevoked)),
     ] {
-        let asked = Asked::Reply { phone: device_id(phone), passcode: [3; 16] };
+        let asked = ChallengeMethod::Reply { phone: device_id(phone), passcode: [3; 16] };
         let opened_as = replica.apply(StartChallenge { asked, ..open(n, n) }.into());
         assert_eq!(opened(&opened_as), id(n));
         let approval = Approval { device: device_id(phone), pin: None };
-        let said = answers(&mut replica, n, Report::Approved(approval));
+        let said = answers(&mut replica, n, ChallengeReport::Approved(approval));
         assert_eq!(verdict(&said), Some(expected));
     }
 }
@@ -735,7 +755,10 @@ fn a_user_with_a_pin_must_have_shown_the_current_one() {
     assert_eq!(verdict(&answers(&mut replica, 2, approval())), refused);
     asks(&mut replica, 3, 3);
     let with_pin = Approval { device: device_id(9), pin: Some(pin) };
-    assert_eq!(verdict(&answers(&mut replica, 3, Report::Approved(with_pin))), Some(APPROVED));
+    assert_eq!(
+        verdict(&answers(&mut replica, 3, ChallengeReport::Approved(with_pin))),
+        Some(APPROVED)
+    );
 }
 
 #[test]
@@ -760,7 +783,7 @@ fn a_pin_that_has_expired_lets_in_when_it_was_changed_and_once() {
     let expired = Verdict::Refused(Reason::ChallengeExpired);
     assert_eq!(replica.clone().verdict(renewed(3, old)), expired, "it is the same PIN");
     let attempt = first.attempt;
-    let shown_by = ShownBy::Attempt(attempt);
+    let shown_by = PinLogin::Attempt(attempt);
     let renew = |old| RenewPin { user: user_id(1), old, shown_by, pin: new_pin() }.into();
     assert_eq!(replica.apply(renew(old + 1)), Applied::Refused(Refusal::PinReplaced));
     let mut without = replica.clone();
@@ -798,7 +821,7 @@ fn a_pin_is_changed_on_the_telephone_while_the_login_waits() {
     asks(&mut replica, 2, 2);
     let renew = |challenge: u8, phone: u8| {
         let shown_by =
-            ShownBy::Call { challenge: ChallengeId([challenge; 16]), phone: device_id(phone) };
+            PinLogin::Call { challenge: ChallengeId([challenge; 16]), phone: device_id(phone) };
         RenewPin { user: user_id(1), old, shown_by, pin: new_pin() }.into()
     };
     let refused = Applied::Refused(Refusal::PinReplaced);
@@ -812,7 +835,7 @@ fn a_pin_is_changed_on_the_telephone_while_the_login_waits() {
         RevokeDevice { device: device_id(9) }.into(),
         AnswerChallenge {
             challenge: ChallengeId([2; 16]),
-            answer: Report::Declined(device_id(9)),
+            answer: ChallengeReport::Declined(device_id(9)),
             sms: None,
         }
         .into(),
@@ -872,16 +895,19 @@ fn wrong_pins_count_one_by_one_until_they_lock() {
     asks(&mut replica, 1, 1);
     asks(&mut replica, 3, 3);
     for _ in 1..10 {
-        assert_eq!(answers(&mut replica, 1, Report::WrongPin(device_id(9))), Applied::Done);
+        assert_eq!(
+            answers(&mut replica, 1, ChallengeReport::WrongPin(device_id(9))),
+            Applied::Done
+        );
     }
-    let last = answers(&mut replica, 1, Report::WrongPin(device_id(9)));
+    let last = answers(&mut replica, 1, ChallengeReport::WrongPin(device_id(9)));
     assert_eq!(verdict(&last), Some(Verdict::Refused(Reason::PinWrong)));
     // An attacker cannot continue to guess in another open login.
-    let other = answers(&mut replica, 3, Report::WrongPin(device_id(9)));
+    let other = answers(&mut replica, 3, ChallengeReport::WrongPin(device_id(9)));
     assert_eq!(verdict(&other), Some(Verdict::Refused(Reason::PinWrong)));
     let mut caller = with_phones();
     asks(&mut caller, 1, 1);
-    let last = answers(&mut caller, 1, Report::LastWrongPin(device_id(11)));
+    let last = answers(&mut caller, 1, ChallengeReport::LastWrongPin(device_id(11)));
     assert_eq!(verdict(&last), Some(Verdict::Refused(Reason::PinWrong)));
     assert_eq!(failures(&caller), 1);
     let locked = asks(&mut replica, 2, 2);
@@ -919,7 +945,7 @@ fn a_fraud_blocks_the_user_if_the_settings_say_so() {
         };
         asks(&mut replica, 1, 1);
         asks(&mut replica, 2, 2);
-        answers(&mut replica, 1, Report::Fraud(device_id(9)));
+        answers(&mut replica, 1, ChallengeReport::Fraud(device_id(9)));
         let now = replica.now;
         let days = |days: u64| Timestamp(now + days * 86_400_000);
         assert_eq!(until(&replica), is_blocked.then_some(days(2)));
@@ -927,7 +953,7 @@ fn a_fraud_blocks_the_user_if_the_settings_say_so() {
         let (user, reason, by) = (user_id(1), "left".into(), "admin".into());
         let for_ms = Some(90 * 86_400_000);
         replica.apply(BlockUser { user, reason, by, for_ms }.into());
-        answers(&mut replica, 2, Report::Fraud(device_id(9)));
+        answers(&mut replica, 2, ChallengeReport::Fraud(device_id(9)));
         assert_eq!(until(&replica), Some(days(90)));
     }
 }
@@ -942,7 +968,7 @@ fn an_answer_by_text_counts_once() {
         replica.apply(
             AnswerChallenge {
                 challenge: ChallengeId([1; 16]),
-                answer: Report::WrongPin(device_id(10)),
+                answer: ChallengeReport::WrongPin(device_id(10)),
                 sms: Some([text; 16]),
             }
             .into(),
@@ -957,7 +983,7 @@ fn an_answer_by_text_counts_once() {
         assert_eq!(says(&mut replica, text), Applied::Done);
         assert_eq!(failures(&replica), expected, "text {text}");
     }
-    replica.now += watchword_core::limits::HEARD_TEXT_MS;
+    replica.now += watchword_core::limits::SEEN_SMS_MS;
     let late = Some(Verdict::Refused(Reason::PinWrong));
     assert_eq!(verdict(&says(&mut replica, 1)), late, "it is remembered for a day");
 }

@@ -1,12 +1,12 @@
 //! The changes of administrators: each refusal, and the effect of each change.
 
-use watchword_core::client::{FirstFactor, RadiusHabits, Source};
+use watchword_core::client::{FirstFactor, RadiusCapabilities, Source};
 use watchword_core::command::{
     AddClient, AddDevice, AddDirectory, AddProvider, AssignDevice, BlockUser, ChangeSettings,
     ChangeUser, DeleteUser, EditClient, EditDirectory, EditProvider, EnableFeature, ExportDevices,
     IfUnchanged, LearnClient, LearnServer, NewDevice, NewPassword, PutClient, PutRecording,
-    RemoveClient, RemoveDictionary, RemoveDirectory, RemoveProvider, RemoveRecording, RevokeDevice,
-    Seen, UserChange,
+    RecordVersion, RemoveClient, RemoveDictionary, RemoveDirectory, RemoveProvider,
+    RemoveRecording, RevokeDevice, UserChange,
 };
 use watchword_core::directory::{
     Bind, DirectoryKind, Ldap, RadiusTarget, RadiusTransport, Search, Trust, Winbind,
@@ -356,19 +356,19 @@ fn a_clients_habits_last_as_long_as_its_secret() {
     let mut replica = Replica::default();
     let mut put = put_client(1, "vpn", "10.0.0.0/8", policy(FirstFactor::local(), true));
     assert_eq!(replica.apply(AddClient(put.clone()).into()), Applied::Done);
-    let habits = RadiusHabits { signs: true, is_no_proxy: false };
-    let learn = LearnClient { client: client_id(1), habits, origin: None }.into();
+    let capabilities = RadiusCapabilities { signs: true, is_no_proxy: false };
+    let learn = LearnClient { client: client_id(1), capabilities, origin: None }.into();
     assert_eq!(replica.apply(learn), Applied::Done);
     let habits_now = |replica: &Replica| {
         let client = replica.state.client(client_id(1)).expect("client");
-        client.radius().expect("RADIUS").habits
+        client.radius().expect("RADIUS").capabilities
     };
     put.name = "gateway".into();
     assert_eq!(replica.apply(EditClient(put.clone()).into()), Applied::Done);
-    assert_eq!(habits_now(&replica), habits);
+    assert_eq!(habits_now(&replica), capabilities);
     radius_fields(&mut put).secret = Sealed::new(b"another");
     assert_eq!(replica.apply(EditClient(put).into()), Applied::Done);
-    assert_eq!(habits_now(&replica), RadiusHabits::default());
+    assert_eq!(habits_now(&replica), RadiusCapabilities::default());
 }
 
 #[test]
@@ -576,10 +576,13 @@ fn a_change_that_somebody_has_overtaken_is_made_anew() {
     let add = |n| AddDevice { user: Some(user_id(1)), device: hotp_device(n) }.into();
     let state = replica.state.clone();
     for (seen, command) in [
-        (Seen::client(&state, client_id(7)), EditClient(renamed).into()),
-        (Seen::directory(&state, directory_id(5)), EditDirectory(put_target(5, "nps")).into()),
-        (Seen::provider(&state, ProviderId([1; 16])), EditProvider(provider()).into()),
-        (Seen::devices(&state, user_id(1)), add(3)),
+        (RecordVersion::client(&state, client_id(7)), EditClient(renamed).into()),
+        (
+            RecordVersion::directory(&state, directory_id(5)),
+            EditDirectory(put_target(5, "nps")).into(),
+        ),
+        (RecordVersion::provider(&state, ProviderId([1; 16])), EditProvider(provider()).into()),
+        (RecordVersion::devices(&state, user_id(1)), add(3)),
     ] {
         let guarded = |command: &Command| {
             let (seen, command) = (seen.clone(), command.clone());

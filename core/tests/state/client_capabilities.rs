@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use watchword_core::client::{FirstFactor, RadiusHabits};
+use watchword_core::client::{FirstFactor, RadiusCapabilities};
 use watchword_core::command::{
     AddClient, EditClient, EnableFeature, LearnClient, LoginOrigin, PutClient, RemoveClient,
 };
@@ -11,10 +11,10 @@ use watchword_core::{Applied, Refusal};
 
 use crate::common::*;
 
-const NOTHING: RadiusHabits = RadiusHabits { signs: false, is_no_proxy: false };
-const SIGNS: RadiusHabits = RadiusHabits { signs: true, is_no_proxy: false };
-const OWN: RadiusHabits = RadiusHabits { signs: false, is_no_proxy: true };
-const BOTH: RadiusHabits = RadiusHabits { signs: true, is_no_proxy: true };
+const NOTHING: RadiusCapabilities = RadiusCapabilities { signs: false, is_no_proxy: false };
+const SIGNS: RadiusCapabilities = RadiusCapabilities { signs: true, is_no_proxy: false };
+const OWN: RadiusCapabilities = RadiusCapabilities { signs: false, is_no_proxy: true };
+const BOTH: RadiusCapabilities = RadiusCapabilities { signs: true, is_no_proxy: true };
 
 fn client(n: u8, name: &str, addresses: &str) -> PutClient {
     put_client(n, name, addresses, policy(FirstFactor::local(), true))
@@ -25,18 +25,23 @@ fn address(text: &str) -> IpAddr {
 }
 
 /// A login for the client as it is now.
-fn learn(replica: &mut Replica, n: u8, from: &str, habits: RadiusHabits) -> Applied {
+fn learn(replica: &mut Replica, n: u8, from: &str, capabilities: RadiusCapabilities) -> Applied {
     let revision = replica.state.client(client_id(n)).map_or(0, |client| client.revision);
     let (client, address) = (client_id(n), address(from));
     replica.apply(
-        LearnClient { client, habits, origin: Some(LoginOrigin { revision, address }) }.into(),
+        LearnClient { client, capabilities, origin: Some(LoginOrigin { revision, address }) }
+            .into(),
     )
 }
 
 #[track_caller]
-fn assert_habits(replica: &Replica, n: u8, expected: &[(&str, RadiusHabits)]) {
-    for (from, habits) in expected {
-        assert_eq!(replica.state.habits(client_id(n), address(from)), *habits, "{from}");
+fn assert_habits(replica: &Replica, n: u8, expected: &[(&str, RadiusCapabilities)]) {
+    for (from, capabilities) in expected {
+        assert_eq!(
+            replica.state.capabilities(client_id(n), address(from)),
+            *capabilities,
+            "{from}"
+        );
     }
 }
 
@@ -46,21 +51,21 @@ fn what_one_address_has_shown_is_held_against_no_other() {
     for put in [client(1, "vpn", "192.0.2.0/24"), client(2, "wifi", "2001:db8::/32")] {
         assert_eq!(replica.apply(AddClient(put).into()), Applied::Done);
     }
-    for (n, from, habits) in [
+    for (n, from, capabilities) in [
         (1, "192.0.2.7", SIGNS),
         (1, "192.0.2.7", OWN),
         (1, "192.0.2.9", OWN),
         (2, "2001:db8::7", SIGNS),
     ] {
-        assert_eq!(learn(&mut replica, n, from, habits), Applied::Done);
+        assert_eq!(learn(&mut replica, n, from, capabilities), Applied::Done);
     }
     let expected = [("192.0.2.7", BOTH), ("192.0.2.8", NOTHING), ("192.0.2.9", OWN)];
     assert_habits(&replica, 1, &expected);
     assert_habits(&replica, 2, &[("2001:db8::7", SIGNS), ("2001:db8::8", NOTHING)]);
-    let listed = replica.state.habits_of(client_id(1));
+    let listed = replica.state.capabilities_of(client_id(1));
     assert_eq!(listed, [(address("192.0.2.7").into(), BOTH), (address("192.0.2.9").into(), OWN)]);
     let any = replica.state.client(client_id(1)).and_then(|client| client.radius());
-    assert_eq!(any.expect("a client").habits, BOTH);
+    assert_eq!(any.expect("a client").capabilities, BOTH);
     let refused = learn(&mut replica, 3, "192.0.2.7", SIGNS);
     assert_eq!(refused, Applied::Refused(Refusal::ClientUnknown));
 }
@@ -83,7 +88,7 @@ fn what_an_address_has_shown_lasts_as_long_as_it_has_the_secret() {
     // This login began before the change, so it says something about the earlier equipment.
     let late = LearnClient {
         client: client_id(1),
-        habits: SIGNS,
+        capabilities: SIGNS,
         origin: Some(LoginOrigin { revision: added, address: address("192.0.2.7") }),
     }
     .into();
@@ -91,7 +96,7 @@ fn what_an_address_has_shown_lasts_as_long_as_it_has_the_secret() {
     assert_habits(&replica, 1, &[("192.0.2.7", NOTHING)]);
     learn(&mut replica, 1, "192.0.2.7", SIGNS);
     replica.apply(RemoveClient { client: client_id(1) }.into());
-    assert!(replica.state.habits_of(client_id(1)).is_empty());
+    assert!(replica.state.capabilities_of(client_id(1)).is_empty());
 }
 
 #[test]
@@ -103,13 +108,13 @@ fn before_feature_level_2_one_address_speaks_for_all() {
     let refused = learn(&mut replica, 1, "192.0.2.7", SIGNS);
     assert_eq!(refused, Applied::Refused(Refusal::FeatureDisabled(2)));
     for n in [1, 2] {
-        let learn = LearnClient { client: client_id(n), habits: SIGNS, origin: None }.into();
+        let learn = LearnClient { client: client_id(n), capabilities: SIGNS, origin: None }.into();
         assert_eq!(replica.apply(learn), Applied::Done);
     }
     assert_habits(&replica, 1, &[("192.0.2.7", SIGNS), ("192.0.2.8", SIGNS)]);
     let range = "192.0.2.0/24".parse().expect("a range");
-    assert_eq!(replica.state.habits_of(client_id(1)), [(range, SIGNS)]);
-    // Nobody knows which address of the range has shown the habits. But a client with one address
+    assert_eq!(replica.state.capabilities_of(client_id(1)), [(range, SIGNS)]);
+    // Nobody knows which address of the range has shown the capabilities. But a client with one address
     // has no other.
     assert_eq!(replica.apply(EnableFeature { level: 2 }.into()), Applied::Done);
     assert_habits(&replica, 1, &[("192.0.2.7", NOTHING)]);

@@ -9,7 +9,7 @@ use watchword_core::client::{
 use watchword_core::command::{
     AddKey, AddUser, AdmitNode, ClientFields, CreateToken, Decision, EnableFeature, Finding,
     FirstProof, Found, LoginClaim, NewDevice, NewPassword, NewPin, Proof, PutClient, PutDictionary,
-    PutDirectory, PutProvider, RadiusFields, Resealed, UnblockUser, UseKey,
+    PutDirectory, PutProvider, RadiusFields, ResealedSecret, UnblockUser, UseKey,
 };
 use watchword_core::data_key::Secret;
 use watchword_core::directory::{
@@ -393,8 +393,8 @@ pub(crate) fn use_key(n: u8, generation: u64, holders: &[u64]) -> Command {
 }
 
 /// A secret that is sealed again under key `n`.
-pub(crate) fn resealed(secret: Secret, old: &[u8], n: u8) -> Resealed {
-    Resealed { secret, old: Sealed::new(old), new: sealed_under(n) }
+pub(crate) fn resealed(secret: Secret, old: &[u8], n: u8) -> ResealedSecret {
+    ResealedSecret { secret, old: Sealed::new(old), new: sealed_under(n) }
 }
 
 /// A program that calls the API.

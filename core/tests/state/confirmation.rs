@@ -3,8 +3,8 @@
 use watchword_core::access::Holder;
 use watchword_core::client::CONSOLE;
 use watchword_core::command::{
-    AddClient, AnswerChallenge, BlockUser, ErasePerson, Finding, FirstProof, GrantBypass,
-    LoginClaim, OpenSession, Proof, Report, StartChallenge,
+    AddClient, AnswerChallenge, BlockUser, ChallengeReport, ErasePerson, Finding, FirstProof,
+    GrantBypass, LoginClaim, OpenSession, Proof, StartChallenge,
 };
 use watchword_core::id::ChallengeId;
 use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
@@ -29,7 +29,7 @@ fn ask(replica: &mut Replica, open: StartChallenge) -> Applied {
     replica.apply(StartChallenge { explanation: Some("Pay 12 EUR".into()), ..open }.into())
 }
 
-fn answer(replica: &mut Replica, n: u8, answer: Report) -> Verdict {
+fn answer(replica: &mut Replica, n: u8, answer: ChallengeReport) -> Verdict {
     let challenge = ChallengeId([n; 16]);
     match replica.apply(AnswerChallenge { challenge, answer, sms: None }.into()) {
         Applied::Concluded(decision) => decision.verdict,
@@ -53,7 +53,7 @@ fn an_event_is_confirmed_in_the_app_and_lets_nobody_in() {
         |state: &State| state.open_challenges().get(ChallengeId([1; 16]))?.explanation.clone();
     let copy = State::decode(&replica.state.encode().expect("encoded")).expect("decoded");
     assert_eq!(text(&copy).as_deref(), Some("Pay 12 EUR"));
-    let approval = Report::Approved(Approval { device: device_id(9), pin: None });
+    let approval = ChallengeReport::Approved(Approval { device: device_id(9), pin: None });
     let approved = Verdict::Accepted(Acceptance::Approved(device_id(9)));
     assert_eq!(answer(&mut replica, 1, approval), approved);
     let number = replica.state.attempts().next() - 1;
@@ -104,7 +104,7 @@ fn who_declines_events_can_still_log_in() {
     let mut replica = with_program();
     for n in 1..=20 {
         assert!(matches!(ask(&mut replica, payment(n)), Applied::Opened(_)));
-        let declined = answer(&mut replica, n, Report::Declined(device_id(9)));
+        let declined = answer(&mut replica, n, ChallengeReport::Declined(device_id(9)));
         assert_eq!(declined, Verdict::Refused(Reason::Declined));
     }
     let login = replica.decide(conclude(99, passcode(1, 3)));
@@ -125,7 +125,7 @@ fn a_text_that_cannot_be_shown_is_refused() {
 fn an_erased_person_is_named_nowhere_in_the_state() {
     let mut replica = with_program();
     assert!(matches!(ask(&mut replica, payment(1)), Applied::Opened(_)));
-    answer(&mut replica, 1, Report::Declined(device_id(9)));
+    answer(&mut replica, 1, ChallengeReport::Declined(device_id(9)));
     let mut login = conclude(2, passcode(1, 3));
     login.remote = "203.0.113.77".into();
     replica.decide(login);
@@ -161,7 +161,7 @@ fn a_help_desk_verifies_a_blocked_caller_who_stays_blocked() {
         ask(&mut replica, StartChallenge { unanswered, ..event }),
         Applied::Opened(_)
     ));
-    let approval = Report::Approved(Approval { device: device_id(9), pin: None });
+    let approval = ChallengeReport::Approved(Approval { device: device_id(9), pin: None });
     assert!(matches!(answer(&mut replica, 2, approval), Verdict::Accepted(_)));
     assert!(replica.state.user(user_id(1)).expect("alice").block.is_some());
 }

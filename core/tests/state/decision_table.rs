@@ -7,18 +7,18 @@
 use std::collections::BTreeMap;
 
 use watchword_core::client::{
-    ClientPolicy, Exemptions, FirstFactor, Remembering, Scope, SecondFactor, Source,
+    ClientPolicy, Exemptions, FirstFactor, RememberRule, Scope, SecondFactor, Source,
 };
 use watchword_core::command::{
     AddClient, AddDevice, AddDirectory, BlockUser, ChangeUser, DeleteUser, EditClient,
-    EditDirectory, Finding, FirstProof, GrantBypass, LoginClaim, NewPassword, NewPin, Proof,
-    PutClient, RenewPin, RevokeDevice, ShownBy, StartChallenge, UserChange,
+    EditDirectory, Finding, FirstProof, GrantBypass, LoginClaim, NewPassword, NewPin, PinLogin,
+    Proof, PutClient, RenewPin, RevokeDevice, StartChallenge, UserChange,
 };
 use watchword_core::factor::Factor;
 use watchword_core::id::ChallengeId;
 use watchword_core::login::attempt::{Asker, Exemption, Reason, Verdict};
 use watchword_core::login::challenge::ChallengeRef;
-use watchword_core::login::open_challenge::Asked;
+use watchword_core::login::open_challenge::ChallengeMethod;
 use watchword_core::sealed::Sealed;
 use watchword_core::time::Timestamp;
 use watchword_core::user::device::Contact;
@@ -47,7 +47,7 @@ fn policy_of(row: &str) -> ClientPolicy {
             ClientPolicy { second_factor: SecondFactor::Only([Factor::Questions].into()), ..local }
         }
         "an earlier login" => ClientPolicy {
-            remembering: Some(Remembering { for_ms: 3_600_000, scope: Scope::User }),
+            remembering: Some(RememberRule { for_ms: 3_600_000, scope: Scope::User }),
             ..local
         },
         "a trusted network" => {
@@ -130,7 +130,11 @@ fn login(row: &str, is_vouched: bool) -> Option<Login> {
                 id: ChallengeId([3; 16]),
                 unanswered: claim(&replica, 90, Finding::Failed(Reason::Unanswered)),
                 first: first(&replica),
-                asked: Asked::Text { phone: device_id(10), passcode: [3; 16], is_due: true },
+                asked: ChallengeMethod::Text {
+                    phone: device_id(10),
+                    passcode: [3; 16],
+                    is_due: true,
+                },
                 mark: [3; 16],
                 received: Timestamp(START),
                 for_ms: 60_000,
@@ -212,7 +216,7 @@ fn renewed(
     let shown = claim(&replica, 91, finding);
     let refused = replica.decide(shown);
     assert_eq!(refused.verdict, Verdict::Refused(Reason::PinExpired));
-    let shown_by = ShownBy::Attempt(refused.attempt);
+    let shown_by = PinLogin::Attempt(refused.attempt);
     let renew = RenewPin { user: user_id(1), old, shown_by, pin: new_pin() }.into();
     assert_eq!(replica.apply(renew), Applied::Done);
     let earlier = replica.state.attempts().get(refused.attempt).expect("recorded");

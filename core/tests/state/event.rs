@@ -2,10 +2,10 @@
 
 use watchword_core::client::FirstFactor;
 use watchword_core::command::{
-    AddClient, AnswerChallenge, BlockUser, ChangeSettings, ChangeUser, Finding, FirstProof,
-    GrantBypass, LoginClaim, Proof, Report, UserChange,
+    AddClient, AnswerChallenge, BlockUser, ChallengeReport, ChangeSettings, ChangeUser, Finding,
+    FirstProof, GrantBypass, LoginClaim, Proof, UserChange,
 };
-use watchword_core::history::event::{BY_TEST, BY_USER, Deed};
+use watchword_core::history::event::{BY_TEST, BY_USER, UserEventKind};
 use watchword_core::id::ChallengeId;
 use watchword_core::limits::EVENTS_MAX;
 use watchword_core::login::attempt::{Acceptance, Asker, Verdict};
@@ -57,26 +57,26 @@ fn blocks_bypasses_and_new_apps_are_remembered_with_who_and_why() {
     let mut asking = open(2, 2);
     asking.unanswered.username = "alicia".into();
     replica.apply(Command::StartChallenge(asking));
-    let fraud = Report::Fraud(device_id(9));
+    let fraud = ChallengeReport::Fraud(device_id(9));
     replica.apply(
         AnswerChallenge { challenge: ChallengeId([2; 16]), answer: fraud, sms: None }.into(),
     );
-    let blocked = |until, reason: &str| Deed::Blocked { until, reason: reason.into() };
+    let blocked = |until, reason: &str| UserEventKind::Blocked { until, reason: reason.into() };
     let expected = [
         ("alice", "test", blocked(None, "lost")),
-        ("alice", "test", Deed::Unblocked { reason: "found".into() }),
-        ("alice", "test", Deed::Bypassed { until, reason: "forgot".into() }),
-        ("alice", BY_TEST, Deed::BypassUsed),
-        ("alice", "test", Deed::Bypassed { until, reason: "forgot".into() }),
-        ("alice", BY_USER, Deed::BypassUsed),
-        ("alicia", "test", Deed::BypassWithdrawn),
-        ("alicia", "test", Deed::AppInvited),
-        ("alicia", BY_USER, Deed::AppEnrolled { label: "phone".into() }),
+        ("alice", "test", UserEventKind::Unblocked { reason: "found".into() }),
+        ("alice", "test", UserEventKind::Bypassed { until, reason: "forgot".into() }),
+        ("alice", BY_TEST, UserEventKind::BypassUsed),
+        ("alice", "test", UserEventKind::Bypassed { until, reason: "forgot".into() }),
+        ("alice", BY_USER, UserEventKind::BypassUsed),
+        ("alicia", "test", UserEventKind::BypassWithdrawn),
+        ("alicia", "test", UserEventKind::AppInvited),
+        ("alicia", BY_USER, UserEventKind::AppEnrolled { label: "phone".into() }),
         ("alicia", BY_USER, blocked(Some(Timestamp(replica.now + 86_400_000)), "reported a fraud")),
     ];
     let events = replica.state.events().iter();
     let events: Vec<_> =
-        events.map(|one| (one.username.as_str(), &*one.by, one.deed.clone())).collect();
+        events.map(|one| (one.username.as_str(), &*one.by, one.kind.clone())).collect();
     assert_eq!(events, expected);
     let copy = State::decode(&replica.state.encode().expect("encodes")).expect("decodes");
     assert!(copy.events().iter().eq(replica.state.events().iter()));
@@ -90,6 +90,6 @@ fn the_oldest_event_gives_way() {
         replica.apply(unblock(1));
     }
     let mut events = replica.state.events().iter();
-    assert!(events.all(|event| matches!(event.deed, Deed::Unblocked { .. })));
+    assert!(events.all(|event| matches!(event.kind, UserEventKind::Unblocked { .. })));
     assert_eq!(replica.state.events().iter().count(), EVENTS_MAX);
 }

@@ -1,11 +1,12 @@
 //! This release reads, writes and applies everything as 06e0438 does.
 //!
-//! The code of that release has written the files in `tests/golden/format2`, as hexadecimal text. They
-//! never change.
+//! The code of that release has written the files in `tests/golden/format2`; bytes are hexadecimal text.
+//! They never change.
 //!
 //! | file | each line |
 //! |---|---|
 //! | `entries.txt` | an entry with random values; together they have every variant of every type |
+//! | `entries.jsonl` | the same entry, as `watchword log dump --format json` shows it |
 //! | `answers.txt` | the same for results, and the names of the first two variants in each |
 //! | `records.txt` | the same for the records of the history |
 //! | `logs.txt` | an entry, its result, and the first bytes of the state's digest after it; `#` begins a log |
@@ -15,12 +16,14 @@
 
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
+use serde_json::Value;
 use watchword_core::command::EnableFeature;
 use watchword_core::format::{FEATURE_LEVEL, Format, codec};
 use watchword_core::history::record::Record;
 use watchword_core::{Applied, Command, Entry, State};
 
 const ENTRIES: &str = include_str!("../golden/format2/entries.txt");
+const DUMPED: &str = include_str!("../golden/format2/entries.jsonl");
 const ANSWERS: &str = include_str!("../golden/format2/answers.txt");
 const RECORDS: &str = include_str!("../golden/format2/records.txt");
 const LOGS: &str = include_str!("../golden/format2/logs.txt");
@@ -65,6 +68,29 @@ fn every_entry_keeps_its_bytes_and_survives_the_newest_format() {
         assert!(entry.command.feature_level() <= 2, "{entry:?}");
         let newest = entry.encode(Format::NEWEST).expect("encodes");
         assert_eq!(Entry::decode(&newest).expect("decodes"), entry);
+    }
+}
+
+#[test]
+fn every_entry_keeps_the_fields_of_its_json() {
+    /// Whether `now` says all that `released` says. It may have further fields.
+    fn keeps(now: &Value, released: &Value) -> bool {
+        match (now, released) {
+            (Value::Object(now), Value::Object(released)) => released
+                .iter()
+                .all(|(name, value)| now.get(name).is_some_and(|now| keeps(now, value))),
+            (Value::Array(now), Value::Array(released)) => {
+                now.len() == released.len()
+                    && now.iter().zip(released).all(|(now, value)| keeps(now, value))
+            }
+            _ => now == released,
+        }
+    }
+    assert_eq!(ENTRIES.lines().count(), DUMPED.lines().count());
+    for (line, released) in ENTRIES.lines().zip(DUMPED.lines()) {
+        let entry = Entry::decode(&bytes(line)).expect(line);
+        let now = serde_json::to_value(entry.described()).expect("JSON");
+        assert!(keeps(&now, &released.parse().expect("JSON")), "{now}\n{released}");
     }
 }
 

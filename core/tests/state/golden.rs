@@ -12,22 +12,23 @@ use watchword_core::access::permission::Permission;
 use watchword_core::access::role::Grant;
 use watchword_core::client::reply_rule::{AttributeId, ReplyFilter, ReplyPolicy, ReplyRule};
 use watchword_core::client::{
-    CONSOLE, ClientPolicy, Exemptions, FirstFactor, Pace, PreviousSecret, RadiusHabits,
-    Remembering, Scope, SecondFactor,
+    CONSOLE, ClientPolicy, Exemptions, FirstFactor, Pace, PreviousSecret, RadiusCapabilities,
+    RememberRule, Scope, SecondFactor,
 };
 use watchword_core::command::{
     AddClient, AddDevice, AddDirectory, AddProvider, AddUser, AnswerChallenge, AssignDevice,
-    BeginEnrolment, BlockUser, CancelEnrolment, Change, ChangeNames, ChangeSettings, ChangeUser,
-    Checkpoint, Conclude, ConcludeAll, CorrectTime, Decision, DeleteUser, DisownLogin,
-    DisputeChange, EditClient, EditDirectory, EditNode, EditProvider, EnableFeature, EndAccess,
-    EndSessions, ErasePerson, ExportDevices, Finding, FirstProof, GiveAppKey, GrantBypass,
-    GrantRoles, HoldReply, IfUnchanged, InviteApp, LearnClient, LearnServer, LoginOrigin,
-    LoseDevice, NewDevice, NewMethod, NewPassword, NodeChange, NoteForwarded, NoteNotified,
-    NoteUse, OpenSession, Opened, Proof, PutClient, PutRecording, PutRole, Recover, RemoveClient,
+    BeginEnrolment, BlockUser, CancelEnrolment, ChallengeReport, Change, ChangeNames,
+    ChangeSettings, ChangeUser, Checkpoint, Conclude, ConcludeAll, ContactFailure, CorrectTime,
+    Decision, DeleteUser, DisownLogin, DisputeChange, EditClient, EditDirectory, EditNode,
+    EditProvider, EnableFeature, EndAccess, EndSessions, ErasePerson, ExportDevices, Finding,
+    FirstProof, GiveAppKey, GrantBypass, GrantRoles, HoldReply, IfUnchanged, InviteApp,
+    LearnClient, LearnServer, LoginOrigin, LoseDevice, NewDevice, NewMethod, NewPassword,
+    NodeChange, NoteForwarded, NoteNotified, NoteUse, OpenSession, OpenedChallenge, PinLogin,
+    Proof, PutClient, PutRecording, PutRole, RecordVersion, Recover, RemoveClient,
     RemoveDictionary, RemoveDirectory, RemoveNode, RemoveProvider, RemoveRecording, RemoveRole,
-    RenewPin, ReplaceCodes, Report, Reseal, ResyncDevice, RetireKeys, RevokeDevice, RevokeToken,
-    Seen, ShownBy, SignHistory, StartChallenge, StepUp, SubscribeApp, Unreached, UnsubscribeApp,
-    UserChange, WithdrawInvitation,
+    RenewPin, ReplaceCodes, Reseal, ResyncDevice, RetireKeys, RevokeDevice, RevokeToken,
+    SignHistory, StartChallenge, StepUp, SubscribeApp, UnsubscribeApp, UserChange,
+    WithdrawInvitation,
 };
 use watchword_core::data_key::Secret;
 use watchword_core::directory::Trust;
@@ -35,14 +36,14 @@ use watchword_core::factor::Factor;
 use watchword_core::format::Format;
 use watchword_core::format::codec;
 use watchword_core::history::Digest;
-use watchword_core::history::record::Signed;
+use watchword_core::history::record::SignedDigest;
 use watchword_core::id::{ChallengeId, EnrolmentId, ProviderId};
 use watchword_core::language::Language;
 use watchword_core::limits::ENTRY_BYTES_MAX;
 use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
-use watchword_core::login::open_challenge::{Approval, Asked};
+use watchword_core::login::open_challenge::{Approval, ChallengeMethod};
 use watchword_core::provider::{Body, Gateway};
-use watchword_core::recording::{Prompt, Recording, Spoken};
+use watchword_core::recording::{Prompt, PromptKey, Recording};
 use watchword_core::sealed::Sealed;
 use watchword_core::settings::Value;
 use watchword_core::time::Timestamp;
@@ -162,7 +163,7 @@ fn commands() -> Vec<(&'static str, Command)> {
             "answer_challenge",
             AnswerChallenge {
                 challenge: ChallengeId([1; 16]),
-                answer: Report::Approved(Approval { device: device_id(9), pin: Some(4) }),
+                answer: ChallengeReport::Approved(Approval { device: device_id(9), pin: Some(4) }),
                 sms: None,
             }
             .into(),
@@ -175,10 +176,10 @@ fn commands() -> Vec<(&'static str, Command)> {
             "unsubscribe_app",
             UnsubscribeApp { device: device_id(9), push: Sealed::new(b"other") }.into(),
         ),
-        ("renew_pin", renew_pin(ShownBy::Attempt(2))),
+        ("renew_pin", renew_pin(PinLogin::Attempt(2))),
         (
             "renew_pin_in_call",
-            renew_pin(ShownBy::Call { challenge: ChallengeId([3; 16]), phone: device_id(9) }),
+            renew_pin(PinLogin::Call { challenge: ChallengeId([3; 16]), phone: device_id(9) }),
         ),
         (
             "put_recording",
@@ -190,7 +191,7 @@ fn commands() -> Vec<(&'static str, Command)> {
             "answer_unreached",
             AnswerChallenge {
                 challenge: ChallengeId([3; 16]),
-                answer: Report::Unreached(Unreached::Busy),
+                answer: ChallengeReport::Unreached(ContactFailure::Busy),
                 sms: None,
             }
             .into(),
@@ -199,7 +200,7 @@ fn commands() -> Vec<(&'static str, Command)> {
             "answer_turned",
             AnswerChallenge {
                 challenge: ChallengeId([3; 16]),
-                answer: Report::Turned {
+                answer: ChallengeReport::Turned {
                     from: crate::challenge::CALL,
                     to: crate::challenge::texted(2, 3).asked,
                     for_ms: 300_000,
@@ -224,7 +225,7 @@ fn commands() -> Vec<(&'static str, Command)> {
             "learn_client",
             LearnClient {
                 client: client_id(7),
-                habits: RadiusHabits { signs: true, is_no_proxy: false },
+                capabilities: RadiusCapabilities { signs: true, is_no_proxy: false },
                 origin: None,
             }
             .into(),
@@ -313,15 +314,15 @@ fn exact_commands() -> Vec<(&'static str, Command)> {
     };
     vec![
         ("conclude_signed", Command::from(conclude(20, signed))),
-        ("if_client", guarded(Seen::Client(client_id(7), Some([1; 16])))),
-        ("if_directory", guarded(Seen::Directory(directory_id(5), Some([2; 16])))),
-        ("if_provider", guarded(Seen::Provider(ProviderId([1; 16]), None))),
-        ("if_devices", guarded(Seen::Devices(user_id(1), Some([device_id(1)].into())))),
+        ("if_client", guarded(RecordVersion::Client(client_id(7), Some([1; 16])))),
+        ("if_directory", guarded(RecordVersion::Directory(directory_id(5), Some([2; 16])))),
+        ("if_provider", guarded(RecordVersion::Provider(ProviderId([1; 16]), None))),
+        ("if_devices", guarded(RecordVersion::Devices(user_id(1), Some([device_id(1)].into())))),
         (
             "answer_by_text",
             AnswerChallenge {
                 challenge: ChallengeId([3; 16]),
-                answer: Report::WrongPin(device_id(10)),
+                answer: ChallengeReport::WrongPin(device_id(10)),
                 sms: Some([5; 16]),
             }
             .into(),
@@ -336,7 +337,7 @@ fn exact_commands() -> Vec<(&'static str, Command)> {
             "learn_address",
             LearnClient {
                 client: client_id(7),
-                habits: RadiusHabits { signs: true, is_no_proxy: false },
+                capabilities: RadiusCapabilities { signs: true, is_no_proxy: false },
                 origin: Some(LoginOrigin {
                     revision: 1_000,
                     address: [0x2001, 0xdb8, 0, 0, 0, 0, 0, 7].into(),
@@ -388,7 +389,7 @@ fn exact_commands() -> Vec<(&'static str, Command)> {
         ),
         (
             "sign_history",
-            SignHistory(Signed {
+            SignHistory(SignedDigest {
                 records: 1,
                 digest: Digest([7; 32]),
                 signatures: vec![(1, [8; 64].into())],
@@ -418,7 +419,7 @@ fn exact_commands() -> Vec<(&'static str, Command)> {
             "cancel",
             AnswerChallenge {
                 challenge: ChallengeId([1; 16]),
-                answer: Report::Cancelled,
+                answer: ChallengeReport::Cancelled,
                 sms: None,
             }
             .into(),
@@ -495,9 +496,9 @@ fn full_name(name: &str) -> FullName {
     FullName::canonical(name).expect("a name")
 }
 
-const SPOKEN: Spoken = (Language::GERMAN, Prompt::Greeting);
+const SPOKEN: PromptKey = (Language::GERMAN, Prompt::Greeting);
 
-fn renew_pin(shown_by: ShownBy) -> Command {
+fn renew_pin(shown_by: PinLogin) -> Command {
     RenewPin { user: user_id(1), old: 4, shown_by, pin: new_pin() }.into()
 }
 
@@ -508,7 +509,7 @@ fn edited_client() -> PutClient {
         second_factor: SecondFactor::Only([Factor::Totp].into()),
         second_factor_of: [("staff".into(), SecondFactor::Any)].into(),
         trusted_networks: ["192.0.2.0/24".parse().expect("a range")].into(),
-        remembering: Some(Remembering { for_ms: 60_000, scope: Scope::Client }),
+        remembering: Some(RememberRule { for_ms: 60_000, scope: Scope::Client }),
         exemptions: Exemptions {
             disabled: true,
             undelivered: true,
@@ -536,10 +537,10 @@ fn results() -> Vec<(&'static str, Applied)> {
         ("admitted", Applied::Admitted(7)),
         (
             "opened",
-            Applied::Opened(Opened {
+            Applied::Opened(OpenedChallenge {
                 id: ChallengeId([1; 16]),
                 expires: Timestamp(START),
-                asked: Asked::App { number: Some(42) },
+                asked: ChallengeMethod::App { number: Some(42) },
             }),
         ),
         ("refused", Applied::Refused(Refusal::UserExists("alice".into()))),

@@ -2,13 +2,14 @@
 
 use watchword_core::client::reply_rule::{AttributeId, ReplyFilter, ReplyPolicy, ReplyRule};
 use watchword_core::client::{
-    ClientCertificate, ClientPolicy, Exemptions, FirstFactor, PreviousSecret, RadiusHabits,
-    RadsecClient, Remembering, Scope, SecondFactor,
+    ClientCertificate, ClientPolicy, Exemptions, FirstFactor, PreviousSecret, RadiusCapabilities,
+    RadsecClient, RememberRule, Scope, SecondFactor,
 };
 use watchword_core::command::{
-    AddClient, AddDevice, AddProvider, AnswerChallenge, ChangeUser, ClientFields, Countable,
-    DeleteUser, EditClient, Finding, FirstProof, GrantBypass, LearnClient, LoginClaim, Proof,
-    PutClient, Refusal, Report, RevokeDevice, StartChallenge, Text, Unreached, UserChange,
+    AddClient, AddDevice, AddProvider, AnswerChallenge, ChallengeReport, ChangeUser, ClientFields,
+    ContactFailure, Countable, DeleteUser, EditClient, Finding, FirstProof, GrantBypass,
+    LearnClient, LoginClaim, Proof, PutClient, Refusal, RevokeDevice, StartChallenge, Text,
+    UserChange,
 };
 use watchword_core::data_key::Secret;
 use watchword_core::factor::Factor;
@@ -266,10 +267,10 @@ fn the_first_factor_is_enough_only_when_nobody_could_reach_the_user() {
     let accepted = Verdict::Accepted(Acceptance::Exempt(Exemption::Undelivered));
     let refused = Verdict::Refused(Reason::Undelivered);
     for (has_app, exempts_undelivered, why, expected) in [
-        (false, true, Unreached::Undelivered, accepted),
-        (false, true, Unreached::Refused, refused),
-        (false, false, Unreached::Undelivered, refused),
-        (true, true, Unreached::Undelivered, refused),
+        (false, true, ContactFailure::Undelivered, accepted),
+        (false, true, ContactFailure::Refused, refused),
+        (false, false, ContactFailure::Undelivered, refused),
+        (true, true, ContactFailure::Undelivered, refused),
     ] {
         let mut replica = at_client(ClientPolicy { exemptions, ..local() });
         for n in [1, 2] {
@@ -287,14 +288,15 @@ fn the_first_factor_is_enough_only_when_nobody_could_reach_the_user() {
         let challenge = open.id;
         replica.apply(Command::StartChallenge(open));
         let answer =
-            AnswerChallenge { challenge, answer: Report::Unreached(why), sms: None }.into();
+            AnswerChallenge { challenge, answer: ChallengeReport::Unreached(why), sms: None }
+                .into();
         let Applied::Concluded(decision) = replica.apply(answer) else { panic!("decided") };
         assert_eq!(decision.verdict, expected, "{has_app} {exempts_undelivered} {why:?}");
     }
 }
 
 fn remembering(scope: Scope) -> ClientPolicy {
-    ClientPolicy { remembering: Some(Remembering { for_ms: 60_000, scope }), ..local() }
+    ClientPolicy { remembering: Some(RememberRule { for_ms: 60_000, scope }), ..local() }
 }
 
 /// Logs alice in at client 7 with both factors, and then claims that this is remembered at
@@ -418,7 +420,7 @@ fn a_client_that_makes_no_sense_is_refused() {
         put
     };
     let nothing: fn(&mut PutClient) = |_| {};
-    let too_long = Remembering { for_ms: 25 * 3_600_000, scope: Scope::User };
+    let too_long = RememberRule { for_ms: 25 * 3_600_000, scope: Scope::User };
     let only = |factors: &[Factor]| SecondFactor::Only(factors.into());
     let cases: [(PutClient, Refusal); 8] = [
         (
@@ -491,8 +493,8 @@ fn what_a_client_is_known_by_belongs_to_no_other() {
     assert_eq!(replica.apply(AddClient(put).into()), malformed());
     // TLS protects this client. So the state learns nothing about its signatures, and it has no
     // shared secret.
-    let habits = RadiusHabits { signs: true, is_no_proxy: true };
-    let learn = LearnClient { client: client_id(1), habits, origin: None }.into();
+    let capabilities = RadiusCapabilities { signs: true, is_no_proxy: true };
+    let learn = LearnClient { client: client_id(1), capabilities, origin: None }.into();
     assert_eq!(replica.apply(learn), Applied::Refused(Refusal::ClientUnknown));
     assert!(replica.state.secret(Secret::ClientSecret(client_id(1))).is_none());
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::common::*;
 use proptest::prelude::*;
-use watchword_core::client::{FirstFactor, RadiusHabits};
+use watchword_core::client::{FirstFactor, RadiusCapabilities};
 use watchword_core::command::{
     AddClient, AddDevice, BlockUser, ChangeSettings, ChangeUser, DeleteUser, EditClient,
     EnableFeature, Finding, FirstProof, GrantBypass, LearnClient, LoginOrigin, NewPassword, Proof,
@@ -101,8 +101,8 @@ fn command() -> impl Strategy<Value = Command> {
         }),
         1 => small().prop_map(|client| RemoveClient { client: client_id(client) }.into()),
         1 => (small(), any::<bool>()).prop_map(|(client, signs)| LearnClient { client: client_id(client),
-            habits: RadiusHabits { signs, is_no_proxy: true }, origin: None }.into()),
-        1 => (small(), 0..40u64, small()).prop_map(|(client, revision, n)| LearnClient { client: client_id(client), habits: RadiusHabits { signs: true, is_no_proxy: false }, origin: Some(LoginOrigin { revision, address: [10, 0, n, 1].into() }) }.into()),
+            capabilities: RadiusCapabilities { signs, is_no_proxy: true }, origin: None }.into()),
+        1 => (small(), 0..40u64, small()).prop_map(|(client, revision, n)| LearnClient { client: client_id(client), capabilities: RadiusCapabilities { signs: true, is_no_proxy: false }, origin: Some(LoginOrigin { revision, address: [10, 0, n, 1].into() }) }.into()),
         1 => (0..2_000u64).prop_map(|failures| ChangeSettings { by: "test".into(),
             if_revision: None,
             changes: vec![("lockout.passcode_failures".into(), Some(Value::Integer(failures)))] }.into()),

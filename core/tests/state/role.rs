@@ -57,7 +57,7 @@ fn office() -> Replica {
 
 /// The events that were told since the last call.
 fn events(state: &mut State) -> Vec<Event> {
-    let told = state.take_told().into_iter();
+    let told = state.take_records().into_iter();
     let records = told.map(|one| Record::decode(&one.bytes).expect("a record"));
     records
         .filter_map(|record| match record {
@@ -191,7 +191,7 @@ fn equal_states_have_equal_histories_and_a_snapshot_goes_on_with_them() {
     for request in 0..5 {
         replica.apply(by(&root(), request, block(2)));
     }
-    let told = replica.state.take_told();
+    let told = replica.state.take_records();
     assert_eq!(replica.state.history().next(), told.last().expect("records").number + 1);
     let mut copy = State::decode(&replica.state.encode().expect("encodes")).expect("decodes");
     let digest =
@@ -199,7 +199,7 @@ fn equal_states_have_equal_histories_and_a_snapshot_goes_on_with_them() {
             digest.then(&one.bytes)
         });
     assert_eq!((copy.history().digest(), copy.history().next()), (digest, told.len() as u64));
-    assert_eq!(copy.take_told(), []);
+    assert_eq!(copy.take_records(), []);
 }
 
 #[test]

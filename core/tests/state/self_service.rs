@@ -4,22 +4,22 @@
 use watchword_core::access::actor::Actor;
 use watchword_core::access::role::Grant;
 use watchword_core::client::{
-    CONSOLE, ClientPolicy, FirstFactor, PORTAL, Remembering, Scope, SecondFactor,
+    CONSOLE, ClientPolicy, FirstFactor, PORTAL, RememberRule, Scope, SecondFactor,
 };
 use watchword_core::command::{
     AddClient, AddDevice, AnswerChallenge, AssignDevice, BeginEnrolment, BlockUser,
-    CancelEnrolment, Change, ChangeSettings, ChangeUser, DisownLogin, DisputeChange, EditClient,
-    EndSessions, Finding, FirstProof, GiveAppKey, GrantBypass, GrantRoles, IfUnchanged, InviteApp,
-    LoginClaim, LoseDevice, NewDevice, NewMethod, NoteNotified, OpenSession, Proof, PutClient,
-    ReplaceCodes, Report, RevokeDevice, Seen, StartChallenge, StepUp, UserChange,
-    WithdrawInvitation,
+    CancelEnrolment, ChallengeReport, Change, ChangeSettings, ChangeUser, DisownLogin,
+    DisputeChange, EditClient, EndSessions, Finding, FirstProof, GiveAppKey, GrantBypass,
+    GrantRoles, IfUnchanged, InviteApp, LoginClaim, LoseDevice, NewDevice, NewMethod, NoteNotified,
+    OpenSession, Proof, PutClient, RecordVersion, ReplaceCodes, RevokeDevice, StartChallenge,
+    StepUp, UserChange, WithdrawInvitation,
 };
 use watchword_core::factor::Factor;
 use watchword_core::id::{ChallengeId, EnrolmentId};
 use watchword_core::language::Language;
 use watchword_core::limits::{ENROLMENT_FAILURES_MAX, ENROLMENT_MS, NOTICE_MS, SECOND_FACTOR_MS};
 use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
-use watchword_core::login::open_challenge::{Approval, Asked};
+use watchword_core::login::open_challenge::{Approval, ChallengeMethod};
 use watchword_core::login::policy::remembers;
 use watchword_core::sealed::Sealed;
 use watchword_core::settings::{Setting, SettingError};
@@ -139,7 +139,7 @@ fn a_method_counts_when_it_has_worked_and_the_one_before_ends_then() {
     let used = portal_login(&replica.state, 6, early);
     assert_eq!(replica.verdict(used), Verdict::Refused(Reason::PasscodeUsed));
     let copy = State::decode(&replica.state.encode().expect("encoded")).expect("decoded");
-    assert_eq!(copy.notices().untold().count(), 1, "she is told of it");
+    assert_eq!(copy.notices().unsent().count(), 1, "she is told of it");
 }
 
 #[test]
@@ -170,12 +170,12 @@ fn an_app_counts_when_its_user_has_approved_in_it() {
     assert_eq!(replica.apply(activate(7, 9)), Applied::Done, "it asks again");
     assert_eq!(devices(&replica), [1, 2]);
     let (asker, first) = (Asker::Trial(EnrolmentId([7; 16])), FirstProof::Signed);
-    let asked = Asked::App { number: None };
+    let asked = ChallengeMethod::App { number: None };
     let login = open(3, 3);
     let unanswered = LoginClaim { asker, ..login.unanswered };
     let opened = StartChallenge { first, asked, unanswered, ..login }.into();
     assert!(matches!(replica.apply(opened), Applied::Opened(_)));
-    let answer = Report::Approved(Approval { device: device_id(9), pin: None });
+    let answer = ChallengeReport::Approved(Approval { device: device_id(9), pin: None });
     let challenge = ChallengeId([3; 16]);
     let Applied::Concluded(decision) =
         replica.apply(AnswerChallenge { challenge, answer, sms: None }.into())
@@ -328,10 +328,10 @@ fn who_did_not_make_a_change_objects_once_and_everything_of_the_thief_ends() {
     let mut replica = with_session();
     replica.apply(own(1, begin(NewMethod::Device(hotp_device(9)), &[1])));
     assert!(matches!(replica.verdict(tries(5, 9, 3)), Verdict::Accepted(_)));
-    let (notice, told) = replica.state.notices().untold().next().expect("she is told");
+    let (notice, told) = replica.state.notices().unsent().next().expect("she is told");
     assert_eq!(told.user, user_id(1));
     replica.apply(NoteNotified { notice }.into());
-    assert_eq!(replica.state.notices().untold().count(), 0);
+    assert_eq!(replica.state.notices().unsent().count(), 0);
     assert_eq!(replica.apply(DisputeChange { notice }.into()), Applied::Done);
     assert_eq!(devices(&replica), [2]);
     let is_blocked = |user: &User| user.block.as_ref().is_some_and(|block| block.until.is_none());
@@ -439,7 +439,7 @@ fn after_an_objection_the_thief_connects_no_app() {
     replica.apply(own(1, begin(NewMethod::Device(hotp_device(9)), &[])));
     assert!(matches!(replica.verdict(tries(5, 9, 3)), Verdict::Accepted(_)));
     assert_eq!(replica.apply(own(2, begin(NewMethod::App([7; 32]), &[]))), Applied::Done);
-    let (notice, _) = replica.state.notices().untold().next().expect("she is told");
+    let (notice, _) = replica.state.notices().unsent().next().expect("she is told");
     assert_eq!(replica.apply(DisputeChange { notice }.into()), Applied::Done);
     assert_eq!(replica.apply(activate(7, 10)), refused(Refusal::ActivationUnknown));
     assert_eq!(devices(&replica), [1, 2]);
@@ -451,14 +451,14 @@ fn a_method_of_a_session_that_was_ended_never_counts() {
     assert_eq!(replica.apply(own(1, begin(NewMethod::App([7; 32]), &[]))), Applied::Done);
     assert_eq!(replica.apply(activate(7, 9)), Applied::Done);
     let (asker, first) = (Asker::Trial(EnrolmentId([7; 16])), FirstProof::Signed);
-    let asked = Asked::App { number: None };
+    let asked = ChallengeMethod::App { number: None };
     let login = open(3, 3);
     let unanswered = LoginClaim { asker, ..login.unanswered };
     let opened = StartChallenge { first, asked, unanswered, ..login }.into();
     assert!(matches!(replica.apply(opened), Applied::Opened(_)));
     // She sees a strange session, and ends it. The thief's phone still shows the question.
     assert_eq!(replica.apply(EndSessions { user: user_id(1) }.into()), Applied::Done);
-    let answer = Report::Approved(Approval { device: device_id(9), pin: None });
+    let answer = ChallengeReport::Approved(Approval { device: device_id(9), pin: None });
     replica.apply(AnswerChallenge { challenge: ChallengeId([3; 16]), answer, sms: None }.into());
     assert_eq!(devices(&replica), [1, 2]);
 }
@@ -590,10 +590,10 @@ fn she_is_told_of_a_change_that_names_a_version() {
     let mut replica = with_session();
     let change = UserChange { pin: Some(Some(new_pin())), ..UserChange::default() };
     let command = ChangeUser { user: user_id(1), change }.into();
-    let seen = Seen::user(&replica.state, user_id(1));
+    let seen = RecordVersion::user(&replica.state, user_id(1));
     let guarded = IfUnchanged { seen, command: Box::new(command) }.into();
     assert_eq!(replica.apply(own(1, guarded)), Applied::Done);
-    assert_eq!(replica.state.notices().untold().count(), 1);
+    assert_eq!(replica.state.notices().unsent().count(), 1);
 }
 
 #[test]
@@ -656,7 +656,7 @@ fn the_switches_of_the_portal_hold_in_the_entry_that_decides() {
 fn the_link_in_a_notice_ends_after_a_week_though_nothing_else_happens() {
     let mut replica = with_session();
     replica.apply(own(1, RevokeDevice { device: device_id(2) }.into()));
-    let (notice, _) = replica.state.notices().untold().next().expect("she is told");
+    let (notice, _) = replica.state.notices().unsent().next().expect("she is told");
     replica.now += NOTICE_MS;
     assert_eq!(replica.apply(DisputeChange { notice }.into()), refused(Refusal::NoticeUnknown));
 }
@@ -702,7 +702,7 @@ fn what_a_thief_has_begun_ends_when_an_administrator_steps_in() {
 #[test]
 fn the_passcode_of_an_app_never_passes_for_an_approval() {
     let mut replica = Replica::with_alice();
-    let remembering = Some(Remembering { scope: Scope::User, for_ms: 60_000 });
+    let remembering = Some(RememberRule { scope: Scope::User, for_ms: 60_000 });
     let client = |id, name: &str, policy| {
         EditClient(PutClient { id, name: name.into(), policy, ..put_program(0) }).into()
     };

@@ -14,7 +14,7 @@ use watchword_auth::RecentError;
 use watchword_base::clock;
 use watchword_base::clock::rfc3339;
 use watchword_core::access::permission::Permission;
-use watchword_core::access::role::Reach;
+use watchword_core::access::role::UserScope;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
@@ -59,7 +59,7 @@ impl Handler<api::ListAlerts> for Admin {
                 AlertKind::Fraud.about(name, text)
             });
             let refusals =
-                unusual_refusals(&statistics.hours, now).filter(|_| reach == Reach::Everybody);
+                unusual_refusals(&statistics.hours, now).filter(|_| reach == UserScope::Everybody);
             Ok(frauds.chain(refusals).collect())
         });
         alerts.extend(of_logins.await?);

@@ -14,7 +14,7 @@ use watchword_api::{self as api, ClientProtocol, ClientType, ClientView, Version
 use watchword_core::client::{
     CONSOLE, Client, ClientKind, ClientPolicy, FirstFactor, PORTAL, Pace, PasscodeInput,
 };
-use watchword_core::command::{AddClient, EditClient, PutClient, RemoveClient, Seen};
+use watchword_core::command::{AddClient, EditClient, PutClient, RecordVersion, RemoveClient};
 use watchword_core::id::ClientId;
 use watchword_core::state::State;
 
@@ -83,7 +83,7 @@ impl Handler<api::EditApplication> for Admin {
                     fields,
                 )?,
             };
-            Ok((Seen::client(state, id), EditClient(put).into()))
+            Ok((RecordVersion::client(state, id), EditClient(put).into()))
         })
         .await?;
         self.call(api::ShowApplication { name: new_name.unwrap_or(name).to_owned() }).await
@@ -109,7 +109,7 @@ impl Handler<api::ShowApplication> for Admin {
     async fn handle(&self, op: api::ShowApplication) -> Result<Versioned<ClientView>, AdminError> {
         let state = self.state_for(api::ShowApplication::NEEDS).await?;
         let (id, client) = find_client(&state, &op.name)?;
-        Ok(versioned(&Seen::client(&state, id), view(&state, &names(&state), id, client)))
+        Ok(versioned(&RecordVersion::client(&state, id), view(&state, &names(&state), id, client)))
     }
 }
 

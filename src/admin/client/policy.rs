@@ -8,7 +8,7 @@ use watchword_api::{ClientView, PolicyChange};
 use watchword_base::clock::rfc3339;
 use watchword_core::client::reply_rule::ReplyPolicy;
 use watchword_core::client::{
-    Client, ClientPolicy, Exemptions, GroupFactor, Pace, Remembering, Scope, SecondFactor,
+    Client, ClientPolicy, Exemptions, GroupFactor, Pace, RememberRule, Scope, SecondFactor,
 };
 use watchword_core::command::ClientFields;
 use watchword_core::factor::Factor;
@@ -103,13 +103,13 @@ pub(super) fn changed_pace(change: &PolicyChange, old: Pace) -> Pace {
     }
 }
 
-fn remembering(change: &PolicyChange, old: Option<Remembering>) -> Option<Remembering> {
+fn remembering(change: &PolicyChange, old: Option<RememberRule>) -> Option<RememberRule> {
     let for_ms = match change.remember_seconds {
         Some(seconds) => seconds.saturating_mul(1000),
         None => old.map_or(0, |rule| rule.for_ms),
     };
     let scope = change.remember_scope.or(old.map(|rule| rule.scope)).unwrap_or(Scope::Address);
-    (for_ms > 0).then_some(Remembering { for_ms, scope })
+    (for_ms > 0).then_some(RememberRule { for_ms, scope })
 }
 
 /// Reads `none`, `any`, or factors with commas between.

@@ -7,7 +7,8 @@ use watchword_api::{
 };
 use watchword_base::clock::rfc3339;
 use watchword_core::client::{
-    Client, ClientCertificate, ClientKind, PreviousSecret, RadiusClient, RadiusHabits, RadsecClient,
+    Client, ClientCertificate, ClientKind, PreviousSecret, RadiusCapabilities, RadiusClient,
+    RadsecClient,
 };
 use watchword_core::command::{ClientFields, RadiusFields};
 use watchword_core::id::ClientId;
@@ -189,9 +190,9 @@ pub(super) fn radius_view(
     shown: ClientView,
 ) -> ClientView {
     let now = clock::now().max(state.time());
-    let habits = state.habits_of(id);
-    let seen_from = |has: fn(&RadiusHabits) -> bool| {
-        let seen = habits.iter().filter(|(_, habits)| has(habits));
+    let capabilities = state.capabilities_of(id);
+    let seen_from = |has: fn(&RadiusCapabilities) -> bool| {
+        let seen = capabilities.iter().filter(|(_, capabilities)| has(capabilities));
         seen.map(|(place, _)| match place.prefix_len() == place.max_prefix_len() {
             true => place.addr().to_string(),
             false => place.to_string(),
@@ -204,10 +205,10 @@ pub(super) fn radius_view(
         known_by: radius.addresses.iter().map(ToString::to_string).collect(),
         require_message_authenticator: Some(radius.require_message_authenticator),
         limit_proxy_state: Some(radius.limit_proxy_state),
-        seen_signing: radius.habits.signs,
-        seen_signing_from: seen_from(|habits| habits.signs),
-        seen_without_proxy: radius.habits.is_no_proxy,
-        seen_without_proxy_from: seen_from(|habits| habits.is_no_proxy),
+        seen_signing: radius.capabilities.signs,
+        seen_signing_from: seen_from(|capabilities| capabilities.signs),
+        seen_without_proxy: radius.capabilities.is_no_proxy,
+        seen_without_proxy_from: seen_from(|capabilities| capabilities.is_no_proxy),
         old_secret_until: previous.map(|previous| rfc3339(previous.until)),
         ..shown
     }

@@ -6,7 +6,7 @@
 use async_trait::async_trait;
 use watchword_api::{self as api, RekeyView};
 use watchword_cluster::KeyDistributionError;
-use watchword_core::command::{Reseal, Resealed, RetireKeys, UseKey};
+use watchword_core::command::{Reseal, ResealedSecret, RetireKeys, UseKey};
 use watchword_core::data_key::{DataKeys, Secret};
 use watchword_core::sealed::Sealed;
 use watchword_core::{Command, Refusal, State};
@@ -109,7 +109,7 @@ fn left(state: &State) -> impl Iterator<Item = (Secret, &Sealed)> {
 }
 
 /// Seals the first of these secrets under the current key. Returns none if none are left.
-fn sealed_anew(keys: &Keyring, state: &State) -> Result<Vec<Resealed>, AdminError> {
+fn sealed_anew(keys: &Keyring, state: &State) -> Result<Vec<ResealedSecret>, AdminError> {
     let anew = |(secret, old): (Secret, &Sealed)| {
         let owner = owner(state, secret).ok_or(AdminError::NotFounded)?;
         let clear = keys.open(owner, old).map_err(|error| match error {
@@ -120,7 +120,7 @@ fn sealed_anew(keys: &Keyring, state: &State) -> Result<Vec<Resealed>, AdminErro
             )),
             error => error.into(),
         })?;
-        Ok(Resealed { secret, old: old.clone(), new: keys.seal(owner, &clear)? })
+        Ok(ResealedSecret { secret, old: old.clone(), new: keys.seal(owner, &clear)? })
     };
     left(state).take(STEP_SECRETS).map(anew).collect()
 }
@@ -169,7 +169,7 @@ fn name(state: &State, secret: Secret) -> String {
 }
 
 /// Commands that are short enough for the log.
-fn commands(resealed: Vec<Resealed>) -> Vec<Command> {
+fn commands(resealed: Vec<ResealedSecret>) -> Vec<Command> {
     let mut commands = Vec::new();
     let (mut items, mut bytes) = (Vec::new(), 0);
     for item in resealed {
@@ -206,7 +206,7 @@ mod tests {
     fn every_entry_is_short_enough_whatever_the_secrets_are() {
         for length in [21, 60, 140, SEALED_BYTES_MAX] {
             let sealed = Sealed::new(&vec![7; length]);
-            let item = Resealed {
+            let item = ResealedSecret {
                 secret: Secret::DeviceKey(watchword_core::id::DeviceId([0xff; 16])),
                 old: sealed.clone(),
                 new: sealed,

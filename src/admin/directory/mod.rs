@@ -14,7 +14,9 @@ use watchword_api::{
     RadiusView, Versioned,
 };
 use watchword_core::client::{FirstFactor, Source};
-use watchword_core::command::{AddDirectory, EditDirectory, PutDirectory, RemoveDirectory, Seen};
+use watchword_core::command::{
+    AddDirectory, EditDirectory, PutDirectory, RecordVersion, RemoveDirectory,
+};
 use watchword_core::directory::{Bind, Directory, DirectoryKind, Ldap, RadiusTarget, Trust};
 use watchword_core::id::DirectoryId;
 use watchword_core::state::State;
@@ -81,7 +83,7 @@ impl Handler<api::EditDirectory> for Admin {
             };
             let name = new_name.map_or_else(|| directory.name.clone(), Into::into);
             let put = PutDirectory { id, name, kind };
-            Ok((Seen::directory(state, id), EditDirectory(put).into()))
+            Ok((RecordVersion::directory(state, id), EditDirectory(put).into()))
         });
         changed.await.map_err(|error| match &edit.fields {
             Some(fields) => validation_hint::of_directory(error, fields),
@@ -104,7 +106,7 @@ impl Handler<api::ShowDirectory> for Admin {
     async fn handle(&self, op: api::ShowDirectory) -> Result<Versioned<DirectoryView>, AdminError> {
         let state = self.state_for(api::ShowDirectory::NEEDS).await?;
         let (id, directory) = find_directory(&state, &op.name)?;
-        Ok(versioned(&Seen::directory(&state, id), view(&state, id, directory)))
+        Ok(versioned(&RecordVersion::directory(&state, id), view(&state, id, directory)))
     }
 }
 

@@ -10,10 +10,10 @@ use watchword_api::{
 use watchword_base::clock::rfc3339;
 use watchword_cluster::{Cluster, Defect, DefectKind, HistoryError, HistoryKey, Order, statement};
 use watchword_core::access::actor::Actor;
-use watchword_core::access::role::Reach;
+use watchword_core::access::role::UserScope;
 use watchword_core::format::LoginPreview;
 use watchword_core::history::History;
-use watchword_core::history::record::{Event, FieldChange, Record, Signed};
+use watchword_core::history::record::{Event, FieldChange, Record, SignedDigest};
 use watchword_core::node::NodeId;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -124,7 +124,8 @@ impl Admin {
             // The archive's own index finds the few records of one user sooner.
             let is_plain = key.is_none()
                 && (query.since, query.until) == (None, None)
-                && state.reach(&one.context.actor, api::ListChanges::NEEDS) == Ok(Reach::Everybody);
+                && state.reach(&one.context.actor, api::ListChanges::NEEDS)
+                    == Ok(UserScope::Everybody);
             let statistics = is_plain.then(|| one.shared_statistics.current()).flatten();
             let sought = ChangeFilter {
                 action: query.action.as_deref().unwrap_or_default(),
@@ -196,7 +197,7 @@ pub(crate) fn visit_places(
 }
 
 /// The latest signatures.
-fn last_signed(cluster: &Cluster, end: u64) -> Result<Option<Box<Signed>>, HistoryError> {
+fn last_signed(cluster: &Cluster, end: u64) -> Result<Option<Box<SignedDigest>>, HistoryError> {
     let mut found = None;
     let no_login = |_: &LoginPreview<'_>| false;
     cluster.visit_some_history(
@@ -219,7 +220,7 @@ fn last_signed(cluster: &Cluster, end: u64) -> Result<Option<Box<Signed>>, Histo
 }
 
 /// Whether `node` has made this signature.
-fn is_signature(state: &State, signed: &Signed, node: NodeId, signature: &[u8]) -> bool {
+fn is_signature(state: &State, signed: &SignedDigest, node: NodeId, signature: &[u8]) -> bool {
     let message = statement(state.nodes().cluster(), signed.records, signed.digest);
     let key = state.nodes().get(node).map(|node| node.public_key.clone());
     key.is_some_and(|key| verify(&key, &message, signature).is_ok())

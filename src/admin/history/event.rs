@@ -9,7 +9,7 @@ use async_trait::async_trait;
 use watchword_api::{self as api, EventQuery, EventView};
 use watchword_base::clock::rfc3339;
 use watchword_cluster::Order;
-use watchword_core::history::event::{Deed, UserEvent};
+use watchword_core::history::event::{UserEvent, UserEventKind};
 use watchword_core::history::record::Record;
 use watchword_core::state::State;
 
@@ -69,14 +69,14 @@ impl Admin {
 
 /// An event that the state keeps.
 fn view(event: &UserEvent) -> EventView {
-    let (what, until, detail) = match &event.deed {
-        Deed::Blocked { until, reason } => ("blocked", *until, &**reason),
-        Deed::Unblocked { reason } => ("unblocked", None, &**reason),
-        Deed::Bypassed { until, reason } => ("bypass granted", Some(*until), &**reason),
-        Deed::BypassWithdrawn => ("bypass withdrawn", None, ""),
-        Deed::BypassUsed => ("bypass used", None, ""),
-        Deed::AppInvited => ("app invited", None, ""),
-        Deed::AppEnrolled { label } => ("app enrolled", None, &**label),
+    let (what, until, detail) = match &event.kind {
+        UserEventKind::Blocked { until, reason } => ("blocked", *until, &**reason),
+        UserEventKind::Unblocked { reason } => ("unblocked", None, &**reason),
+        UserEventKind::Bypassed { until, reason } => ("bypass granted", Some(*until), &**reason),
+        UserEventKind::BypassWithdrawn => ("bypass withdrawn", None, ""),
+        UserEventKind::BypassUsed => ("bypass used", None, ""),
+        UserEventKind::AppInvited => ("app invited", None, ""),
+        UserEventKind::AppEnrolled { label } => ("app enrolled", None, &**label),
     };
     EventView {
         time: rfc3339(event.time),

@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use watchword_api::{self as api, PeriodCount, UsageReport};
 use watchword_base::clock;
 use watchword_base::clock::rfc3339;
-use watchword_core::access::role::Reach;
+use watchword_core::access::role::UserScope;
 use watchword_core::login::attempt::Reason;
 use watchword_core::time::Timestamp;
 
@@ -28,7 +28,7 @@ impl Handler<api::CountLogins> for Admin {
         let end = (clock::now().max(state.time()).0 / HOUR_MS / step + 1) * step;
         let periods = u64::from(query.periods.unwrap_or(24).clamp(1, PERIODS_MAX));
         let hours = end.saturating_sub(periods * step)..end;
-        if reach == Reach::Everybody {
+        if reach == UserScope::Everybody {
             let counted = self.with_statistics(move |statistics| {
                 Ok(statistics
                     .map(|statistics| report(&statistics.hours, hours, step))

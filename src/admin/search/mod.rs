@@ -13,7 +13,7 @@ pub(crate) use index::SearchIndex;
 use user_count::FlagReader;
 pub(crate) use user_count::covered;
 use watchword_api::{self as api, Page, UserFilter, UserStatus, UserView, page_size};
-use watchword_core::access::role::Reach;
+use watchword_core::access::role::UserScope;
 use watchword_core::state::State;
 use watchword_core::user::name::UserName;
 use watchword_core::user::{User, UserEntry};
@@ -55,7 +55,7 @@ impl Handler<api::ListUsers> for Admin {
 fn page(
     filter: &UserFilter,
     state: &State,
-    reach: &Reach,
+    reach: &UserScope,
     flag_reader: &FlagReader<'_>,
     index: Option<&Index>,
     after: Option<&UserName>,
@@ -75,15 +75,15 @@ fn page(
 }
 
 /// Whether some users may be left out.
-fn is_selective(UserFilter { q, group, status, .. }: &UserFilter, reach: &Reach) -> bool {
-    q.is_some() || group.is_some() || status.is_some() || *reach != Reach::Everybody
+fn is_selective(UserFilter { q, group, status, .. }: &UserFilter, reach: &UserScope) -> bool {
+    q.is_some() || group.is_some() || status.is_some() || *reach != UserScope::Everybody
 }
 
 /// The users behind `after` whom the filter selects, by name. They go to `consume`.
 fn select<T>(
     filter: &UserFilter,
     state: &State,
-    reach: &Reach,
+    reach: &UserScope,
     flag_reader: &FlagReader<'_>,
     index: Option<&Index>,
     after: Option<&UserName>,

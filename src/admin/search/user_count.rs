@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use async_trait::async_trait;
 use watchword_api::{self as api, PeopleCount, PeopleReport, UserStatus};
 use watchword_base::clock;
-use watchword_core::access::role::Reach;
+use watchword_core::access::role::UserScope;
 use watchword_core::id::UserId;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -86,10 +86,10 @@ impl<'a> FlagReader<'a> {
 }
 
 /// Whether `reach` covers the users who are in these groups.
-pub(super) fn covers(reach: &Reach, groups: &[Arc<str>]) -> bool {
+pub(super) fn covers(reach: &UserScope, groups: &[Arc<str>]) -> bool {
     match reach {
-        Reach::Everybody => true,
-        Reach::Groups(covered) => groups.iter().any(|group| covered.contains(group)),
+        UserScope::Everybody => true,
+        UserScope::Groups(covered) => groups.iter().any(|group| covered.contains(group)),
     }
 }
 
@@ -107,7 +107,7 @@ impl Handler<api::CountPeople> for Admin {
     }
 }
 
-fn count(flag_reader: &FlagReader<'_>, index: Option<&Index>, reach: &Reach) -> PeopleReport {
+fn count(flag_reader: &FlagReader<'_>, index: Option<&Index>, reach: &UserScope) -> PeopleReport {
     // Few users differ in their groups and marks.
     let mut alike: BTreeMap<&[Arc<str>], Vec<(UserFlags, u64)>> = BTreeMap::new();
     let add = |counts: &mut Vec<(UserFlags, u64)>, flags| match counts
@@ -144,7 +144,7 @@ fn count(flag_reader: &FlagReader<'_>, index: Option<&Index>, reach: &Reach) -> 
 }
 
 /// The users whom `reach` covers. Blocks.
-pub(crate) fn covered(state: &State, index: Option<&Index>, reach: &Reach) -> HashSet<UserId> {
+pub(crate) fn covered(state: &State, index: Option<&Index>, reach: &UserScope) -> HashSet<UserId> {
     let others = super::index::unindexed(state, index).filter(|(_, user)| reach.covers(Some(user)));
     let mut covered: HashSet<_> = others.map(|(id, _)| id).collect();
     if let Some(index) = index {
@@ -202,7 +202,7 @@ mod tests {
                 state.apply(entry, &Entry { time: Timestamp(1), command });
                 index = index.followed_by(state.people()).unwrap_or_else(|| Index::write(&state));
                 let flag_reader = FlagReader::new(&state, Some(&statistics));
-                for reach in [Reach::Everybody, Reach::Groups(["a".into()].into())] {
+                for reach in [UserScope::Everybody, UserScope::Groups(["a".into()].into())] {
                     let counted = count(&flag_reader, Some(&index), &reach);
                     let ids = covered(&state, Some(&index), &reach);
                     prop_assert_eq!(counted.all.total, ids.len() as u64);

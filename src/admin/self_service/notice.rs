@@ -20,7 +20,7 @@ use watchword_core::command::{DisputeChange, NoteNotified};
 use watchword_core::provider::Medium;
 use watchword_core::settings::Settings;
 use watchword_core::state::State;
-use watchword_core::user::notice::{News, Notice};
+use watchword_core::user::notice::{Notice, NoticeKind};
 use watchword_delivery::{Message, Sms};
 use zeroize::Zeroizing;
 
@@ -77,7 +77,7 @@ impl Admin {
                 continue;
             }
             let notices = self.cluster.look(|state| state.notices().clone());
-            let new = notices.untold().filter(|(number, _)| begun.insert(*number));
+            let new = notices.unsent().filter(|(number, _)| begun.insert(*number));
             sending.extend(new.take(BEGUN_MAX).map(|(number, _)| self.deliver_notice(number)));
         }
     }
@@ -136,10 +136,10 @@ fn messages(state: &State, notice: &Notice, link: &str) -> Vec<Message> {
         words(settings, language).replace("{name}", name)
     };
     let change = match &notice.news {
-        News::Added { label, .. } => named(Settings::notify_added, label),
-        News::Removed { label } => named(Settings::notify_removed, label),
-        News::Pin => named(Settings::notify_pin, ""),
-        News::Bypass => named(Settings::notify_bypass, ""),
+        NoticeKind::Added { label, .. } => named(Settings::notify_added, label),
+        NoticeKind::Removed { label } => named(Settings::notify_removed, label),
+        NoticeKind::Pin => named(Settings::notify_pin, ""),
+        NoticeKind::Bypass => named(Settings::notify_bypass, ""),
     };
     let url = settings.app_url();
     let url = format!("{}{PORTAL_PAGE}{link}", url.trim_end_matches('/'));

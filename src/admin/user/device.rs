@@ -9,7 +9,7 @@ use watchword_api::{
 use watchword_base::clock::rfc3339;
 use watchword_core::Command;
 use watchword_core::access::permission::Permission;
-use watchword_core::command::{AddDevice, NewDevice, ResyncDevice, RevokeDevice, Seen};
+use watchword_core::command::{AddDevice, NewDevice, RecordVersion, ResyncDevice, RevokeDevice};
 use watchword_core::factor::question::normal;
 use watchword_core::factor::recovery::RecoveryCode;
 use watchword_core::factor::{
@@ -90,7 +90,7 @@ impl Handler<api::AddToken> for Admin {
                 self.check_new_key(state, record, (&key, spec.algorithm))?;
             }
             let add = AddDevice { user: Some(user), device: device.clone() }.into();
-            Ok((Seen::devices(state, user), add))
+            Ok((RecordVersion::devices(state, user), add))
         })
         .await?;
         Ok(Enrolled { device: self.current_device(id).await?, key: BASE32_NOPAD.encode(&key), uri })

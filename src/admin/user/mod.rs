@@ -19,7 +19,7 @@ use data_encoding::HEXLOWER_PERMISSIVE;
 use device::device_view;
 use watchword_api::{self as api, UserEdit, UserSpec, UserState, UserView, Versioned};
 use watchword_base::clock::rfc3339;
-use watchword_core::command::Seen;
+use watchword_core::command::RecordVersion;
 use watchword_core::command::{
     AddUser, ChangeUser, DeleteUser, NewDevice, NewPassword, UserChange,
 };
@@ -58,7 +58,7 @@ impl Handler<api::ShowUser> for Admin {
     async fn handle(&self, op: api::ShowUser) -> Result<Versioned<UserView>, AdminError> {
         let state = self.state().await?;
         let (id, user) = self.find_visible(&state, api::ShowUser::NEEDS, &op.user)?;
-        Ok(versioned(&Seen::user(&state, id), view(&state, id, user)))
+        Ok(versioned(&RecordVersion::user(&state, id), view(&state, id, user)))
     }
 }
 
@@ -110,7 +110,7 @@ impl Handler<api::EditUser> for Admin {
         }
         let state = self.state().await?;
         let user = state.user(id).ok_or(Refusal::UserUnknown)?;
-        Ok(versioned(&Seen::user(&state, id), view(&state, id, user)))
+        Ok(versioned(&RecordVersion::user(&state, id), view(&state, id, user)))
     }
 }
 

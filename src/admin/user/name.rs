@@ -3,7 +3,7 @@
 use async_trait::async_trait;
 use watchword_api::{self as api, UserView};
 use watchword_core::State;
-use watchword_core::access::role::Reach;
+use watchword_core::access::role::UserScope;
 use watchword_core::command::ChangeNames;
 use watchword_core::id::UserId;
 use watchword_core::user::name::UserName;
@@ -68,7 +68,7 @@ pub(crate) fn shown_name(state: &State, id: UserId, typed: &str) -> Result<UserN
 /// The user name after which a page of users begins: `name` is the last of the page before.
 pub(crate) fn first_after(
     state: &State,
-    reach: &Reach,
+    reach: &UserScope,
     name: &str,
 ) -> Result<UserName, AdminError> {
     Ok(match state.named(name).filter(|(_, user)| reach.covers(Some(user))) {

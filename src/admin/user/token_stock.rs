@@ -8,7 +8,7 @@ use watchword_api::{
     self as api, DeviceKind, DeviceSpec, DeviceView, Page, RowOutcome, TokenRow, page_size,
     parse_key,
 };
-use watchword_core::command::{AddDevice, AssignDevice, NewDevice, Seen};
+use watchword_core::command::{AddDevice, AssignDevice, NewDevice, RecordVersion};
 use watchword_core::factor::{Algorithm, is_same_key};
 use watchword_core::id::{DeviceId, UserId};
 use watchword_core::user::device::{Kind, Oath};
@@ -84,7 +84,7 @@ impl Handler<api::AssignToken> for Admin {
                 let key = self.keys.open(Owner::DeviceKey(device), key)?;
                 self.check_new_key(state, user, (&key, oath.algorithm()))?;
             }
-            Ok((Seen::devices(state, id), AssignDevice { device, user: Some(id) }.into()))
+            Ok((RecordVersion::devices(state, id), AssignDevice { device, user: Some(id) }.into()))
         })
         .await?;
         self.current_device(device).await
@@ -134,7 +134,7 @@ impl Admin {
                     return Err(same_key());
                 }
                 let held = user.devices.iter().copied().chain(given.iter().map(|one| one.id));
-                let seen = Seen::Devices(id, Some(held.collect()));
+                let seen = RecordVersion::Devices(id, Some(held.collect()));
                 given.push(GivenToken { id: device.id, key, algorithm });
                 guarded(state, seen, AddDevice { user: Some(id), device }.into())
             }

@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use watchword_core::command::{Decision, Finding, NewPin, RenewPin, ShownBy};
+use watchword_core::command::{Decision, Finding, NewPin, PinLogin, RenewPin};
 use watchword_core::factor::digits;
 use watchword_core::factor::pin::is_weak;
 use watchword_core::id::{ChallengeId, UserId};
@@ -187,7 +187,7 @@ impl Logins {
         pin: &Zeroizing<String>,
     ) -> Result<Option<u64>, Error> {
         let new = self.hashed_pin(user, pin, false).await?;
-        let shown_by = ShownBy::Attempt(attempt);
+        let shown_by = PinLogin::Attempt(attempt);
         match self.propose(RenewPin { user, old, shown_by, pin: new }.into()).await? {
             Applied::Done | Applied::Refused(Refusal::PinReplaced) => {}
             _ => return Err(Error::UnexpectedResult),

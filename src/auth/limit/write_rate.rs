@@ -9,7 +9,7 @@ use std::time::Duration;
 use tokio::sync::MutexGuard;
 use watchword_base::clock;
 use watchword_base::rate_limit::RateLimiter;
-use watchword_core::command::{Entry, Report, Unreached};
+use watchword_core::command::{ChallengeReport, ContactFailure, Entry};
 use watchword_core::id::{ClientId, DeviceId, UserId};
 use watchword_core::login::open_challenge::OpenChallenge;
 use watchword_core::state::State;
@@ -120,7 +120,7 @@ impl Logins {
 pub(crate) fn without_effect(
     state: &State,
     open: &OpenChallenge,
-    answer: Report,
+    answer: ChallengeReport,
 ) -> Option<Applied> {
     let Some(present) = state.open_challenges().get(open.id) else {
         return Some(Applied::Refused(Refusal::ChallengeUnknown));
@@ -128,10 +128,10 @@ pub(crate) fn without_effect(
     let changes_nothing = match answer {
         // The login is approved already, and waits for its next request. A second approval makes no
         // difference, unless the first device is gone.
-        Report::Approved(new) => present
+        ChallengeReport::Approved(new) => present
             .approved
             .is_some_and(|held| held.pin == new.pin && state.app(held.device).is_some()),
-        Report::Unreached(Unreached::TextLost) => {
+        ChallengeReport::Unreached(ContactFailure::TextLost) => {
             present.asked.texted().is_none() || !present.missed.is_empty()
         }
         _ => false,

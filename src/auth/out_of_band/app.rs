@@ -15,11 +15,13 @@ use watchword_base::error_chain::chain;
 use watchword_base::random::RandomError;
 use watchword_base::{clock, compiled_here};
 use watchword_cluster::{ProposeError, ReadError};
-use watchword_core::command::{ActivateApp, AnswerChallenge, Decision, Report, Unreached};
+use watchword_core::command::{
+    ActivateApp, AnswerChallenge, ChallengeReport, ContactFailure, Decision,
+};
 use watchword_core::factor::digits;
 use watchword_core::id::{ChallengeId, DeviceId, UserId};
 use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
-use watchword_core::login::open_challenge::{Approval, Asked, OpenChallenge};
+use watchword_core::login::open_challenge::{Approval, ChallengeMethod, OpenChallenge};
 use watchword_core::mutant::Mutant;
 use watchword_core::provider::{Medium, ProviderEntry};
 use watchword_core::state::State;
@@ -381,22 +383,24 @@ impl Logins {
             return Err(AppError::Refused(Refusal::ChallengeUnknown));
         }
         let shown = match open.asked {
-            Asked::App { number } => number,
-            Asked::Call { .. } | Asked::Text { .. } | Asked::Reply { .. } => {
+            ChallengeMethod::App { number } => number,
+            ChallengeMethod::Call { .. }
+            | ChallengeMethod::Text { .. }
+            | ChallengeMethod::Reply { .. } => {
                 return Err(AppError::Refused(Refusal::ChallengeUnknown));
             }
         };
         if word == AppAnswer::Approve && shown.is_some() && shown != number {
-            self.answer_challenge(&open, Report::WrongNumber(device)).await?;
+            self.answer_challenge(&open, ChallengeReport::WrongNumber(device)).await?;
             return Err(AppError::Number);
         }
         let answer = match word {
             AppAnswer::Approve => {
                 let pin = self.approval_pin(user, device, &open, pin).await?;
-                Report::Approved(Approval { device, pin })
+                ChallengeReport::Approved(Approval { device, pin })
             }
-            AppAnswer::Decline => Report::Declined(device),
-            AppAnswer::Fraud => Report::Fraud(device),
+            AppAnswer::Decline => ChallengeReport::Declined(device),
+            AppAnswer::Fraud => ChallengeReport::Fraud(device),
         };
         match self.answer_challenge(&open, answer).await? {
             // The user may be locked, or the password may have changed.
@@ -415,7 +419,7 @@ impl Logins {
     pub(crate) async fn answer_challenge(
         &self,
         open: &OpenChallenge,
-        answer: Report,
+        answer: ChallengeReport,
     ) -> Result<Applied, ProposeError> {
         self.answer_by(
             open,
@@ -429,7 +433,7 @@ impl Logins {
     pub(crate) async fn answer_by(
         &self,
         open: &OpenChallenge,
-        answer: Report,
+        answer: ChallengeReport,
         command: Command,
     ) -> Result<Applied, ProposeError> {
         let applied = {
@@ -437,7 +441,7 @@ impl Logins {
             match self.cluster.look(|state| without_effect(state, open, answer)) {
                 Some(applied) => applied,
                 // Each entry counts one wrong PIN, so it is never proposed twice.
-                None if matches!(answer, Report::WrongPin(_)) => {
+                None if matches!(answer, ChallengeReport::WrongPin(_)) => {
                     self.cluster.propose(command).await?
                 }
                 None => self.propose(command).await?,
@@ -459,20 +463,20 @@ impl Logins {
     }
 
     /// The decision on a login, if this answer has led to it.
-    fn decided_by(&self, open: &OpenChallenge, answer: Report) -> Option<Decision> {
+    fn decided_by(&self, open: &OpenChallenge, answer: ChallengeReport) -> Option<Decision> {
         let decision = decision(&self.cluster, open.unanswered.request)?;
         let is_so = match (answer, decision.verdict) {
             (
-                Report::Approved(by),
+                ChallengeReport::Approved(by),
                 Verdict::Accepted(
                     Acceptance::Approved(device)
                     | Acceptance::Called(device)
                     | Acceptance::Replied(device),
                 ),
             ) => by.device == device,
-            (Report::Approved(_), Verdict::Refused(Reason::PinExpired))
-            | (Report::Declined(_), Verdict::Refused(Reason::Declined))
-            | (Report::Fraud(_), Verdict::Refused(Reason::FraudReported)) => true,
+            (ChallengeReport::Approved(_), Verdict::Refused(Reason::PinExpired))
+            | (ChallengeReport::Declined(_), Verdict::Refused(Reason::Declined))
+            | (ChallengeReport::Fraud(_), Verdict::Refused(Reason::FraudReported)) => true,
             _ => false,
         };
         is_so.then_some(decision)
@@ -497,7 +501,7 @@ impl Logins {
             return Ok(Some(pin.revision));
         }
         // Once the login is over, a wrong PIN is answered like the right one.
-        Err(match self.answer_challenge(open, Report::WrongPin(device)).await? {
+        Err(match self.answer_challenge(open, ChallengeReport::WrongPin(device)).await? {
             Applied::Refused(refusal) => AppError::Refused(refusal),
             Applied::Concluded(_) => AppError::Refused(Refusal::ChallengeUnknown),
             _ => AppError::Pin,
@@ -545,9 +549,11 @@ impl Logins {
         }
         let now = clock::now();
         let commands: Vec<_> = self.cluster.look(|state| {
-            let unanswered = state.open_challenges().expired(now).map(|id| (id, Report::None));
+            let unanswered =
+                state.open_challenges().expired(now).map(|id| (id, ChallengeReport::None));
             let abandoned = self.abandoned_calls(state);
-            let abandoned = abandoned.map(|id| (id, Report::Unreached(Unreached::Abandoned)));
+            let abandoned =
+                abandoned.map(|id| (id, ChallengeReport::Unreached(ContactFailure::Abandoned)));
             let all = unanswered.chain(abandoned).take(CONCLUDED_MAX);
             all.map(|(challenge, answer)| AnswerChallenge { challenge, answer, sms: None }.into())
                 .collect()
@@ -603,7 +609,7 @@ fn needs_pin(open: &OpenChallenge) -> bool {
 }
 
 fn question(state: &State, open: &OpenChallenge, needs_pin: bool) -> Option<ApprovalRequest> {
-    let Asked::App { number } = open.asked else { return None };
+    let ChallengeMethod::App { number } = open.asked else { return None };
     Some(ApprovalRequest {
         challenge: open.id,
         application: application(state, open.unanswered.asker),

@@ -14,7 +14,7 @@ use watchword_base::error_chain::chain;
 use watchword_base::{clock, compiled_here, log_throttle, random};
 use watchword_cluster::ProposeError;
 use watchword_core::Applied;
-use watchword_core::command::{Report, Unreached};
+use watchword_core::command::{ChallengeReport, ContactFailure};
 use watchword_core::id::{ChallengeId, DeviceId, UserId};
 use watchword_core::language::Language;
 use watchword_core::login::attempt::Asker;
@@ -65,7 +65,7 @@ pub(crate) enum CallResult {
     /// A provider makes the call itself, and reports the result to the nodes.
     Placed,
     /// Nobody has answered any phone, for this reason. The challenge is still open.
-    Unanswered(Unreached),
+    Unanswered(ContactFailure),
 }
 
 /// Whom to call, and what to ask for.
@@ -85,13 +85,17 @@ impl Logins {
     /// Calls the user's phones one after the other until somebody answers, and proposes the
     /// answer to the challenge. Phones that rang in vain are left out. `why` says why the
     /// attempts before have failed.
-    pub(crate) async fn call_user(&self, challenge: ChallengeId, why: Unreached) -> CallResult {
+    pub(crate) async fn call_user(
+        &self,
+        challenge: ChallengeId,
+        why: ContactFailure,
+    ) -> CallResult {
         let calling = async {
             let calling = self.call_phones(challenge, why);
             if let Some(calling) = self.calls.end.run_until_cancelled(calling).await {
                 return calling;
             }
-            self.unreached(challenge, Unreached::Abandoned).await;
+            self.unreached(challenge, ContactFailure::Abandoned).await;
             CallResult::Over
         };
         self.calls.under_way.track_future(calling).await
@@ -108,17 +112,17 @@ impl Logins {
         }
     }
 
-    async fn call_phones(&self, challenge: ChallengeId, mut why: Unreached) -> CallResult {
+    async fn call_phones(&self, challenge: ChallengeId, mut why: ContactFailure) -> CallResult {
         self.wait_for_line(challenge).await;
         let Some(callee) = self.callee(challenge).await else { return CallResult::Over };
         let (carriers, settings) = self.cluster.look(|state| {
             self.backends.deliveries.forget_all_but(state);
             (state.carriers(Medium::Call), state.settings().clone())
         });
-        if callee.phones.is_empty() && why == Unreached::Undelivered {
+        if callee.phones.is_empty() && why == ContactFailure::Undelivered {
             // The providers have not failed. Some clients accept users without a second factor if
             // the providers fail, so this needs another reason.
-            why = Unreached::Refused;
+            why = ContactFailure::Refused;
         }
         let mut phones = callee.phones.iter().peekable();
         while let Some((device, phone)) = phones.next() {
@@ -151,7 +155,7 @@ impl Logins {
             let all = state.open_challenges();
             let waiting = all.get(challenge).and_then(|open| Some((open, open.unanswered.user?)));
             let is_earlier = |open: &OpenChallenge, other: &OpenChallenge| {
-                matches!(other.asked, open_challenge::Asked::Call { .. })
+                matches!(other.asked, open_challenge::ChallengeMethod::Call { .. })
                     && (other.opened, other.id) < (open.opened, open.id)
             };
             let is_busy = waiting
@@ -165,7 +169,7 @@ impl Logins {
     /// phone.
     pub(crate) async fn may_call_next(&self, callee: &Callee, device: DeviceId) -> bool {
         let Ok(by) = random::bytes().map(u64::from_be_bytes) else { return false };
-        let in_vain = Report::RangInVain { phone: device, by };
+        let in_vain = ChallengeReport::RangInVain { phone: device, by };
         self.answer(&callee.open, in_vain).await == Some(Applied::Done)
     }
 
@@ -174,7 +178,7 @@ impl Logins {
             let open = state.open_challenges().get(challenge)?.clone();
             let user = open.unanswered.user?;
             // A call cannot answer a question that was asked in an app or by text.
-            let open_challenge::Asked::Call { .. } = open.asked else { return None };
+            let open_challenge::ChallengeMethod::Call { .. } = open.asked else { return None };
             let record = state.user(user)?;
             let asker = open.unanswered.asker;
             let devices = state.devices_for(asker, record).filter(|(id, _)| !missed(&open, *id));
@@ -207,7 +211,7 @@ impl Logins {
         let is_old = move |open: &OpenChallenge| now.ms_since(open.opened) >= ABANDONED_AFTER_MS;
         let is_abandoned = move |open: &&OpenChallenge| match open.asked {
             // After the user's approval, the end of the node changes nothing.
-            open_challenge::Asked::Call { by } => {
+            open_challenge::ChallengeMethod::Call { by } => {
                 ends && open.approved.is_none() && is_old(open) && !self.cluster.may_run(by)
             }
             _ => false,
@@ -227,11 +231,11 @@ impl Logins {
         mut call: Call,
         callee: &Callee,
         phone: DeviceId,
-    ) -> Option<Unreached> {
+    ) -> Option<ContactFailure> {
         let sound = |prompt| self.cluster.look(|state| Sound::of(state, (callee.language, prompt)));
         let (mut prompt, mut progress) = (callee.prompt(DialogueStep::Login), DialogueState::FIRST);
         // The reason if the call ends now. Answering machines hang up, too.
-        let mut ended_by = Unreached::HungUp;
+        let mut ended_by = ContactFailure::HungUp;
         loop {
             let heard = tokio::select! {
                 heard = call.ask(sound(prompt), KEY_TIMEOUT) => heard,
@@ -242,18 +246,18 @@ impl Logins {
                 }
             };
             let keys = match heard {
-                CallEvent::End if ended_by == Unreached::Machine => return Some(ended_by),
+                CallEvent::End if ended_by == ContactFailure::Machine => return Some(ended_by),
                 CallEvent::End => {
                     self.unreached(callee.open.id, ended_by).await;
                     return None;
                 }
-                CallEvent::Nothing => Err(Unreached::Silent),
+                CallEvent::Nothing => Err(ContactFailure::Silent),
                 CallEvent::Speech => {
-                    ended_by = Unreached::Machine;
+                    ended_by = ContactFailure::Machine;
                     Err(ended_by)
                 }
                 CallEvent::Keys(keys) => {
-                    ended_by = Unreached::HungUp;
+                    ended_by = ContactFailure::HungUp;
                     Ok(keys)
                 }
             };
@@ -273,7 +277,11 @@ impl Logins {
 
     /// Proposes an answer to a challenge. Returns the result, if it is known. If it is not, the
     /// login is refused when its time is over.
-    pub(crate) async fn answer(&self, open: &OpenChallenge, answer: Report) -> Option<Applied> {
+    pub(crate) async fn answer(
+        &self,
+        open: &OpenChallenge,
+        answer: ChallengeReport,
+    ) -> Option<Applied> {
         let answered = self.answer_challenge(open, answer).await;
         let failed = |error: &ProposeError| {
             log_throttle::once_a_second("answer", |suppressed| {
@@ -307,23 +315,23 @@ fn called_at(device: &Device) -> Option<&Phone> {
 
 /// Why a call failed. `before` is the result of the call before: a phone that rang counts for more
 /// than a call that no provider put through.
-fn unanswered(error: &CallError, before: Unreached) -> Unreached {
+fn unanswered(error: &CallError, before: ContactFailure) -> ContactFailure {
     match error {
-        CallError::Busy => Unreached::Busy,
-        CallError::Unanswered => Unreached::Unanswered,
+        CallError::Busy => ContactFailure::Busy,
+        CallError::Unanswered => ContactFailure::Unanswered,
         // The phone has rung. Exchanges do not say whether the user or the network has declined the
         // call.
-        CallError::Declined => Unreached::HungUp,
+        CallError::Declined => ContactFailure::HungUp,
         CallError::Mute => {
             tracing::warn!("a call was answered, but carries no DTMF");
-            Unreached::Silent
+            ContactFailure::Silent
         }
         CallError::Delivery(_) | CallError::Provider(_) => {
             tracing::warn!(error = chain(error), "a user could not be called");
             let is_unreachable =
                 matches!(error, CallError::Delivery(error) if error.is_unreachable());
             match before {
-                Unreached::Undelivered if !is_unreachable => Unreached::Refused,
+                ContactFailure::Undelivered if !is_unreachable => ContactFailure::Refused,
                 before => before,
             }
         }

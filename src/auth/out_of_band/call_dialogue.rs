@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_core::Applied;
-use watchword_core::command::{RenewPin, Report, ShownBy, Unreached};
+use watchword_core::command::{ChallengeReport, ContactFailure, PinLogin, RenewPin};
 use watchword_core::factor::digits;
 use watchword_core::format::codec;
 use watchword_core::id::{ChallengeId, DeviceId};
@@ -62,7 +62,7 @@ pub(crate) enum NextPrompt {
     End(Prompt),
     /// The call ends, because probably nobody was there, for this reason. The user is asked in
     /// another way.
-    Leave(Unreached),
+    Leave(ContactFailure),
 }
 
 impl DialogueState {
@@ -128,11 +128,13 @@ impl Logins {
     pub(crate) async fn process_keys(
         &self,
         dialogue: Dialogue<'_>,
-        keys: Result<Zeroizing<String>, Unreached>,
+        keys: Result<Zeroizing<String>, ContactFailure>,
     ) -> NextPrompt {
         let step = dialogue.progress.step;
         let keys = match keys {
-            Ok(keys) if keys.is_empty() && !dialogue.takes_hash_alone() => Err(Unreached::Silent),
+            Ok(keys) if keys.is_empty() && !dialogue.takes_hash_alone() => {
+                Err(ContactFailure::Silent)
+            }
             keys => keys,
         };
         let keys = match keys {
@@ -142,10 +144,10 @@ impl Logins {
         let heard = match step {
             DialogueStep::Login => self.process_login_keys(dialogue, &keys).await,
             DialogueStep::Fraud if *keys == REALLY => {
-                Ok(self.settle(dialogue.callee, Report::Fraud(dialogue.phone)).await)
+                Ok(self.settle(dialogue.callee, ChallengeReport::Fraud(dialogue.phone)).await)
             }
             DialogueStep::Fraud => {
-                let why = Unreached::WrongKeys;
+                let why = ContactFailure::WrongKeys;
                 Ok(self.again(dialogue, Prompt::ConfirmFraud, step, why).await)
             }
             DialogueStep::NewPin { old } => self.process_new_pin(dialogue, old, None, keys).await,
@@ -170,11 +172,11 @@ impl Logins {
         keys: &str,
     ) -> Result<NextPrompt, Error> {
         let Dialogue { callee, phone, progress } = dialogue;
-        let approved = |pin| Report::Approved(Approval { device: phone, pin });
+        let approved = |pin| ChallengeReport::Approved(Approval { device: phone, pin });
         let Some(pin) = callee.pin.as_ref().filter(|_| keys != FRAUD) else {
             return Ok(match keys {
                 FRAUD if callee.fraud_blocks => dialogue.ask(DialogueStep::Fraud),
-                FRAUD => self.settle(callee, Report::Fraud(phone)).await,
+                FRAUD => self.settle(callee, ChallengeReport::Fraud(phone)).await,
                 "" => self.settle(callee, approved(None)).await,
                 _ => self.wrong(dialogue).await,
             });
@@ -185,7 +187,7 @@ impl Logins {
         };
         // A provider may send the same keys again and again.
         if self.write_limits.admit_pin_check(phone).is_err() {
-            return Ok(self.give_up(dialogue, Unreached::WrongKeys).await);
+            return Ok(self.give_up(dialogue, ContactFailure::WrongKeys).await);
         }
         let typed = Zeroizing::new(typed.as_bytes().to_vec());
         if self.is_pin(callee.user, pin, Some(typed)).await? {
@@ -194,14 +196,14 @@ impl Logins {
                 true if self.may_renew(callee, old).await? => {
                     dialogue.ask(DialogueStep::NewPin { old })
                 }
-                true => self.give_up(dialogue, Unreached::WrongKeys).await,
+                true => self.give_up(dialogue, ContactFailure::WrongKeys).await,
                 false => self.settle(callee, approved(Some(old))).await,
             });
         }
         let answer = if progress.tries_left > 1 {
-            Report::WrongPin(phone)
+            ChallengeReport::WrongPin(phone)
         } else {
-            Report::LastWrongPin(phone)
+            ChallengeReport::LastWrongPin(phone)
         };
         Ok(match self.answer(&callee.open, answer).await {
             Some(Applied::Done) => self.wrong(dialogue).await,
@@ -223,13 +225,13 @@ impl Logins {
             dialogue,
             Prompt::UnfitPin,
             DialogueStep::NewPin { old },
-            Unreached::WrongKeys,
+            ContactFailure::WrongKeys,
         );
         let Some(pin) = digits(&keys).map(Zeroizing::new) else { return Ok(unfit.await) };
         let typed = self.new_pin_digest(callee.open.id, &pin)?;
         let Some(first) = first else {
             if !self.may_renew(callee, old).await? {
-                return Ok(self.give_up(dialogue, Unreached::WrongKeys).await);
+                return Ok(self.give_up(dialogue, ContactFailure::WrongKeys).await);
             }
             return Ok(match self.try_pin(callee.user, &pin).await? {
                 Ok(()) => dialogue.ask(DialogueStep::PinAgain { old, typed }),
@@ -241,8 +243,8 @@ impl Logins {
         }
         let (user, challenge) = (callee.user, callee.open.id);
         let pin = self.hashed_pin(user, &pin, false).await?;
-        let shown_by = ShownBy::Call { challenge, phone };
-        let approves = Report::Approved(Approval { device: phone, pin: None });
+        let shown_by = PinLogin::Call { challenge, phone };
+        let approves = ChallengeReport::Approved(Approval { device: phone, pin: None });
         let renew = RenewPin { user, old, shown_by, pin }.into();
         let renewed = self.answer_by(&callee.open, approves, renew).await?;
         Ok(NextPrompt::End(final_prompt(approves, Some(renewed))))
@@ -263,7 +265,7 @@ impl Logins {
     }
 
     async fn wrong(&self, dialogue: Dialogue<'_>) -> NextPrompt {
-        self.again(dialogue, Prompt::Again, dialogue.progress.step, Unreached::WrongKeys).await
+        self.again(dialogue, Prompt::Again, dialogue.progress.step, ContactFailure::WrongKeys).await
     }
 
     /// Lets the user try again, unless this was the last try.
@@ -272,7 +274,7 @@ impl Logins {
         dialogue: Dialogue<'_>,
         prompt: Prompt,
         step: DialogueStep,
-        why: Unreached,
+        why: ContactFailure,
     ) -> NextPrompt {
         match dialogue.progress.tries_left.saturating_sub(1) {
             0 => self.give_up(dialogue, why).await,
@@ -280,34 +282,34 @@ impl Logins {
         }
     }
 
-    async fn give_up(&self, dialogue: Dialogue<'_>, why: Unreached) -> NextPrompt {
+    async fn give_up(&self, dialogue: Dialogue<'_>, why: ContactFailure) -> NextPrompt {
         let answer = match (dialogue.progress.step, why) {
             // The user has reported a fraud, and has not confirmed it.
-            (DialogueStep::Fraud, _) => Report::Declined(dialogue.phone),
-            (_, Unreached::Silent | Unreached::Machine) => return NextPrompt::Leave(why),
-            _ => Report::Unreached(why),
+            (DialogueStep::Fraud, _) => ChallengeReport::Declined(dialogue.phone),
+            (_, ContactFailure::Silent | ContactFailure::Machine) => return NextPrompt::Leave(why),
+            _ => ChallengeReport::Unreached(why),
         };
         self.answer(&dialogue.callee.open, answer).await;
         NextPrompt::End(Prompt::Refused)
     }
 
     /// Proposes the answer, and ends the call with the decision.
-    async fn settle(&self, callee: &Callee, answer: Report) -> NextPrompt {
+    async fn settle(&self, callee: &Callee, answer: ChallengeReport) -> NextPrompt {
         NextPrompt::End(final_prompt(answer, self.answer(&callee.open, answer).await))
     }
 }
 
 /// The last message of a call. `applied` is the result of `answer`, if it is known.
-fn final_prompt(answer: Report, applied: Option<Applied>) -> Prompt {
+fn final_prompt(answer: ChallengeReport, applied: Option<Applied>) -> Prompt {
     let decision = match (answer, applied) {
         (_, Some(Applied::Concluded(decision))) => decision,
         // The client has given up on the request, and its next one is accepted.
-        (Report::Approved(_), Some(Applied::Done)) => return Prompt::Approved,
+        (ChallengeReport::Approved(_), Some(Applied::Done)) => return Prompt::Approved,
         // The login is over, or nobody can decide it.
         _ => return Prompt::Refused,
     };
     match (answer, decision.verdict) {
-        (Report::Fraud(_), _) => Prompt::Fraud,
+        (ChallengeReport::Fraud(_), _) => Prompt::Fraud,
         // The PIN has expired during the call: the login asks for another.
         (_, Verdict::Accepted(_) | Verdict::Refused(Reason::PinExpired)) => Prompt::Approved,
         (_, Verdict::Refused(_)) => Prompt::Refused,

@@ -11,11 +11,11 @@ use futures::future::BoxFuture;
 use watchword_base::error_chain::chain;
 use watchword_base::{clock, random};
 use watchword_core::Applied;
-use watchword_core::command::{Report, Unreached};
+use watchword_core::command::{ChallengeReport, ContactFailure};
 use watchword_core::factor::DIGITS_MIN;
 use watchword_core::id::{ChallengeId, DeviceId};
 use watchword_core::login::attempt::Asker;
-use watchword_core::login::open_challenge::{Asked, OpenChallenge};
+use watchword_core::login::open_challenge::{ChallengeMethod, OpenChallenge};
 use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -35,7 +35,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// One way in which a user is asked, with details that only the node that reaches the user knows.
 pub(crate) struct ContactPlan {
-    pub(crate) asked: Asked,
+    pub(crate) asked: ChallengeMethod,
     /// The passcode for the text.
     passcode: Zeroizing<String>,
     /// The address where a provider can report that the text was lost.
@@ -55,7 +55,7 @@ pub(crate) struct MethodFallback {
     pub(crate) channels: vec::IntoIter<Channel>,
     /// Why the earlier ways failed. A refusal, or a phone that rang, counts for more than a
     /// provider that cannot be reached.
-    pub(crate) why: Unreached,
+    pub(crate) why: ContactFailure,
     /// Phones whose latest texts did not arrive.
     pub(crate) lost: Vec<DeviceId>,
 }
@@ -77,9 +77,11 @@ impl MethodFallback {
 
 impl ContactPlan {
     /// What the log contains until a provider has taken the text.
-    pub(crate) fn asked_first(&self) -> Asked {
+    pub(crate) fn asked_first(&self) -> ChallengeMethod {
         match self.asked {
-            Asked::Text { phone, passcode, .. } => Asked::Text { phone, passcode, is_due: false },
+            ChallengeMethod::Text { phone, passcode, .. } => {
+                ChallengeMethod::Text { phone, passcode, is_due: false }
+            }
             asked => asked,
         }
     }
@@ -96,19 +98,23 @@ impl Logins {
         let passcode = random_passcode()?;
         let digest = || self.text_digest(id, &passcode);
         let asked = match channel {
-            Channel::Call => Asked::Call { by: self.cluster.instance() },
-            Channel::Text(phone) => Asked::Text { phone, passcode: digest()?, is_due: true },
-            Channel::Reply(phone) => Asked::Reply { phone, passcode: digest()? },
-            Channel::App | Channel::Passcode => {
-                Asked::App { number: if shows_number { Some(random_number()?) } else { None } }
+            Channel::Call => ChallengeMethod::Call { by: self.cluster.instance() },
+            Channel::Text(phone) => {
+                ChallengeMethod::Text { phone, passcode: digest()?, is_due: true }
             }
+            Channel::Reply(phone) => ChallengeMethod::Reply { phone, passcode: digest()? },
+            Channel::App | Channel::Passcode => ChallengeMethod::App {
+                number: if shows_number { Some(random_number()?) } else { None },
+            },
         };
         let seconds = self.cluster.look(|state| {
             let settings = state.settings();
             match asked {
-                Asked::Text { .. } => settings.text_seconds(),
-                Asked::Call { .. } => settings.call_seconds(),
-                Asked::App { .. } | Asked::Reply { .. } => settings.app_seconds(),
+                ChallengeMethod::Text { .. } => settings.text_seconds(),
+                ChallengeMethod::Call { .. } => settings.call_seconds(),
+                ChallengeMethod::App { .. } | ChallengeMethod::Reply { .. } => {
+                    settings.app_seconds()
+                }
             }
         });
         Ok(ContactPlan { asked, passcode, lost: self.loss_report_url(id)?, for_ms: seconds * 1000 })
@@ -120,16 +126,16 @@ impl Logins {
         self,
         mut fallback: MethodFallback,
         mut plan: ContactPlan,
-        mut from: Asked,
+        mut from: ChallengeMethod,
     ) -> BoxFuture<'static, ()> {
         Box::pin(async move {
             let id = fallback.id;
             loop {
                 match plan.asked {
-                    Asked::Text { phone, .. } | Asked::Reply { phone, .. } => {
+                    ChallengeMethod::Text { phone, .. } | ChallengeMethod::Reply { phone, .. } => {
                         // Otherwise the node that gets the last report of an unanswered call would
                         // refuse the login.
-                        if matches!(from, Asked::Call { .. }) {
+                        if matches!(from, ChallengeMethod::Call { .. }) {
                             let waiting = plan.asked_first();
                             if !self.switch_channel(id, from, waiting, plan.for_ms).await {
                                 return;
@@ -137,7 +143,7 @@ impl Logins {
                             from = waiting;
                         }
                         match self.text_user(&fallback, phone, &plan).await {
-                            Err(why) if fallback.why == Unreached::Undelivered => {
+                            Err(why) if fallback.why == ContactFailure::Undelivered => {
                                 fallback.why = why;
                             }
                             Err(_) => {}
@@ -152,10 +158,10 @@ impl Logins {
                             }
                         }
                     }
-                    asked @ (Asked::App { .. } | Asked::Call { .. }) => {
+                    asked @ (ChallengeMethod::App { .. } | ChallengeMethod::Call { .. }) => {
                         if self.switch_channel(id, from, asked, plan.for_ms).await {
                             drop(match asked {
-                                Asked::Call { .. } => {
+                                ChallengeMethod::Call { .. } => {
                                     tokio::spawn(self.call_first(fallback, asked))
                                 }
                                 _ => tokio::spawn(self.wake_apps(id)),
@@ -180,23 +186,29 @@ impl Logins {
 
     /// Changes the way of the challenge `id` in the log, for `for_ms`. Returns whether the log now
     /// has the way `to`.
-    async fn switch_channel(&self, id: ChallengeId, from: Asked, to: Asked, for_ms: u64) -> bool {
+    async fn switch_channel(
+        &self,
+        id: ChallengeId,
+        from: ChallengeMethod,
+        to: ChallengeMethod,
+        for_ms: u64,
+    ) -> bool {
         if from == to {
             return true;
         }
-        let switched = Report::Turned { from, to, for_ms };
+        let switched = ChallengeReport::Turned { from, to, for_ms };
         matches!(self.report_with_retry(id, switched).await, Some(Applied::Opened(_)))
     }
 
     /// Reports that nobody could reach the user, or that the user has not answered.
-    pub(crate) async fn unreached(&self, id: ChallengeId, why: Unreached) {
-        self.report_with_retry(id, Report::Unreached(why)).await;
+    pub(crate) async fn unreached(&self, id: ChallengeId, why: ContactFailure) {
+        self.report_with_retry(id, ChallengeReport::Unreached(why)).await;
     }
 
     /// Like [`Logins::answer`], but tries again until it succeeds or the challenge is over. No
     /// other node knows the result. Without it, the log would say that the user has not answered,
     /// although nobody has asked.
-    async fn report_with_retry(&self, id: ChallengeId, answer: Report) -> Option<Applied> {
+    async fn report_with_retry(&self, id: ChallengeId, answer: ChallengeReport) -> Option<Applied> {
         loop {
             let open = self.open_challenge(id).filter(|open| open.expires > clock::now())?;
             match self.answer(&open, answer).await {
@@ -207,7 +219,7 @@ impl Logins {
     }
 
     /// Calls the user, and tries the next way if nobody is there.
-    async fn call_first(self, mut fallback: MethodFallback, from: Asked) {
+    async fn call_first(self, mut fallback: MethodFallback, from: ChallengeMethod) {
         let id = fallback.id;
         match self.call_user(id, fallback.why).await {
             CallResult::Over => return,
@@ -218,21 +230,21 @@ impl Logins {
                 if !fallback.has_channel() || !self.fails(id, from).await {
                     return;
                 }
-                fallback.why = Unreached::Unanswered;
+                fallback.why = ContactFailure::Unanswered;
             }
         }
         self.contact_next(fallback, from).await;
     }
 
     /// Tries the next way if the text does not arrive that the user should answer.
-    async fn after_loss(self, mut fallback: MethodFallback, from: Asked) {
+    async fn after_loss(self, mut fallback: MethodFallback, from: ChallengeMethod) {
         if self.fails(fallback.id, from).await {
-            fallback.why = Unreached::Refused;
+            fallback.why = ContactFailure::Refused;
             self.contact_next(fallback, from).await;
         }
     }
 
-    async fn contact_next(self, mut fallback: MethodFallback, from: Asked) {
+    async fn contact_next(self, mut fallback: MethodFallback, from: ChallengeMethod) {
         match self.next_plan(&mut fallback) {
             Some(plan) => self.contact_user(fallback, plan, from).await,
             None => self.unreached(fallback.id, fallback.why).await,
@@ -241,7 +253,7 @@ impl Logins {
 
     /// Waits until the way `asked` has failed. Returns `false` if the login ends before, or turns
     /// to another way.
-    async fn fails(&self, id: ChallengeId, asked: Asked) -> bool {
+    async fn fails(&self, id: ChallengeId, asked: ChallengeMethod) -> bool {
         let failed = wait_for(&self.cluster, |state| {
             let open = state.open_challenges().get(id).filter(|open| open.asked == asked);
             open.map_or(Some(false), |open| has_failed(state, open).then_some(true))
@@ -258,7 +270,7 @@ impl Logins {
         fallback: &MethodFallback,
         phone: DeviceId,
         plan: &ContactPlan,
-    ) -> Result<(), Unreached> {
+    ) -> Result<(), ContactFailure> {
         let &MethodFallback { id, asker, until, .. } = fallback;
         let found = self.cluster.look(|state| {
             self.backends.deliveries.forget_all_but(state);
@@ -286,7 +298,11 @@ impl Logins {
         let sent = self.backends.deliveries.send(&carriers, &Message::Text(text), timeout).await;
         sent.map(drop).map_err(|error| {
             tracing::warn!(error = chain(&error), "cannot send a passcode by SMS");
-            if error.is_unreachable() { Unreached::Undelivered } else { Unreached::Refused }
+            if error.is_unreachable() {
+                ContactFailure::Undelivered
+            } else {
+                ContactFailure::Refused
+            }
         })
     }
 }
@@ -294,9 +310,9 @@ impl Logins {
 /// Whether nobody answered the calls, or the text did not arrive.
 fn has_failed(state: &State, open: &Arc<OpenChallenge>) -> bool {
     match open.asked {
-        Asked::Call { .. } => all_calls_unanswered(state, open),
-        Asked::Text { .. } | Asked::Reply { .. } => open.lost_text().is_some(),
-        Asked::App { .. } => false,
+        ChallengeMethod::Call { .. } => all_calls_unanswered(state, open),
+        ChallengeMethod::Text { .. } | ChallengeMethod::Reply { .. } => open.lost_text().is_some(),
+        ChallengeMethod::App { .. } => false,
     }
 }
 

@@ -24,12 +24,14 @@ use watchword_base::{clock, random};
 use watchword_cluster::ProposeError;
 use watchword_core::Applied;
 use watchword_core::client::PORTAL;
-use watchword_core::command::{Decision, Finding, FirstProof, Opened, StartChallenge, Unreached};
+use watchword_core::command::{
+    ContactFailure, Decision, Finding, FirstProof, OpenedChallenge, StartChallenge,
+};
 use watchword_core::history::event::BY_TEST;
 use watchword_core::id::{ChallengeId, UserId};
 use watchword_core::login::attempt::{Asker, Reason, Verdict};
 use watchword_core::login::challenge::ChallengeRef;
-use watchword_core::login::open_challenge::{Asked, LoginMark, OpenChallenge, TextDigest};
+use watchword_core::login::open_challenge::{ChallengeMethod, LoginMark, OpenChallenge, SmsDigest};
 use watchword_core::mutant::Mutant;
 use watchword_core::settings::Settings;
 use watchword_core::state::State;
@@ -108,7 +110,7 @@ impl Logins {
             until: received.plus_ms(clock::in_ms(request.timeout)),
             shows_number,
             channels,
-            why: Unreached::Undelivered,
+            why: ContactFailure::Undelivered,
             lost: self.cluster.look(|state| lost_texts(state, user)),
         };
         let plan = self.plan(&fallback, channel)?;
@@ -230,14 +232,14 @@ impl Logins {
     }
 
     fn opened(&self, id: ChallengeId) -> Option<Applied> {
-        self.open_challenge(id).map(|open| Applied::Opened(Opened::of(&open)))
+        self.open_challenge(id).map(|open| Applied::Opened(OpenedChallenge::of(&open)))
     }
 
     /// Waits for the entry that opens the challenge `id`, because its fate is unknown. A copy of
     /// the request at another node may wait for the user's answer already.
     async fn opened_late(&self, id: ChallengeId) -> Result<Applied, ProposeError> {
         let opened = |state: &State| {
-            state.open_challenges().get(id).map(|open| Applied::Opened(Opened::of(open)))
+            state.open_challenges().get(id).map(|open| Applied::Opened(OpenedChallenge::of(open)))
         };
         let found = tokio::time::timeout(OPENED_LATE, wait_for(&self.cluster, opened)).await;
         found.ok().flatten().ok_or(ProposeError::OutcomeUnknown)
@@ -274,11 +276,11 @@ impl Logins {
         &self,
         request: &Request,
         prompted_login: PromptedLogin,
-        opened: Opened,
+        opened: OpenedChallenge,
     ) -> Result<Outcome, Error> {
         let PromptedLogin { user, first, reply_attributes, .. } = prompted_login;
         let (prompted, prompt) = match opened.asked {
-            Asked::Text { phone, .. } => {
+            ChallengeMethod::Text { phone, .. } => {
                 request.trace_step(format_args!("second factor: a passcode is texted"));
                 let prompt = self.cluster.look(|state| {
                     let user = state.user(user).map(Arc::as_ref);
@@ -294,7 +296,7 @@ impl Logins {
                 });
                 (PromptKind::Text, prompt)
             }
-            Asked::App { number } => {
+            ChallengeMethod::App { number } => {
                 let number = number.unwrap_or_default();
                 request.trace_step(format_args!(
                     "second factor: the app asks for the number {number}"
@@ -306,7 +308,9 @@ impl Logins {
                 });
                 (PromptKind::Number, prompt)
             }
-            Asked::Call { .. } | Asked::Reply { .. } => return Err(Error::UnexpectedResult),
+            ChallengeMethod::Call { .. } | ChallengeMethod::Reply { .. } => {
+                return Err(Error::UnexpectedResult);
+            }
         };
         let cluster = self.cluster.look(|state| state.nodes().cluster());
         let challenge = ChallengeRef { id: opened.id, expires: opened.expires };
@@ -317,7 +321,7 @@ impl Logins {
     }
 
     /// The digest of a passcode that was texted for the challenge `id`.
-    pub(crate) fn text_digest(&self, id: ChallengeId, passcode: &str) -> Result<TextDigest, Error> {
+    pub(crate) fn text_digest(&self, id: ChallengeId, passcode: &str) -> Result<SmsDigest, Error> {
         self.keys.short_digest("text", &[&id.0, passcode.as_bytes()]).map_err(Error::Challenge)
     }
 
@@ -330,11 +334,11 @@ impl Logins {
         &self,
         request: &Request,
         user: UserId,
-        asked: Option<(Asked, Option<MethodChoice>)>,
+        asked: Option<(ChallengeMethod, Option<MethodChoice>)>,
         answered: Option<ChallengeRef>,
     ) -> Result<LoginMark, Error> {
         let client = request.asker.client().map_or(request.id.0, |client| client.0);
-        let shows_number = matches!(asked, Some((Asked::App { number: Some(_) }, _)));
+        let shows_number = matches!(asked, Some((ChallengeMethod::App { number: Some(_) }, _)));
         let session = request.session.as_ref().filter(|_| !shows_number);
         let session = session.map_or(&request.id.0[..], |session| &session.place);
         let sent = pending_login::response_bytes(request);

@@ -14,10 +14,10 @@ use tokio_util::sync::CancellationToken;
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
 use watchword_cluster::ProposeError;
-use watchword_core::command::{AnswerChallenge, Report, Unreached};
+use watchword_core::command::{AnswerChallenge, ChallengeReport, ContactFailure};
 use watchword_core::factor::DIGITS_MIN;
 use watchword_core::id::{ChallengeId, DeviceId, UserId};
-use watchword_core::login::open_challenge::{Approval, Asked, OpenChallenge, TextDigest};
+use watchword_core::login::open_challenge::{Approval, ChallengeMethod, OpenChallenge, SmsDigest};
 use watchword_core::provider::Medium;
 use watchword_core::settings::Settings;
 use watchword_core::state::State;
@@ -96,7 +96,8 @@ impl Logins {
             return;
         }
         let carriers = self.cluster.look(|state| {
-            let is_texted = |open: &OpenChallenge| matches!(open.asked, Asked::Reply { .. });
+            let is_texted =
+                |open: &OpenChallenge| matches!(open.asked, ChallengeMethod::Reply { .. });
             state.open_challenges().iter().any(is_texted).then(|| state.carriers(Medium::Text))
         });
         self.backends.deliveries.listen(&carriers.unwrap_or_default()).await;
@@ -164,7 +165,9 @@ impl Logins {
         if let Some(number) = number {
             self.backends.deliveries.note_lost_sms(&number);
         }
-        self.answer_challenge(open, Report::Unreached(Unreached::TextLost)).await.map(drop)
+        self.answer_challenge(open, ChallengeReport::Unreached(ContactFailure::TextLost))
+            .await
+            .map(drop)
     }
 
     /// Returns the digest of a `passcode` that was typed or sent back for the login `id`, and
@@ -174,11 +177,12 @@ impl Logins {
         &self,
         id: ChallengeId,
         passcode: &str,
-    ) -> Result<(TextDigest, bool), Error> {
+    ) -> Result<(SmsDigest, bool), Error> {
         let (texted, before) = self.cluster.look(|state| {
             let texted = state.open_challenges().get(id).and_then(|open| match open.asked {
-                Asked::Text { passcode, .. } | Asked::Reply { passcode, .. } => Some(passcode),
-                Asked::App { .. } | Asked::Call { .. } => None,
+                ChallengeMethod::Text { passcode, .. }
+                | ChallengeMethod::Reply { passcode, .. } => Some(passcode),
+                ChallengeMethod::App { .. } | ChallengeMethod::Call { .. } => None,
             });
             (texted, state.texts_before(id, state.time()).collect::<Vec<_>>())
         });
@@ -227,8 +231,8 @@ impl Logins {
     async fn answer_by_text(
         &self,
         open: &OpenChallenge,
-        text: TextDigest,
-        answer: Report,
+        text: SmsDigest,
+        answer: ChallengeReport,
     ) -> Result<(), Error> {
         let challenge = open.id;
         let sms = self.cluster.look(State::rules).deduplicates_sms.then_some(text);
@@ -241,7 +245,7 @@ impl Logins {
         &self,
         texted: Vec<SmsLogin>,
         digits: &str,
-        text: TextDigest,
+        text: SmsDigest,
     ) -> Result<(), Error> {
         let (passcode, pin) =
             digits.split_at_checked(usize::from(DIGITS_MIN)).unwrap_or((digits, ""));
@@ -250,7 +254,7 @@ impl Logins {
             return Ok(());
         }
         let mut latest = None;
-        let is_awaited = |one: &SmsLogin| matches!(one.open.asked, Asked::Reply { .. });
+        let is_awaited = |one: &SmsLogin| matches!(one.open.asked, ChallengeMethod::Reply { .. });
         for one in texted.into_iter().filter(is_awaited) {
             if self.compare_text(one.open.id, passcode)?.1 {
                 latest = Some(one);
@@ -262,19 +266,20 @@ impl Logins {
                 Some(held) => {
                     let typed = Some(pin.as_bytes().to_vec().into());
                     if !self.is_pin(one.user, &held, typed).await? {
-                        self.answer_by_text(&one.open, text, Report::WrongPin(one.phone)).await?;
+                        self.answer_by_text(&one.open, text, ChallengeReport::WrongPin(one.phone))
+                            .await?;
                         return Ok(());
                     }
                     Some(held.revision)
                 }
             };
             let approval = Approval { device: one.phone, pin };
-            self.answer_by_text(&one.open, text, Report::Approved(approval)).await?;
+            self.answer_by_text(&one.open, text, ChallengeReport::Approved(approval)).await?;
             return Ok(());
         }
         // Counts as a wrong PIN, so that an attacker cannot guess for long.
         if let Some(one) = latest {
-            self.answer_by_text(&one.open, text, Report::WrongPin(one.phone)).await?;
+            self.answer_by_text(&one.open, text, ChallengeReport::WrongPin(one.phone)).await?;
         }
         Ok(())
     }

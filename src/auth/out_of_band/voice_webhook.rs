@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use quick_xml::escape::escape;
 use watchword_base::compiled_here;
-use watchword_core::command::Unreached;
+use watchword_core::command::ContactFailure;
 use watchword_core::id::{ChallengeId, DeviceId};
 use watchword_core::login::open_challenge;
 use watchword_core::provider::Medium;
@@ -89,7 +89,7 @@ impl Logins {
     async fn take_digits(&self, dialogue: Dialogue<'_>, digits: Option<&str>) -> NextPrompt {
         let digits = digits.filter(|digits| !digits.is_empty());
         let keys = digits.map(|digits| Zeroizing::new(digits.trim_matches('#').to_owned()));
-        let keys = keys.ok_or(Unreached::Silent);
+        let keys = keys.ok_or(ContactFailure::Silent);
         let is_wrong = keys.as_ref().is_ok_and(|keys| !["", FRAUD].contains(&&***keys));
         let progress = match dialogue.takes_hash_alone() && is_wrong {
             // The `#` after the wrong key has yet to come. With another try, it would approve the
@@ -117,12 +117,12 @@ impl Logins {
             return Ok(());
         }
         let why = match callback.field("CallStatus") {
-            Some("busy") => Unreached::Busy,
-            Some("no-answer") => Unreached::Unanswered,
-            Some("failed") => Unreached::Refused,
+            Some("busy") => ContactFailure::Busy,
+            Some("no-answer") => ContactFailure::Unanswered,
+            Some("failed") => ContactFailure::Refused,
             // Somebody has answered the phone.
             Some("completed" | "canceled") => {
-                tokio::spawn(self.clone().refuse_later(challenge, Unreached::HungUp));
+                tokio::spawn(self.clone().refuse_later(challenge, ContactFailure::HungUp));
                 return Ok(());
             }
             _ => return Ok(()),
@@ -133,7 +133,7 @@ impl Logins {
 
     /// Calls the next phone of the user, because nobody was there at `phone`. If there is none, the
     /// node that began the login may know another way.
-    async fn call_next(&self, callee: &Callee, phone: DeviceId, why: Unreached) {
+    async fn call_next(&self, callee: &Callee, phone: DeviceId, why: ContactFailure) {
         if !self.may_call_next(callee, phone).await {
             return;
         }
@@ -146,10 +146,12 @@ impl Logins {
     }
 
     /// Waits a moment, and refuses the login if it still waits for a call.
-    async fn refuse_later(self, challenge: ChallengeId, why: Unreached) {
+    async fn refuse_later(self, challenge: ChallengeId, why: ContactFailure) {
         tokio::time::sleep(HANG_UP_GRACE).await;
         let open = self.open_challenge(challenge);
-        if open.is_some_and(|open| matches!(open.asked, open_challenge::Asked::Call { .. })) {
+        if open
+            .is_some_and(|open| matches!(open.asked, open_challenge::ChallengeMethod::Call { .. }))
+        {
             self.unreached(challenge, why).await;
         }
     }

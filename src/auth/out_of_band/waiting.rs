@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tokio::sync::{oneshot, watch};
 use watchword_cluster::Cluster;
-use watchword_core::command::{Decision, Opened};
+use watchword_core::command::{Decision, OpenedChallenge};
 use watchword_core::id::RequestId;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -23,7 +23,7 @@ pub(crate) enum WaitEnd {
     /// The decision.
     Decided(Decision),
     /// A node has reached the user in another way, and now the login must ask for something.
-    Turned(Opened),
+    Turned(OpenedChallenge),
     /// The user has approved, but the log took the client for gone. A request that still waits must
     /// be examined again, to conclude the login.
     Approved,
@@ -153,7 +153,7 @@ fn end(cluster: &Cluster, request: RequestId) -> Option<WaitEnd> {
         cluster.look(|state| {
             let open = state.open_challenges().of_request(request)?;
             let is_approved = open.approved.is_some() && open.is_waited_for();
-            let turned = || open.has_turned().then(|| WaitEnd::Turned(Opened::of(open)));
+            let turned = || open.has_turned().then(|| WaitEnd::Turned(OpenedChallenge::of(open)));
             if is_approved { Some(WaitEnd::Approved) } else { turned() }
         })
     })

@@ -17,7 +17,7 @@ use watchword_core::format::codec;
 use watchword_core::id::RequestId;
 use watchword_core::login::attempt::Asker;
 use watchword_core::login::held_reply::HeldReply;
-use watchword_core::login::open_challenge::{Asked, OpenChallenge};
+use watchword_core::login::open_challenge::{ChallengeMethod, OpenChallenge};
 use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -251,7 +251,7 @@ impl Logins {
         }
         // The mark of a login that shows no number. If logins show numbers, no request replaces
         // another.
-        let asked = (Asked::App { number: None }, login.choice);
+        let asked = (ChallengeMethod::App { number: None }, login.choice);
         let mark = self.login_mark(request, login.user, Some(asked), login.challenge)?;
         Ok(self.cluster.look(|state| {
             let open = state.open_challenges().of_login(&mark);

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use data_encoding::BASE64;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use watchword_core::language::Language;
-use watchword_core::recording::{Prompt, Spoken};
+use watchword_core::recording::{Prompt, PromptKey};
 use watchword_core::state::State;
 
 /// Speech in G.711 µ-law, 8,000 bytes a second. Empty by default.
@@ -74,7 +74,7 @@ built_in! {
 impl Sound {
     /// Returns the recording of `prompt` in `language`. Without one, returns the built-in prompt:
     /// in German, or else in English.
-    pub fn of(state: &State, (language, prompt): Spoken) -> Self {
+    pub fn of(state: &State, (language, prompt): PromptKey) -> Self {
         Self(match state.recording((language, prompt)) {
             Some(recording) => Bytes::from_owner(recording.clone()),
             None => Bytes::from_static(built_in_prompt(language, prompt).sound),
@@ -89,7 +89,7 @@ impl Sound {
 
 /// Returns the TwiML for the same prompt as [`Sound::of`]. The provider downloads recordings from
 /// addresses below `url`.
-pub fn twiml(state: &State, (language, prompt): Spoken, url: &str) -> String {
+pub fn twiml(state: &State, (language, prompt): PromptKey, url: &str) -> String {
     if state.recording((language, prompt)).is_some() {
         return format!("<Play>{url}/{language}/{}</Play>", prompt.name());
     }

@@ -7,7 +7,7 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use watchword_core::client::RadiusHabits;
+use watchword_core::client::RadiusCapabilities;
 use watchword_core::time::Timestamp;
 
 use super::client::KnownClient;
@@ -59,7 +59,7 @@ impl RadsecSession {
     pub(super) fn check(&self, packet: &Packet<'_>) -> Result<SenderProof, DropCause> {
         if !self.secret.is_of_version_1_1() {
             // TLS protects the packet. So the client's capabilities do not matter.
-            let proof = check_authentic(packet, &self.client, RadiusHabits::default)?;
+            let proof = check_authentic(packet, &self.client, RadiusCapabilities::default)?;
             return Ok(SenderProof { is_protected: true, ..proof });
         }
         let (secret, connection) = (self.secret.clone(), self.mark);
@@ -104,7 +104,7 @@ impl Plausibility {
 pub(super) fn check_authentic(
     packet: &Packet<'_>,
     client: &KnownClient,
-    capabilities: impl FnOnce() -> RadiusHabits,
+    capabilities: impl FnOnce() -> RadiusCapabilities,
 ) -> Result<SenderProof, DropCause> {
     let now = clock::now();
     if packet.code == Code::AccountingRequest {
@@ -128,7 +128,7 @@ pub(super) fn check_authentic(
 fn check_unsigned(
     packet: &Packet<'_>,
     client: &KnownClient,
-    capabilities: RadiusHabits,
+    capabilities: RadiusCapabilities,
     now: Timestamp,
 ) -> Result<SenderProof, DropCause> {
     let requirements = client.requirements.as_ref();

@@ -318,10 +318,10 @@ impl ClientIndex {
 mod tests {
     use watchword_core::client::{FirstFactor, Pace};
     use watchword_core::command::{
-        AddClient, ClientFields, PutClient, RadiusFields, Reseal, Resealed,
+        AddClient, ClientFields, PutClient, RadiusFields, Reseal, ResealedSecret,
     };
     use watchword_core::data_key::Secret as SecretOf;
-    use watchword_core::{Applied, Command, Entry};
+    use watchword_core::{Applied, Entry};
 
     use super::*;
     use watchword_keys::config::KeySource;
@@ -365,8 +365,10 @@ mod tests {
             fields: ClientFields::Radius(fields),
         };
         let secret = SecretOf::ClientSecret(id);
-        let commands =
-            [AddClient(put).into(), Reseal { items: vec![Resealed { secret, old, new }] }.into()];
+        let commands = [
+            AddClient(put).into(),
+            Reseal { items: vec![ResealedSecret { secret, old, new }] }.into(),
+        ];
         let (mut state, table) = (State::default(), ClientTable::new(keys));
         let mut found = Vec::new();
         for (index, command) in (1..).zip(commands) {

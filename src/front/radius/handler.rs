@@ -19,7 +19,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
-use watchword_core::client::RadiusHabits;
+use watchword_core::client::RadiusCapabilities;
 use watchword_core::login::attempt::Acceptance;
 
 use super::authenticity::{RadsecSession, SenderProof, check_authentic};
@@ -447,8 +447,8 @@ impl RadiusHandler {
     }
 
     /// What accepted logins have shown about the requests that `client` sends from `source`.
-    fn capabilities(&self, client: &KnownClient, source: SocketAddr) -> RadiusHabits {
-        self.logins.look(|state| state.habits(client.id, source.ip().to_canonical()))
+    fn capabilities(&self, client: &KnownClient, source: SocketAddr) -> RadiusCapabilities {
+        self.logins.look(|state| state.capabilities(client.id, source.ip().to_canonical()))
     }
 
     /// Learns how the client sends its requests, from a login that proves that the sender knows the
@@ -471,7 +471,7 @@ impl RadiusHandler {
             return;
         }
         let is_no_proxy = packet.first(AttributeType::PROXY_STATE).is_none();
-        let shown = RadiusHabits { signs: is_signed, is_no_proxy };
+        let shown = RadiusCapabilities { signs: is_signed, is_no_proxy };
         let known = self.capabilities(client, source);
         if known.or(shown) == known {
             return;

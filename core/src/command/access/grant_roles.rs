@@ -5,7 +5,7 @@ use crate::access::permission::Permission;
 use crate::access::role::{Grant, OWNER, is_owner};
 use crate::command::audit::{Audited, Subject};
 use crate::command::refusal::{check_count, check_text};
-use crate::command::{Apply, Countable, Moment, RecordDigest, Refusal, Seen, Text};
+use crate::command::{Apply, Countable, Moment, RecordDigest, RecordVersion, Refusal, Text};
 use crate::id::UserId;
 use crate::limits::{ADMINISTRATORS_MAX, GRANTS_MAX, USER_GROUPS_MAX};
 use crate::state::State;
@@ -73,7 +73,7 @@ impl Audited for GrantRoles {
         Subject::user(state, self.user)
     }
 
-    fn expecting(&self, version: RecordDigest) -> Option<Seen> {
-        Some(Seen::User(self.user, Some(version)))
+    fn expecting(&self, version: RecordDigest) -> Option<RecordVersion> {
+        Some(RecordVersion::User(self.user, Some(version)))
     }
 }

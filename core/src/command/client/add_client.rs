@@ -3,7 +3,7 @@
 use super::put_client::{authorize_for, store_client};
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
-use crate::client::RadiusHabits;
+use crate::client::RadiusCapabilities;
 use crate::command::audit::{Audited, Subject, Target};
 use crate::command::refusal::check_count;
 use crate::command::{Apply, Countable, Moment, PutClient, Refusal};
@@ -27,7 +27,7 @@ impl Apply for AddClient {
             return Err(Refusal::IdTaken);
         }
         check_count(state.clients.len() + 1, CLIENTS_MAX, Countable::Clients)?;
-        store_client(state, at, put, RadiusHabits::default())
+        store_client(state, at, put, RadiusCapabilities::default())
     }
 
     fn secrets(&self, state: &State) -> Vec<&Sealed> {

@@ -5,7 +5,7 @@ use ipnet::IpNet;
 use super::put_client::{authorize_for, store_client};
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
-use crate::client::{ClientKind, RadiusClient, RadiusHabits};
+use crate::client::{ClientKind, RadiusCapabilities, RadiusClient};
 use crate::command::audit::{Audited, Subject, Target};
 use crate::command::{Apply, ClientFields, Moment, PutClient, RadiusFields, Refusal};
 use crate::sealed::Sealed;
@@ -25,15 +25,17 @@ impl Apply for EditClient {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
         let Self(put) = self;
         let client = state.client(put.id).ok_or(Refusal::ClientUnknown)?;
-        let (habits, ranges) = match (&client.kind, &put.fields) {
+        let (capabilities, ranges) = match (&client.kind, &put.fields) {
             (ClientKind::Radius(old), ClientFields::Radius(new)) if is_same_holder(old, new) => {
-                (old.habits, &*new.addresses)
+                (old.capabilities, &*new.addresses)
             }
-            _ => (RadiusHabits::default(), &[][..]),
+            _ => (RadiusCapabilities::default(), &[][..]),
         };
         let old = client.clone();
-        store_client(state, at, put, habits)?;
-        state.habits.retain(put.id, |address| ranges.iter().any(|range| range.contains(&address)));
+        store_client(state, at, put, capabilities)?;
+        state
+            .capabilities
+            .retain(put.id, |address| ranges.iter().any(|range| range.contains(&address)));
         if state.rules().survives_client_edits
             && let Some(client) = state.client_mut(put.id)
         {
@@ -82,7 +84,7 @@ fn still_sends(old: &ClientKind, new: &ClientKind, now: Timestamp) -> bool {
     }
 }
 
-/// Whether the client still has the habits that it showed under the old secret. Another secret may
+/// Whether the client still has the capabilities that it showed under the old secret. Another secret may
 /// belong to another device, unless the old one stays valid beside it.
 fn is_same_holder(old: &RadiusClient, new: &RadiusFields) -> bool {
     let follows = new.previous_secret.as_ref().is_some_and(|one| one.secret == old.secret);

@@ -1,9 +1,9 @@
-//! Records the habits of a RADIUS client.
+//! Records the capabilities of a RADIUS client.
 
 use core::net::IpAddr;
 
-use crate::client::capabilities::AddressHabits;
-use crate::client::{Client, RadiusHabits};
+use crate::client::capabilities::AddressCapabilities;
+use crate::client::{Client, RadiusCapabilities};
 use crate::command::{Apply, Moment, Refusal};
 use crate::id::ClientId;
 use crate::state::State;
@@ -13,30 +13,35 @@ use crate::state::State;
 pub struct LearnClient {
     /// The client.
     pub client: ClientId,
-    /// The habits to add.
-    pub habits: RadiusHabits,
+    /// The capabilities to add.
+    pub capabilities: RadiusCapabilities,
     /// Where the login came from, if the cluster learns by address.
     pub origin: Option<LoginOrigin>,
 }
 
 impl Apply for LearnClient {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
-        let Self { client: id, habits, origin } = *self;
+        let Self { client: id, capabilities, origin } = *self;
         let client = state.client(id).ok_or(Refusal::ClientUnknown)?;
-        let known = client.radius().ok_or(Refusal::ClientUnknown)?.habits;
+        let known = client.radius().ok_or(Refusal::ClientUnknown)?.capabilities;
         if let Some(LoginOrigin { revision, address }) = origin {
             if !client.accepts_revision(revision) {
                 return Ok(());
             }
-            state.habits.learn(AddressHabits { client: id, address, habits, since: at.index });
-            if known.or(habits) == known {
+            state.capabilities.learn(AddressCapabilities {
+                client: id,
+                address,
+                capabilities,
+                since: at.index,
+            });
+            if known.or(capabilities) == known {
                 return Ok(());
             }
         }
         // The client's own revision stays, because no login under way becomes wrong.
         let radius =
             state.client_mut(id).and_then(Client::radius_mut).ok_or(Refusal::ClientUnknown)?;
-        radius.habits = known.or(habits);
+        radius.capabilities = known.or(capabilities);
         state.clients_revision = at.index;
         Ok(())
     }

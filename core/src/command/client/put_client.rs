@@ -6,11 +6,11 @@ use ipnet::IpNet;
 
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
-use crate::client::reply_rule::{ReplyPolicy, is_sayable};
+use crate::client::reply_rule::{ReplyPolicy, is_valid_reply};
 use crate::client::{
     CONSOLE, Client, ClientCertificate, ClientKind, ClientPolicy, Exemptions, FirstFactor, PORTAL,
-    Pace, PreviousSecret, RadiusClient, RadiusHabits, RadsecClient, Requirement, SecondFactor,
-    Source,
+    Pace, PreviousSecret, RadiusCapabilities, RadiusClient, RadsecClient, Requirement,
+    SecondFactor, Source,
 };
 use crate::command::refusal::{check_count, check_text};
 use crate::command::{Countable, Moment, Refusal, Text};
@@ -119,7 +119,7 @@ pub(super) fn store_client(
     state: &mut State,
     at: Moment,
     put: &PutClient,
-    habits: RadiusHabits,
+    capabilities: RadiusCapabilities,
 ) -> Result<(), Refusal> {
     check_text(&put.name, true, Text::ClientName)?;
     let others = || state.clients.iter().filter(|(id, _)| **id != put.id).map(|(_, other)| other);
@@ -150,7 +150,9 @@ pub(super) fn store_client(
         return Err(Refusal::ClientPace);
     }
     let kind = match &put.fields {
-        ClientFields::Radius(radius) => ClientKind::Radius(radius_client(radius, at, habits)?),
+        ClientFields::Radius(radius) => {
+            ClientKind::Radius(radius_client(radius, at, capabilities)?)
+        }
         ClientFields::Radsec(radsec) => {
             check_certificate(&radsec.certificate)?;
             ClientKind::Radsec(radsec.clone())
@@ -185,7 +187,7 @@ fn check_reply(reply: &ReplyPolicy) -> Result<(), Refusal> {
     check_count(bytes, REPLY_RULES_BYTES_MAX, Countable::ReplyBytes)?;
     for rule in reply.rules.iter() {
         rule.group.as_ref().map_or(Ok(()), |group| check_text(group, true, Text::Profile))?;
-        if !is_sayable(&rule.attributes) {
+        if !is_valid_reply(&rule.attributes) {
             return Err(Refusal::ReplyRuleMalformed);
         }
     }
@@ -226,7 +228,7 @@ fn has_doubles(factors: &[Factor]) -> bool {
 fn radius_client(
     radius: &RadiusFields,
     at: Moment,
-    habits: RadiusHabits,
+    capabilities: RadiusCapabilities,
 ) -> Result<RadiusClient, Refusal> {
     check_count(radius.addresses.len(), CLIENT_ADDRESSES_MAX, Countable::Addresses)?;
     if radius.addresses.is_empty() || radius.secret.as_bytes().len() > SEALED_BYTES_MAX {
@@ -249,7 +251,7 @@ fn radius_client(
         require_message_authenticator: radius.require_message_authenticator,
         limit_proxy_state: radius.limit_proxy_state,
         reply: radius.reply.clone(),
-        habits,
+        capabilities,
     })
 }
 

@@ -4,7 +4,7 @@ use super::put_client::authorize_for;
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject, Target, client_name};
-use crate::command::{Apply, Moment, RecordDigest, Refusal, Seen};
+use crate::command::{Apply, Moment, RecordDigest, RecordVersion, Refusal};
 use crate::id::ClientId;
 use crate::state::State;
 
@@ -28,7 +28,7 @@ impl Apply for RemoveClient {
         }
 
         state.accesses.end_keys_of(id);
-        state.habits.retain(id, |_| false);
+        state.capabilities.retain(id, |_| false);
         state.clients_revision = at.index;
         Ok(())
     }
@@ -47,7 +47,7 @@ impl Audited for RemoveClient {
         Subject::new(client_name(state, self.client), Target::Client(self.client))
     }
 
-    fn expecting(&self, version: RecordDigest) -> Option<Seen> {
-        Some(Seen::Client(self.client, Some(version)))
+    fn expecting(&self, version: RecordDigest) -> Option<RecordVersion> {
+        Some(RecordVersion::Client(self.client, Some(version)))
     }
 }

@@ -55,7 +55,7 @@ impl Apply<Applied> for AdmitNode {
         let node = Node::new(self.address.clone(), self.public_key.clone(), self.votes, at.now);
         let node = Node { admitted_by: Some(self.token), ..node };
         state.nodes.nodes.insert(id, Arc::new(node));
-        state.tell(Record::Event(Box::new(Event {
+        state.add_record(Record::Event(Box::new(Event {
             time: at.now,
             actor: Actor::Node(id),
             by: SmolStr::default(),

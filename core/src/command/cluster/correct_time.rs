@@ -18,7 +18,7 @@ impl CorrectTime {
 
 impl Apply for CorrectTime {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
-        state.put_back(at.stamped);
+        state.correct_time(at.stamped);
         Ok(())
     }
 }

@@ -37,7 +37,7 @@ impl Apply for EnableFeature {
         // Levels only rise: entries of a level may be in the log already.
         state.feature_level = state.feature_level.max(self.level);
         if new.keeps_history && !old.keeps_history {
-            state.tell_earlier_attempts();
+            state.record_earlier_attempts();
         }
         Ok(())
     }

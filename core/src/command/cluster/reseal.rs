@@ -16,7 +16,7 @@ use crate::user::device::Kind;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reseal {
     /// The secrets.
-    pub items: Vec<Resealed>,
+    pub items: Vec<ResealedSecret>,
 }
 
 impl Apply for Reseal {
@@ -26,7 +26,7 @@ impl Apply for Reseal {
         if items.iter().any(|item| item.new.as_bytes().len() > SEALED_BYTES_MAX) {
             return Err(Refusal::KeyMalformed);
         }
-        for Resealed { secret, old, new } in items {
+        for ResealedSecret { secret, old, new } in items {
             if (state.secret(*secret) == Some(old) || Mutant::ResealWhatChanged.is_active())
                 && let Some(held) = secret_mut(state, *secret)
             {
@@ -44,7 +44,7 @@ impl Apply for Reseal {
 
 /// A secret that is sealed under another key. Its content is the same.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Resealed {
+pub struct ResealedSecret {
     /// The secret.
     pub secret: Secret,
     /// Its seal until now. If the secret has another seal by now, that one stays.

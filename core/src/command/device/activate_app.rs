@@ -8,7 +8,7 @@ use crate::command::audit::{Subject, record_own_change};
 use crate::command::refusal::check_text;
 use crate::command::{Apply, Moment, Refusal, Text};
 use crate::format::Fields;
-use crate::history::event::{BY_USER, Deed};
+use crate::history::event::{BY_USER, UserEventKind};
 use crate::id::DeviceId;
 use crate::state::State;
 use crate::user::activation::CodeDigest;
@@ -32,7 +32,8 @@ impl Apply for ActivateApp {
         check_text(&self.label, false, Text::Label)?;
         if let Some(there) = state.app(self.device) {
             // The proposer repeats the command because it has not learned the outcome of the first one.
-            let is_same = matches!(&there.kind, Kind::App { public_key, .. } if *public_key == self.public_key);
+            let key = &self.public_key;
+            let is_same = matches!(&there.kind, Kind::App { public_key, .. } if public_key == key);
             return if is_same { Ok(()) } else { Err(Refusal::IdTaken) };
         }
         let enrols = state.enrols_app(&self.digest, at.now);
@@ -64,7 +65,7 @@ impl Apply for ActivateApp {
             at.now,
             user,
             &BY_USER.into(),
-            Deed::AppEnrolled { label: self.label.clone() },
+            UserEventKind::AppEnrolled { label: self.label.clone() },
         );
         Ok(())
     }

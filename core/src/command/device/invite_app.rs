@@ -6,7 +6,7 @@ use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject};
 use crate::command::{Apply, Moment, Refusal};
-use crate::history::event::Deed;
+use crate::history::event::UserEventKind;
 use crate::id::{DeviceId, UserId};
 use crate::limits::ACTIVATION_MS;
 use crate::state::State;
@@ -46,7 +46,7 @@ impl Apply for InviteApp {
         // If the first link has not arrived, the next one still replaces the old phone.
         let replaces = replaces.or_else(|| state.activations.of_user(user, at.now)?.replaces);
         state.activations.invite(Activation { digest, user, expires, replaces }, at.now);
-        state.record_event(at.now, user, by, Deed::AppInvited);
+        state.record_event(at.now, user, by, UserEventKind::AppInvited);
         Ok(())
     }
 }

@@ -10,7 +10,7 @@ use crate::id::{AccessId, UserId};
 use crate::sealed::Sealed;
 use crate::state::State;
 use crate::user::device::Kind;
-use crate::user::notice::News;
+use crate::user::notice::NoticeKind;
 use crate::user::self_service::{Offer, SelfService};
 
 /// Gives a user recovery codes or questions in place of the earlier ones.
@@ -69,7 +69,7 @@ impl Audited for ReplaceCodes {
     fn self_service(&self, _: &State, user: UserId, _: AccessId) -> Option<SelfService> {
         let NewDevice { id, label, kind, .. } = &self.device;
         let offer = if matches!(kind, Kind::Codes(_)) { Offer::Codes } else { Offer::Questions };
-        let news = News::Added { device: *id, label: label.clone() };
+        let news = NoticeKind::Added { device: *id, label: label.clone() };
         (self.user == user).then(|| SelfService::of(offer).announcing(news))
     }
 }

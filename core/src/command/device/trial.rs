@@ -12,7 +12,7 @@ use crate::state::State;
 use crate::user::activation::CodeDigest;
 use crate::user::device::Device;
 use crate::user::enrolment::Enrolment;
-use crate::user::notice::News;
+use crate::user::notice::NoticeKind;
 
 /// An app has shown the code of an enrolment.
 pub(super) fn connect_app(state: &mut State, digest: &CodeDigest, (id, app): (DeviceId, Device)) {
@@ -29,7 +29,7 @@ pub(in crate::command) fn complete_trial(state: &mut State, at: Moment, id: Enro
     let Some(enrolment) = state.enrolments.take(id) else { return };
     let Some((device, added)) = &enrolment.method else { return };
     let user = enrolment.user;
-    let news = News::Added { device: *device, label: added.shown_name() };
+    let news = NoticeKind::Added { device: *device, label: added.shown_name() };
     let notice = state.notice(user, at.now, news);
     replace_devices(state, at, user, &enrolment.replaces, Some(enrolment.session));
     let added = Device { created: at.now, ..Device::clone(added) };

@@ -23,7 +23,7 @@ impl Apply for EditDirectory {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
         let Self(put) = self;
         let old = state.directories.get(&put.id).ok_or(Refusal::DirectoryUnknown)?;
-        let kind = keeping_habits(&old.kind, &put.kind);
+        let kind = keeping_capabilities(&old.kind, &put.kind);
         store_directory(state, at, &PutDirectory { kind, ..put.clone() })
     }
 
@@ -48,7 +48,7 @@ impl Audited for EditDirectory {
 }
 
 /// Keeps what nodes have learnt about a server, if its address and secret stay the same.
-fn keeping_habits(old: &DirectoryKind, new: &DirectoryKind) -> DirectoryKind {
+fn keeping_capabilities(old: &DirectoryKind, new: &DirectoryKind) -> DirectoryKind {
     let (DirectoryKind::Radius(old), DirectoryKind::Radius(new)) = (old, new) else {
         return new.clone();
     };

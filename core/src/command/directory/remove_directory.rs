@@ -4,7 +4,7 @@ use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::client::{FirstFactor, Source};
 use crate::command::audit::{Audited, Subject, Target};
-use crate::command::{Apply, Moment, RecordDigest, Refusal, Seen};
+use crate::command::{Apply, Moment, RecordDigest, RecordVersion, Refusal};
 use crate::id::DirectoryId;
 use crate::state::State;
 
@@ -51,7 +51,7 @@ impl Audited for RemoveDirectory {
         Subject::new(name.unwrap_or_default(), Target::Directory(self.directory))
     }
 
-    fn expecting(&self, version: RecordDigest) -> Option<Seen> {
-        Some(Seen::Directory(self.directory, Some(version)))
+    fn expecting(&self, version: RecordDigest) -> Option<RecordVersion> {
+        Some(RecordVersion::Directory(self.directory, Some(version)))
     }
 }

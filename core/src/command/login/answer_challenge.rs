@@ -5,11 +5,11 @@ use std::sync::Arc;
 use super::challenge::{close_challenge, is_awaited};
 use super::check::{Examinable, examinable};
 use super::consequence::count_failure;
-use crate::command::{Applied, Apply, Moment, Opened, Refusal};
+use crate::command::{Applied, Apply, Moment, OpenedChallenge, Refusal};
 use crate::id::{ChallengeId, DeviceId};
 use crate::limits::{CHALLENGE_MS_MAX, DECISION_MS};
 use crate::login::attempt::Reason;
-use crate::login::open_challenge::{Approval, Asked, OpenChallenge, TextDigest};
+use crate::login::open_challenge::{Approval, ChallengeMethod, OpenChallenge, SmsDigest};
 use crate::mutant::Mutant;
 use crate::state::State;
 
@@ -19,15 +19,15 @@ pub struct AnswerChallenge {
     /// The challenge.
     pub challenge: ChallengeId,
     /// The user's answer.
-    pub answer: Report,
+    pub answer: ChallengeReport,
     /// A digest of the SMS by which the user has answered. It counts once, although a provider may
     /// deliver it twice.
-    pub sms: Option<TextDigest>,
+    pub sms: Option<SmsDigest>,
 }
 
 impl Apply<Applied> for AnswerChallenge {
     fn apply(&self, state: &mut State, at: Moment) -> Result<Applied, Refusal> {
-        let is_new = self.sms.is_none_or(|sms| state.heard_texts.hear(sms, at.now));
+        let is_new = self.sms.is_none_or(|sms| state.sms_dedup.note(sms, at.now));
         Ok(match is_new || Mutant::HearAgain.is_active() {
             true => answer(state, at, self.challenge, self.answer),
             false => Applied::Done,
@@ -37,7 +37,7 @@ impl Apply<Applied> for AnswerChallenge {
 
 /// A user's answer, or what a node reports about asking the user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Report {
+pub enum ChallengeReport {
     /// The user approves: a device has signed that, or the user has pressed a key in a call.
     Approved(Approval),
     /// The user does not want to log in now.
@@ -50,19 +50,19 @@ pub enum Report {
     /// attacker could guess one number in ninety.
     WrongNumber(DeviceId),
     /// The node could not ask the user.
-    Unreached(Unreached),
+    Unreached(ContactFailure),
     /// The user has not answered in time.
     None,
-    /// Like [`Report::WrongPin`], but without another try.
+    /// Like [`ChallengeReport::WrongPin`], but without another try.
     LastWrongPin(DeviceId),
     /// The node asks the user in another way, because it cannot reach the user in the first one. Or
     /// a provider has taken the text, so that the user can type its passcode now. Only the node
     /// that reaches the user reports this.
     Turned {
         /// The way that was tried.
-        from: Asked,
+        from: ChallengeMethod,
         /// The next.
-        to: Asked,
+        to: ChallengeMethod,
         /// How long the user may take, in milliseconds.
         for_ms: u64,
     },
@@ -80,7 +80,7 @@ pub enum Report {
 
 /// Why a user could not be asked, or has not answered, on the telephone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unreached {
+pub enum ContactFailure {
     /// No provider could be reached, or there is none.
     Undelivered,
     /// The telephone was busy.
@@ -103,17 +103,19 @@ pub enum Unreached {
     Abandoned,
 }
 
-impl From<Unreached> for Reason {
-    fn from(why: Unreached) -> Self {
+impl From<ContactFailure> for Reason {
+    fn from(why: ContactFailure) -> Self {
         match why {
-            Unreached::Undelivered | Unreached::Refused | Unreached::Abandoned => Self::Undelivered,
-            Unreached::Busy => Self::PhoneBusy,
-            Unreached::Unanswered => Self::PhoneUnanswered,
-            Unreached::HungUp => Self::PhoneHungUp,
-            Unreached::Silent => Self::PhoneSilent,
-            Unreached::Machine => Self::PhoneMachine,
-            Unreached::WrongKeys => Self::PhoneWrongKeys,
-            Unreached::TextLost => Self::TextLost,
+            ContactFailure::Undelivered | ContactFailure::Refused | ContactFailure::Abandoned => {
+                Self::Undelivered
+            }
+            ContactFailure::Busy => Self::PhoneBusy,
+            ContactFailure::Unanswered => Self::PhoneUnanswered,
+            ContactFailure::HungUp => Self::PhoneHungUp,
+            ContactFailure::Silent => Self::PhoneSilent,
+            ContactFailure::Machine => Self::PhoneMachine,
+            ContactFailure::WrongKeys => Self::PhoneWrongKeys,
+            ContactFailure::TextLost => Self::TextLost,
         }
     }
 }
@@ -125,16 +127,16 @@ pub(in crate::command) fn answer(
     state: &mut State,
     at: Moment,
     id: ChallengeId,
-    answer: Report,
+    answer: ChallengeReport,
 ) -> Applied {
     let Some(open) = state.open_challenges.get(id).cloned() else {
         return Applied::Refused(Refusal::ChallengeUnknown);
     };
     let is_late = open.expires <= at.now;
     match answer {
-        Report::None if !is_late => Applied::Refused(Refusal::ChallengeOpen),
+        ChallengeReport::None if !is_late => Applied::Refused(Refusal::ChallengeOpen),
         // For a locked user, a right PIN ends the login as a wrong one does.
-        Report::Approved(approval)
+        ChallengeReport::Approved(approval)
             if !is_late
                 && !is_awaited(state, at, &open)
                 && !matches!(examinable(state, at, &open.unanswered), Examinable::Refused(_)) =>
@@ -143,21 +145,27 @@ pub(in crate::command) fn answer(
             Applied::Done
         }
         // Such as the end of the call in which it was approved.
-        Report::Unreached(_)
+        ChallengeReport::Unreached(_)
             if !is_late && state.rules().keeps_late_approvals && open.approved.is_some() =>
         {
             Applied::Done
         }
         // The proposer may have to propose this again.
-        Report::Turned { to, .. } if open.asked == to => Applied::Opened(Opened::of(&open)),
-        Report::Turned { from, .. } if open.asked != from => {
+        ChallengeReport::Turned { to, .. } if open.asked == to => {
+            Applied::Opened(OpenedChallenge::of(&open))
+        }
+        ChallengeReport::Turned { from, .. } if open.asked != from => {
             Applied::Refused(Refusal::ChallengeUnknown)
         }
-        Report::Turned { to, for_ms, .. } if !is_late => {
+        ChallengeReport::Turned { to, for_ms, .. } if !is_late => {
             let turned = OpenChallenge {
                 asked: to,
                 // A mark of its own: no other request may join this login and see its number.
-                mark: if matches!(to, Asked::App { number: Some(_) }) { id.0 } else { open.mark },
+                mark: if matches!(to, ChallengeMethod::App { number: Some(_) }) {
+                    id.0
+                } else {
+                    open.mark
+                },
                 opened: at.now,
                 expires: at.now.plus_ms(for_ms.min(CHALLENGE_MS_MAX)),
                 // A provider may report the text as lost before the log says that the user can type
@@ -168,11 +176,11 @@ pub(in crate::command) fn answer(
                 },
                 ..open.as_ref().clone()
             };
-            let opened = Opened::of(&turned);
+            let opened = OpenedChallenge::of(&turned);
             state.open_challenges.replace(turned);
             Applied::Opened(opened)
         }
-        Report::RangInVain { phone, by } if !is_late => {
+        ChallengeReport::RangInVain { phone, by } if !is_late => {
             if let Some((_, first)) = open.missed.iter().find(|(missed, _)| *missed == phone) {
                 return match *first == by {
                     true => Applied::Done,
@@ -184,7 +192,7 @@ pub(in crate::command) fn answer(
             Applied::Done
         }
         // The report may be about an earlier text, and the user may still type another passcode.
-        Report::Unreached(Unreached::TextLost) if !is_late => {
+        ChallengeReport::Unreached(ContactFailure::TextLost) if !is_late => {
             if let Some(phone) = open.asked.texted() {
                 let missed = [(phone, 0)].into();
                 state.open_challenges.insert(OpenChallenge { missed, ..open.as_ref().clone() });
@@ -192,7 +200,9 @@ pub(in crate::command) fn answer(
             Applied::Done
         }
         // The user may try again, until the failures lock.
-        Report::WrongPin(_) if !is_late && !counts_and_locks(state, at, &open) => Applied::Done,
+        ChallengeReport::WrongPin(_) if !is_late && !counts_and_locks(state, at, &open) => {
+            Applied::Done
+        }
         answer => close_challenge(state, at, &open, answer),
     }
 }

@@ -6,14 +6,16 @@ use super::check::{Examinable, check_first, examinable};
 use super::verdict::{conclude, refuse, supersede};
 use crate::client::ClientKind;
 use crate::command::audit::{Subject, record_own_change};
-use crate::command::{Applied, Finding, LoginClaim, Moment, Proof, Report, Unreached};
-use crate::history::event::{BY_USER, Deed};
+use crate::command::{
+    Applied, ChallengeReport, ContactFailure, Finding, LoginClaim, Moment, Proof,
+};
+use crate::history::event::{BY_USER, UserEventKind};
 use crate::id::{ChallengeId, UserId};
 use crate::limits::CHALLENGE_MS_MAX;
 use crate::login::attempt::{Asker, Exemption, Reason};
 use crate::login::challenge::ChallengeRef;
 use crate::login::open_challenge::{Approval, OpenChallenge};
-use crate::login::unfinished::{SoFar, Unfinished};
+use crate::login::unfinished::{LoginProgress, UnfinishedLogin};
 use crate::mutant::Mutant;
 use crate::state::State;
 use crate::user::Block;
@@ -23,7 +25,7 @@ pub(super) fn close_challenge(
     state: &mut State,
     at: Moment,
     open: &OpenChallenge,
-    answer: Report,
+    answer: ChallengeReport,
 ) -> Applied {
     let text = open.explanation.clone();
     let applied = decide_by_answer(state, at, open, answer);
@@ -37,7 +39,7 @@ fn decide_by_answer(
     state: &mut State,
     at: Moment,
     open: &OpenChallenge,
-    answer: Report,
+    answer: ChallengeReport,
 ) -> Applied {
     if !Mutant::KeepAnswered.is_active() {
         state.open_challenges.take(open.id);
@@ -49,11 +51,11 @@ fn decide_by_answer(
     }
     let command = LoginClaim { challenge: None, ..open.unanswered.clone() };
     let proven = match answer {
-        Report::Approved(Approval { device, pin }) if expires > at.now => {
+        ChallengeReport::Approved(Approval { device, pin }) if expires > at.now => {
             Some((Proof::Approved { device }, pin, Reason::ChallengeExpired))
         }
         // Some clients accept a user whom no node could ask.
-        Report::Unreached(Unreached::Undelivered) if open.exempts_undelivered => {
+        ChallengeReport::Unreached(ContactFailure::Undelivered) if open.exempts_undelivered => {
             Some((Proof::Exempt(Exemption::Undelivered), None, Reason::Undelivered))
         }
         _ => None,
@@ -68,21 +70,23 @@ fn decide_by_answer(
         };
     }
     let reason = match answer {
-        Report::None if open.lost_text().is_some() => Reason::TextLost,
+        ChallengeReport::None if open.lost_text().is_some() => Reason::TextLost,
         // This is no failure: the user has answered, but the login did not go on.
-        Report::None if open.approved.is_some() && state.rules().keeps_late_approvals => {
+        ChallengeReport::None if open.approved.is_some() && state.rules().keeps_late_approvals => {
             Reason::Abandoned
         }
-        Report::Approved(_) | Report::None | Report::RangInVain { .. } => Reason::Unanswered,
+        ChallengeReport::Approved(_)
+        | ChallengeReport::None
+        | ChallengeReport::RangInVain { .. } => Reason::Unanswered,
         // A provider took the text, but too late. It cost something, so it counts as a failure.
-        Report::Turned { to, .. } if to.texted().is_some() => Reason::Unanswered,
-        Report::Turned { .. } => Reason::Undelivered,
-        Report::Declined(_) => Reason::Declined,
-        Report::WrongPin(_) | Report::LastWrongPin(_) => Reason::PinWrong,
-        Report::WrongNumber(_) => Reason::NumberWrong,
-        Report::Unreached(why) => why.into(),
-        Report::Cancelled => Reason::Cancelled,
-        Report::Fraud(_) => {
+        ChallengeReport::Turned { to, .. } if to.texted().is_some() => Reason::Unanswered,
+        ChallengeReport::Turned { .. } => Reason::Undelivered,
+        ChallengeReport::Declined(_) => Reason::Declined,
+        ChallengeReport::WrongPin(_) | ChallengeReport::LastWrongPin(_) => Reason::PinWrong,
+        ChallengeReport::WrongNumber(_) => Reason::NumberWrong,
+        ChallengeReport::Unreached(why) => why.into(),
+        ChallengeReport::Cancelled => Reason::Cancelled,
+        ChallengeReport::Fraud(_) => {
             open.unanswered.user.into_iter().for_each(|user| block_for_fraud(state, at, user));
             Reason::FraudReported
         }
@@ -93,9 +97,11 @@ fn decide_by_answer(
         && !open.is_waited_for()
     {
         // The next request of this login may still come. It must not count as a new login.
-        let (attempt, so_far) = (decision.attempt, SoFar::Over(reason));
+        let (attempt, progress) = (decision.attempt, LoginProgress::Over(reason));
         let expires = at.now.plus_ms(CHALLENGE_MS_MAX);
-        state.unfinished.keep(Unfinished { challenge: id, attempt, so_far, expires }, at.now);
+        state
+            .unfinished
+            .keep(UnfinishedLogin { challenge: id, attempt, progress, expires }, at.now);
     }
     refused
 }
@@ -165,13 +171,13 @@ pub(in crate::command) fn block_for_fraud(state: &mut State, at: Moment, id: Use
         && !user.block.as_deref().is_some_and(lasts_longer)
     {
         let (reason, by): (Arc<str>, Arc<str>) = ("reported a fraud".into(), BY_USER.into());
-        let (since, deed) = (at.now, Deed::Blocked { until, reason: reason.clone() });
+        let (since, kind) = (at.now, UserEventKind::Blocked { until, reason: reason.clone() });
         let subject = Subject::user(state, id);
         let before = subject.fields(state);
         if let Some(user) = state.user_mut(id) {
             user.block = Some(Box::new(Block { reason, by: by.clone(), since, until }));
         }
         record_own_change(state, at, id, "user.block", subject, &before);
-        state.record_event(at.now, id, &by, deed);
+        state.record_event(at.now, id, &by, kind);
     }
 }

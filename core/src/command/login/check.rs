@@ -15,10 +15,10 @@ use crate::id::{ChallengeId, DeviceId};
 use crate::limits::CHALLENGE_MS_MAX;
 use crate::login::attempt::{Acceptance, Asker, Attempt, Exemption, Reason, Verdict};
 use crate::login::challenge::ChallengeRef;
-use crate::login::open_challenge::Asked;
+use crate::login::open_challenge::ChallengeMethod;
 use crate::login::policy;
 use crate::login::recent_accepts::AcceptedLogin;
-use crate::login::unfinished::SoFar;
+use crate::login::unfinished::LoginProgress;
 use crate::mutant::Mutant;
 use crate::state::State;
 use crate::user::Pin;
@@ -165,9 +165,9 @@ pub(in crate::command) fn shown_before(
     challenge: ChallengeId,
     attempt: u64,
 ) -> Option<(FirstProof, Acceptance)> {
-    match state.unfinished.get(challenge).filter(|login| login.attempt == attempt)?.so_far {
-        SoFar::Shown { first, second } => Some((first, second)),
-        SoFar::Unasked | SoFar::Over(_) | SoFar::Texted(_) => None,
+    match state.unfinished.get(challenge).filter(|login| login.attempt == attempt)?.progress {
+        LoginProgress::Shown { first, second } => Some((first, second)),
+        LoginProgress::Unasked | LoginProgress::Over(_) | LoginProgress::Texted(_) => None,
     }
 }
 
@@ -258,7 +258,7 @@ pub(super) fn examinable<'a>(state: &'a State, at: Moment, command: &LoginClaim)
 /// Returns the reason why a challenge can no longer be answered, if there is one.
 fn over(state: &State, at: Moment, challenge: ChallengeRef) -> Option<Reason> {
     let is_answered = || state.answered_challenges.contains(challenge);
-    if let Some(SoFar::Over(reason)) = so_far(state, challenge) {
+    if let Some(LoginProgress::Over(reason)) = progress(state, challenge) {
         Some(reason)
     } else if has_ended(state, at, challenge) && !Mutant::AcceptExpiredChallenge.is_active() {
         Some(Reason::ChallengeExpired)
@@ -277,8 +277,8 @@ fn is_asking(state: &State, command: &LoginClaim) -> bool {
 }
 
 /// Returns how far the login has come that this request continues.
-pub(super) fn so_far(state: &State, challenge: ChallengeRef) -> Option<SoFar> {
-    state.unfinished.get(challenge.id).map(|login| login.so_far)
+pub(super) fn progress(state: &State, challenge: ChallengeRef) -> Option<LoginProgress> {
+    state.unfinished.get(challenge.id).map(|login| login.progress)
 }
 
 /// Whether the name that was presented is still the user's.
@@ -526,7 +526,7 @@ fn check_second(
         Proof::Texted { passcode: typed } => {
             let asked = command.challenge.and_then(|one| state.open_challenges.get(one.id));
             let asked = asked.filter(|open| open.unanswered.user == command.user);
-            let Some((id, &Asked::Text { phone, passcode, .. })) =
+            let Some((id, &ChallengeMethod::Text { phone, passcode, .. })) =
                 asked.map(|open| (open.id, &open.asked))
             else {
                 return refused(Reason::ChallengeExpired);

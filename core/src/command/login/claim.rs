@@ -11,7 +11,7 @@ use crate::factor::recovery::RecoveryDigest;
 use crate::id::{DeviceId, DirectoryId, RequestId, UserId};
 use crate::login::attempt::{Asker, Exemption, Reason};
 use crate::login::challenge::ChallengeRef;
-use crate::login::open_challenge::TextDigest;
+use crate::login::open_challenge::SmsDigest;
 use crate::login::policy;
 use crate::user::activation::CodeDigest;
 
@@ -148,7 +148,7 @@ pub enum Proof {
     /// The user has typed something that may be the passcode from the text. `apply` compares it.
     Texted {
         /// Digest of the text that the user has typed.
-        passcode: TextDigest,
+        passcode: SmsDigest,
     },
     /// A recovery code of this sheet.
     Recovery {

@@ -1,7 +1,7 @@
 //! The consequences of a verdict: it uses up passcodes, counts failures, and stores the directory's
 //! reply.
 
-use super::check::so_far;
+use super::check::progress;
 use super::verdict::supersede;
 use crate::command::audit::{Subject, record_own_change};
 use crate::command::device::resync_device::drift;
@@ -9,7 +9,7 @@ use crate::command::device::trial::{complete_trial, fail_trial};
 use crate::command::{Finding, LoginClaim, Moment, Proof};
 use crate::factor::recovery::RecoveryDigest;
 use crate::factor::totp;
-use crate::history::event::{BY_TEST, BY_USER, Deed};
+use crate::history::event::{BY_TEST, BY_USER, UserEventKind};
 use crate::id::{DeviceId, EnrolmentId, UserId};
 use crate::limits::{CHALLENGE_MS_MAX, DECISION_MS};
 use crate::login::attempt::{Acceptance, Asker, Reason, Verdict};
@@ -17,7 +17,7 @@ use crate::login::challenge::ChallengeRef;
 use crate::login::held_reply::HeldReply;
 use crate::login::policy::remembers;
 use crate::login::remembered::RecentLogin;
-use crate::login::unfinished::SoFar;
+use crate::login::unfinished::LoginProgress;
 use crate::mutant::Mutant;
 use crate::state::State;
 use crate::user::device::{Kind, Oath};
@@ -30,8 +30,8 @@ pub(super) fn settle(state: &mut State, at: Moment, command: &LoginClaim, verdic
         Asker::Trial(enrolment) => return settle_trial(state, at, command, verdict, enrolment),
         Asker::Client(_) | Asker::AdminTest | Asker::StepUp(_) => {}
     }
-    let so_far = command.challenge.and_then(|challenge| so_far(state, challenge));
-    if let Some(SoFar::Over(_)) = so_far {
+    let progress = command.challenge.and_then(|challenge| progress(state, challenge));
+    if let Some(LoginProgress::Over(_)) = progress {
         // This login was refused before, and that failure was counted. A wrong passcode in this
         // request is another one.
         if is_wrong_guess(command.finding)
@@ -47,8 +47,8 @@ pub(super) fn settle(state: &mut State, at: Moment, command: &LoginClaim, verdic
         Verdict::Accepted(accepted) => {
             use_up(state, at, command.finding);
             // A login that goes on with a new PIN has shown its device before.
-            let shown = match so_far {
-                Some(SoFar::Shown { second, .. }) if accepted.device().is_none() => second,
+            let shown = match progress {
+                Some(LoginProgress::Shown { second, .. }) if accepted.device().is_none() => second,
                 _ => accepted,
             };
             // A remembered login names only its device, so an app's passcode would pass for an approval.
@@ -61,7 +61,7 @@ pub(super) fn settle(state: &mut State, at: Moment, command: &LoginClaim, verdic
                 let unchanged = subject.fields(state);
                 record_own_change(state, at, user, "user.use_bypass", subject, &unchanged);
                 let by = if command.asker == Asker::AdminTest { BY_TEST } else { BY_USER };
-                state.record_event(at.now, user, &by.into(), Deed::BypassUsed);
+                state.record_event(at.now, user, &by.into(), UserEventKind::BypassUsed);
             }
         }
         Verdict::Refused(Reason::PasswordWrong) => {

@@ -8,16 +8,17 @@ use super::consequence::{count_failure, use_question};
 use super::verdict::{refuse, supersede};
 use crate::command::refusal::check_text;
 use crate::command::{
-    Applied, Apply, Decision, FirstProof, LoginClaim, Moment, Opened, Refusal, Report, Text,
+    Applied, Apply, ChallengeReport, Decision, FirstProof, LoginClaim, Moment, OpenedChallenge,
+    Refusal, Text,
 };
 use crate::id::ChallengeId;
 use crate::limits::{
     CHALLENGE_MS_MAX, OPEN_CHALLENGES_MAX, TEXT_AGAIN_MS, USER_OPEN_CHALLENGES_MAX,
 };
-use crate::login::attempt::{Decided, Reason};
+use crate::login::attempt::{PastDecision, Reason};
 use crate::login::challenge::ChallengeRef;
-use crate::login::open_challenge::{Asked, LoginMark, OpenChallenge};
-use crate::login::unfinished::{SoFar, TextBefore, Unfinished, texts_of};
+use crate::login::open_challenge::{ChallengeMethod, LoginMark, OpenChallenge};
+use crate::login::unfinished::{EarlierSms, LoginProgress, UnfinishedLogin, texts_of};
 use crate::state::State;
 use crate::time::Timestamp;
 
@@ -33,7 +34,7 @@ pub struct StartChallenge {
     /// How the first factor was shown.
     pub first: FirstProof,
     /// How the user is asked.
-    pub asked: Asked,
+    pub asked: ChallengeMethod,
     /// The mark of the login. Another request with the same mark is the same login.
     pub mark: LoginMark,
     /// The time at which the request came, by the clock of the node that received it. Of two
@@ -67,10 +68,10 @@ fn open(state: &mut State, at: Moment, command: &StartChallenge) -> Applied {
         return open_anew(state, at, command, before);
     }
     match state.attempts.decision(asking.request, at.now) {
-        Some(Decided::Lately(attempt, earlier)) => {
+        Some(PastDecision::Lately(attempt, earlier)) => {
             return Applied::Concluded(Decision::again(attempt, earlier));
         }
-        Some(Decided::LongAgo) => return refuse(state, at, asking, Reason::RequestReplayed),
+        Some(PastDecision::LongAgo) => return refuse(state, at, asking, Reason::RequestReplayed),
         None => {}
     }
     // Do not ask the user about a login that is refused whatever the answer is.
@@ -94,7 +95,7 @@ fn open(state: &mut State, at: Moment, command: &StartChallenge) -> Applied {
     match earlier.filter(|open| open.unanswered.user == Some(user)).cloned() {
         // Each text costs money, so one that nobody has answered counts as a failure.
         Some(open) if open.expires <= at.now || seems_lost(&open, command, at.now) => {
-            let over = close_challenge(state, at, &open, Report::None);
+            let over = close_challenge(state, at, &open, ChallengeReport::None);
             if open.unanswered.request == asking.request {
                 return over;
             }
@@ -139,7 +140,7 @@ fn open(state: &mut State, at: Moment, command: &StartChallenge) -> Applied {
         missed: Arc::default(),
         explanation: None,
     };
-    let opened = Opened::of(&open);
+    let opened = OpenedChallenge::of(&open);
     state.open_challenges.insert(open);
     Applied::Opened(opened)
 }
@@ -176,7 +177,7 @@ fn open_anew(
 /// Whether `again` repeats a login whose text did not arrive, or was not typed for so long that it
 /// is probably lost.
 fn seems_lost(open: &OpenChallenge, again: &StartChallenge, now: Timestamp) -> bool {
-    let is_text = matches!(open.asked, Asked::Text { .. });
+    let is_text = matches!(open.asked, ChallengeMethod::Text { .. });
     let is_late = now.ms_since(open.opened) >= TEXT_AGAIN_MS;
     let is_lost = open.lost_text().is_some();
     asks_anew(open, again) && open.approved.is_none() && (is_text && is_late || is_lost)
@@ -207,16 +208,17 @@ fn keep_text(
     over: &Applied,
     id: ChallengeId,
 ) {
-    let (Asked::Text { phone, passcode, .. } | Asked::Reply { phone, passcode }) = before.asked
+    let (ChallengeMethod::Text { phone, passcode, .. }
+    | ChallengeMethod::Reply { phone, passcode }) = before.asked
     else {
         return;
     };
     let &Applied::Concluded(Decision { attempt, .. }) = over else { return };
     if state.rules().accepts_earlier_sms && before.expires > at.now {
-        let so_far = SoFar::Texted(TextBefore { challenge: before.id, phone, passcode });
+        let progress = LoginProgress::Texted(EarlierSms { challenge: before.id, phone, passcode });
         let expires = before.expires;
         let challenge = texts_of(id);
-        state.unfinished.keep(Unfinished { challenge, attempt, so_far, expires }, at.now);
+        state.unfinished.keep(UnfinishedLogin { challenge, attempt, progress, expires }, at.now);
     }
 }
 
@@ -247,9 +249,9 @@ fn go_on(state: &mut State, at: Moment, open: &OpenChallenge, again: &StartChall
         ..open.clone()
     };
     if let Some(approval) = open.approved {
-        return close_challenge(state, at, &open, Report::Approved(approval));
+        return close_challenge(state, at, &open, ChallengeReport::Approved(approval));
     }
-    let opened = Opened::of(&open);
+    let opened = OpenedChallenge::of(&open);
     state.open_challenges.insert(open);
     Applied::Opened(opened)
 }
@@ -258,7 +260,7 @@ fn go_on(state: &mut State, at: Moment, open: &OpenChallenge, again: &StartChall
 /// decides the login.
 fn wait_on(state: &mut State, at: Moment, open: &OpenChallenge) -> Applied {
     match open.approved.filter(|_| open.is_waited_for()) {
-        Some(approval) => close_challenge(state, at, open, Report::Approved(approval)),
-        None => Applied::Opened(Opened::of(open)),
+        Some(approval) => close_challenge(state, at, open, ChallengeReport::Approved(approval)),
+        None => Applied::Opened(OpenedChallenge::of(open)),
     }
 }

@@ -10,11 +10,11 @@ use super::consequence::{reply, settle};
 use crate::command::{Applied, Decision, Finding, LoginClaim, Moment};
 use crate::history::record::Record;
 use crate::limits::CHALLENGE_MS_MAX;
-use crate::login::attempt::{Attempt, Decided, Reason, Verdict};
+use crate::login::attempt::{Attempt, PastDecision, Reason, Verdict};
 use crate::login::challenge::ChallengeRef;
 use crate::login::open_challenge::OpenChallenge;
 use crate::login::recent_accepts::AcceptedLogin;
-use crate::login::unfinished::{SoFar, Unfinished, texts_of};
+use crate::login::unfinished::{LoginProgress, UnfinishedLogin, texts_of};
 use crate::mutant::Mutant;
 use crate::state::State;
 
@@ -33,12 +33,12 @@ pub(super) fn conclude_after(
 ) -> Applied {
     let decided = state.attempts.decision(command.request, at.now);
     let ruling = match decided.filter(|_| !Mutant::ForgetDecisions.is_active()) {
-        Some(Decided::Lately(attempt, earlier)) => {
+        Some(PastDecision::Lately(attempt, earlier)) => {
             return Applied::Concluded(Decision::again(attempt, earlier));
         }
         // Otherwise somebody who has captured a packet could send it again, and lock its user out
         // with a passcode that is wrong by now.
-        Some(Decided::LongAgo) => Verdict::Refused(Reason::RequestReplayed).into(),
+        Some(PastDecision::LongAgo) => Verdict::Refused(Reason::RequestReplayed).into(),
         None => match decide(state, at, command, before) {
             Ok(ruling) => ruling,
             Err(Stale) => return Applied::Stale,
@@ -109,7 +109,7 @@ fn record(
     };
     let keep = state.settings.attempts_kept();
     let number = state.attempts.record(attempt.clone(), keep);
-    state.tell(Record::Attempt { number, attempt });
+    state.add_record(Record::Attempt { number, attempt });
     number
 }
 
@@ -122,25 +122,25 @@ fn link(state: &mut State, at: Moment, command: &LoginClaim, ruling: Ruling, att
     let before = command.challenge.and_then(|challenge| state.unfinished.take(challenge.id));
     if let Some(before) = before {
         state.note_step(before.attempt);
-        if let SoFar::Over(_) = before.so_far {
-            state.unfinished.keep(Unfinished { attempt, ..before }, at.now);
+        if let LoginProgress::Over(_) = before.progress {
+            state.unfinished.keep(UnfinishedLogin { attempt, ..before }, at.now);
         }
     }
     // The texts stay until they lapse: the client may not get this answer, and then asks again.
     let mut texted = command.challenge.map(|challenge| texts_of(challenge.id));
     while let Some(login) = texted.and_then(|id| state.unfinished.get(id)).copied() {
         state.note_step(login.attempt);
-        texted = match login.so_far {
-            SoFar::Texted(text) => Some(texts_of(text.challenge)),
-            SoFar::Shown { .. } | SoFar::Unasked | SoFar::Over(_) => None,
+        texted = match login.progress {
+            LoginProgress::Texted(text) => Some(texts_of(text.challenge)),
+            LoginProgress::Shown { .. } | LoginProgress::Unasked | LoginProgress::Over(_) => None,
         };
     }
-    let so_far = match (ruling.verdict, ruling.shown) {
-        (_, Some((first, second))) => SoFar::Shown { first, second },
-        (Verdict::Refused(reason), None) if reason.is_unreached() => SoFar::Unasked,
+    let progress = match (ruling.verdict, ruling.shown) {
+        (_, Some((first, second))) => LoginProgress::Shown { first, second },
+        (Verdict::Refused(reason), None) if reason.is_unreached() => LoginProgress::Unasked,
         _ => return,
     };
     let expires = at.now.plus_ms(CHALLENGE_MS_MAX);
     let challenge = ChallengeRef::going_on_from(command.request);
-    state.unfinished.keep(Unfinished { challenge, attempt, so_far, expires }, at.now);
+    state.unfinished.keep(UnfinishedLogin { challenge, attempt, progress, expires }, at.now);
 }

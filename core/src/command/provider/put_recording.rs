@@ -6,14 +6,14 @@ use crate::command::audit::{Audited, Subject};
 use crate::command::refusal::check_count;
 use crate::command::{Apply, Countable, Moment, Refusal};
 use crate::limits::{RECORDING_BYTES_MAX, RECORDINGS_MAX};
-use crate::recording::{Recording, Spoken};
+use crate::recording::{PromptKey, Recording};
 use crate::state::State;
 
 /// Adds or replaces a recording.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PutRecording {
     /// The prompt and its language.
-    pub spoken: Spoken,
+    pub spoken: PromptKey,
     /// The sound.
     pub sound: Recording,
 }

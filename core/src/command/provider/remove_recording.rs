@@ -4,14 +4,14 @@ use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject};
 use crate::command::{Apply, Moment, Refusal};
-use crate::recording::Spoken;
+use crate::recording::PromptKey;
 use crate::state::State;
 
 /// Removes a recording.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RemoveRecording {
     /// The prompt and its language.
-    pub spoken: Spoken,
+    pub spoken: PromptKey,
 }
 
 impl RemoveRecording {

@@ -6,8 +6,8 @@ use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject};
 use crate::command::refusal::check_text;
-use crate::command::{Apply, Moment, RecordDigest, Refusal, Seen, Text};
-use crate::history::event::Deed;
+use crate::command::{Apply, Moment, RecordDigest, RecordVersion, Refusal, Text};
+use crate::history::event::UserEventKind;
 use crate::id::UserId;
 use crate::state::State;
 use crate::user::Block;
@@ -39,7 +39,7 @@ impl Apply for BlockUser {
         let until = for_ms.map(|ms| at.now.plus_ms(ms));
         let (reason, since) = (reason.clone(), at.now);
         user.block = Some(Box::new(Block { reason: reason.clone(), by: by.clone(), since, until }));
-        state.record_event(at.now, id, by, Deed::Blocked { until, reason });
+        state.record_event(at.now, id, by, UserEventKind::Blocked { until, reason });
         Ok(())
     }
 }
@@ -61,7 +61,7 @@ impl Audited for BlockUser {
         Some(&self.reason)
     }
 
-    fn expecting(&self, version: RecordDigest) -> Option<Seen> {
-        Some(Seen::User(self.user, Some(version)))
+    fn expecting(&self, version: RecordDigest) -> Option<RecordVersion> {
+        Some(RecordVersion::User(self.user, Some(version)))
     }
 }

@@ -4,7 +4,7 @@ use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject};
 use crate::command::refusal::check_count;
-use crate::command::{Apply, Countable, Moment, RecordDigest, Refusal, Seen};
+use crate::command::{Apply, Countable, Moment, RecordDigest, RecordVersion, Refusal};
 use crate::id::UserId;
 use crate::limits::USER_NAMES_MAX;
 use crate::state::State;
@@ -59,7 +59,7 @@ impl Audited for ChangeNames {
         Subject::user(state, self.user)
     }
 
-    fn expecting(&self, version: RecordDigest) -> Option<Seen> {
-        Some(Seen::User(self.user, Some(version)))
+    fn expecting(&self, version: RecordDigest) -> Option<RecordVersion> {
+        Some(RecordVersion::User(self.user, Some(version)))
     }
 }

@@ -7,13 +7,13 @@ use super::validation::{check_name, checked_profile};
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject};
-use crate::command::{Apply, Moment, NewPassword, NewPin, RecordDigest, Refusal, Seen};
+use crate::command::{Apply, Moment, NewPassword, NewPin, RecordDigest, RecordVersion, Refusal};
 use crate::id::{AccessId, UserId};
 use crate::language::Language;
 use crate::sealed::Sealed;
 use crate::state::State;
 use crate::user::name::UserName;
-use crate::user::notice::News;
+use crate::user::notice::NoticeKind;
 use crate::user::self_service::{Offer, SelfService};
 use crate::user::{Method, User};
 
@@ -108,15 +108,15 @@ impl Audited for ChangeUser {
         Subject::user(state, self.user)
     }
 
-    fn expecting(&self, version: RecordDigest) -> Option<Seen> {
-        Some(Seen::User(self.user, Some(version)))
+    fn expecting(&self, version: RecordDigest) -> Option<RecordVersion> {
+        Some(RecordVersion::User(self.user, Some(version)))
     }
 
     fn self_service(&self, _: &State, user: UserId, _: AccessId) -> Option<SelfService> {
         let change = Some(&self.change).filter(|_| self.user == user)?;
         let (own, rest) = match change.clone() {
             rest @ UserChange { pin: Some(Some(_)), .. } => (
-                SelfService::of(Offer::Pin).announcing(News::Pin),
+                SelfService::of(Offer::Pin).announcing(NoticeKind::Pin),
                 UserChange { pin: None, ..rest },
             ),
             rest @ UserChange { method: Some(_), .. } => {

@@ -6,7 +6,7 @@ use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject};
 use crate::command::login::challenge::end_challenges;
-use crate::command::{Apply, Moment, RecordDigest, Refusal, Seen};
+use crate::command::{Apply, Moment, RecordDigest, RecordVersion, Refusal};
 use crate::id::UserId;
 use crate::state::State;
 use crate::user::device::Device;
@@ -63,7 +63,7 @@ impl Audited for DeleteUser {
         Subject::user(state, self.user)
     }
 
-    fn expecting(&self, version: RecordDigest) -> Option<Seen> {
-        Some(Seen::User(self.user, Some(version)))
+    fn expecting(&self, version: RecordDigest) -> Option<RecordVersion> {
+        Some(RecordVersion::User(self.user, Some(version)))
     }
 }

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use crate::command::audit::{Subject, record_own_change};
 use crate::command::device::ownership::retire;
 use crate::command::{Apply, Moment, Refusal};
-use crate::history::event::{BY_USER, Deed};
+use crate::history::event::{BY_USER, UserEventKind};
 use crate::limits::NOTICE_MS;
 use crate::state::State;
 use crate::user::Block;
-use crate::user::notice::News;
+use crate::user::notice::NoticeKind;
 
 /// A person who was notified of a change has not made it. Whoever did knows the password and had a
 /// second factor. So everything ends that may be that one's work, and nobody logs in until an
@@ -28,7 +28,7 @@ impl Apply for DisputeChange {
         let subject = Subject::user(state, user);
         let before = subject.fields(state);
         for notice in state.notices.take_from(number, user) {
-            if let News::Added { device: added, .. } = notice.news
+            if let NoticeKind::Added { device: added, .. } = notice.news
                 && state.device(added).is_some_and(|device| device.user == Some(user))
             {
                 retire(state, added)?;
@@ -42,9 +42,9 @@ impl Apply for DisputeChange {
             record.bypass = None;
             if !is_last_owner && record.block.as_ref().is_none_or(|block| block.until.is_some()) {
                 let (reason, by): (Arc<str>, _) = ("did not make a change".into(), BY_USER.into());
-                let deed = Deed::Blocked { until: None, reason: reason.clone() };
+                let kind = UserEventKind::Blocked { until: None, reason: reason.clone() };
                 record.block = Some(Box::new(Block { reason, by, since: at.now, until: None }));
-                state.record_event(at.now, user, &BY_USER.into(), deed);
+                state.record_event(at.now, user, &BY_USER.into(), kind);
             }
         }
         record_own_change(state, at, user, "user.object", subject, &before);

@@ -3,7 +3,7 @@
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject, Target};
-use crate::command::{Apply, DeleteUser, Moment, RecordDigest, Refusal, Seen};
+use crate::command::{Apply, DeleteUser, Moment, RecordDigest, RecordVersion, Refusal};
 use crate::id::UserId;
 use crate::state::State;
 
@@ -48,7 +48,7 @@ impl Audited for ErasePerson {
         Subject::new(&self.user.to_string(), Target::None)
     }
 
-    fn expecting(&self, version: RecordDigest) -> Option<Seen> {
-        Some(Seen::User(self.user, Some(version)))
+    fn expecting(&self, version: RecordDigest) -> Option<RecordVersion> {
+        Some(RecordVersion::User(self.user, Some(version)))
     }
 }

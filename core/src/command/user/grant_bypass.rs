@@ -6,11 +6,11 @@ use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject};
 use crate::command::refusal::check_text;
-use crate::command::{Apply, Moment, RecordDigest, Refusal, Seen, Text};
-use crate::history::event::Deed;
+use crate::command::{Apply, Moment, RecordDigest, RecordVersion, Refusal, Text};
+use crate::history::event::UserEventKind;
 use crate::id::{AccessId, UserId};
 use crate::state::State;
-use crate::user::notice::News;
+use crate::user::notice::NoticeKind;
 use crate::user::self_service::{Offer, SelfService};
 use crate::user::{Bypass, User};
 
@@ -42,9 +42,12 @@ impl Apply for GrantBypass {
         user.bypass = Some(Box::new(bypass));
         // An administrator withdraws a bypass by replacing it with one that ends at once.
         let is_withdrawn = for_ms == 0;
-        let deed =
-            if is_withdrawn { Deed::BypassWithdrawn } else { Deed::Bypassed { until, reason } };
-        state.record_event(at.now, id, by, deed);
+        let kind = if is_withdrawn {
+            UserEventKind::BypassWithdrawn
+        } else {
+            UserEventKind::Bypassed { until, reason }
+        };
+        state.record_event(at.now, id, by, kind);
         Ok(())
     }
 }
@@ -66,8 +69,8 @@ impl Audited for GrantBypass {
         Some(&self.reason)
     }
 
-    fn expecting(&self, version: RecordDigest) -> Option<Seen> {
-        Some(Seen::User(self.user, Some(version)))
+    fn expecting(&self, version: RecordDigest) -> Option<RecordVersion> {
+        Some(RecordVersion::User(self.user, Some(version)))
     }
 
     fn self_service(&self, state: &State, user: UserId, _: AccessId) -> Option<SelfService> {
@@ -80,6 +83,9 @@ impl Audited for GrantBypass {
         let is_too_long =
             |user: &Arc<User>| self.for_ms > state.settings.own_bypass_seconds_max(user) * 1000;
         let refusal = state.user(user).is_some_and(is_too_long).then_some(Refusal::NotOffered);
-        Some(SelfService { refusal, ..SelfService::of(Offer::Bypass).announcing(News::Bypass) })
+        Some(SelfService {
+            refusal,
+            ..SelfService::of(Offer::Bypass).announcing(NoticeKind::Bypass)
+        })
     }
 }

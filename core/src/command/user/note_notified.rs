@@ -12,7 +12,7 @@ pub struct NoteNotified {
 
 impl Apply for NoteNotified {
     fn apply(&self, state: &mut State, _: Moment) -> Result<(), Refusal> {
-        state.notices.note_told(self.notice);
+        state.notices.mark_sent(self.notice);
         Ok(())
     }
 }

@@ -5,7 +5,7 @@ use crate::command::audit::{Subject, record_own_change};
 use crate::command::login::answer_challenge::answer;
 use crate::command::login::challenge::stands;
 use crate::command::login::check::shown_before;
-use crate::command::{Applied, Apply, Moment, NewPin, Refusal, Report};
+use crate::command::{Applied, Apply, ChallengeReport, Moment, NewPin, Refusal};
 use crate::id::{ChallengeId, DeviceId, UserId};
 use crate::login::challenge::ChallengeRef;
 use crate::login::open_challenge::Approval;
@@ -21,7 +21,7 @@ pub struct RenewPin {
     /// Revision of the PIN that the user has shown.
     pub old: u64,
     /// The login that has shown it.
-    pub shown_by: ShownBy,
+    pub shown_by: PinLogin,
     /// The new one.
     pub pin: NewPin,
 }
@@ -31,11 +31,11 @@ impl Apply<Applied> for RenewPin {
         let Self { user: id, old, shown_by, pin: ref new } = *self;
         let user = state.user(id).ok_or(Refusal::UserUnknown)?;
         let still_counts = |pin: &Pin| match shown_by {
-            ShownBy::Attempt(attempt) => {
+            PinLogin::Attempt(attempt) => {
                 attempt >= pin.renewable_from
                     && (!state.rules().links_attempts || has_shown(state, id, attempt))
             }
-            ShownBy::Call { challenge, phone } => {
+            PinLogin::Call { challenge, phone } => {
                 user.devices.contains(&phone) && stands(state, at, challenge, id)
             }
         };
@@ -48,11 +48,11 @@ impl Apply<Applied> for RenewPin {
         user.pin = Some(next_pin(user, new, at)?);
         record_own_change(state, at, id, "user.pin", subject, &before);
         Ok(match shown_by {
-            ShownBy::Attempt(_) => Applied::Done,
+            PinLogin::Attempt(_) => Applied::Done,
             // One entry does both, so that no user ends up with a new PIN and a refused login.
-            ShownBy::Call { challenge, phone } => {
+            PinLogin::Call { challenge, phone } => {
                 let approval = Approval { device: phone, pin: Some(at.index) };
-                answer(state, at, challenge, Report::Approved(approval))
+                answer(state, at, challenge, ChallengeReport::Approved(approval))
             }
         })
     }
@@ -64,7 +64,7 @@ impl Apply<Applied> for RenewPin {
 
 /// The login in which the user showed the PIN that is being replaced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ShownBy {
+pub enum PinLogin {
     /// The attempt with this number, which was refused because the PIN had to be changed.
     Attempt(u64),
     /// A login that waits for its user, who is on the telephone.

@@ -6,8 +6,8 @@ use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject};
 use crate::command::refusal::check_text;
-use crate::command::{Apply, Moment, RecordDigest, Refusal, Seen, Text};
-use crate::history::event::Deed;
+use crate::command::{Apply, Moment, RecordDigest, RecordVersion, Refusal, Text};
+use crate::history::event::UserEventKind;
 use crate::id::UserId;
 use crate::state::State;
 
@@ -35,7 +35,7 @@ impl Apply for UnblockUser {
         user.block = None;
         user.password_lockout.clear();
         user.passcode_lockout.clear();
-        state.record_event(at.now, id, by, Deed::Unblocked { reason: reason.clone() });
+        state.record_event(at.now, id, by, UserEventKind::Unblocked { reason: reason.clone() });
         Ok(())
     }
 }
@@ -57,7 +57,7 @@ impl Audited for UnblockUser {
         Some(&self.reason)
     }
 
-    fn expecting(&self, version: RecordDigest) -> Option<Seen> {
-        Some(Seen::User(self.user, Some(version)))
+    fn expecting(&self, version: RecordDigest) -> Option<RecordVersion> {
+        Some(RecordVersion::User(self.user, Some(version)))
     }
 }

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use crate::command::{Applied, Countable, Decision, Opened, Refusal, Text};
+use crate::command::{Applied, Countable, Decision, OpenedChallenge, Refusal, Text};
 use crate::format::layout::layouts;
 use crate::id::ChallengeId;
 use crate::login::attempt::Verdict;
-use crate::login::open_challenge::Asked;
+use crate::login::open_challenge::ChallengeMethod;
 use crate::node::NodeId;
 use crate::settings::SettingError;
 use crate::time::Timestamp;
@@ -19,7 +19,7 @@ layouts! { V1:
         3 => Concluded(Decision),
         4 => Stale,
         5 => Admitted(NodeId),
-        6 => Opened(Opened),
+        6 => Opened(OpenedChallenge),
         7 => ConcludedAll(Vec<Option<Decision>>),
     }
     struct Decision {
@@ -28,10 +28,10 @@ layouts! { V1:
         repeated: bool,
         has_reply: bool,
     }
-    struct Opened {
+    struct OpenedChallenge {
         id: ChallengeId,
         expires: Timestamp,
-        asked: Asked,
+        asked: ChallengeMethod,
     }
     enum Refusal {
         0 => UserExists(Arc<str>),

@@ -37,9 +37,9 @@ layouts! { V1:
         security: Security,
     }
     enum Security {
-        0 => Tls,
+        0 => Tls as tls,
         1 => StartTls as starttls,
-        2 => None,
+        2 => None as none,
     }
     enum Trust {
         0 => System,
@@ -73,8 +73,8 @@ layouts! { V1:
         1 => Tls(Trust),
     }
     enum Probe {
-        0 => Status,
-        1 => Login,
+        0 => Status as status,
+        1 => Login as login,
     }
     struct Winbind {
         program: Arc<str>,

@@ -8,8 +8,8 @@ use crate::client::dictionary::Dictionary;
 use crate::client::reply_rule::{AttributeId, ReplyFilter, ReplyRule};
 use crate::client::{
     Client, ClientCertificate, ClientKind, ClientPolicy, Exemptions, FirstFactor, GroupFactor,
-    Pace, PasscodeInput, PreviousSecret, RadiusClient, RadiusHabits, RadsecClient, Remembering,
-    Requirement, Scope, SecondFactor, Source,
+    Pace, PasscodeInput, PreviousSecret, RadiusCapabilities, RadiusClient, RadsecClient,
+    RememberRule, Requirement, Scope, SecondFactor, Source,
 };
 use crate::command::{ClientFields, PutClient, RadiusFields};
 use crate::factor::Factor;
@@ -34,7 +34,7 @@ layouts! { V1:
         second_factor: SecondFactor,
         second_factor_of: Arc<[GroupFactor]>,
         trusted_networks: Arc<[IpNet]>,
-        remembering: Option<Remembering>,
+        remembering: Option<RememberRule>,
         number_matching: bool,
         exemptions: Exemptions,
     }
@@ -51,24 +51,24 @@ layouts! { V1:
         1 => Directory(DirectoryId),
     }
     enum PasscodeInput {
-        0 => Auto,
-        1 => Challenge,
-        2 => Separator,
-        3 => Appended,
+        0 => Auto as auto,
+        1 => Challenge as challenge,
+        2 => Separator as separator,
+        3 => Appended as appended,
     }
     enum SecondFactor {
         0 => None,
         1 => Any,
         2 => Only(Arc<[Factor]>),
     }
-    struct Remembering {
+    struct RememberRule {
         for_ms: u64,
         scope: Scope,
     }
     enum Scope {
-        0 => User,
-        1 => Client,
-        2 => Address,
+        0 => User as user,
+        1 => Client as client,
+        2 => Address as address,
     }
     struct Exemptions {
         disabled: bool,
@@ -85,23 +85,23 @@ layouts! { V1:
         previous_secret: Option<PreviousSecret>,
         require_message_authenticator: Requirement,
         limit_proxy_state: Requirement,
-        habits: RadiusHabits,
+        capabilities as habits: RadiusCapabilities,
     }
     struct PreviousSecret {
         secret: Sealed,
         until: Timestamp,
     }
     enum Requirement {
-        0 => Yes,
-        1 => No,
-        2 => Auto,
+        0 => Yes as yes,
+        1 => No as no,
+        2 => Auto as auto,
     }
-    struct RadiusHabits {
+    struct RadiusCapabilities {
         signs: bool,
         is_no_proxy: bool,
     }
     struct RadsecClient {
-        certificate as value: ClientCertificate,
+        certificate as self: ClientCertificate,
     }
     enum ClientCertificate {
         0 => Fingerprints(Arc<[[u8; 32]]>),

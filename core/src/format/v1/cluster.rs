@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::command::{NodeChange, Resealed};
+use crate::command::{NodeChange, ResealedSecret};
 use crate::data_key::{DataKeys, Secret};
 use crate::format::layout::layouts;
 use crate::id::{ClientId, ClusterId, DeviceId, DirectoryId, ProviderId, TokenId, UserId};
@@ -60,7 +60,7 @@ layouts! { V1:
         8 => UserPin(UserId, u8),
         9 => Answer(DeviceId, u8),
     }
-    struct Resealed {
+    struct ResealedSecret {
         secret: Secret,
         old: Sealed,
         new: Sealed,

@@ -2,24 +2,24 @@
 
 use std::sync::Arc;
 
-use crate::client::RadiusHabits;
+use crate::client::RadiusCapabilities;
 use crate::command::{
     ActivateApp, AddClient, AddDevice, AddDirectory, AddProvider, AddUser, AdmitNode,
-    AnswerChallenge, AssignDevice, BlockUser, ChangeSettings, ChangeUser, Checkpoint, Command,
-    Conclude, ConcludeAll, CreateToken, DeleteUser, EditClient, EditDirectory, EditNode,
-    EditProvider, EnableFeature, Entry, ExportDevices, FirstProof, Found, GrantBypass, HoldReply,
-    InviteApp, LearnClient, LearnServer, LoginClaim, NewDevice, NewPassword, NewPin, NodeChange,
-    PutClient, PutDictionary, PutDirectory, PutProvider, PutRecording, Recover, RemoveClient,
-    RemoveDictionary, RemoveDirectory, RemoveNode, RemoveProvider, RemoveRecording, RenewPin,
-    Report, Reseal, Resealed, ResyncDevice, RetireKeys, RevokeDevice, RevokeToken, ShownBy,
-    StartChallenge, SubscribeApp, UnblockUser, UnsubscribeApp, UseKey, UserChange,
+    AnswerChallenge, AssignDevice, BlockUser, ChallengeReport, ChangeSettings, ChangeUser,
+    Checkpoint, Command, Conclude, ConcludeAll, CreateToken, DeleteUser, EditClient, EditDirectory,
+    EditNode, EditProvider, EnableFeature, Entry, ExportDevices, FirstProof, Found, GrantBypass,
+    HoldReply, InviteApp, LearnClient, LearnServer, LoginClaim, NewDevice, NewPassword, NewPin,
+    NodeChange, PinLogin, PutClient, PutDictionary, PutDirectory, PutProvider, PutRecording,
+    Recover, RemoveClient, RemoveDictionary, RemoveDirectory, RemoveNode, RemoveProvider,
+    RemoveRecording, RenewPin, Reseal, ResealedSecret, ResyncDevice, RetireKeys, RevokeDevice,
+    RevokeToken, StartChallenge, SubscribeApp, UnblockUser, UnsubscribeApp, UseKey, UserChange,
 };
 use crate::format::layout::layouts;
 use crate::id::{ChallengeId, ClientId, DeviceId, DirectoryId, ProviderId, TokenId, UserId};
 use crate::login::held_reply::HeldReply;
-use crate::login::open_challenge::{Asked, LoginMark};
+use crate::login::open_challenge::{ChallengeMethod, LoginMark};
 use crate::node::{Authority, NodeId};
-use crate::recording::{Recording, Spoken};
+use crate::recording::{PromptKey, Recording};
 use crate::sealed::{KeyId, Sealed};
 use crate::settings::Value;
 use crate::time::Timestamp;
@@ -71,7 +71,7 @@ layouts! { V1:
         34 => RemoveDictionary(RemoveDictionary),
         35 => InviteApp(InviteApp),
         36 => ActivateApp(ActivateApp),
-        37 => StartChallenge(StartChallenge),
+        37 => StartChallenge as OpenChallenge(StartChallenge),
         38 => AnswerChallenge(AnswerChallenge),
         39 => AddProvider(AddProvider),
         40 => EditProvider(EditProvider),
@@ -138,7 +138,7 @@ layouts! { V1:
     }
     struct LearnClient {
         client: ClientId,
-        habits: RadiusHabits,
+        capabilities as habits: RadiusCapabilities,
     }
     struct AddDirectory(PutDirectory)
     struct EditDirectory(PutDirectory)
@@ -159,7 +159,7 @@ layouts! { V1:
         level: u32,
     }
     struct Conclude {
-        claim: LoginClaim,
+        claim as self: LoginClaim,
     }
     struct HoldReply(HeldReply)
     struct Found {
@@ -199,7 +199,7 @@ layouts! { V1:
         holders: Vec<NodeId>,
     }
     struct Reseal {
-        items: Vec<Resealed>,
+        items: Vec<ResealedSecret>,
     }
     struct RetireKeys {
         generation: u64,
@@ -229,7 +229,7 @@ layouts! { V1:
         id: ChallengeId,
         unanswered: LoginClaim,
         first: FirstProof,
-        asked: Asked,
+        asked: ChallengeMethod,
         mark: LoginMark,
         received: Timestamp,
         for_ms: u64,
@@ -237,7 +237,7 @@ layouts! { V1:
     }
     struct AnswerChallenge {
         challenge: ChallengeId,
-        answer: Report,
+        answer: ChallengeReport,
     }
     struct AddProvider(PutProvider)
     struct EditProvider(PutProvider)
@@ -255,7 +255,7 @@ layouts! { V1:
     struct RenewPin {
         user: UserId,
         old: u64,
-        shown_by: ShownBy,
+        shown_by: PinLogin,
         pin: NewPin,
     }
     struct ConcludeAll(Vec<LoginClaim>)
@@ -264,10 +264,10 @@ layouts! { V1:
         push: Sealed,
     }
     struct PutRecording {
-        spoken: Spoken,
+        spoken: PromptKey,
         sound: Recording,
     }
     struct RemoveRecording {
-        spoken: Spoken,
+        spoken: PromptKey,
     }
 }

@@ -4,14 +4,16 @@ use std::sync::Arc;
 
 use smol_str::SmolStr;
 
-use crate::command::{Finding, FirstProof, LoginClaim, Proof, Report, Unreached};
+use crate::command::{ChallengeReport, ContactFailure, Finding, FirstProof, LoginClaim, Proof};
 use crate::factor::recovery::RecoveryDigest;
 use crate::format::layout::layouts;
 use crate::id::{ChallengeId, ClientId, DeviceId, DirectoryId, RequestId, UserId};
 use crate::login::attempt::{Acceptance, Asker, Attempt, Exemption, Reason, Verdict};
 use crate::login::challenge::ChallengeRef;
 use crate::login::held_reply::HeldReply;
-use crate::login::open_challenge::{Approval, Asked, LoginMark, OpenChallenge, TextDigest};
+use crate::login::open_challenge::{
+    Approval, ChallengeMethod, LoginMark, OpenChallenge, SmsDigest,
+};
 use crate::login::remembered::{LoginKey, RecentLogin};
 use crate::time::Timestamp;
 
@@ -46,7 +48,7 @@ layouts! { V1:
         4 => TrustedNetwork,
         5 => Remembered,
         6 => Approved { device: DeviceId },
-        7 => Texted { passcode: TextDigest },
+        7 => Texted { passcode: SmsDigest },
         8 => Recovery { device: DeviceId, code: RecoveryDigest },
         9 => Answered { device: DeviceId },
         10 => Exempt(Exemption),
@@ -64,7 +66,7 @@ layouts! { V1:
     }
     enum Asker {
         0 => Client(ClientId),
-        1 => AdminTest,
+        1 => AdminTest as Console,
     }
     enum Verdict {
         0 => Accepted(Acceptance),
@@ -146,8 +148,8 @@ layouts! { V1:
         id: ChallengeId,
         unanswered: LoginClaim,
         first: FirstProof,
-        asked: Asked,
-        asked_first: Asked,
+        asked: ChallengeMethod,
+        asked_first: ChallengeMethod,
         approved: Option<Approval>,
         mark: LoginMark,
         received: Timestamp,
@@ -156,29 +158,29 @@ layouts! { V1:
         exempts_undelivered: bool,
         missed: Arc<[(DeviceId, u64)]>,
     }
-    enum Asked {
+    enum ChallengeMethod {
         0 => App { number: Option<u8> },
         1 => Call { by: u64 },
-        2 => Text { phone: DeviceId, passcode: TextDigest, is_due: bool },
-        3 => Reply { phone: DeviceId, passcode: TextDigest },
+        2 => Text { phone: DeviceId, passcode: SmsDigest, is_due: bool },
+        3 => Reply { phone: DeviceId, passcode: SmsDigest },
     }
     struct Approval {
         device: DeviceId,
         pin: Option<u64>,
     }
-    enum Report {
+    enum ChallengeReport {
         0 => Approved(Approval),
         1 => Declined(DeviceId),
         2 => Fraud(DeviceId),
         3 => WrongPin(DeviceId),
         4 => WrongNumber(DeviceId),
-        5 => Unreached(Unreached),
+        5 => Unreached(ContactFailure),
         6 => None,
         7 => LastWrongPin(DeviceId),
-        8 => Turned { from: Asked, to: Asked, for_ms: u64 },
+        8 => Turned { from: ChallengeMethod, to: ChallengeMethod, for_ms: u64 },
         9 => RangInVain { phone: DeviceId, by: u64 },
     }
-    enum Unreached {
+    enum ContactFailure {
         0 => Undelivered,
         1 => Busy,
         2 => Unanswered,

@@ -7,6 +7,7 @@ use crate::client::{Client, ClientKind, ClientPolicy};
 use crate::command::{ClientFields, PutClient};
 use crate::format::Format;
 use crate::format::bytes::{Malformed, Reader, Writer};
+use crate::format::description::Description;
 use crate::format::layout::Earlier;
 use crate::format::stored::Stored;
 
@@ -34,6 +35,10 @@ impl Earlier<Client> for ReplyInPolicy {
         }
         Ok(Some(Client { name, revision, policy, pace, kind, valid_since: None }))
     }
+
+    fn describe(client: &Client, format: Format, plain: Description) -> Description {
+        with_reply(plain, client.kind.reply(), format)
+    }
 }
 
 impl Earlier<PutClient> for ReplyInPolicy {
@@ -56,6 +61,19 @@ impl Earlier<PutClient> for ReplyInPolicy {
         }
         Ok(Some(PutClient { id, name, policy, pace, fields }))
     }
+
+    fn describe(put: &PutClient, format: Format, plain: Description) -> Description {
+        with_reply(plain, put.fields.reply(), format)
+    }
+}
+
+fn with_reply(client: Description, reply: Option<&ReplyPolicy>, format: Format) -> Description {
+    let ReplyPolicy { rules, filter } = reply.cloned().unwrap_or_default();
+    client.changing("policy", |policy| {
+        policy
+            .with("reply_rules", rules.describe(format))
+            .with("reply_filter", filter.describe(format))
+    })
 }
 
 fn write_policy(policy: &ClientPolicy, reply: Option<&ReplyPolicy>, out: &mut Writer) {

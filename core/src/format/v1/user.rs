@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use crate::command::{NewDevice, NewPassword, NewPin, ShownBy, UserChange};
+use crate::command::{NewDevice, NewPassword, NewPin, PinLogin, UserChange};
 use crate::factor::recovery::RecoveryDigest;
 use crate::factor::{Algorithm, Factor};
 use crate::format::layout::layouts;
-use crate::history::event::{Deed, UserEvent};
+use crate::history::event::{UserEvent, UserEventKind};
 use crate::id::{ChallengeId, DeviceId, UserId};
 use crate::language::Language;
 use crate::login::lockout::Lockout;
@@ -42,10 +42,10 @@ layouts! { V1:
         language: Option<Language>,
     }
     enum Method {
-        0 => App,
-        1 => Call,
-        2 => Text,
-        3 => Passcode,
+        0 => App as app,
+        1 => Call as call,
+        2 => Text as text,
+        3 => Passcode as passcode,
     }
     struct Password {
         hash: Sealed,
@@ -99,7 +99,7 @@ layouts! { V1:
         pin: Option<Option<NewPin>>,
         method: Option<Option<Method>>,
     }
-    enum ShownBy {
+    enum PinLogin {
         0 => Attempt(u64),
         1 => Call { challenge: ChallengeId, phone: DeviceId },
     }
@@ -144,27 +144,27 @@ layouts! { V1:
         contact: Contact,
     }
     enum Contact {
-        0 => Text,
-        1 => Call,
-        2 => Reply,
+        0 => Text as text,
+        1 => Call as call,
+        2 => Reply as reply,
     }
     struct Question {
         text: Arc<str>,
         answer: Sealed,
     }
     enum Factor {
-        0 => Totp,
-        1 => Hotp,
-        2 => App,
-        3 => Text,
-        4 => Call,
-        5 => Recovery,
-        6 => Questions,
+        0 => Totp as totp,
+        1 => Hotp as hotp,
+        2 => App as app,
+        3 => Text as text,
+        4 => Call as call,
+        5 => Recovery as recovery,
+        6 => Questions as questions,
     }
     enum Algorithm {
-        0 => Sha1,
-        1 => Sha256,
-        2 => Sha512,
+        0 => Sha1 as sha1,
+        1 => Sha256 as sha256,
+        2 => Sha512 as sha512,
     }
     struct NewDevice {
         id: DeviceId,
@@ -182,9 +182,9 @@ layouts! { V1:
         user: UserId,
         username: UserName,
         by: Arc<str>,
-        deed: Deed,
+        kind: UserEventKind,
     }
-    enum Deed {
+    enum UserEventKind {
         0 => Blocked { until: Option<Timestamp>, reason: Arc<str> },
         1 => Unblocked { reason: Arc<str> },
         2 => Bypassed { until: Timestamp, reason: Arc<str> },

@@ -11,11 +11,11 @@ use crate::command::{
     AddKey, BeginEnrolment, CancelEnrolment, Change, ChangeNames, Command, CorrectTime,
     DisownLogin, DisputeChange, EndAccess, EndSessions, ErasePerson, GiveAppKey, GrantRoles,
     IfUnchanged, LoseDevice, NewDevice, NewMethod, NoteForwarded, NoteNotified, NoteUse,
-    OpenSession, PutRole, RecordDigest, RemoveRole, ReplaceCodes, Seen, SignHistory, StepUp,
-    WithdrawInvitation,
+    OpenSession, PutRole, RecordDigest, RecordVersion, RemoveRole, ReplaceCodes, SignHistory,
+    StepUp, WithdrawInvitation,
 };
 use crate::format::layout::layouts;
-use crate::history::record::Signed;
+use crate::history::record::SignedDigest;
 use crate::id::{
     AccessId, ClientId, DeviceId, DirectoryId, EnrolmentId, ProviderId, RequestId, UserId,
 };
@@ -25,7 +25,7 @@ use crate::user::name_index::FullName;
 
 layouts! { V2:
     struct IfUnchanged {
-        seen: Seen,
+        seen: RecordVersion,
         command: Box<Command>,
     }
     struct CorrectTime {}
@@ -52,7 +52,7 @@ layouts! { V2:
         user: UserId,
         grants: Vec<Grant>,
     }
-    struct SignHistory(Signed)
+    struct SignHistory(SignedDigest)
     struct AddKey {
         id: AccessId,
         digest: [u8; 32],
@@ -124,7 +124,7 @@ layouts! { V2:
     struct WithdrawInvitation {
         user: UserId,
     }
-    enum Seen {
+    enum RecordVersion {
         0 => Client(ClientId, Option<RecordDigest>),
         1 => Directory(DirectoryId, Option<RecordDigest>),
         2 => Provider(ProviderId, Option<RecordDigest>),

@@ -18,16 +18,19 @@ use smol_str::SmolStr;
 
 use super::layout::additions;
 use crate::access::permission::Permission;
+use crate::client::ClientKind;
 use crate::command::{
-    AddKey, BeginEnrolment, CancelEnrolment, Change, ChangeNames, Command, CorrectTime,
-    DisownLogin, DisputeChange, EndAccess, EndSessions, ErasePerson, GiveAppKey, GrantRoles,
-    IfUnchanged, LoseDevice, NoteForwarded, NoteNotified, NoteUse, OpenSession, Proof, PutRole,
-    Refusal, RemoveRole, ReplaceCodes, SignHistory, StepUp, WithdrawInvitation,
+    AddKey, BeginEnrolment, CancelEnrolment, ChallengeReport, Change, ChangeNames, ClientFields,
+    Command, CorrectTime, Countable, DisownLogin, DisputeChange, EndAccess, EndSessions,
+    ErasePerson, FirstProof, GiveAppKey, GrantRoles, IfUnchanged, LoseDevice, NoteForwarded,
+    NoteNotified, NoteUse, OpenSession, Proof, PutRole, Refusal, RemoveRole, ReplaceCodes,
+    SignHistory, StepUp, Text, WithdrawInvitation,
 };
 use crate::data_key::Secret;
 use crate::directory::Trust;
+use crate::factor::Factor;
 use crate::id::{ClientId, DeviceId, EnrolmentId};
-use crate::login::attempt::{Acceptance, Asker};
+use crate::login::attempt::{Acceptance, Asker, Reason};
 use crate::provider::{Body, Gateway};
 use crate::settings::SettingError;
 use crate::user::activation::CodeDigest;
@@ -53,10 +56,10 @@ additions! { V2:
         68 => BeginEnrolment(BeginEnrolment),
         69 => CancelEnrolment(CancelEnrolment),
         70 => LoseDevice(LoseDevice),
-        71 => ReplaceCodes(ReplaceCodes),
-        72 => StepUp(StepUp),
-        73 => NoteNotified(NoteNotified),
-        74 => DisputeChange(DisputeChange),
+        71 => ReplaceCodes as RenewSheet(ReplaceCodes),
+        72 => StepUp as ShowAgain(StepUp),
+        73 => NoteNotified as NoteTold(NoteNotified),
+        74 => DisputeChange as Object(DisputeChange),
         75 => GiveAppKey(GiveAppKey),
         76 => DisownLogin(DisownLogin),
         78 => NoteForwarded(NoteForwarded),
@@ -111,7 +114,7 @@ additions! { V2:
         5 => Passkey(Passkey),
     }
     enum Factor {
-        7 => Passkey,
+        7 => Passkey as passkey,
     }
     enum FirstProof {
         3 => Signed,
@@ -122,7 +125,7 @@ additions! { V2:
     }
     enum Asker {
         2 => Event(ClientId),
-        3 => StepUp(ClientId),
+        3 => StepUp as Again(ClientId),
         4 => Trial(EnrolmentId),
     }
     enum Acceptance {
@@ -134,7 +137,7 @@ additions! { V2:
         46 => NameShared,
         47 => Cancelled,
     }
-    enum Report {
+    enum ChallengeReport {
         10 => Cancelled,
     }
     enum ClientKind {

@@ -6,7 +6,7 @@ use smol_str::SmolStr;
 
 use crate::access::actor::Actor;
 use crate::format::layout::layouts;
-use crate::history::record::{Event, FieldChange, Record, Signed};
+use crate::history::record::{Event, FieldChange, Record, SignedDigest};
 use crate::history::{Digest, Segment};
 use crate::id::{AccessId, ClientId, RequestId, UserId};
 use crate::login::attempt::Attempt;
@@ -18,7 +18,7 @@ layouts! { V2:
         0 => Attempt { number: u64, attempt: Attempt },
         1 => WentOn { attempt: u64, user: Option<UserId> },
         2 => Event(Box<Event>),
-        3 => Signed(Box<Signed>),
+        3 => Signed(Box<SignedDigest>),
         4 => Explained { attempt: u64, user: Option<UserId>, request: RequestId, text: Arc<str> },
     }
     struct Event {
@@ -37,7 +37,7 @@ layouts! { V2:
         before: Option<Arc<str>>,
         after: Option<Arc<str>>,
     }
-    struct Signed {
+    struct SignedDigest {
         records: u64,
         digest: Digest,
         signatures: Vec<(NodeId, Arc<[u8]>)>,

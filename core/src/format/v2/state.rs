@@ -8,22 +8,22 @@ use smol_str::SmolStr;
 use crate::access::permission::Permission;
 use crate::access::role::{Grant, Role};
 use crate::access::{Access, Holder};
-use crate::client::RadiusHabits;
-use crate::client::capabilities::AddressHabits;
+use crate::client::RadiusCapabilities;
+use crate::client::capabilities::AddressCapabilities;
 use crate::command::{FirstProof, Proof};
 use crate::format::layout::layouts;
 use crate::id::{AccessId, ChallengeId, ClientId, DeviceId, UserId};
 use crate::login::attempt::{Acceptance, Reason};
-use crate::login::open_challenge::{LoginMark, TextDigest};
+use crate::login::open_challenge::{LoginMark, SmsDigest};
 use crate::login::recent_accepts::AcceptedLogin;
-use crate::login::sms_dedup::HeardText;
-use crate::login::unfinished::{SoFar, TextBefore, Unfinished};
+use crate::login::sms_dedup::SeenSms;
+use crate::login::unfinished::{EarlierSms, LoginProgress, UnfinishedLogin};
 use crate::time::Timestamp;
 use crate::user::device::{Device, Passkey};
 use crate::user::enrolment::Enrolment;
 use crate::user::name::UserName;
 use crate::user::name_index::FullName;
-use crate::user::notice::{News, Notice};
+use crate::user::notice::{Notice, NoticeKind};
 
 layouts! { V2:
     struct Passkey {
@@ -93,33 +93,33 @@ layouts! { V2:
     struct Notice {
         user: UserId,
         time: Timestamp,
-        news: News,
+        news: NoticeKind,
         mail: Arc<str>,
         phones: Arc<[Arc<str>]>,
-        is_told: bool,
+        is_sent: bool,
     }
-    enum News {
+    enum NoticeKind {
         0 => Added { device: DeviceId, label: Arc<str> },
         1 => Removed { label: Arc<str> },
         2 => Pin,
         3 => Bypass,
     }
-    struct Unfinished {
+    struct UnfinishedLogin {
         challenge: ChallengeId,
         attempt: u64,
-        so_far: SoFar,
+        progress: LoginProgress,
         expires: Timestamp,
     }
-    enum SoFar {
+    enum LoginProgress {
         0 => Shown { first: FirstProof, second: Acceptance },
         1 => Unasked,
         2 => Over(Reason),
-        3 => Texted(TextBefore),
+        3 => Texted(EarlierSms),
     }
-    struct TextBefore {
+    struct EarlierSms {
         challenge: ChallengeId,
         phone: DeviceId,
-        passcode: TextDigest,
+        passcode: SmsDigest,
     }
     struct AcceptedLogin {
         mark: LoginMark,
@@ -127,14 +127,14 @@ layouts! { V2:
         since: Timestamp,
         attempt: u64,
     }
-    struct HeardText {
-        text: TextDigest,
+    struct SeenSms {
+        text: SmsDigest,
         at: Timestamp,
     }
-    struct AddressHabits {
+    struct AddressCapabilities {
         client: ClientId,
         address: IpAddr,
-        habits: RadiusHabits,
+        capabilities: RadiusCapabilities,
         since: u64,
     }
 }

@@ -7,6 +7,7 @@ use crate::command::{
 };
 use crate::format::Format;
 use crate::format::bytes::{Malformed, Reader, Writer};
+use crate::format::description::Description;
 use crate::format::layout::Earlier;
 use crate::format::stored::Stored;
 
@@ -29,9 +30,9 @@ impl Earlier<Command> for Twins {
             Command::Conclude(first @ Conclude { mark: Some(mark), .. }) => {
                 write(CONCLUDE_WITH_MARK, first, mark, out);
             }
-            Command::LearnClient(LearnClient { client, habits, origin: Some(origin) }) => {
+            Command::LearnClient(LearnClient { client, capabilities, origin: Some(origin) }) => {
                 let LoginOrigin { revision, address } = *origin;
-                write(LEARN_BY_ADDRESS, &(*client, revision, address), habits, out);
+                write(LEARN_BY_ADDRESS, &(*client, revision, address), capabilities, out);
             }
             Command::AddUser(first) if !first.aliases.is_empty() => {
                 write(ADD_USER_WITH_ALIASES, first, &first.aliases, out);
@@ -56,8 +57,9 @@ impl Earlier<Command> for Twins {
             let (first, mark) = input.read()?;
             Conclude { mark: Some(mark), ..first }.into()
         } else if input.skip(LEARN_BY_ADDRESS) {
-            let ((client, revision, address), habits) = input.read()?;
-            LearnClient { client, habits, origin: Some(LoginOrigin { revision, address }) }.into()
+            let ((client, revision, address), capabilities) = input.read()?;
+            LearnClient { client, capabilities, origin: Some(LoginOrigin { revision, address }) }
+                .into()
         } else if input.skip(ADD_USER_WITH_ALIASES) {
             let (first, aliases) = input.read()?;
             AddUser { aliases, ..first }.into()
@@ -70,6 +72,40 @@ impl Earlier<Command> for Twins {
         } else {
             return Ok(None);
         }))
+    }
+
+    fn describe(command: &Command, format: Format, plain: Description) -> Description {
+        let inside = |name, first| Description::EMPTY.with(name, first);
+        match command {
+            Command::AnswerChallenge(first @ AnswerChallenge { sms: Some(sms), .. }) => {
+                first.describe(format).with("text", sms.describe(format)).in_variant("AnswerByText")
+            }
+            Command::Conclude(first @ Conclude { mark: Some(mark), .. }) => {
+                inside("conclude", first.describe(format))
+                    .with("mark", mark.describe(format))
+                    .in_variant("ConcludeLogin")
+            }
+            Command::LearnClient(first @ LearnClient { origin: Some(origin), .. }) => first
+                .describe(format)
+                .with("revision", origin.revision.describe(format))
+                .with("address", origin.address.describe(format))
+                .in_variant("LearnAddress"),
+            Command::AddUser(first) if !first.aliases.is_empty() => {
+                inside("user", first.describe(format))
+                    .with("names", first.aliases.describe(format))
+                    .in_variant("AddNamedUser")
+            }
+            Command::StartChallenge(first @ StartChallenge { explanation: Some(text), .. }) => {
+                inside("open", first.describe(format))
+                    .with("text", text.describe(format))
+                    .in_variant("OpenExplained")
+            }
+            Command::InviteApp(first @ InviteApp { replaces: Some(device), .. }) => first
+                .describe(format)
+                .with("old", device.describe(format))
+                .in_variant("InviteInstead"),
+            _ => plain,
+        }
     }
 }
 

@@ -9,7 +9,7 @@ use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use watchword_cluster::{Cluster, HistoryError, Order};
-use watchword_core::access::role::Reach;
+use watchword_core::access::role::UserScope;
 use watchword_core::format::LoginPreview;
 use watchword_core::id::UserId;
 use watchword_core::state::State;
@@ -22,7 +22,7 @@ const KEPT_MAX: usize = 64;
 
 /// The counts that were asked for last, the latest first.
 #[derive(Default)]
-pub(crate) struct GroupCounts(Mutex<VecDeque<(Reach, CountsSlot)>>);
+pub(crate) struct GroupCounts(Mutex<VecDeque<(UserScope, CountsSlot)>>);
 
 type CountsSlot = Arc<Mutex<Option<Counts>>>;
 
@@ -42,7 +42,7 @@ impl GroupCounts {
     pub(crate) fn look<T>(
         &self,
         (cluster, state): (&Cluster, &State),
-        (reach, users): (&Reach, &HashSet<UserId>),
+        (reach, users): (&UserScope, &HashSet<UserId>),
         since: u64,
         look: impl FnOnce(&HourlyCounts) -> T,
     ) -> Result<Option<T>, HistoryError> {
@@ -70,7 +70,7 @@ impl GroupCounts {
         Ok(Some(look(&kept.insert(counts).hours)))
     }
 
-    fn kept_for(&self, reach: &Reach) -> CountsSlot {
+    fn kept_for(&self, reach: &UserScope) -> CountsSlot {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let known = all.iter().position(|(one, _)| one == reach).and_then(|at| all.remove(at));
         let (reach, counts) = known.unwrap_or_else(|| (reach.clone(), Arc::default()));

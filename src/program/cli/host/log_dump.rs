@@ -93,9 +93,7 @@ fn print_json(dump: &Dump) -> Done {
         let content = match &entry.content {
             EntryContent::Nothing => json!(null),
             EntryContent::Members(members) => json!({"members": members.voters}),
-            EntryContent::Command(entry) => {
-                json!({"time": entry.time, "command": format!("{:?}", entry.command)})
-            }
+            EntryContent::Command(entry) => serde_json::to_value(entry.described())?,
         };
         let line = json!({
             "index": entry.index, "term": entry.term, "leader": entry.leader, "entry": content,

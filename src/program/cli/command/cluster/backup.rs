@@ -111,7 +111,7 @@ pub(crate) fn restore(args: &RestoreArgs) -> Done {
     let mut opened = open(&args.file, &args.passphrase)?;
     let (now, saved) = (clock::now(), opened.state.time());
     if args.accept_clock {
-        opened.state.put_back(now);
+        opened.state.correct_time(now);
     } else if now < saved {
         // With an earlier clock, passcodes that were already used would be valid again.
         return Err(Failure::new(format!(
