@@ -13,6 +13,7 @@ mod challenge;
 mod examine;
 mod factor;
 mod limit;
+mod login_context;
 mod login_handle;
 pub mod metrics;
 mod out_of_band;
@@ -20,7 +21,6 @@ mod prompt;
 mod recent_errors;
 mod reply_attributes;
 mod request;
-mod request_context;
 mod retry;
 
 use std::ops::Deref;

@@ -92,7 +92,7 @@ fn a_call_whose_end_nobody_reports_lets_nobody_in() {
         at.set("call.seconds", "20").await;
         assert_eq!(vpn.login("jo", PASSWORD).await, Rejected);
         assert_eq!(at.last_reason().await, "not answered in time");
-        assert_eq!(carrier.errands().len(), 1, "one call");
+        assert_eq!(carrier.requests().len(), 1, "one call");
     });
 }
 
@@ -150,7 +150,7 @@ fn whoever_does_not_answer_the_phone_may_type_a_tokens_passcode() {
         assert_eq!(vpn.ask_again(&sent).await.code, Asked);
         let answer = Question::login("jo", &jo.passcode(0)).answering(&asked);
         assert_eq!(vpn.ask(&answer).await.code, Accepted);
-        assert_eq!(carrier.errands().len(), 1);
+        assert_eq!(carrier.requests().len(), 1);
         let continued: Vec<_> = at.attempts().await.iter().map(|one| one.continued).collect();
         assert_eq!(continued, [true, false], "one login");
         assert_eq!(at.view("jo").await.passcode_failures, 0);
@@ -167,7 +167,7 @@ fn a_second_login_waits_until_the_telephone_is_free() {
         let (_, call) = carrier.call(0).await;
         let second = vpn.send(&Question::login("jo", PASSWORD));
         at.wait(Duration::from_secs(10)).await;
-        assert_eq!(carrier.errands().len(), 1, "it would be busy");
+        assert_eq!(carrier.requests().len(), 1, "it would be busy");
         at.answer_call(call, &["#"]).await;
         assert_eq!(vpn.receive(&first).await.code, Accepted);
         at.answer_call(carrier.call(1).await.1, &["#"]).await;

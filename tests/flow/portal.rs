@@ -41,7 +41,7 @@ fn a_person_hears_of_a_change_though_the_provider_was_away_and_the_node_restarts
         };
         at.admin(change).await.done();
         at.wait(minutes(2)).await;
-        assert!(carrier.errands().is_empty());
+        assert!(carrier.requests().is_empty());
         at.repair(CARRIER);
         at.restart().await;
         let (number, said) = carrier.text(0).await;
@@ -91,7 +91,7 @@ fn a_password_is_not_enough_to_have_texts_sent_without_end() {
             Ok(())
         };
         assert!(at.admin(flood).await.refused().starts_with("too many numbers"));
-        assert_eq!(carrier.errands().len(), 10);
+        assert_eq!(carrier.requests().len(), 10);
     });
 }
 
@@ -114,6 +114,6 @@ fn numbers_that_were_mistyped_do_not_block_the_next_one() {
             Ok(())
         };
         at.admin(mistype).await.done();
-        assert_eq!(carrier.errands().len(), 5);
+        assert_eq!(carrier.requests().len(), 5);
     });
 }

@@ -19,9 +19,9 @@ use watchword_core::user::device::Contact;
 
 use crate::cluster_setup::cheap_hash;
 use crate::directory::{self, CORP};
-use crate::history::{Class, End, Field, Person, SharedHistory, Wish};
+use crate::history::{ChangeRequest, Class, End, Field, Person, SharedHistory};
 use crate::host::Host;
-use crate::nas::{Manner, Orders, secret};
+use crate::nas::{LoginStyle, RunFlags, secret};
 use crate::phone::Phone;
 use crate::provider::{APP_URL, providers};
 use crate::role_changes;
@@ -55,7 +55,7 @@ pub(crate) async fn populate(
     scenario: &Scenario,
     at: &Host,
     nas: &[String],
-    (history, badge): (&SharedHistory, String),
+    (history, fingerprint): (&SharedHistory, String),
 ) -> anyhow::Result<()> {
     let edit = SettingsEdit {
         changes: [
@@ -73,29 +73,29 @@ pub(crate) async fn populate(
         .into(),
         ..SettingsEdit::default()
     };
-    let clients: Vec<_> = Manner::ALL
+    let clients: Vec<_> = LoginStyle::ALL
         .into_iter()
         .enumerate()
         .zip(nas)
-        .map(|((number, manner), address)| {
+        .map(|((number, login_style), address)| {
             let (name, addresses) = (format!("nas{number}"), vec![address.clone()]);
             let mut client = ClientSpec::radius(name, addresses, secret(number, true));
-            let first_factor = match manner {
-                Manner::Directory => CORP,
-                _ if manner.has_password() => "local",
+            let first_factor = match login_style {
+                LoginStyle::Directory => CORP,
+                _ if login_style.has_password() => "local",
                 _ => "none",
             };
             client.policy.first_factor = Some(first_factor.to_owned());
-            client.policy.require_user_match = Some(manner != Manner::Directory);
+            client.policy.require_user_match = Some(login_style != LoginStyle::Directory);
             // Some users approve when it has given up.
-            if manner == Manner::PasscodeOnly {
+            if login_style == LoginStyle::PasscodeOnly {
                 client.policy.timeout_ms = Some(GIVES_UP_MS);
             }
             client
         })
         .chain([ClientSpec::radius(SHARED.to_owned(), vec![NOWHERE.to_owned()], secret(0, true))])
         .collect();
-    let directory = directory::directory(badge.clone());
+    let directory = directory::directory(fingerprint.clone());
     let mut random = fastrand::Rng::with_seed(scenario.seed);
     let mut rows = Vec::new();
     for (class, count) in USERS {
@@ -142,7 +142,7 @@ pub(crate) async fn populate(
         let outcomes =
             node.admin.call(api::ImportUsers { query: DryRun::default(), body: rows }).await?;
         ensure!(outcomes.iter().all(|outcome| *outcome == RowOutcome::Added), "{outcomes:?}");
-        for provider in providers(badge) {
+        for provider in providers(fingerprint) {
             node.admin.call(api::PutProvider { body: provider }).await?;
         }
         for (users, contact) in phones {
@@ -178,7 +178,7 @@ pub(crate) struct Operator {
     number: usize,
     hosts: Rc<Vec<Rc<Host>>>,
     history: SharedHistory,
-    orders: Rc<Orders>,
+    flags: Rc<RunFlags>,
     random: fastrand::Rng,
     /// Users of whom nobody knows whether they are kept out.
     uncertain: Vec<usize>,
@@ -193,12 +193,12 @@ impl Operator {
         number: usize,
         hosts: Rc<Vec<Rc<Host>>>,
         history: SharedHistory,
-        orders: Rc<Orders>,
+        flags: Rc<RunFlags>,
         seed: u64,
     ) -> Self {
         let random = fastrand::Rng::with_seed(seed);
         let (uncertain, shut) = (Vec::new(), Vec::new());
-        Self { number, hosts, history, orders, random, uncertain, shut, added: 0, version: 0 }
+        Self { number, hosts, history, flags, random, uncertain, shut, added: 0, version: 0 }
     }
 
     /// Requests one change after the other.
@@ -209,10 +209,10 @@ impl Operator {
             sleep(Duration::from_millis(pause)).await;
             let running: Vec<_> =
                 self.hosts.iter().filter(|host| host.running.borrow().is_some()).cloned().collect();
-            if running.is_empty() || self.orders.is_over.get() {
+            if running.is_empty() || self.flags.is_over.get() {
                 continue;
             }
-            if self.orders.is_calm.get() {
+            if self.flags.is_calm.get() {
                 // One change and one read at each node in turn.
                 let host = running[turn % running.len()].clone();
                 turn += 1;
@@ -246,20 +246,20 @@ impl Operator {
         }
     }
 
-    fn write(&mut self) -> Option<Wish> {
+    fn write(&mut self) -> Option<ChangeRequest> {
         self.version += 1;
-        Some(Wish::Write(self.field()?, self.version))
+        Some(ChangeRequest::Write(self.field()?, self.version))
     }
 
-    fn read(&mut self) -> Option<Wish> {
-        Some(Wish::Read(self.field()?))
+    fn read(&mut self) -> Option<ChangeRequest> {
+        Some(ChangeRequest::Read(self.field()?))
     }
 
-    fn choose(&mut self) -> Option<Wish> {
+    fn choose(&mut self) -> Option<ChangeRequest> {
         match self.random.u8(0..100) {
             0..15 => {
                 self.added += 1;
-                Some(Wish::Add(format!("added-{}-{}", self.number, self.added)))
+                Some(ChangeRequest::Add(format!("added-{}-{}", self.number, self.added)))
             }
             15..35 => self.write(),
             35..55 => self.read(),
@@ -267,37 +267,41 @@ impl Operator {
                 let mut managed = self.own(Class::Managed);
                 managed.retain(|one| !self.uncertain.contains(one));
                 let one = self.random.choice(managed)?;
-                Some(if self.shut.contains(&one) { Wish::Open(one) } else { Wish::Shut(one) })
+                Some(if self.shut.contains(&one) {
+                    ChangeRequest::Open(one)
+                } else {
+                    ChangeRequest::Shut(one)
+                })
             }
-            88..95 => Some(Wish::Bypass(*self.own(Class::Bypassed).first()?)),
-            _ if !self.orders.is_rotated.get() => {
-                let nas = Manner::ALL.iter().position(|one| *one == Manner::Rotated)?;
-                Some(Wish::Rotate(nas))
+            88..95 => Some(ChangeRequest::Bypass(*self.own(Class::Bypassed).first()?)),
+            _ if !self.flags.is_rotated.get() => {
+                let nas = LoginStyle::ALL.iter().position(|one| *one == LoginStyle::Rotated)?;
+                Some(ChangeRequest::Rotate(nas))
             }
             _ => None,
         }
     }
 
-    async fn fulfil(&mut self, wish: Wish, host: &Host) {
+    async fn fulfil(&mut self, wish: ChangeRequest, host: &Host) {
         let number = self.history.borrow_mut().invoke(wish.clone(), host.number);
-        if matches!(wish, Wish::Rotate(_)) {
-            self.orders.is_rotated.set(true);
+        if matches!(wish, ChangeRequest::Rotate(_)) {
+            self.flags.is_rotated.set(true);
         }
         let person = match wish {
-            Wish::Shut(one) | Wish::Open(one) => Some(one),
+            ChangeRequest::Shut(one) | ChangeRequest::Open(one) => Some(one),
             _ => None,
         };
         let name = |one: usize| self.history.borrow().people[one].name.clone();
         let way = self.random.u8(0..100);
         let end = match wish.clone() {
-            Wish::Add(name) => {
+            ChangeRequest::Add(name) => {
                 let spec = UserSpec { username: name, ..UserSpec::default() };
                 ask(host, async move |admin| {
                     admin.call(api::AddUser { body: spec }).await.map(|_| None)
                 })
                 .await
             }
-            Wish::Write(Field::Client(field), version) => {
+            ChangeRequest::Write(Field::Client(field), version) => {
                 let edit = ClientEdit { policy: keep(field, version), ..ClientEdit::default() };
                 ask(host, async move |admin| {
                     admin
@@ -307,7 +311,7 @@ impl Operator {
                 })
                 .await
             }
-            Wish::Read(Field::Client(field)) => {
+            ChangeRequest::Read(Field::Client(field)) => {
                 ask(host, async move |admin| {
                     Ok(Some(kept(
                         field,
@@ -316,7 +320,7 @@ impl Operator {
                 })
                 .await
             }
-            Wish::Write(Field::Name(one), version) => {
+            ChangeRequest::Write(Field::Name(one), version) => {
                 let (name, full_name) = (name(one), Some(version.to_string()));
                 let edit = UserEdit { full_name, ..UserEdit::default() };
                 ask(host, async move |admin| {
@@ -324,7 +328,7 @@ impl Operator {
                 })
                 .await
             }
-            Wish::Read(Field::Name(one)) => {
+            ChangeRequest::Read(Field::Name(one)) => {
                 let name = name(one);
                 ask(host, async move |admin| {
                     Ok(Some(
@@ -339,11 +343,11 @@ impl Operator {
                 })
                 .await
             }
-            Wish::Shut(one) => {
+            ChangeRequest::Shut(one) => {
                 let name = name(one);
                 ask(host, async move |admin| shut(&admin, &name, way).await.map(|()| None)).await
             }
-            Wish::Open(one) => {
+            ChangeRequest::Open(one) => {
                 let name = name(one);
                 ask(host, async move |admin| {
                     admin
@@ -357,7 +361,7 @@ impl Operator {
                 })
                 .await
             }
-            Wish::Bypass(one) => {
+            ChangeRequest::Bypass(one) => {
                 let name = name(one);
                 let spec = BypassSpec { reason: "locked out".to_owned(), seconds: None };
                 ask(host, async move |admin| {
@@ -366,8 +370,8 @@ impl Operator {
                 .await
             }
             // Only users do that.
-            Wish::Answer { .. } => End::Refused,
-            Wish::Rotate(nas) => {
+            ChangeRequest::Answer { .. } => End::Refused,
+            ChangeRequest::Rotate(nas) => {
                 let secret = Some(secret(nas, false));
                 let radius = RadiusChange { secret, ..RadiusChange::default() };
                 let protocol = Some(ClientProtocol::Radius(radius));
@@ -382,7 +386,7 @@ impl Operator {
         match (person, end) {
             (Some(one), End::Done(_)) => {
                 self.shut.retain(|other| *other != one);
-                if matches!(wish, Wish::Shut(_)) {
+                if matches!(wish, ChangeRequest::Shut(_)) {
                     self.shut.push(one);
                 }
             }

@@ -11,11 +11,11 @@ use watchword_auth::{AppAnswer, AppError};
 use watchword_cluster::ProposeError;
 use watchword_core::id::ChallengeId;
 
-use crate::history::{Class, End, Event, History, Person, SharedHistory, Wish};
+use crate::history::{ChangeRequest, Class, End, Event, History, Person, SharedHistory};
 use crate::host::Host;
-use crate::nas::Orders;
+use crate::nas::RunFlags;
 use crate::phone::{Call, hear, next_turn};
-use crate::provider::{Errand, Porter, Receipt};
+use crate::provider::{ProviderHandler, ProviderReply, ProviderRequest};
 
 /// The key that a user presses to approve.
 const APPROVES: &str = "#";
@@ -24,7 +24,7 @@ const APPROVES: &str = "#";
 pub(crate) async fn run(
     hosts: Rc<Vec<Rc<Host>>>,
     history: SharedHistory,
-    orders: Rc<Orders>,
+    flags: Rc<RunFlags>,
     seed: u64,
 ) -> turmoil::Result {
     let random = RefCell::new(fastrand::Rng::with_seed(seed));
@@ -55,7 +55,8 @@ pub(crate) async fn run(
             };
             for &keys in keys {
                 let Some(host) = any_host() else { continue };
-                let wish = Wish::Answer { person, challenge: call.0, approves: keys == APPROVES };
+                let wish =
+                    ChangeRequest::Answer { person, challenge: call.0, approves: keys == APPROVES };
                 let number = history.borrow_mut().invoke(wish, host.number);
                 let history = history.clone();
                 spawn_local(async move {
@@ -66,7 +67,7 @@ pub(crate) async fn run(
         }
         let drawn = random.borrow_mut().choice(phones);
         let (Some((person, phone)), Some(host)) = (drawn, any_host()) else { continue };
-        if orders.is_over.get() {
+        if flags.is_over.get() {
             continue;
         }
         for question in phone.clone().ask(&host).await {
@@ -80,7 +81,7 @@ pub(crate) async fn run(
                 let Some(host) = any_host() else { continue };
                 let (phone, question, history) = (phone.clone(), question.clone(), history.clone());
                 let (challenge, approves) = (question.challenge, word == AppAnswer::Approve);
-                let wish = Wish::Answer { person, challenge, approves };
+                let wish = ChangeRequest::Answer { person, challenge, approves };
                 let number = history.borrow_mut().invoke(wish, host.number);
                 spawn_local(async move {
                     let end = end_of(phone.answer(&host, question, word.into()).await);
@@ -117,30 +118,30 @@ async fn take_call(host: &Host, call: Call, keys: &'static str) -> End {
 
 /// Delivers texts, calls and pushes to the users. Sometimes it refuses a request, or delivers it
 /// and does not answer.
-pub(crate) fn porter(history: SharedHistory, seed: u64) -> Porter {
+pub(crate) fn handler(history: SharedHistory, seed: u64) -> ProviderHandler {
     let random = RefCell::new(fastrand::Rng::with_seed(seed));
-    Rc::new(move |errand| {
+    Rc::new(move |request| {
         let luck = random.borrow_mut().u8(0..100);
         if luck < 5 {
-            return Receipt::Busy;
+            return ProviderReply::Busy;
         }
-        reach(errand, &mut history.borrow_mut());
-        if luck < 10 { Receipt::Silence } else { Receipt::Taken }
+        reach(request, &mut history.borrow_mut());
+        if luck < 10 { ProviderReply::Silence } else { ProviderReply::Taken }
     })
 }
 
-fn reach(errand: Errand, history: &mut History) {
-    match errand {
-        Errand::Push(name) => {
+fn reach(request: ProviderRequest, history: &mut History) {
+    match request {
+        ProviderRequest::Push(name) => {
             let woken = history.people.iter().position(|one| one.name == name);
             woken.map(|person| history.note(Event::Reached(person, None)));
         }
-        Errand::Text { number, text } => {
+        ProviderRequest::Text { number, text } => {
             if let Some(person) = of_number(history, Class::Texted, &number, None) {
                 person.texts.push(text);
             }
         }
-        Errand::Call(number, call) => {
+        ProviderRequest::Call(number, call) => {
             if let Some(person) = of_number(history, Class::Called, &number, Some(call.0)) {
                 person.calls.push(call);
             }

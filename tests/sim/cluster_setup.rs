@@ -1,4 +1,4 @@
-//! The office creates clusters: it certifies nodes, gives them the data keys, and has them
+//! Creates clusters: certifies nodes, gives them the data keys, and has them
 //! admitted.
 
 use std::cell::Cell;
@@ -29,7 +29,7 @@ use crate::host::{CLUSTER, Host, Identity};
 const TOKEN: TokenId = TokenId([1; 16]);
 
 /// The authority that certifies nodes, and the data keys that the nodes get.
-pub struct Office {
+pub struct ClusterSetup {
     authority: Authority,
     authority_key: PrivateKey,
     keys: Keyring,
@@ -39,7 +39,7 @@ pub struct Office {
     appointed: Cell<u32>,
 }
 
-impl Office {
+impl ClusterSetup {
     /// Makes a new authority and data key. It keeps their files in `dir`, which nothing else may
     /// use: a random name would depend on the names that others have drawn.
     ///
@@ -73,7 +73,7 @@ impl Office {
     ///
     /// # Errors
     /// When TLS cannot use it.
-    pub fn badge(&self) -> anyhow::Result<Arc<ServerConfig>> {
+    pub fn tls_config(&self) -> anyhow::Result<Arc<ServerConfig>> {
         let chain = vec![self.authority.certificate().clone()];
         let key = PrivateKeyDer::Pkcs8(self.authority_key.pkcs8().to_vec().into());
         Ok(Arc::new(ServerConfig::builder().with_no_client_auth().with_single_cert(chain, key)?))

@@ -53,11 +53,11 @@ pub fn folded(name: &str) -> String {
 }
 
 /// The attributes in the answer for an accepted user.
-pub type Said = Vec<(AttributeType, Vec<u8>)>;
+pub type ReplyAttributes = Vec<(AttributeType, Vec<u8>)>;
 
 /// Checks a user name, as [`folded`] returns it, and a password. Returns the attributes of the
 /// answer if it accepts them.
-pub type Check = Rc<dyn Fn(&str, &str) -> Option<Said>>;
+pub type PasswordCheck = Rc<dyn Fn(&str, &str) -> Option<ReplyAttributes>>;
 
 /// The directory as administrators add it. The nodes recognise it by the `fingerprint` of its
 /// certificate.
@@ -73,15 +73,16 @@ pub fn directory(fingerprint: String) -> DirectorySpec {
     }
 }
 
-/// Serves for ever, with the certificate in `badge`.
+/// Serves for ever, with the certificate in `tls_config`.
 ///
 /// # Errors
 /// When it cannot listen.
-pub async fn run(badge: Arc<ServerConfig>, check: Check) -> turmoil::Result {
+pub async fn run(tls_config: Arc<ServerConfig>, check: PasswordCheck) -> turmoil::Result {
     let listener = TcpListener::bind(("0.0.0.0", PORT)).await?;
     loop {
         let (stream, _) = listener.accept().await?;
-        let (handshake, check) = (TlsAcceptor::from(badge.clone()).accept(stream), check.clone());
+        let (handshake, check) =
+            (TlsAcceptor::from(tls_config.clone()).accept(stream), check.clone());
         spawn_local(async move {
             if let Ok(stream) = handshake.await {
                 // If a node dies, nobody waits for the answer.
@@ -93,7 +94,7 @@ pub async fn run(badge: Arc<ServerConfig>, check: Check) -> turmoil::Result {
 
 async fn serve(
     mut stream: impl AsyncRead + AsyncWrite + Unpin,
-    check: &Check,
+    check: &PasswordCheck,
 ) -> anyhow::Result<()> {
     let (secret, mut request) = (Secret::of_radsec(), Vec::new());
     while read_packet(&mut stream, &mut request).await? {
@@ -102,10 +103,10 @@ async fn serve(
         let (code, said) = match packet.code {
             Code::AccessRequest => match asked(&packet, &secret, check)? {
                 Some(said) => (Code::AccessAccept, said),
-                None => (Code::AccessReject, Said::new()),
+                None => (Code::AccessReject, ReplyAttributes::new()),
             },
-            Code::AccountingRequest => (Code::AccountingResponse, Said::new()),
-            _ => (Code::AccessAccept, Said::new()),
+            Code::AccountingRequest => (Code::AccountingResponse, ReplyAttributes::new()),
+            _ => (Code::AccessAccept, ReplyAttributes::new()),
         };
         let mut reply = Reply::start(&mut buffer, code, &packet);
         for (kind, value) in &said {
@@ -117,7 +118,11 @@ async fn serve(
     Ok(())
 }
 
-fn asked(packet: &Packet<'_>, secret: &Secret, check: &Check) -> anyhow::Result<Option<Said>> {
+fn asked(
+    packet: &Packet<'_>,
+    secret: &Secret,
+    check: &PasswordCheck,
+) -> anyhow::Result<Option<ReplyAttributes>> {
     let name = folded(packet.first_text(AttributeType::USER_NAME).unwrap_or_default());
     let hidden = packet.first(AttributeType::USER_PASSWORD).unwrap_or_default();
     let password = reveal(hidden, secret, &packet.authenticator)?;
@@ -125,7 +130,7 @@ fn asked(packet: &Packet<'_>, secret: &Secret, check: &Check) -> anyhow::Result<
 }
 
 /// Accepts each password of the users of [`Class::Known`] once.
-pub(crate) fn takes_once(history: SharedHistory) -> Check {
+pub(crate) fn takes_once(history: SharedHistory) -> PasswordCheck {
     Rc::new(move |name, password| {
         let mut history = history.borrow_mut();
         let mut people = history.people.iter_mut().enumerate();

@@ -9,13 +9,13 @@ use turmoil::Sim;
 
 use crate::entropy;
 use crate::host::{Host, all_vote};
-use crate::link::{Harm, Links, Way, between, towards};
-use crate::membership_changes::{Desk, Task};
+use crate::link::{Direction, LinkFault, Links, between, towards};
+use crate::membership_changes::{MembershipWork, Task};
 use crate::scenario::{Fault, Scenario};
 use watchword_cluster::Role;
 
 /// A fault that is under way.
-struct Active {
+struct ActiveFault {
     until: Duration,
     undo: Undo,
 }
@@ -24,14 +24,14 @@ struct Active {
 #[derive(Debug)]
 enum Undo {
     Start(Vec<usize>),
-    Mend(Vec<Way>, Harm),
+    Mend(Vec<Direction>, LinkFault),
     Clock(usize, i64),
     Nothing,
 }
 
 /// A host whose power fails again while its node catches up, which is when the node is most
 /// vulnerable.
-struct Again {
+struct RepeatedCrash {
     host: usize,
     /// The last entry of its log when it was started again.
     last: Option<u64>,
@@ -44,14 +44,14 @@ pub(crate) struct Nemesis {
     hosts: Rc<Vec<Rc<Host>>>,
     /// The clients' hosts, by name.
     clients: Vec<String>,
-    desk: Rc<Desk>,
+    membership_work: Rc<MembershipWork>,
     scenario: Scenario,
     random: Rng,
     next: Duration,
     links: Links,
-    active: Vec<Active>,
+    active: Vec<ActiveFault>,
     /// Hosts that are started again and will lose their power once more.
-    again: Vec<Again>,
+    again: Vec<RepeatedCrash>,
     /// How often each fault has occurred.
     pub(crate) acted: BTreeMap<Fault, u64>,
     /// What it has done since the last report.
@@ -64,12 +64,12 @@ impl Nemesis {
         scenario: &Scenario,
         hosts: Rc<Vec<Rc<Host>>>,
         clients: Vec<String>,
-        desk: Rc<Desk>,
+        membership_work: Rc<MembershipWork>,
     ) -> Self {
         Self {
             hosts,
             clients,
-            desk,
+            membership_work,
             scenario: scenario.clone(),
             random: Rng::with_seed(scenario.seed ^ 0x6e65_6d65_7369_7300),
             next: Duration::ZERO,
@@ -85,7 +85,7 @@ impl Nemesis {
     pub(crate) fn act(&mut self, sim: &mut Sim<'_>, now: Duration) {
         let (due, active) = self.active.drain(..).partition(|active| active.until <= now);
         self.active = active;
-        let due: Vec<Active> = due;
+        let due: Vec<ActiveFault> = due;
         for active in due {
             let undone = active.undo;
             if let Undo::Start(hosts) = &undone {
@@ -107,7 +107,7 @@ impl Nemesis {
             let lasts = Duration::from_millis(self.random.u64(100..3_000));
             let until = if stays { Duration::MAX } else { now + lasts };
             self.tell(format!("{fault:?} {undo:?} until {until:?}"));
-            self.active.push(Active { until, undo });
+            self.active.push(ActiveFault { until, undo });
         }
     }
 
@@ -115,7 +115,7 @@ impl Nemesis {
     fn watch(&mut self, hosts: &[usize]) {
         for &host in hosts {
             if self.random.bool() {
-                self.again.push(Again { host, last: None, at: None });
+                self.again.push(RepeatedCrash { host, last: None, at: None });
             }
         }
     }
@@ -139,7 +139,7 @@ impl Nemesis {
             self.crash(sim, now, &due);
             let until = now + Duration::from_millis(self.random.u64(20..400));
             self.tell(format!("{due:?} fail again until {until:?}"));
-            self.active.push(Active { until, undo: Undo::Start(due) });
+            self.active.push(ActiveFault { until, undo: Undo::Start(due) });
         }
     }
 
@@ -194,7 +194,7 @@ impl Nemesis {
     }
 
     /// Chooses two members, and returns the link between them, in both directions.
-    fn pair(&mut self) -> Option<Vec<Way>> {
+    fn pair(&mut self) -> Option<Vec<Direction>> {
         let mut members = self.members();
         self.random.shuffle(&mut members);
         let (one, other) = (members.first()?, members.get(1)?);
@@ -202,7 +202,7 @@ impl Nemesis {
     }
 
     /// Chooses a client and some members, and returns the links between them that fail.
-    fn link_of_client(&mut self) -> Option<Vec<Way>> {
+    fn link_of_client(&mut self) -> Option<Vec<Direction>> {
         let client = self.random.choice(self.clients.clone())?;
         let mut members = self.members();
         self.random.shuffle(&mut members);
@@ -215,10 +215,15 @@ impl Nemesis {
         })
     }
 
-    /// Applies `harm` to these links.
-    fn harm(&mut self, sim: &mut Sim<'_>, ways: Vec<Way>, harm: Harm) -> Option<Undo> {
-        self.links.harm(sim, &ways, harm);
-        (!ways.is_empty()).then_some(Undo::Mend(ways, harm))
+    /// Applies `link_fault` to these links.
+    fn link_fault(
+        &mut self,
+        sim: &mut Sim<'_>,
+        ways: Vec<Direction>,
+        link_fault: LinkFault,
+    ) -> Option<Undo> {
+        self.links.link_fault(sim, &ways, link_fault);
+        (!ways.is_empty()).then_some(Undo::Mend(ways, link_fault))
     }
 
     /// Cuts the power of hosts. Sometimes the network fails with it, so that no peer learns that
@@ -232,9 +237,9 @@ impl Nemesis {
                 .filter(|one| !dark.contains(one))
                 .collect();
             let ways = between(&dark, &others);
-            self.links.harm(sim, &ways, Harm::Cut);
+            self.links.link_fault(sim, &ways, LinkFault::Cut);
             let until = now + Duration::from_millis(self.random.u64(100..3_000));
-            self.active.push(Active { until, undo: Undo::Mend(ways, Harm::Cut) });
+            self.active.push(ActiveFault { until, undo: Undo::Mend(ways, LinkFault::Cut) });
         }
         for &host in hosts {
             self.hosts[host].lose_power(&mut self.random);
@@ -273,36 +278,44 @@ impl Nemesis {
             }
             Fault::Partition => {
                 let [one, other] = self.split()?;
-                self.harm(sim, between(&one, &other), Harm::Cut)
+                self.link_fault(sim, between(&one, &other), LinkFault::Cut)
             }
             Fault::OneWay => {
                 let [one, other] = self.split()?;
-                self.harm(sim, towards(&one, &other), Harm::Cut)
+                self.link_fault(sim, towards(&one, &other), LinkFault::Cut)
             }
             Fault::IsolateLeader => {
                 let leader = self.leader()?;
                 let mut others = self.members();
                 others.retain(|host| *host != leader);
-                self.harm(sim, between(&self.names(&[leader]), &self.names(&others)), Harm::Cut)
+                self.link_fault(
+                    sim,
+                    between(&self.names(&[leader]), &self.names(&others)),
+                    LinkFault::Cut,
+                )
             }
             Fault::Clients => {
                 let ways = self.link_of_client()?;
                 let slow = Duration::from_millis(self.random.u64(20..1_500));
-                let harm = self.random.choice([Harm::Cut, Harm::Lossy, Harm::Slow(slow)])?;
-                self.harm(sim, ways, harm)
+                let link_fault = self.random.choice([
+                    LinkFault::Cut,
+                    LinkFault::Lossy,
+                    LinkFault::Slow(slow),
+                ])?;
+                self.link_fault(sim, ways, link_fault)
             }
             Fault::Hold => {
                 let [one, other] = self.split()?;
-                self.harm(sim, towards(&one, &other), Harm::Held)
+                self.link_fault(sim, towards(&one, &other), LinkFault::Held)
             }
             Fault::Slow => {
                 let ways = self.pair()?;
                 let slow = Duration::from_millis(self.random.u64(20..400));
-                self.harm(sim, ways, Harm::Slow(slow))
+                self.link_fault(sim, ways, LinkFault::Slow(slow))
             }
             Fault::Loss => {
                 let ways = self.pair()?;
-                self.harm(sim, ways, Harm::Lossy)
+                self.link_fault(sim, ways, LinkFault::Lossy)
             }
             Fault::Skew => {
                 let host = self.random.choice(self.members())?;
@@ -312,7 +325,7 @@ impl Nemesis {
             Fault::Jump => {
                 // One at a time: while most voters have the right time, a node that asks them gets
                 // the right time.
-                let is_off = |active: &Active| matches!(active.undo, Undo::Clock(..));
+                let is_off = |active: &ActiveFault| matches!(active.undo, Undo::Clock(..));
                 let host = self.random.choice(self.members())?;
                 if self.active.iter().any(is_off) {
                     return None;
@@ -321,7 +334,7 @@ impl Nemesis {
                 Some(self.set_clock(host, ms))
             }
             Fault::Astray => {
-                let is_off = |active: &Active| matches!(active.undo, Undo::Clock(..));
+                let is_off = |active: &ActiveFault| matches!(active.undo, Undo::Clock(..));
                 if self.active.iter().any(is_off) {
                     return None;
                 }
@@ -334,12 +347,12 @@ impl Nemesis {
                     let ms = alike.unwrap_or_else(|| self.wrong_day());
                     let undo = self.set_clock(host, ms);
                     let until = now + Duration::from_millis(self.random.u64(2_000..7_000));
-                    self.active.push(Active { until, undo });
+                    self.active.push(ActiveFault { until, undo });
                 }
                 (!running.is_empty()).then_some(Undo::Start(running))
             }
             Fault::Churn => {
-                if !self.desk.is_clear() {
+                if !self.membership_work.is_clear() {
                     return None;
                 }
                 let members = self.members();
@@ -349,21 +362,21 @@ impl Nemesis {
                     _ if members.len() > 3 => Task::Remove(self.random.choice(members)?),
                     _ => return None,
                 };
-                self.desk.tasks.borrow_mut().push_back(task);
+                self.membership_work.tasks.borrow_mut().push_back(task);
                 Some(Undo::Nothing)
             }
             Fault::Wipe => {
                 // Only one at a time, and only while no other node is missing: nobody can restore
                 // what a majority has lost.
                 let members = self.members();
-                if !self.desk.is_clear() || members.len() < 3 || !all_vote(&self.hosts) {
+                if !self.membership_work.is_clear() || members.len() < 3 || !all_vote(&self.hosts) {
                     return None;
                 }
                 let host = self.random.choice(members)?;
                 let node = self.hosts[host].node()?;
                 self.crash(sim, now, &[host]);
                 self.hosts[host].wipe();
-                self.desk.tasks.borrow_mut().push_back(Task::Replace(host, node));
+                self.membership_work.tasks.borrow_mut().push_back(Task::Replace(host, node));
                 Some(Undo::Nothing)
             }
             Fault::Transfer => {
@@ -387,7 +400,7 @@ impl Nemesis {
                     }
                 }
             }
-            Undo::Mend(ways, harm) => self.links.mend(sim, &ways, harm),
+            Undo::Mend(ways, link_fault) => self.links.mend(sim, &ways, link_fault),
             Undo::Clock(host, ms) => entropy::add_skew(host, -ms),
             Undo::Nothing => {}
         }

@@ -64,7 +64,7 @@ pub(crate) enum Class {
 }
 
 /// A password that the directory accepts once.
-pub(crate) struct Once {
+pub(crate) struct OneTimePassword {
     /// The password.
     pub(crate) text: String,
     /// Whether the directory has accepted it.
@@ -89,7 +89,7 @@ pub(crate) struct Person {
     /// Calls that the user has not answered yet.
     pub(crate) calls: Vec<Call>,
     /// Passwords that the directory accepts once, oldest first.
-    pub(crate) once: Vec<Once>,
+    pub(crate) once: Vec<OneTimePassword>,
     /// Whether a login is under way, for users who may have only one at a time.
     pub(crate) is_busy: bool,
     /// The next unused counter.
@@ -145,7 +145,7 @@ impl Person {
     /// Makes another password that the directory accepts once; returns its number and text.
     pub(crate) fn password_once(&mut self) -> (usize, String) {
         let (number, text) = (self.once.len(), format!("{} {}", self.password(), self.once.len()));
-        self.once.push(Once { text: text.clone(), is_taken: false, answered: None });
+        self.once.push(OneTimePassword { text: text.clone(), is_taken: false, answered: None });
         (number, text)
     }
 
@@ -182,7 +182,7 @@ impl Person {
 
 /// The passcode of a login.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Typed {
+pub(crate) enum PasscodeEntry {
     /// The passcode of this counter or time step.
     Right(u64),
     /// Something else.
@@ -201,8 +201,9 @@ pub(crate) struct Login {
     /// Whether the password is right. `None` if the client has checked it.
     pub(crate) password: Option<bool>,
     /// The passcode.
-    pub(crate) typed: Typed,
-    /// What the client says of the session that it is for: another number for each, if it says anything.
+    pub(crate) typed: PasscodeEntry,
+    /// What the client says of the session that it is for: another number for each, if it says
+    /// anything.
     pub(crate) session: Option<u32>,
     /// The request before, which the client has heard nothing of: this one is of the same login.
     pub(crate) repeats: Option<usize>,
@@ -227,7 +228,7 @@ pub(crate) enum Field {
 
 /// A change that an administrator or a user requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Wish {
+pub(crate) enum ChangeRequest {
     /// Add a user of this name.
     Add(String),
     /// Write this version of the text into the field.
@@ -256,7 +257,7 @@ pub(crate) enum Wish {
 /// A requested change.
 pub(crate) struct Change {
     /// The change.
-    pub(crate) wish: Wish,
+    pub(crate) wish: ChangeRequest,
     /// The number of the host that was asked.
     pub(crate) host: usize,
     /// Place of the event at which it was requested.
@@ -319,7 +320,7 @@ impl History {
     }
 
     /// Adds a change that somebody requests now; returns its number.
-    pub(crate) fn invoke(&mut self, wish: Wish, host: usize) -> usize {
+    pub(crate) fn invoke(&mut self, wish: ChangeRequest, host: usize) -> usize {
         let number = self.changes.len();
         let invoked = self.note(Event::Invoked(number));
         self.changes.push(Change { wish, host, invoked, ended: None, ended_at: None });

@@ -1,17 +1,17 @@
 //! Simulates whole nodes of Watchword: hosts, network, clocks and disks are simulated, and the
-//! software on the hosts is the product, from the RADIUS exchange to the replicated log.
+//! software on the hosts is the product, from the RADIUS handler to the replicated log.
 //!
 //! One process simulates one seed, from which all faults follow. After every tick each file in
 //! `invariant` checks its rule. In reading order:
 //!
 //! * `scenario`: what follows from a seed
 //! * `world`: one run, from the creation of the cluster to its healing
-//! * [`host`], [`net`], [`cluster_setup`]: a host with its node, the network, and the office that
-//!   certifies nodes
-//! * `nas`, `app_users`, `administrator`, `membership_changes`: clients, users with phones, administrators, and the
-//!   engineer who replaces nodes; [`phone`]: the phones; [`provider`], [`directory`]: a provider of texts
-//!   and calls, and a directory
-//! * `role_changes`: an administrator whose role comes and goes; `archive_check`: what must be true of the history
+//! * [`host`], [`net`], [`cluster_setup`]: a host with its node, the network, and the creation of
+//!   the cluster
+//! * `nas`, `app_users`, `administrator`: clients, users with phones, and administrators
+//! * `membership_changes`, `role_changes`: nodes that are replaced, and a role that comes and goes
+//! * [`phone`], [`provider`], [`directory`]: the phones, a provider of SMS and calls, a directory
+//! * `archive_check`: what must be true of the archives
 //! * `fault`: causes faults; `link`: the links between hosts
 //! * `history`: the logins and changes of a run; `observe`: the nodes as they are after a tick
 //! * `invariant`: what must be true

@@ -12,11 +12,11 @@ use turmoil::Sim;
 const FAIL_RATE: f64 = 0.02;
 
 /// One direction of a link: the sender's and the receiver's host.
-pub(crate) type Way = (String, String);
+pub(crate) type Direction = (String, String);
 
 /// A fault of a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Harm {
+pub(crate) enum LinkFault {
     /// No message gets through.
     Cut,
     /// Messages are held back, in both directions.
@@ -32,7 +32,7 @@ pub(crate) struct Links {
     /// The longest time of a message on a link without faults.
     latency: Duration,
     /// The links by their two hosts, in order.
-    links: BTreeMap<Way, Link>,
+    links: BTreeMap<Direction, Link>,
 }
 
 #[derive(Default)]
@@ -50,30 +50,35 @@ impl Links {
         Self { latency, links: BTreeMap::new() }
     }
 
-    /// Adds `harm` to links.
-    pub(crate) fn harm(&mut self, sim: &mut Sim<'_>, ways: &[Way], harm: Harm) {
-        self.change(sim, ways, |link, direction| match harm {
-            Harm::Cut => link.cuts[direction] += 1,
-            Harm::Held => link.held += 1,
-            Harm::Lossy => link.lossy += 1,
-            Harm::Slow(latency) => link.slow.push(latency),
+    /// Adds `link_fault` to links.
+    pub(crate) fn link_fault(
+        &mut self,
+        sim: &mut Sim<'_>,
+        ways: &[Direction],
+        link_fault: LinkFault,
+    ) {
+        self.change(sim, ways, |link, direction| match link_fault {
+            LinkFault::Cut => link.cuts[direction] += 1,
+            LinkFault::Held => link.held += 1,
+            LinkFault::Lossy => link.lossy += 1,
+            LinkFault::Slow(latency) => link.slow.push(latency),
         });
     }
 
-    /// Removes `harm`, which [`harm`](Self::harm) added to the same links.
-    pub(crate) fn mend(&mut self, sim: &mut Sim<'_>, ways: &[Way], harm: Harm) {
-        self.change(sim, ways, |link, direction| match harm {
-            Harm::Cut => link.cuts[direction] -= 1,
-            Harm::Held => link.held -= 1,
-            Harm::Lossy => link.lossy -= 1,
-            Harm::Slow(latency) => {
+    /// Removes `link_fault`, which [`link_fault`](Self::harm) added to the same links.
+    pub(crate) fn mend(&mut self, sim: &mut Sim<'_>, ways: &[Direction], link_fault: LinkFault) {
+        self.change(sim, ways, |link, direction| match link_fault {
+            LinkFault::Cut => link.cuts[direction] -= 1,
+            LinkFault::Held => link.held -= 1,
+            LinkFault::Lossy => link.lossy -= 1,
+            LinkFault::Slow(latency) => {
                 let position = link.slow.iter().position(|one| *one == latency);
                 position.map(|position| link.slow.swap_remove(position));
             }
         });
     }
 
-    fn change(&mut self, sim: &mut Sim<'_>, ways: &[Way], change: impl Fn(&mut Link, usize)) {
+    fn change(&mut self, sim: &mut Sim<'_>, ways: &[Direction], change: impl Fn(&mut Link, usize)) {
         for (from, to) in ways {
             let (ends, direction) = match from < to {
                 true => ((from.clone(), to.clone()), 0),
@@ -110,12 +115,12 @@ impl Link {
 }
 
 /// Returns all links between two groups, in both directions.
-pub(crate) fn between(one: &[String], other: &[String]) -> Vec<Way> {
+pub(crate) fn between(one: &[String], other: &[String]) -> Vec<Direction> {
     [towards(one, other), towards(other, one)].concat()
 }
 
 /// Returns all links from one group to another.
-pub(crate) fn towards(from: &[String], to: &[String]) -> Vec<Way> {
+pub(crate) fn towards(from: &[String], to: &[String]) -> Vec<Direction> {
     let ways = from.iter().flat_map(|from| to.iter().map(move |to| (from.clone(), to.clone())));
     ways.collect()
 }

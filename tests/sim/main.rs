@@ -79,7 +79,7 @@ fn main() -> ExitCode {
             seeds::one(seed, length.ticks, &log, trace.as_deref())
         }
         Command::Run { from, count, random, fail_fast, jobs, length } => {
-            seeds::many(&seeds::Wanted {
+            seeds::many(&seeds::SeedSelection {
                 from,
                 count,
                 random,

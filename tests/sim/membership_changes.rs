@@ -1,4 +1,4 @@
-//! The engineer: adds, removes and replaces nodes, one at a time, as an administrator would.
+//! Adds, removes and replaces nodes, one at a time, as an administrator would.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -9,10 +9,10 @@ use tokio::time::sleep;
 use watchword_api as api;
 use watchword_core::node::NodeId;
 
-use crate::cluster_setup::{Office, admit};
+use crate::cluster_setup::{ClusterSetup, admit};
 use crate::host::Host;
 
-/// How often the engineer tries something before the next task has its turn.
+/// How often a step is tried before the next task has its turn.
 const TRIES: usize = 40;
 const PAUSE: Duration = Duration::from_millis(150);
 
@@ -29,27 +29,27 @@ pub(crate) enum Task {
 
 /// What only the driver of the simulation can do.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Hand {
+pub(crate) enum HostAction {
     /// Start the host.
     Start(usize),
     /// Stop the host, which no longer has a node.
     Stop(usize),
 }
 
-/// The engineer's tasks and requests.
+/// The changes of membership that are still to be made.
 #[derive(Default)]
-pub(crate) struct Desk {
+pub(crate) struct MembershipWork {
     /// The tasks that are left.
     pub(crate) tasks: RefCell<VecDeque<Task>>,
-    /// Whether the engineer is at work on a task.
+    /// Whether a task is under way.
     pub(crate) is_busy: Cell<bool>,
     /// What the driver of the simulation must do next.
-    pub(crate) hands: RefCell<Vec<Hand>>,
+    pub(crate) host_actions: RefCell<Vec<HostAction>>,
     /// How many nodes were added and removed.
     pub(crate) done: Cell<(u64, u64)>,
 }
 
-impl Desk {
+impl MembershipWork {
     /// Whether no task is left.
     pub(crate) fn is_clear(&self) -> bool {
         self.tasks.borrow().is_empty() && !self.is_busy.get()
@@ -58,27 +58,27 @@ impl Desk {
 
 /// Does one task after the other.
 pub(crate) async fn work(
-    desk: &Desk,
-    office: &Office,
+    membership_work: &MembershipWork,
+    setup: &ClusterSetup,
     hosts: &[Rc<Host>],
     seed: u64,
 ) -> turmoil::Result {
     let mut random = fastrand::Rng::with_seed(seed);
     loop {
-        let task = desk.tasks.borrow_mut().pop_front();
+        let task = membership_work.tasks.borrow_mut().pop_front();
         let Some(task) = task else {
             sleep(PAUSE).await;
             continue;
         };
-        desk.is_busy.set(true);
+        membership_work.is_busy.set(true);
         let left = match task {
-            Task::Add(host) => !add(desk, office, hosts, host).await?,
+            Task::Add(host) => !add(membership_work, setup, hosts, host).await?,
             Task::Remove(host) => match hosts[host].node() {
-                Some(node) if remove(desk, hosts, node).await => {
+                Some(node) if remove(membership_work, hosts, node).await => {
                     // Nobody shuts the machine down at once: until then the removed node still
                     // runs, but may not answer.
                     sleep(Duration::from_millis(random.u64(0..2_000))).await;
-                    desk.hands.borrow_mut().push(Hand::Stop(host));
+                    membership_work.host_actions.borrow_mut().push(HostAction::Stop(host));
                     false
                 }
                 // The node stays: it runs.
@@ -86,24 +86,24 @@ pub(crate) async fn work(
             },
             Task::Replace(host, old) => {
                 // A node that is lost for good still counts for the quorum until it is removed.
-                let is_out = remove(desk, hosts, old).await;
+                let is_out = remove(membership_work, hosts, old).await;
                 if is_out {
-                    desk.tasks.borrow_mut().push_back(Task::Add(host));
+                    membership_work.tasks.borrow_mut().push_back(Task::Add(host));
                 }
                 !is_out
             }
         };
         if left {
-            desk.tasks.borrow_mut().push_back(task);
+            membership_work.tasks.borrow_mut().push_back(task);
         }
-        desk.is_busy.set(false);
+        membership_work.is_busy.set(false);
     }
 }
 
 /// Adds a node; returns whether that has succeeded.
 async fn add(
-    desk: &Desk,
-    office: &Office,
+    membership_work: &MembershipWork,
+    setup: &ClusterSetup,
     hosts: &[Rc<Host>],
     number: usize,
 ) -> turmoil::Result<bool> {
@@ -113,10 +113,10 @@ async fn add(
         if let Some(at) = at
             && let Some(node) = admit(at, host, host.starts.get()).await?
         {
-            office.appoint(host, node)?;
-            desk.hands.borrow_mut().push(Hand::Start(number));
-            let (added, removed) = desk.done.get();
-            desk.done.set((added + 1, removed));
+            setup.appoint(host, node)?;
+            membership_work.host_actions.borrow_mut().push(HostAction::Start(number));
+            let (added, removed) = membership_work.done.get();
+            membership_work.done.set((added + 1, removed));
             return Ok(true);
         }
         sleep(PAUSE).await;
@@ -125,7 +125,7 @@ async fn add(
 }
 
 /// Removes a node; returns whether that has succeeded and the node counts for no quorum any more.
-async fn remove(desk: &Desk, hosts: &[Rc<Host>], node: NodeId) -> bool {
+async fn remove(membership_work: &MembershipWork, hosts: &[Rc<Host>], node: NodeId) -> bool {
     for attempt in 0..TRIES {
         let at = running(hosts, attempt).filter(|at| at.node() != Some(node));
         if let Some(at) = at {
@@ -134,8 +134,8 @@ async fn remove(desk: &Desk, hosts: &[Rc<Host>], node: NodeId) -> bool {
                 .run(async move |handles| handles.admin.call(api::RemoveMember { id: node }).await)
                 .await;
             if matches!(removed, Some(Ok(removed)) if removed.left) {
-                let (added, removed) = desk.done.get();
-                desk.done.set((added, removed + 1));
+                let (added, removed) = membership_work.done.get();
+                membership_work.done.set((added, removed + 1));
                 return true;
             }
         }

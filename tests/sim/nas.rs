@@ -16,7 +16,7 @@ use watchword_radius::request::{MessageAuthenticatorRule, Request, SentRequest};
 use watchword_radius::secret::Secret;
 
 use crate::directory;
-use crate::history::{Class, Event, Login, Person, SharedHistory, Typed};
+use crate::history::{Class, Event, Login, PasscodeEntry, Person, SharedHistory};
 use crate::host::{Host, RADIUS};
 use crate::scenario::{CHALLENGE_SECONDS, CLOCK_ERROR_SECONDS_MAX};
 
@@ -30,13 +30,14 @@ const LANES: usize = 3;
 /// asked has a clock that is ahead, and the node that decides has one that is behind.
 const TOO_LONG: Duration = Duration::from_secs(CHALLENGE_SECONDS + 2 * CLOCK_ERROR_SECONDS_MAX + 1);
 
-/// Logins of a hundred for whose session the client has a number, and of which it loses an answer, so that it asks by a new request.
+/// Logins of a hundred for whose session the client has a number, and of which it loses an answer,
+/// so that it asks by a new request.
 const NUMBERED: u8 = 75;
 const LOST: u8 = 15;
 
 /// How a client logs users in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Manner {
+pub(crate) enum LoginStyle {
     /// It has checked the password, and sends only the passcode.
     PasscodeOnly,
     /// It sends the password and the passcode in one field.
@@ -50,7 +51,7 @@ pub(crate) enum Manner {
     Directory,
 }
 
-impl Manner {
+impl LoginStyle {
     /// All of them. There is one client of each.
     pub(crate) const ALL: [Self; 5] =
         [Self::PasscodeOnly, Self::Inline, Self::Challenged, Self::Rotated, Self::Directory];
@@ -63,7 +64,7 @@ impl Manner {
 
 /// What the simulation tells the clients during a run.
 #[derive(Default)]
-pub(crate) struct Orders {
+pub(crate) struct RunFlags {
     /// Whether there are no more faults, so that the clients make only logins that must succeed.
     pub(crate) is_calm: Cell<bool>,
     /// Whether the clients make no logins at all.
@@ -80,21 +81,21 @@ pub(crate) fn secret(nas: usize, is_old: bool) -> String {
 /// A client.
 pub(crate) struct Nas {
     number: usize,
-    manner: Manner,
+    login_style: LoginStyle,
     hosts: Rc<Vec<Rc<Host>>>,
     history: SharedHistory,
-    orders: Rc<Orders>,
+    flags: Rc<RunFlags>,
     random: RefCell<fastrand::Rng>,
     /// What it says of its sessions, and which answers it loses: drawn apart, as it came later.
     sessions: RefCell<fastrand::Rng>,
     next_session: Cell<u32>,
     socket: UdpSocket,
     next_identifier: Cell<u8>,
-    open: RefCell<BTreeMap<u8, Open>>,
+    open: RefCell<BTreeMap<u8, OpenRequest>>,
 }
 
 /// A request whose replies the client recognises.
-struct Open {
+struct OpenRequest {
     login: usize,
     expected: SentRequest,
     secret: Secret,
@@ -102,7 +103,7 @@ struct Open {
 }
 
 /// A request on its way.
-struct Sent {
+struct PendingRequest {
     login: usize,
     identifier: u8,
     bytes: Vec<u8>,
@@ -115,9 +116,9 @@ struct Reply {
 }
 
 /// The input for one login.
-struct Choice {
+struct LoginInput {
     person: usize,
-    typed: Typed,
+    typed: PasscodeEntry,
     passcode: String,
     right_password: bool,
 }
@@ -128,15 +129,15 @@ impl Nas {
         number: usize,
         hosts: Rc<Vec<Rc<Host>>>,
         history: SharedHistory,
-        orders: Rc<Orders>,
+        flags: Rc<RunFlags>,
         seed: u64,
     ) -> turmoil::Result {
         let nas = Rc::new(Self {
             number,
-            manner: Manner::ALL[number],
+            login_style: LoginStyle::ALL[number],
             hosts,
             history,
-            orders,
+            flags,
             random: RefCell::new(fastrand::Rng::with_seed(seed)),
             sessions: RefCell::new(fastrand::Rng::with_seed(seed ^ 0x7365_7373)),
             // Zero would mean that the client has no number for the session.
@@ -176,7 +177,7 @@ impl Nas {
         loop {
             let pause = self.random.borrow_mut().u64(5..80);
             sleep(Duration::from_millis(pause)).await;
-            if self.orders.is_over.get() {
+            if self.flags.is_over.get() {
                 continue;
             }
             let Some(choice) = self.choose() else { continue };
@@ -186,11 +187,12 @@ impl Nas {
     }
 
     /// Chooses a user and the input.
-    fn choose(&self) -> Option<Choice> {
+    fn choose(&self) -> Option<LoginInput> {
         let mut history = self.history.borrow_mut();
         let mut random = self.random.borrow_mut();
-        let is_here =
-            |one: &Person| (one.class == Class::Known) == (self.manner == Manner::Directory);
+        let is_here = |one: &Person| {
+            (one.class == Class::Known) == (self.login_style == LoginStyle::Directory)
+        };
         let people = history.people.iter().enumerate().filter(|(_, one)| is_here(one));
         let person = random.choice(people.map(|(person, _)| person).collect::<Vec<_>>())?;
         let one = &mut history.people[person];
@@ -199,31 +201,35 @@ impl Nas {
                 return None;
             }
             one.is_busy = true;
-        } else if self.orders.is_calm.get() {
+        } else if self.flags.is_calm.get() {
             return None;
         }
-        let mut choice =
-            Choice { person, typed: Typed::Nothing, passcode: String::new(), right_password: true };
+        let mut choice = LoginInput {
+            person,
+            typed: PasscodeEntry::Nothing,
+            passcode: String::new(),
+            right_password: true,
+        };
         let passcode = match one.class {
             Class::Bypassed => return Some(choice),
             // Only this client fits: the others show a challenge, or send a password alone instead
             // of one with a passcode.
             Class::Asked | Class::Texted | Class::Called => {
-                return (self.manner == Manner::PasscodeOnly).then_some(choice);
+                return (self.login_style == LoginStyle::PasscodeOnly).then_some(choice);
             }
             // Also passcodes of the steps before and after: a node accepts each step only once.
             Class::Clocked => Some(one.timed_passcode(random.i64(-2..3))),
             Class::Known if random.u8(0..100) < 4 => {
-                choice.typed = Typed::Wrong;
+                choice.typed = PasscodeEntry::Wrong;
                 choice.passcode = one.wrong_passcode(&mut random);
                 return Some(choice);
             }
             Class::Victim if random.u8(0..100) < 70 => {
-                if self.manner.has_password() && random.bool() {
+                if self.login_style.has_password() && random.bool() {
                     choice.right_password = false;
                     one.passcode()
                 } else {
-                    choice.typed = Typed::Wrong;
+                    choice.typed = PasscodeEntry::Wrong;
                     choice.passcode = one.wrong_passcode(&mut random);
                     return Some(choice);
                 }
@@ -236,12 +242,12 @@ impl Nas {
             one.is_busy = false;
             return None;
         };
-        choice.typed = Typed::Right(moving_factor);
+        choice.typed = PasscodeEntry::Right(moving_factor);
         choice.passcode = passcode;
         Some(choice)
     }
 
-    async fn log_in(&self, choice: &Choice) {
+    async fn log_in(&self, choice: &LoginInput) {
         let (name, password) = {
             let history = self.history.borrow();
             let one = &history.people[choice.person];
@@ -254,7 +260,7 @@ impl Nas {
         let login = |typed| Login {
             person: choice.person,
             nas: self.number,
-            password: self.manner.has_password().then_some(choice.right_password),
+            password: self.login_style.has_password().then_some(choice.right_password),
             typed,
             session: is_numbered.then_some(session),
             repeats: None,
@@ -263,9 +269,9 @@ impl Nas {
             sent: 0,
         };
         let passcode = &choice.passcode;
-        match self.manner {
-            Manner::Directory => self.log_in_by_directory(choice, login).await,
-            Manner::PasscodeOnly | Manner::Rotated => {
+        match self.login_style {
+            LoginStyle::Directory => self.log_in_by_directory(choice, login).await,
+            LoginStyle::PasscodeOnly | LoginStyle::Rotated => {
                 let asked = self.ask(login(choice.typed), &name, passcode, None).await;
                 let is_texted = self.history.borrow().people[choice.person].class == Class::Texted;
                 if let Some(Reply { code: Code::AccessChallenge, state: Some(state) }) = asked
@@ -275,12 +281,12 @@ impl Nas {
                     self.ask(login(typed), &name, &passcode, Some(&state)).await;
                 }
             }
-            Manner::Inline => {
+            LoginStyle::Inline => {
                 self.ask(login(choice.typed), &name, &format!("{password}{passcode}"), None).await;
             }
-            Manner::Challenged => {
+            LoginStyle::Challenged => {
                 let before = self.history.borrow().events.len();
-                let asked = self.ask(login(Typed::Nothing), &name, &password, None).await;
+                let asked = self.ask(login(PasscodeEntry::Nothing), &name, &password, None).await;
                 let Some(Reply { code: Code::AccessChallenge, state: Some(state) }) = asked else {
                     return;
                 };
@@ -288,7 +294,7 @@ impl Nas {
                 if is_late {
                     sleep(TOO_LONG).await;
                 }
-                if choice.typed != Typed::Nothing && !self.orders.is_over.get() {
+                if choice.typed != PasscodeEntry::Nothing && !self.flags.is_over.get() {
                     let late_for = is_late.then_some(before);
                     let login = Login { late_for, ..login(choice.typed) };
                     self.ask(login, &name, passcode, Some(&state)).await;
@@ -298,7 +304,11 @@ impl Nas {
     }
 
     /// Logs in a user of the directory, with any spelling of the name.
-    async fn log_in_by_directory(&self, choice: &Choice, login: impl Fn(Typed) -> Login) {
+    async fn log_in_by_directory(
+        &self,
+        choice: &LoginInput,
+        login: impl Fn(PasscodeEntry) -> Login,
+    ) {
         let (number, password, name) = {
             let mut history = self.history.borrow_mut();
             let one = &mut history.people[choice.person];
@@ -306,7 +316,8 @@ impl Nas {
             let name = self.random.borrow_mut().choice(directory::spellings(&one.name));
             (number, password, name.unwrap_or_default())
         };
-        let Some(mut sent) = self.prepare(login(Typed::Nothing), &name, &password, None) else {
+        let Some(mut sent) = self.prepare(login(PasscodeEntry::Nothing), &name, &password, None)
+        else {
             return;
         };
         // Only one copy: if two nodes ask the directory at the same moment, both are right to do
@@ -325,14 +336,14 @@ impl Nas {
             asked = self.exchange(&mut sent).await;
         }
         if let Some(Reply { code: Code::AccessChallenge, state: Some(state) }) = asked
-            && choice.typed != Typed::Nothing
+            && choice.typed != PasscodeEntry::Nothing
         {
             self.ask(login(choice.typed), &name, &choice.passcode, Some(&state)).await;
         }
     }
 
     /// Returns the passcode that a user types who waits for a text. Usually it is the latest one.
-    async fn read_text(&self, person: usize) -> (Typed, String) {
+    async fn read_text(&self, person: usize) -> (PasscodeEntry, String) {
         let pause = self.random.borrow_mut().u64(50..1_500);
         sleep(Duration::from_millis(pause)).await;
         let history = self.history.borrow();
@@ -341,16 +352,16 @@ impl Nas {
         match texts.len().checked_sub(1) {
             Some(latest) if random.u8(0..100) < 85 => {
                 let read = if random.u8(0..100) < 80 { latest } else { random.usize(0..=latest) };
-                (Typed::Right(read as u64), texts[read].clone())
+                (PasscodeEntry::Right(read as u64), texts[read].clone())
             }
-            _ => (Typed::Wrong, "000000".to_owned()),
+            _ => (PasscodeEntry::Wrong, "000000".to_owned()),
         }
     }
 
     /// Whether the client uses the secret from before the rotation for its next request.
     fn is_under_old_secret(&self) -> bool {
-        let is_new = self.orders.is_rotated.get() && self.random.borrow_mut().bool();
-        self.manner == Manner::Rotated && !is_new
+        let is_new = self.flags.is_rotated.get() && self.random.borrow_mut().bool();
+        self.login_style == LoginStyle::Rotated && !is_new
     }
 
     /// Sends a request and its copies, each to any node, until a reply arrives.
@@ -363,10 +374,10 @@ impl Nas {
     ) -> Option<Reply> {
         let mut sent = self.prepare(login.clone(), name, credential, state)?;
         let reply = self.exchange(&mut sent).await;
-        let is_guess = login.typed == Typed::Wrong || login.password == Some(false);
+        let is_guess = login.typed == PasscodeEntry::Wrong || login.password == Some(false);
         let is_lost = self.sessions.borrow_mut().u8(0..100) < LOST;
         let is_known = login.session.is_some() && login.late_for.is_none();
-        if is_guess || !is_known || !is_lost || self.orders.is_over.get() {
+        if is_guess || !is_known || !is_lost || self.flags.is_over.get() {
             return reply;
         }
         // The client has not heard that.
@@ -382,8 +393,8 @@ impl Nas {
         name: &str,
         credential: &str,
         state: Option<&[u8]>,
-    ) -> Option<Sent> {
-        let is_old = self.manner != Manner::Rotated || login.under_old_secret;
+    ) -> Option<PendingRequest> {
+        let is_old = self.login_style != LoginStyle::Rotated || login.under_old_secret;
         let secret = Secret::new(secret(self.number, is_old).as_bytes()).ok()?;
         let identifier = self.next_identifier.get();
         self.next_identifier.set(identifier.wrapping_add(1));
@@ -403,12 +414,12 @@ impl Nas {
         let (_, expected) = request.sign(&secret);
         let number = self.history.borrow_mut().send(login);
         let (to, reply) = oneshot::channel();
-        let open = Open { login: number, expected, secret, reply: Some(to) };
+        let open = OpenRequest { login: number, expected, secret, reply: Some(to) };
         self.open.borrow_mut().insert(identifier, open);
-        Some(Sent { login: number, identifier, bytes, reply })
+        Some(PendingRequest { login: number, identifier, bytes, reply })
     }
 
-    async fn exchange(&self, sent: &mut Sent) -> Option<Reply> {
+    async fn exchange(&self, sent: &mut PendingRequest) -> Option<Reply> {
         for _ in 0..TRIES {
             // A load balancer may duplicate a packet, too.
             let copies = if self.random.borrow_mut().u8(0..100) < 20 { 2 } else { 1 };
@@ -423,7 +434,7 @@ impl Nas {
     }
 
     /// Waits for another reply to the same request.
-    fn expect_again(&self, sent: &mut Sent) {
+    fn expect_again(&self, sent: &mut PendingRequest) {
         let (to, reply) = oneshot::channel();
         sent.reply = reply;
         if let Some(open) = self.open.borrow_mut().get_mut(&sent.identifier) {

@@ -12,7 +12,7 @@ use crate::host::Host;
 pub(crate) type Ballot = (u64, NodeId);
 
 /// A node as it was after a tick.
-pub(crate) struct Seen {
+pub(crate) struct NodeObservation {
     /// The number of its host.
     pub(crate) host: usize,
     /// Its id.
@@ -53,12 +53,12 @@ impl Observer {
     }
 
     /// Returns every running node.
-    pub(crate) fn look(&mut self) -> Vec<Seen> {
+    pub(crate) fn look(&mut self) -> Vec<NodeObservation> {
         let hosts = self.hosts.clone();
         hosts.iter().filter_map(|host| self.look_at(host)).collect()
     }
 
-    fn look_at(&mut self, host: &Host) -> Option<Seen> {
+    fn look_at(&mut self, host: &Host) -> Option<NodeObservation> {
         let cluster = host.running.borrow().as_ref()?.cluster.clone();
         let status = cluster.status();
         let disk = host.disk.borrow();
@@ -67,7 +67,7 @@ impl Observer {
         let before = &mut self.applied[host.number];
         let now = (host.starts.get(), applied);
         let has_applied = std::mem::replace(before, now) != now;
-        Some(Seen {
+        Some(NodeObservation {
             host: host.number,
             node: status.node_id,
             start: host.starts.get(),

@@ -35,7 +35,7 @@ pub struct Phone {
 
 /// A user's answer to a login.
 #[derive(Clone, Debug)]
-pub struct Said {
+pub struct PhoneAnswer {
     /// Whether the user approves.
     pub word: AppAnswer,
     /// The number that the login shows, as the user has typed it.
@@ -44,7 +44,7 @@ pub struct Said {
     pub pin: Option<String>,
 }
 
-impl From<AppAnswer> for Said {
+impl From<AppAnswer> for PhoneAnswer {
     fn from(word: AppAnswer) -> Self {
         Self { word, number: None, pin: None }
     }
@@ -133,10 +133,10 @@ impl Phone {
         self: Rc<Self>,
         host: &Host,
         question: ApprovalRequest,
-        said: Said,
+        said: PhoneAnswer,
     ) -> Option<Result<(), AppError>> {
         let answered = host.run(async move |node| {
-            let Said { word, number, pin } = said;
+            let PhoneAnswer { word, number, pin } = said;
             let (device, challenge) = (self.app.device, question.challenge);
             let about = (challenge, question.expires);
             let signature = self.sign(&answer_text(device, about, word, number, &question.text));
@@ -164,7 +164,7 @@ pub async fn hear(
         let fields = [("Digits".to_owned(), keys.to_owned())];
         let signature = signature(&path, &fields);
         let news = ProviderCallback { path: &path, fields: &fields, signature: &signature };
-        node.logins.next_voice(challenge, device, turn, &news).await
+        node.logins.next_twiml(challenge, device, turn, &news).await
     });
     timeout(TIMEOUT, said).await.ok().flatten()?.ok()
 }

@@ -29,7 +29,7 @@ const REQUEST_BYTES_MAX: usize = 4_096;
 
 /// A request to the provider.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Errand {
+pub enum ProviderRequest {
     /// A text.
     Text {
         /// The number, without the plus sign.
@@ -45,7 +45,7 @@ pub enum Errand {
 
 /// How the provider answers a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Receipt {
+pub enum ProviderReply {
     /// It has accepted the request.
     Taken,
     /// It is busy and has not accepted the request.
@@ -55,31 +55,31 @@ pub enum Receipt {
 }
 
 /// Carries out a request, and chooses the answer.
-pub type Porter = Rc<dyn Fn(Errand) -> Receipt>;
+pub type ProviderHandler = Rc<dyn Fn(ProviderRequest) -> ProviderReply>;
 
-/// Serves for ever and gives each request to `porter`. The TLS port for pushes uses the certificate
-/// in `badge`.
+/// Serves for ever and gives each request to `handler`. The TLS port for pushes uses the
+/// certificate in `tls_config`.
 ///
 /// # Errors
 /// When it cannot listen.
-pub async fn run(badge: Arc<ServerConfig>, porter: Porter) -> turmoil::Result {
+pub async fn run(tls_config: Arc<ServerConfig>, handler: ProviderHandler) -> turmoil::Result {
     let listener = TcpListener::bind(("0.0.0.0", PORT)).await?;
     let tls_listener = TcpListener::bind(("0.0.0.0", TLS_PORT)).await?;
     loop {
-        let porter = porter.clone();
+        let handler = handler.clone();
         // If a node dies, nobody waits for the answer.
         tokio::select! {
             biased;
             taken = listener.accept() => {
                 let (stream, _) = taken?;
-                spawn_local(async move { drop(take(stream, &porter).await) });
+                spawn_local(async move { drop(take(stream, &handler).await) });
             }
             taken = tls_listener.accept() => {
                 let (stream, _) = taken?;
-                let handshake = TlsAcceptor::from(badge.clone()).accept(stream);
+                let handshake = TlsAcceptor::from(tls_config.clone()).accept(stream);
                 spawn_local(async move {
                     if let Ok(stream) = handshake.await {
-                        drop(take(stream, &porter).await);
+                        drop(take(stream, &handler).await);
                     }
                 });
             }
@@ -89,7 +89,7 @@ pub async fn run(badge: Arc<ServerConfig>, porter: Porter) -> turmoil::Result {
 
 async fn take(
     mut stream: impl AsyncRead + AsyncWrite + Unpin,
-    porter: &Porter,
+    handler: &ProviderHandler,
 ) -> std::io::Result<()> {
     let mut request = Vec::new();
     while !request.ends_with(b"\r\n\r\n") && request.len() < REQUEST_BYTES_MAX {
@@ -101,32 +101,33 @@ async fn take(
     let mut body = vec![0; length.min(REQUEST_BYTES_MAX)];
     stream.read_exact(&mut body).await?;
     request.extend(body);
-    let status = match errand(&String::from_utf8_lossy(&request)).map(|errand| porter(errand)) {
-        Some(Receipt::Taken) => "200 OK",
-        Some(Receipt::Busy) => "503 Busy",
-        Some(Receipt::Silence) => return Ok(()),
-        None => "400 Bad Request",
-    };
+    let status =
+        match parse_request(&String::from_utf8_lossy(&request)).map(|request| handler(request)) {
+            Some(ProviderReply::Taken) => "200 OK",
+            Some(ProviderReply::Busy) => "503 Busy",
+            Some(ProviderReply::Silence) => return Ok(()),
+            None => "400 Bad Request",
+        };
     stream.write_all(format!("HTTP/1.1 {status}\r\ncontent-length: 0\r\n\r\n").as_bytes()).await?;
     stream.flush().await
 }
 
 /// Parses a request.
-fn errand(request: &str) -> Option<Errand> {
+fn parse_request(request: &str) -> Option<ProviderRequest> {
     let value = |name: &str| {
         let (_, rest) = request.split_once(name)?;
         rest.split(['&', ' ']).next().map(str::to_owned)
     };
     if let Some(name) = value(APPS) {
-        return Some(Errand::Push(name));
+        return Some(ProviderRequest::Push(name));
     }
     if let (Some(number), Some(text)) = (value("to=%2B"), value("text=")) {
-        return Some(Errand::Text { number, text });
+        return Some(ProviderRequest::Text { number, text });
     }
     let (number, page) = (value("To=%2B")?, value("Url=")?);
     let mut about = page.rsplit("%2F");
     let (phone, challenge) = (about.next()?.parse().ok()?, about.next()?.parse().ok()?);
-    Some(Errand::Call(number, (challenge, phone)))
+    Some(ProviderRequest::Call(number, (challenge, phone)))
 }
 
 /// The provider as administrators add it: for texts, for calls and for apps. The nodes recognise it

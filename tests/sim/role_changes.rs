@@ -10,7 +10,7 @@ use watchword_core::access::actor::Actor;
 use watchword_core::id::RequestId;
 
 use crate::host::Host;
-use crate::nas::Orders;
+use crate::nas::RunFlags;
 
 /// The administrator, and a user whom only this one changes.
 const DEPUTY: &str = "deputy";
@@ -35,11 +35,11 @@ fn grant() -> GrantView {
     GrantView { role: ROLE.to_owned(), groups: Vec::new() }
 }
 
-/// Takes the role away, or gives it back, while two nodes get the same request of the administrator.
-/// What comes of it stands in the history; see `record`.
+/// Takes the role away, or gives it back, while two nodes get the same request of the
+/// administrator. What comes of it stands in the history; see `record`.
 pub(crate) async fn run(
     hosts: Rc<Vec<Rc<Host>>>,
-    orders: Rc<Orders>,
+    flags: Rc<RunFlags>,
     seed: u64,
 ) -> turmoil::Result {
     let mut random = fastrand::Rng::with_seed(seed);
@@ -47,7 +47,7 @@ pub(crate) async fn run(
         sleep(Duration::from_millis(random.u64(50..400))).await;
         let running: Vec<_> =
             hosts.iter().filter(|host| host.running.borrow().is_some()).cloned().collect();
-        if running.is_empty() || orders.is_over.get() {
+        if running.is_empty() || flags.is_over.get() {
             continue;
         }
         let [at, first, second] = std::array::from_fn(|_| random.usize(0..running.len()));

@@ -69,7 +69,7 @@ fn outcome(output: &Output) -> String {
 }
 
 /// The seeds to run, and how.
-pub struct Wanted {
+pub struct SeedSelection {
     /// The first seed.
     pub from: u64,
     /// How many.
@@ -88,7 +88,7 @@ pub struct Wanted {
 ///
 /// # Errors
 /// When a seed fails.
-pub fn many(wanted: &Wanted) -> anyhow::Result<()> {
+pub fn many(wanted: &SeedSelection) -> anyhow::Result<()> {
     let mut seeds: Vec<_> = (wanted.from..wanted.from.saturating_add(wanted.count)).collect();
     if wanted.random {
         let seed = u64::from(u32::from_le_bytes(watchword_base::random::bytes()?));

@@ -20,17 +20,17 @@ use watchword_radius::packet::Code;
 use crate::administrator::{OPERATORS, Operator, populate};
 use crate::app_users;
 use crate::archive_check;
-use crate::cluster_setup::Office;
+use crate::cluster_setup::ClusterSetup;
 use crate::directory::{self, CORP};
 use crate::entropy;
 use crate::fault::Nemesis;
 use crate::history::{Class, End, Event, Login, SharedHistory};
 use crate::host::{Host, all_vote, software};
 use crate::invariant::{self, Invariant, Moment};
-use crate::membership_changes::{self, Desk, Hand, Task};
-use crate::nas::{Manner, Nas, Orders};
+use crate::membership_changes::{self, HostAction, MembershipWork, Task};
+use crate::nas::{LoginStyle, Nas, RunFlags};
 use crate::net::network;
-use crate::observe::{Observer, Seen};
+use crate::observe::{NodeObservation, Observer};
 use crate::panics;
 use crate::provider::{self, CARRIER};
 use crate::role_changes;
@@ -126,12 +126,12 @@ struct World<'a> {
     ticks: u64,
     hosts: Rc<Vec<Rc<Host>>>,
     history: SharedHistory,
-    orders: Rc<Orders>,
-    desk: Rc<Desk>,
+    flags: Rc<RunFlags>,
+    membership_work: Rc<MembershipWork>,
     is_set_up: Rc<Cell<bool>>,
     observer: Observer,
     invariants: Vec<Box<dyn Invariant>>,
-    nodes: Vec<Seen>,
+    nodes: Vec<NodeObservation>,
     news: usize,
     trace: Trace,
     terms: u64,
@@ -163,7 +163,7 @@ impl Trace {
 
 /// Returns the names of the clients' hosts.
 fn clients() -> impl Iterator<Item = String> {
-    (0..Manner::ALL.len()).map(|number| format!("nas{number}"))
+    (0..LoginStyle::ALL.len()).map(|number| format!("nas{number}"))
 }
 
 /// Runs `scenario` from beginning to end.
@@ -178,7 +178,8 @@ pub(crate) fn run(scenario: &Scenario, trace: Option<&Path>) -> anyhow::Result<R
     let mut world = World::new(scenario, trace, dir)?;
     world.set_up()?;
     let clients = clients().collect();
-    let mut nemesis = Nemesis::new(scenario, world.hosts.clone(), clients, world.desk.clone());
+    let mut nemesis =
+        Nemesis::new(scenario, world.hosts.clone(), clients, world.membership_work.clone());
     for _ in 0..scenario.ticks {
         nemesis.act(&mut world.sim, world.now);
         for what in nemesis.news.drain(..) {
@@ -200,11 +201,12 @@ impl World<'_> {
             .collect();
         let hosts = Rc::new(hosts);
         let history = SharedHistory::default();
-        let (orders, desk) = (Rc::new(Orders::default()), Rc::new(Desk::default()));
-        orders.is_over.set(true);
+        let (flags, membership_work) =
+            (Rc::new(RunFlags::default()), Rc::new(MembershipWork::default()));
+        flags.is_over.set(true);
         let is_set_up = Rc::new(Cell::new(false));
-        let office = Rc::new(Office::new(dir.path())?);
-        office.appoint(&hosts[0], FOUNDER)?;
+        let setup = Rc::new(ClusterSetup::new(dir.path())?);
+        setup.appoint(&hosts[0], FOUNDER)?;
         for host in hosts.iter() {
             let one = host.clone();
             sim.host(host.name.as_str(), move || software(one.clone()));
@@ -212,56 +214,57 @@ impl World<'_> {
         let mut addresses = Vec::new();
         for (number, name) in clients().enumerate() {
             addresses.push(sim.lookup(name.as_str()).to_string());
-            let shared = (hosts.clone(), history.clone(), orders.clone());
+            let shared = (hosts.clone(), history.clone(), flags.clone());
             let seed = scenario.seed ^ (number as u64 + 1) << 32;
             sim.host(name.as_str(), move || {
-                let (hosts, history, orders) = shared.clone();
-                Nas::run(number, hosts, history, orders, seed)
+                let (hosts, history, flags) = shared.clone();
+                Nas::run(number, hosts, history, flags, seed)
             });
         }
         for number in 0..OPERATORS {
-            let shared = (hosts.clone(), history.clone(), orders.clone());
+            let shared = (hosts.clone(), history.clone(), flags.clone());
             let seed = scenario.seed ^ (0x6f70 + number as u64);
             sim.host(format!("operator{number}"), move || {
-                let (hosts, history, orders) = shared.clone();
-                Operator::new(number, hosts, history, orders, seed).run()
+                let (hosts, history, flags) = shared.clone();
+                Operator::new(number, hosts, history, flags, seed).run()
             });
         }
-        let shared = (hosts.clone(), history.clone(), orders.clone());
+        let shared = (hosts.clone(), history.clone(), flags.clone());
         let seed = scenario.seed ^ 0x7068;
         sim.host("phones", move || {
-            let (hosts, history, orders) = shared.clone();
-            app_users::run(hosts, history, orders, seed)
+            let (hosts, history, flags) = shared.clone();
+            app_users::run(hosts, history, flags, seed)
         });
-        let shared = (hosts.clone(), orders.clone());
+        let shared = (hosts.clone(), flags.clone());
         let seed = scenario.seed ^ 0x6465;
         sim.host("deputy", move || {
-            let (hosts, orders) = shared.clone();
-            role_changes::run(hosts, orders, seed)
+            let (hosts, flags) = shared.clone();
+            role_changes::run(hosts, flags, seed)
         });
-        let (reached, badge) = (history.clone(), office.badge()?);
-        let (shown, same) = (history.clone(), badge.clone());
+        let (reached, tls_config) = (history.clone(), setup.tls_config()?);
+        let (shown, same) = (history.clone(), tls_config.clone());
         sim.host(CORP, move || directory::run(same.clone(), directory::takes_once(shown.clone())));
         let seed = scenario.seed ^ 0x7478;
         sim.host(CARRIER, move || {
-            provider::run(badge.clone(), app_users::porter(reached.clone(), seed))
+            provider::run(tls_config.clone(), app_users::handler(reached.clone(), seed))
         });
-        let (shared, done) = ((hosts.clone(), history.clone(), desk.clone()), is_set_up.clone());
+        let (shared, done) =
+            ((hosts.clone(), history.clone(), membership_work.clone()), is_set_up.clone());
         let scenario = scenario.clone();
         sim.host("office", {
             let scenario = scenario.clone();
             move || {
-                let ((hosts, history, desk), done) = (shared.clone(), done.clone());
-                let (office, addresses) = (office.clone(), addresses.clone());
+                let ((hosts, history, membership_work), done) = (shared.clone(), done.clone());
+                let (setup, addresses) = (setup.clone(), addresses.clone());
                 let scenario = scenario.clone();
                 async move {
                     let founder = hosts.first().context("there are hosts")?;
-                    office.found(founder).await?;
-                    let badge = office.fingerprint();
-                    populate(&scenario, founder, &addresses, (&history, badge)).await?;
-                    desk.tasks.borrow_mut().extend((1..scenario.nodes).map(Task::Add));
+                    setup.found(founder).await?;
+                    let tls_config = setup.fingerprint();
+                    populate(&scenario, founder, &addresses, (&history, tls_config)).await?;
+                    membership_work.tasks.borrow_mut().extend((1..scenario.nodes).map(Task::Add));
                     done.set(true);
-                    membership_changes::work(&desk, &office, &hosts, scenario.seed).await
+                    membership_changes::work(&membership_work, &setup, &hosts, scenario.seed).await
                 }
             }
         });
@@ -272,8 +275,8 @@ impl World<'_> {
             observer: Observer::new(hosts.clone()),
             hosts,
             history,
-            orders,
-            desk,
+            flags,
+            membership_work,
             is_set_up,
             invariants: invariant::all(scenario.failures_max),
             nodes: Vec::new(),
@@ -290,9 +293,9 @@ impl World<'_> {
     fn set_up(&mut self) -> anyhow::Result<()> {
         for _ in 0..SETUP_TICKS {
             self.tick()?;
-            if self.is_set_up.get() && self.desk.is_clear() && self.is_whole() {
-                self.desk.done.set((0, 0));
-                self.orders.is_over.set(false);
+            if self.is_set_up.get() && self.membership_work.is_clear() && self.is_whole() {
+                self.membership_work.done.set((0, 0));
+                self.flags.is_over.set(false);
                 return Ok(());
             }
         }
@@ -302,11 +305,11 @@ impl World<'_> {
     /// Runs everything for one tick, and checks every invariant.
     fn tick(&mut self) -> anyhow::Result<()> {
         // Before the step: by now the invariants have checked what a host did in its last tick.
-        let hands = std::mem::take(&mut *self.desk.hands.borrow_mut());
-        for hand in hands {
+        let host_actions = std::mem::take(&mut *self.membership_work.host_actions.borrow_mut());
+        for hand in host_actions {
             match hand {
-                Hand::Start(host) => self.sim.bounce(self.hosts[host].name.as_str()),
-                Hand::Stop(host) => {
+                HostAction::Start(host) => self.sim.bounce(self.hosts[host].name.as_str()),
+                HostAction::Stop(host) => {
                     let host = self.hosts[host].clone();
                     host.lose_power(&mut fastrand::Rng::with_seed(self.ticks));
                     host.wipe();
@@ -385,14 +388,14 @@ impl World<'_> {
                 self.sim.bounce(host.name.as_str());
             }
         }
-        self.orders.is_calm.set(true);
+        self.flags.is_calm.set(true);
         let healed = self.history.borrow_mut().note(Event::Healed);
         for tick in 0..HEAL_TICKS {
             self.tick()?;
             self.retire();
             let is_served = self.accepted_since(healed) >= ACCEPTS_AFTER_HEALING;
-            if is_served && self.desk.is_clear() && self.all_serve_since(healed) {
-                self.orders.is_over.set(true);
+            if is_served && self.membership_work.is_clear() && self.all_serve_since(healed) {
+                self.flags.is_over.set(true);
                 if self.is_whole() {
                     return Ok(tick);
                 }
@@ -406,17 +409,21 @@ impl World<'_> {
     }
 
     /// Stops the hosts of removed nodes as soon as no other node counts them as members. The
-    /// engineer does not do it if the answer to the removal was lost.
+    /// task that removes a node does not do it if the answer was lost.
     fn retire(&mut self) {
         let Some(furthest) = self.nodes.iter().max_by_key(|seen| seen.applied) else { return };
         let is_removed = |node| {
             let others = || self.nodes.iter().filter(|seen| seen.node != node);
-            let counts =
-                |seen: &Seen| seen.configurations.iter().any(|voters| voters.contains(&node));
+            let counts = |seen: &NodeObservation| {
+                seen.configurations.iter().any(|voters| voters.contains(&node))
+            };
             furthest.state.nodes().is_removed(node) && !others().any(counts)
         };
         let removed = self.hosts.iter().filter(|host| host.node().is_some_and(is_removed));
-        self.desk.hands.borrow_mut().extend(removed.map(|host| Hand::Stop(host.number)));
+        self.membership_work
+            .host_actions
+            .borrow_mut()
+            .extend(removed.map(|host| HostAction::Stop(host.number)));
     }
 
     /// Checks everything once more, when nothing is under way.
@@ -493,8 +500,8 @@ impl World<'_> {
         let voters = self.hosts.iter().find_map(|host| host.configurations());
         format!(
             "{leaders} leaders, voters {voters:?}, tasks {:?}, busy {}; {}",
-            self.desk.tasks,
-            self.desk.is_busy.get(),
+            self.membership_work.tasks,
+            self.membership_work.is_busy.get(),
             text.join("; ")
         )
     }
@@ -528,7 +535,7 @@ impl World<'_> {
             changes: acknowledged.count(),
             entries: self.nodes.iter().map(|seen| seen.applied).max().unwrap_or(0),
             terms: self.terms,
-            churn: self.desk.done.get(),
+            churn: self.membership_work.done.get(),
             heal_ticks,
             acted,
         }

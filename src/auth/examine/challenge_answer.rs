@@ -10,14 +10,14 @@ use crate::challenge::{ChallengeToken, Expected, PendingLogin, challenged_client
 use crate::examine::Examination;
 use crate::examine::refusal::failed;
 use crate::factor::{credential_split, passkey};
-use crate::request_context::RequestContext;
+use crate::login_context::LoginContext;
 use crate::{Credential, Error, Logins, PasskeyAnswer};
 
 impl Logins {
     /// Examines the answer to a challenge. The token says how the first factor was shown.
     pub(super) async fn examine_answer(
         &self,
-        context: &RequestContext<'_>,
+        context: &LoginContext<'_>,
         token: &[u8],
     ) -> Result<Examination, Error> {
         let unknown = || Ok(failed(Some(context.id), Reason::ChallengeUnknown));
@@ -105,7 +105,7 @@ impl Logins {
     /// Examines a signature of a passkey, which answers `challenge`.
     async fn examine_passkey(
         &self,
-        context: &RequestContext<'_>,
+        context: &LoginContext<'_>,
         first: FirstProof,
         challenge: ChallengeRef,
         signature: &PasskeyAnswer,

@@ -23,14 +23,14 @@ use crate::examine::refusal::failed;
 use crate::factor::credential_split;
 use crate::factor::credential_split::{CredentialSplit, password_forms, splits};
 use crate::factor::passcode::PasscodeMatch;
-use crate::request_context::RequestContext;
+use crate::login_context::LoginContext;
 use crate::{Credential, Error, Logins};
 
 impl Logins {
     /// Checks the first factor. The first source that knows the user decides.
     pub(super) async fn examine_first_factor(
         &self,
-        context: &RequestContext<'_>,
+        context: &LoginContext<'_>,
         sources: &[Source],
     ) -> Result<Examination, Error> {
         for source in sources {
@@ -59,7 +59,7 @@ impl Logins {
     /// compared with it.
     async fn examine_password(
         &self,
-        context: &RequestContext<'_>,
+        context: &LoginContext<'_>,
     ) -> Result<Option<Examination>, Error> {
         let Some(password) = &context.user.password else { return Ok(None) };
         let Credential::Typed(typed) = &context.request.credential else {
@@ -105,11 +105,11 @@ impl Logins {
     /// count there as a second wrong password.
     pub(super) async fn examine_directory(
         &self,
-        context: &RequestContext<'_>,
+        context: &LoginContext<'_>,
         id: DirectoryId,
         continuation: Option<&Continuation>,
     ) -> Result<Option<Examination>, Error> {
-        let RequestContext { request, user, .. } = context;
+        let LoginContext { request, user, .. } = context;
         let Some(directory) = context.directory(id) else { return Ok(Some(Examination::Stale)) };
         // Directories are asked without the domain, so this one may mean somebody else.
         if continuation.is_none()
@@ -175,7 +175,7 @@ impl Logins {
     /// Whether the directory finds this very user, by a name that nobody else has.
     async fn directory_means_user(
         &self,
-        context: &RequestContext<'_>,
+        context: &LoginContext<'_>,
         id: DirectoryId,
         directory: &Directory,
     ) -> Result<bool, Error> {
@@ -191,10 +191,10 @@ impl Logins {
     /// code. Otherwise `summer,202612` would be read as a password and a passcode.
     fn split_for_directory(
         &self,
-        context: &RequestContext<'_>,
+        context: &LoginContext<'_>,
         typed: &Zeroizing<Vec<u8>>,
     ) -> Result<CredentialSplit, Error> {
-        let RequestContext { request, user, .. } = context;
+        let LoginContext { request, user, .. } = context;
         if let Some(both) = credential_split::static_challenge(typed) {
             return Ok(both);
         }

@@ -23,8 +23,8 @@ use watchword_directory::RelayedReply;
 use crate::challenge::{DirectoryToken, PendingLogin};
 use crate::examine::refusal::failed;
 use crate::factor::credential_split;
+use crate::login_context::{UserLookup, client_proof};
 use crate::out_of_band::OutOfBandLogin;
-use crate::request_context::{UserLookup, client_proof};
 use crate::retry::pending_login;
 use crate::{Credential, Error, Logins, Outcome, Request};
 

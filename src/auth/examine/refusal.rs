@@ -14,7 +14,7 @@ use crate::examine::Examination;
 use crate::factor::credential_split;
 use crate::factor::credential_split::{AppendedPasscode, password_forms, splits};
 use crate::factor::mschap::compare_dummy_response;
-use crate::request_context::RequestContext;
+use crate::login_context::LoginContext;
 use crate::{Credential, Error, Logins, Request};
 
 impl Logins {
@@ -24,7 +24,7 @@ impl Logins {
     /// the user has typed.
     pub(crate) async fn conclude_wrong(
         &self,
-        context: &RequestContext<'_>,
+        context: &LoginContext<'_>,
         challenge: Option<ChallengeRef>,
         reason: Reason,
     ) -> Result<Examination, Error> {

@@ -13,10 +13,10 @@ use crate::factor::credential_split;
 use crate::factor::credential_split::MethodChoice;
 use crate::factor::method_order::Channel;
 use crate::factor::passcode::{PasscodeMatch, TypedPin};
+use crate::login_context::LoginContext;
 use crate::out_of_band::OutOfBandLogin;
 use crate::out_of_band::app::code_digest;
 use crate::prompt::passcode_prompt;
-use crate::request_context::RequestContext;
 use crate::{Error, Logins};
 
 impl Logins {
@@ -24,12 +24,12 @@ impl Logins {
     /// it is empty, the user is asked for the second factor.
     pub(crate) async fn examine_second_factor(
         &self,
-        context: &RequestContext<'_>,
+        context: &LoginContext<'_>,
         first: FirstProof,
         answered: Option<(ChallengeRef, PromptKind)>,
         typed: &[u8],
     ) -> Result<Examination, Error> {
-        let RequestContext { request, id, user, .. } = context;
+        let LoginContext { request, id, user, .. } = context;
         let challenge = answered.map(|(challenge, _)| challenge);
         let conclude = |finding| Examination::Conclude {
             user: Some(*id),
@@ -112,7 +112,7 @@ impl Logins {
     /// The typed code of an invitation, if it is the user's.
     fn invitation_proof(
         &self,
-        context: &RequestContext<'_>,
+        context: &LoginContext<'_>,
         typed: &[u8],
     ) -> Result<Option<Proof>, Error> {
         let Ok(typed) = std::str::from_utf8(typed) else { return Ok(None) };
@@ -130,7 +130,7 @@ impl Logins {
     /// of the PIN. `None` if it is not certainly right.
     async fn optional_second_factor(
         &self,
-        context: &RequestContext<'_>,
+        context: &LoginContext<'_>,
         answered: Option<(ChallengeRef, PromptKind)>,
         found: Option<(PasscodeMatch, TypedPin)>,
         typed: &[u8],
@@ -165,12 +165,8 @@ impl Logins {
 
     /// What replaces the second factor, if anything does. The bypass comes last, because it is used
     /// up.
-    fn second_factor_waiver(
-        &self,
-        context: &RequestContext<'_>,
-        is_certain: bool,
-    ) -> Option<Proof> {
-        let RequestContext { request, user, now, .. } = context;
+    fn second_factor_waiver(&self, context: &LoginContext<'_>, is_certain: bool) -> Option<Proof> {
+        let LoginContext { request, user, now, .. } = context;
         if request.asker.needs_second() {
             return None;
         }
@@ -198,7 +194,7 @@ impl Logins {
     /// is concluded.
     fn ask_for_second_factor(
         &self,
-        context: &RequestContext<'_>,
+        context: &LoginContext<'_>,
         first: FirstProof,
         answered: Option<(ChallengeRef, PromptKind)>,
         choice: Option<MethodChoice>,
@@ -282,7 +278,7 @@ impl Logins {
     /// The second factor is right. A user who has a PIN must have typed the PIN, too.
     pub(crate) async fn conclude_proven(
         &self,
-        context: &RequestContext<'_>,
+        context: &LoginContext<'_>,
         first: FirstProof,
         challenge: Option<ChallengeRef>,
         second: Proof,

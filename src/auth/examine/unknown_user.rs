@@ -15,7 +15,7 @@ use crate::examine::Examination;
 use crate::examine::first_factor::{directory_challenge, names_match};
 use crate::examine::refusal::failed;
 use crate::factor::credential_split;
-use crate::request_context::{client_proof, directories};
+use crate::login_context::{client_proof, directories};
 use crate::{Credential, Error, Logins, Request};
 
 impl Logins {

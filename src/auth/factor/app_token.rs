@@ -41,7 +41,7 @@ impl Logins {
         if key.len() != KEY_BYTES {
             return Err(AppError::Malformed("a key for passcodes has 20 bytes"));
         }
-        self.signed(device, signature, &app_key_text(device, time, key)).await?;
+        self.verify_app_signature(device, signature, &app_key_text(device, time, key)).await?;
         if self.is_app_key(device, key)?.is_none() {
             let counts =
                 |state: &State| state.rules().has_app_passcodes && state.device(device).is_some();

@@ -9,7 +9,7 @@ use watchword_core::provider::Medium;
 use watchword_core::user::Method;
 use watchword_core::user::device::{Contact, Device};
 
-use crate::request_context::RequestContext;
+use crate::login_context::LoginContext;
 
 /// How a user who has typed no passcode is asked for the second factor.
 pub(crate) enum Channel {
@@ -25,7 +25,7 @@ pub(crate) enum Channel {
     Passcode,
 }
 
-impl RequestContext<'_> {
+impl LoginContext<'_> {
     /// Ways to ask for the second factor, best first: what was requested just now (`choice`), the
     /// user's preference, then the client's order. Ways that cannot work here are left out.
     pub(crate) fn channels(&self, choice: Option<Method>) -> vec::IntoIter<Channel> {

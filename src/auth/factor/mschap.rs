@@ -15,7 +15,7 @@ use watchword_keys::Owner;
 use watchword_radius::mschap::{Login, NtHash};
 
 use crate::examine::Examination;
-use crate::request_context::RequestContext;
+use crate::login_context::LoginContext;
 use crate::{Credential, Error, Logins, RelayedReply, Request};
 
 impl Logins {
@@ -23,7 +23,7 @@ impl Logins {
     /// user has no NT hash.
     pub(crate) async fn examine_response(
         &self,
-        context: &RequestContext<'_>,
+        context: &LoginContext<'_>,
         password: &Password,
     ) -> Result<Option<Examination>, Error> {
         let Some(login) = login(context.request) else { return Ok(None) };

@@ -21,7 +21,7 @@ use zeroize::Zeroizing;
 use crate::Error;
 use crate::factor::credential_split;
 use crate::factor::credential_split::AppendedPasscode;
-use crate::request_context::RequestContext;
+use crate::login_context::LoginContext;
 use crate::retry::session_retry::{repeated_code, repeated_passcode};
 
 /// The result of comparing a passcode.
@@ -43,7 +43,7 @@ pub(crate) enum PasscodeMatch {
 /// A PIN as it was typed.
 pub(crate) type TypedPin = Option<Zeroizing<Vec<u8>>>;
 
-impl RequestContext<'_> {
+impl LoginContext<'_> {
     /// Compares the typed passcode with the user's tokens that the client allows. Also returns the
     /// PIN that was typed after it.
     pub(crate) fn match_passcode(

@@ -159,7 +159,7 @@ pub fn new_passkey(
     let (credential, key) = rest.split_at_checked(length).ok_or(PasskeyError("it is cut off"))?;
     // Extensions may follow the key, so it is written again.
     let mut public_key = Vec::new();
-    let key = read(key).filter(|key| PublicKey::of(key).is_some());
+    let key = read(key).filter(|key| CoseKey::of(key).is_some());
     let key = key.ok_or(PasskeyError("its key is of an unknown kind"))?;
     ciborium::into_writer(&key, &mut public_key).map_err(|_| PasskeyError("its key is broken"))?;
     let passkey = Passkey { credential: credential.into(), public_key: public_key.into(), counter };
@@ -182,7 +182,7 @@ pub(crate) fn verify(
     let (flags, counter) = head(&signed, domain)?;
     signed.extend(Sha256::digest(&client_data));
     let key = read(&passkey.public_key);
-    let key = key.as_ref().and_then(PublicKey::of).ok_or(PasskeyError("its key is broken"))?;
+    let key = key.as_ref().and_then(CoseKey::of).ok_or(PasskeyError("its key is broken"))?;
     match key.has_signed(&signed, &decoded(&answer.signature)?) {
         true => Ok(Assertion { counter, is_verified: flags & VERIFIED != 0 }),
         false => Err(PasskeyError("the signature is wrong")),
@@ -200,13 +200,13 @@ fn field<'a>(map: &'a Value, name: &Value) -> Option<&'a Value> {
 }
 
 /// A key in the form of COSE (RFC 9053 section 7), of the kinds that all authenticators know.
-enum PublicKey<'a> {
+enum CoseKey<'a> {
     P256 { x: &'a [u8], y: &'a [u8] },
     Ed25519(&'a [u8]),
     Rsa { n: &'a [u8], e: &'a [u8] },
 }
 
-impl<'a> PublicKey<'a> {
+impl<'a> CoseKey<'a> {
     fn of(key: &'a Value) -> Option<Self> {
         let number = |name: i64| i64::try_from(field(key, &name.into())?.as_integer()?).ok();
         let bytes = |name: i64| field(key, &name.into())?.as_bytes().map(Vec::as_slice);

@@ -19,14 +19,14 @@ use watchword_base::random::RandomError;
 const ENTRIES_MAX: usize = 65_536;
 const DIGEST_BYTES: usize = 32;
 
-type Digest = [u8; DIGEST_BYTES];
+type KeyedDigest = [u8; DIGEST_BYTES];
 
 /// Passwords that were right.
 pub(crate) struct PasswordCache {
     key: hmac::Key,
     /// The key is the digest of the hash. The value is the digest of hash and password, and its
     /// expiry on the clock that never jumps.
-    entries: Mutex<HashMap<Digest, (Digest, Duration)>>,
+    entries: Mutex<HashMap<KeyedDigest, (KeyedDigest, Duration)>>,
 }
 
 impl PasswordCache {
@@ -59,7 +59,7 @@ impl PasswordCache {
     }
 
     /// The digest of the parts, each with its length before it.
-    fn digest(&self, parts: &[&[u8]]) -> Digest {
+    fn digest(&self, parts: &[&[u8]]) -> KeyedDigest {
         let mut context = hmac::Context::with_key(&self.key);
         for part in parts {
             context.update(&(part.len() as u64).to_be_bytes());
@@ -69,7 +69,7 @@ impl PasswordCache {
         std::array::from_fn(|at| tag.as_ref().get(at).copied().unwrap_or_default())
     }
 
-    fn entries(&self) -> MutexGuard<'_, HashMap<Digest, (Digest, Duration)>> {
+    fn entries(&self) -> MutexGuard<'_, HashMap<KeyedDigest, (KeyedDigest, Duration)>> {
         self.entries.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -22,8 +22,8 @@ use zeroize::Zeroizing;
 use crate::challenge::{Expected, PendingLogin, PinChange};
 use crate::examine::Examination;
 use crate::factor::passcode::TypedPin;
+use crate::login_context::LoginContext;
 use crate::prompt::{PromptText, prompt};
-use crate::request_context::RequestContext;
 use crate::{Error, Logins, Outcome, Request, hash_password};
 
 /// Why digits cannot be a user's next PIN.
@@ -120,7 +120,7 @@ impl Logins {
     /// Examines the text that a user has typed as a new PIN.
     pub(crate) async fn examine_new_pin(
         &self,
-        context: &RequestContext<'_>,
+        context: &LoginContext<'_>,
         login: PendingLogin,
         expected: PinChange,
     ) -> Result<Examination, Error> {

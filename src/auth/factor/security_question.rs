@@ -17,7 +17,7 @@ use zeroize::Zeroizing;
 use crate::challenge::{Expected, PendingLogin, QuestionProgress};
 use crate::examine::Examination;
 use crate::factor::passcode::PasscodeMatch;
-use crate::request_context::RequestContext;
+use crate::login_context::LoginContext;
 use crate::{Error, Logins};
 
 impl Logins {
@@ -25,7 +25,7 @@ impl Logins {
     /// them.
     pub(crate) fn begin_questions(
         &self,
-        context: &RequestContext<'_>,
+        context: &LoginContext<'_>,
         first: FirstProof,
         challenge: ChallengeRef,
     ) -> Result<Option<Examination>, Error> {
@@ -41,7 +41,7 @@ impl Logins {
     /// begin one login after the other, until one asks a question whose answer is known.
     fn next_question(
         &self,
-        context: &RequestContext<'_>,
+        context: &LoginContext<'_>,
         login: PendingLogin,
         answer: QuestionProgress,
     ) -> Result<Examination, Error> {
@@ -65,7 +65,7 @@ impl Logins {
     /// Examines an answer.
     pub(crate) async fn examine_question(
         &self,
-        context: &RequestContext<'_>,
+        context: &LoginContext<'_>,
         login: PendingLogin,
         mut answer: QuestionProgress,
     ) -> Result<Examination, Error> {

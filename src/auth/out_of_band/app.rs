@@ -10,17 +10,13 @@ use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED, UnparsedPublicKey};
 use data_encoding::BASE32_NOPAD;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
-use tokio_util::sync::CancellationToken;
-use watchword_base::error_chain::chain;
 use watchword_base::random::RandomError;
 use watchword_base::{clock, compiled_here};
 use watchword_cluster::{ProposeError, ReadError};
-use watchword_core::command::{
-    ActivateApp, AnswerChallenge, ChallengeReport, ContactFailure, Decision,
-};
+use watchword_core::command::{ActivateApp, ChallengeReport, Decision};
 use watchword_core::factor::digits;
 use watchword_core::id::{ChallengeId, DeviceId, UserId};
-use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
+use watchword_core::login::attempt::{Asker, Reason, Verdict};
 use watchword_core::login::open_challenge::{Approval, ChallengeMethod, OpenChallenge};
 use watchword_core::mutant::Mutant;
 use watchword_core::provider::{Medium, ProviderEntry};
@@ -34,17 +30,11 @@ use watchword_keys::{KeyError, Keyring};
 use zeroize::Zeroizing;
 
 use crate::factor::passcode::TypedPin;
-use crate::limit::write_rate::without_effect;
 use crate::out_of_band::application;
-use crate::out_of_band::waiting::decision;
 use crate::{Error, Logins};
 
 /// Where nodes serve the app for phones.
 pub const APP_PAGE: &str = "/MultiFactorAuthMobile/";
-/// Pause between two looks for logins that nobody has answered in time.
-const EXPIRY_INTERVAL: Duration = Duration::from_secs(1);
-/// How many unanswered logins are concluded at once.
-const CONCLUDED_MAX: usize = 512;
 /// Pause between two looks for a login, while a user's app waits for one. Thousands of apps may
 /// wait while thousands of entries a second are applied. If each app looked at each entry, the cost
 /// would be the product of both.
@@ -280,7 +270,7 @@ impl Logins {
         signature: &[u8],
     ) -> Result<EnrolledApp, AppError> {
         check_time(time)?;
-        self.signed(device, signature, &question_text(device, time)).await?;
+        self.verify_app_signature(device, signature, &question_text(device, time)).await?;
         self.enrolled_app(device)
     }
 
@@ -310,7 +300,8 @@ impl Logins {
         timeout: Duration,
     ) -> Result<Vec<ApprovalRequest>, AppError> {
         check_time(time)?;
-        let user = self.signed(device, signature, &question_text(device, time)).await?;
+        let user =
+            self.verify_app_signature(device, signature, &question_text(device, time)).await?;
         let found = async {
             loop {
                 // This comes first, so that an app that does not wait sees what is there already.
@@ -341,7 +332,7 @@ impl Logins {
             return Err(AppError::Malformed("this is no push subscription"));
         }
         let text = subscription_text(device, time, subscription);
-        self.signed(device, signature, &text).await?;
+        self.verify_app_signature(device, signature, &text).await?;
         let is_served = |state: &State| {
             let carriers = state.carriers(Medium::Push);
             let reaches =
@@ -377,8 +368,8 @@ impl Logins {
         let shown = open.explanation.clone().unwrap_or_default();
         let question = (challenge, open.expires);
         let text = answer_text(device, question, word, number, &shown);
-        let user = self.signed(device, signature, &text).await?;
-        let is_its = self.cluster.look(|state| is_for(state, &open, device));
+        let user = self.verify_app_signature(device, signature, &text).await?;
+        let is_its = self.cluster.look(|state| may_answer(state, &open, device));
         if open.unanswered.user != Some(user) || !is_its {
             return Err(AppError::Refused(Refusal::ChallengeUnknown));
         }
@@ -415,73 +406,6 @@ impl Logins {
         }
     }
 
-    /// Proposes an answer to a challenge, from an app or a phone.
-    pub(crate) async fn answer_challenge(
-        &self,
-        open: &OpenChallenge,
-        answer: ChallengeReport,
-    ) -> Result<Applied, ProposeError> {
-        self.answer_by(
-            open,
-            answer,
-            AnswerChallenge { challenge: open.id, answer, sms: None }.into(),
-        )
-        .await
-    }
-
-    /// Proposes `command`, which contains `answer` to the challenge `open`.
-    pub(crate) async fn answer_by(
-        &self,
-        open: &OpenChallenge,
-        answer: ChallengeReport,
-        command: Command,
-    ) -> Result<Applied, ProposeError> {
-        let applied = {
-            let _turn = self.write_limits.lock_challenge(open).await;
-            match self.cluster.look(|state| without_effect(state, open, answer)) {
-                Some(applied) => applied,
-                // Each entry counts one wrong PIN, so it is never proposed twice.
-                None if matches!(answer, ChallengeReport::WrongPin(_)) => {
-                    self.cluster.propose(command).await?
-                }
-                None => self.propose(command).await?,
-            }
-        };
-        if let Applied::Concluded(decision) = &applied {
-            self.counters.count(decision);
-        }
-        // The entry may have been proposed twice, because the fate of the first proposal was
-        // unknown.
-        let is_over =
-            matches!(applied, Applied::Refused(Refusal::ChallengeUnknown | Refusal::PinReplaced));
-        let earlier = self.decided_by(open, answer).filter(|_| is_over);
-        let applied = earlier.map_or(applied, Applied::Concluded);
-        if let Applied::Concluded(decision) = &applied {
-            self.notify(open, decision.verdict);
-        }
-        Ok(applied)
-    }
-
-    /// The decision on a login, if this answer has led to it.
-    fn decided_by(&self, open: &OpenChallenge, answer: ChallengeReport) -> Option<Decision> {
-        let decision = decision(&self.cluster, open.unanswered.request)?;
-        let is_so = match (answer, decision.verdict) {
-            (
-                ChallengeReport::Approved(by),
-                Verdict::Accepted(
-                    Acceptance::Approved(device)
-                    | Acceptance::Called(device)
-                    | Acceptance::Replied(device),
-                ),
-            ) => by.device == device,
-            (ChallengeReport::Approved(_), Verdict::Refused(Reason::PinExpired))
-            | (ChallengeReport::Declined(_), Verdict::Refused(Reason::Declined))
-            | (ChallengeReport::Fraud(_), Verdict::Refused(Reason::FraudReported)) => true,
-            _ => false,
-        };
-        is_so.then_some(decision)
-    }
-
     /// Checks the PIN that came with an approval, and returns its revision. A wrong PIN counts.
     async fn approval_pin(
         &self,
@@ -509,7 +433,7 @@ impl Logins {
     }
 
     /// The app's user, if the app has signed `text`.
-    pub(crate) async fn signed(
+    pub(crate) async fn verify_app_signature(
         &self,
         device: DeviceId,
         signature: &[u8],
@@ -524,59 +448,6 @@ impl Logins {
         let key = UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, key.as_bytes());
         let is_signed = key.verify(text.as_bytes(), signature).is_ok();
         if is_signed || Mutant::TrustAnyApp.is_active() { Ok(user) } else { Err(AppError::Unknown) }
-    }
-
-    /// Until `stop`, concludes logins that nobody has answered in time, and logins whose calling
-    /// node has ended. Only the leader does this.
-    #[compiled_here]
-    pub async fn conclude_unanswered(self, stop: CancellationToken) {
-        let mut look = tokio::time::interval(EXPIRY_INTERVAL);
-        loop {
-            tokio::select! {
-                () = stop.cancelled() => return,
-                _ = look.tick() => {}
-            }
-            // If one batch cannot take all of them, the rest does not wait for the next look.
-            while self.conclude_some().await {}
-        }
-    }
-
-    /// Concludes some of them. Returns whether there may be more.
-    async fn conclude_some(&self) -> bool {
-        let status = self.cluster.status();
-        if status.leader != Some(status.node_id) {
-            return false;
-        }
-        let now = clock::now();
-        let commands: Vec<_> = self.cluster.look(|state| {
-            let unanswered =
-                state.open_challenges().expired(now).map(|id| (id, ChallengeReport::None));
-            let abandoned = self.abandoned_calls(state);
-            let abandoned =
-                abandoned.map(|id| (id, ChallengeReport::Unreached(ContactFailure::Abandoned)));
-            let all = unanswered.chain(abandoned).take(CONCLUDED_MAX);
-            all.map(|(challenge, answer)| AnswerChallenge { challenge, answer, sms: None }.into())
-                .collect()
-        });
-        let is_full = commands.len() == CONCLUDED_MAX;
-        if commands.is_empty() {
-            return false;
-        }
-        match self.cluster.propose_many(commands).await {
-            Ok(applied) => {
-                for applied in &applied {
-                    if let Applied::Concluded(decision) = applied {
-                        self.counters.count(decision);
-                    }
-                }
-                is_full && applied.iter().any(|one| matches!(one, Applied::Concluded(_)))
-            }
-            Err(error) => {
-                let error = chain(&error);
-                tracing::debug!(error, "cannot conclude unanswered logins yet");
-                false
-            }
-        }
     }
 }
 
@@ -593,13 +464,13 @@ pub(crate) fn check_time(time: Timestamp) -> Result<(), AppError> {
 fn questions(state: &State, user: UserId, device: DeviceId) -> Vec<ApprovalRequest> {
     let now = clock::now();
     let waiting = state.open_challenges().asking(user);
-    let waiting = waiting.filter(|open| open.expires > now && is_for(state, open, device));
+    let waiting = waiting.filter(|open| open.expires > now && may_answer(state, open, device));
     let has_pin = state.user(user).is_some_and(|user| user.pin.is_some());
     waiting.filter_map(|open| question(state, open, has_pin && needs_pin(open))).collect()
 }
 
 /// Whether the app `device` may answer this login. An app that is being tried answers only that.
-fn is_for(state: &State, open: &OpenChallenge, device: DeviceId) -> bool {
+fn may_answer(state: &State, open: &OpenChallenge, device: DeviceId) -> bool {
     state.device_for(open.unanswered.asker, device).is_some()
 }
 

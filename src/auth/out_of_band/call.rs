@@ -1,4 +1,5 @@
-//! Logins that are approved in a call. `call_dialogue` says what the user hears, and what each key does.
+//! Logins that are approved in a call. `call_dialogue` says what the user hears, and what each key
+//! does.
 //!
 //! The node that has opened the challenge calls the user. If that node ends, no other node calls:
 //! the leader refuses the login, and the user must log in again. If the provider makes the call
@@ -11,8 +12,7 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use watchword_base::error_chain::chain;
-use watchword_base::{clock, compiled_here, log_throttle, random};
-use watchword_cluster::ProposeError;
+use watchword_base::{clock, compiled_here, random};
 use watchword_core::Applied;
 use watchword_core::command::{ChallengeReport, ContactFailure};
 use watchword_core::id::{ChallengeId, DeviceId, UserId};
@@ -59,7 +59,7 @@ impl Calls {
 }
 
 /// The result of calling a user.
-pub(crate) enum CallResult {
+pub(crate) enum UserCallResult {
     /// The login is over, or another node continues it.
     Over,
     /// A provider makes the call itself, and reports the result to the nodes.
@@ -69,7 +69,7 @@ pub(crate) enum CallResult {
 }
 
 /// Whom to call, and what to ask for.
-pub(crate) struct Callee {
+pub(crate) struct CalledUser {
     pub(crate) open: Arc<OpenChallenge>,
     pub(crate) user: UserId,
     phones: Vec<(DeviceId, Phone)>,
@@ -89,14 +89,14 @@ impl Logins {
         &self,
         challenge: ChallengeId,
         why: ContactFailure,
-    ) -> CallResult {
+    ) -> UserCallResult {
         let calling = async {
             let calling = self.call_phones(challenge, why);
             if let Some(calling) = self.calls.end.run_until_cancelled(calling).await {
                 return calling;
             }
             self.unreached(challenge, ContactFailure::Abandoned).await;
-            CallResult::Over
+            UserCallResult::Over
         };
         self.calls.under_way.track_future(calling).await
     }
@@ -112,9 +112,9 @@ impl Logins {
         }
     }
 
-    async fn call_phones(&self, challenge: ChallengeId, mut why: ContactFailure) -> CallResult {
+    async fn call_phones(&self, challenge: ChallengeId, mut why: ContactFailure) -> UserCallResult {
         self.wait_for_line(challenge).await;
-        let Some(callee) = self.callee(challenge).await else { return CallResult::Over };
+        let Some(callee) = self.callee(challenge).await else { return UserCallResult::Over };
         let (carriers, settings) = self.cluster.look(|state| {
             self.backends.deliveries.forget_all_but(state);
             (state.carriers(Medium::Call), state.settings().clone())
@@ -133,19 +133,19 @@ impl Logins {
                 Ok(CallOutcome::Answered(call)) => {
                     match self.run_dialogue(call, &callee, *device).await {
                         Some(why) => why,
-                        None => return CallResult::Over,
+                        None => return UserCallResult::Over,
                     }
                 }
-                Ok(CallOutcome::Placed) => return CallResult::Placed,
+                Ok(CallOutcome::Placed) => return UserCallResult::Placed,
                 Err(error) => unanswered(&error, why),
             };
             // The login may be over, or another node has got the same report from a provider and
             // makes the next call.
             if phones.peek().is_some() && !self.may_call_next(&callee, *device).await {
-                return CallResult::Over;
+                return UserCallResult::Over;
             }
         }
-        CallResult::Unanswered(why)
+        UserCallResult::Unanswered(why)
     }
 
     /// Waits until no earlier call to the same user is under way. Otherwise the phone would be
@@ -167,13 +167,13 @@ impl Logins {
 
     /// Reports that `device` was called in vain. Returns whether this node calls the next
     /// phone.
-    pub(crate) async fn may_call_next(&self, callee: &Callee, device: DeviceId) -> bool {
+    pub(crate) async fn may_call_next(&self, callee: &CalledUser, device: DeviceId) -> bool {
         let Ok(by) = random::bytes().map(u64::from_be_bytes) else { return false };
         let in_vain = ChallengeReport::RangInVain { phone: device, by };
-        self.answer(&callee.open, in_vain).await == Some(Applied::Done)
+        self.try_answer_challenge(&callee.open, in_vain).await == Some(Applied::Done)
     }
 
-    pub(crate) async fn callee(&self, challenge: ChallengeId) -> Option<Callee> {
+    pub(crate) async fn callee(&self, challenge: ChallengeId) -> Option<CalledUser> {
         let find = |state: &State| {
             let open = state.open_challenges().get(challenge)?.clone();
             let user = open.unanswered.user?;
@@ -187,7 +187,7 @@ impl Logins {
             let pin = record.pin.as_deref().filter(|_| !matches!(asker, Asker::Trial(_))).cloned();
             let settings = state.settings();
             let now = clock::now().max(state.time());
-            Some(Callee {
+            Some(CalledUser {
                 open,
                 user,
                 phones,
@@ -229,7 +229,7 @@ impl Logins {
     async fn run_dialogue(
         &self,
         mut call: Call,
-        callee: &Callee,
+        callee: &CalledUser,
         phone: DeviceId,
     ) -> Option<ContactFailure> {
         let sound = |prompt| self.cluster.look(|state| Sound::of(state, (callee.language, prompt)));
@@ -273,23 +273,6 @@ impl Logins {
                 }
             }
         }
-    }
-
-    /// Proposes an answer to a challenge. Returns the result, if it is known. If it is not, the
-    /// login is refused when its time is over.
-    pub(crate) async fn answer(
-        &self,
-        open: &OpenChallenge,
-        answer: ChallengeReport,
-    ) -> Option<Applied> {
-        let answered = self.answer_challenge(open, answer).await;
-        let failed = |error: &ProposeError| {
-            log_throttle::once_a_second("answer", |suppressed| {
-                let error = chain(error);
-                tracing::warn!(error, suppressed, "cannot commit the answer to a challenge");
-            });
-        };
-        answered.inspect_err(failed).ok()
     }
 }
 

@@ -20,7 +20,7 @@ use watchword_core::recording::Prompt;
 use watchword_keys::{KeyError, Keyring, Owner};
 use zeroize::Zeroizing;
 
-use crate::out_of_band::call::Callee;
+use crate::out_of_band::call::CalledUser;
 use crate::{Error, Logins};
 
 /// How often a user may press something wrong, or nothing, in one call.
@@ -28,7 +28,7 @@ const TRIES: u8 = 3;
 /// The key that reports that somebody else is trying to log in.
 pub(crate) const FRAUD: &str = "0";
 /// The key that confirms the report.
-const REALLY: &str = "1";
+const CONFIRM_FRAUD: &str = "1";
 /// The key after a PIN that the user wants to change.
 const CHANGE: char = '*';
 /// How many bytes a [`DialogueState`] may take when it is decoded.
@@ -93,7 +93,7 @@ impl DialogueState {
 /// A call in which the user was asked for something.
 #[derive(Clone, Copy)]
 pub(crate) struct Dialogue<'a> {
-    pub(crate) callee: &'a Callee,
+    pub(crate) callee: &'a CalledUser,
     pub(crate) phone: DeviceId,
     pub(crate) progress: DialogueState,
 }
@@ -110,7 +110,7 @@ impl Dialogue<'_> {
     }
 }
 
-impl Callee {
+impl CalledUser {
     /// The message that asks the user for this.
     pub(crate) fn prompt(&self, step: DialogueStep) -> Prompt {
         match step {
@@ -139,16 +139,16 @@ impl Logins {
         };
         let keys = match keys {
             Ok(keys) => keys,
-            Err(why) => return self.again(dialogue, dialogue.callee.prompt(step), step, why).await,
+            Err(why) => return self.retry(dialogue, dialogue.callee.prompt(step), step, why).await,
         };
         let heard = match step {
             DialogueStep::Login => self.process_login_keys(dialogue, &keys).await,
-            DialogueStep::Fraud if *keys == REALLY => {
-                Ok(self.settle(dialogue.callee, ChallengeReport::Fraud(dialogue.phone)).await)
+            DialogueStep::Fraud if *keys == CONFIRM_FRAUD => {
+                Ok(self.finish_with(dialogue.callee, ChallengeReport::Fraud(dialogue.phone)).await)
             }
             DialogueStep::Fraud => {
                 let why = ContactFailure::WrongKeys;
-                Ok(self.again(dialogue, Prompt::ConfirmFraud, step, why).await)
+                Ok(self.retry(dialogue, Prompt::ConfirmFraud, step, why).await)
             }
             DialogueStep::NewPin { old } => self.process_new_pin(dialogue, old, None, keys).await,
             DialogueStep::PinAgain { old, typed } => {
@@ -176,9 +176,9 @@ impl Logins {
         let Some(pin) = callee.pin.as_ref().filter(|_| keys != FRAUD) else {
             return Ok(match keys {
                 FRAUD if callee.fraud_blocks => dialogue.ask(DialogueStep::Fraud),
-                FRAUD => self.settle(callee, ChallengeReport::Fraud(phone)).await,
-                "" => self.settle(callee, approved(None)).await,
-                _ => self.wrong(dialogue).await,
+                FRAUD => self.finish_with(callee, ChallengeReport::Fraud(phone)).await,
+                "" => self.finish_with(callee, approved(None)).await,
+                _ => self.retry_after_wrong_keys(dialogue).await,
             });
         };
         let (typed, changes) = match keys.strip_suffix(CHANGE) {
@@ -197,7 +197,7 @@ impl Logins {
                     dialogue.ask(DialogueStep::NewPin { old })
                 }
                 true => self.give_up(dialogue, ContactFailure::WrongKeys).await,
-                false => self.settle(callee, approved(Some(old))).await,
+                false => self.finish_with(callee, approved(Some(old))).await,
             });
         }
         let answer = if progress.tries_left > 1 {
@@ -205,8 +205,8 @@ impl Logins {
         } else {
             ChallengeReport::LastWrongPin(phone)
         };
-        Ok(match self.answer(&callee.open, answer).await {
-            Some(Applied::Done) => self.wrong(dialogue).await,
+        Ok(match self.try_answer_challenge(&callee.open, answer).await {
+            Some(Applied::Done) => self.retry_after_wrong_keys(dialogue).await,
             _ => NextPrompt::End(Prompt::Refused),
         })
     }
@@ -221,7 +221,7 @@ impl Logins {
         keys: Zeroizing<String>,
     ) -> Result<NextPrompt, Error> {
         let Dialogue { callee, phone, .. } = dialogue;
-        let unfit = self.again(
+        let unfit = self.retry(
             dialogue,
             Prompt::UnfitPin,
             DialogueStep::NewPin { old },
@@ -246,13 +246,13 @@ impl Logins {
         let shown_by = PinLogin::Call { challenge, phone };
         let approves = ChallengeReport::Approved(Approval { device: phone, pin: None });
         let renew = RenewPin { user, old, shown_by, pin }.into();
-        let renewed = self.answer_by(&callee.open, approves, renew).await?;
+        let renewed = self.propose_answer(&callee.open, approves, renew).await?;
         Ok(NextPrompt::End(final_prompt(approves, Some(renewed))))
     }
 
     /// Whether the user may still replace the PIN with revision `old`. If the PIN was changed or
     /// the user is locked, the call must not go on: it would reveal whether a PIN is right.
-    async fn may_renew(&self, callee: &Callee, old: u64) -> Result<bool, Error> {
+    async fn may_renew(&self, callee: &CalledUser, old: u64) -> Result<bool, Error> {
         self.cluster.catch_up().await?;
         Ok(self.cluster.look(|state| {
             let now = clock::now().max(state.time());
@@ -264,12 +264,12 @@ impl Logins {
         }))
     }
 
-    async fn wrong(&self, dialogue: Dialogue<'_>) -> NextPrompt {
-        self.again(dialogue, Prompt::Again, dialogue.progress.step, ContactFailure::WrongKeys).await
+    async fn retry_after_wrong_keys(&self, dialogue: Dialogue<'_>) -> NextPrompt {
+        self.retry(dialogue, Prompt::Again, dialogue.progress.step, ContactFailure::WrongKeys).await
     }
 
     /// Lets the user try again, unless this was the last try.
-    async fn again(
+    async fn retry(
         &self,
         dialogue: Dialogue<'_>,
         prompt: Prompt,
@@ -289,13 +289,13 @@ impl Logins {
             (_, ContactFailure::Silent | ContactFailure::Machine) => return NextPrompt::Leave(why),
             _ => ChallengeReport::Unreached(why),
         };
-        self.answer(&dialogue.callee.open, answer).await;
+        self.try_answer_challenge(&dialogue.callee.open, answer).await;
         NextPrompt::End(Prompt::Refused)
     }
 
     /// Proposes the answer, and ends the call with the decision.
-    async fn settle(&self, callee: &Callee, answer: ChallengeReport) -> NextPrompt {
-        NextPrompt::End(final_prompt(answer, self.answer(&callee.open, answer).await))
+    async fn finish_with(&self, callee: &CalledUser, answer: ChallengeReport) -> NextPrompt {
+        NextPrompt::End(final_prompt(answer, self.try_answer_challenge(&callee.open, answer).await))
     }
 }
 

@@ -25,7 +25,7 @@ use zeroize::Zeroizing;
 
 use crate::factor::method_order::Channel;
 use crate::out_of_band::application;
-use crate::out_of_band::call::{CallResult, all_calls_unanswered};
+use crate::out_of_band::call::{UserCallResult, all_calls_unanswered};
 use crate::out_of_band::sms_reply::report_url;
 use crate::out_of_band::waiting::wait_for;
 use crate::{Error, Logins};
@@ -205,13 +205,13 @@ impl Logins {
         self.report_with_retry(id, ChallengeReport::Unreached(why)).await;
     }
 
-    /// Like [`Logins::answer`], but tries again until it succeeds or the challenge is over. No
-    /// other node knows the result. Without it, the log would say that the user has not answered,
-    /// although nobody has asked.
+    /// Like [`Logins::try_answer_challenge`], but tries again until it succeeds or the challenge is
+    /// over. No other node knows the result. Without it, the log would say that the user has not
+    /// answered, although nobody has asked.
     async fn report_with_retry(&self, id: ChallengeId, answer: ChallengeReport) -> Option<Applied> {
         loop {
             let open = self.open_challenge(id).filter(|open| open.expires > clock::now())?;
-            match self.answer(&open, answer).await {
+            match self.try_answer_challenge(&open, answer).await {
                 None => tokio::time::sleep(RETRY_PAUSE).await,
                 applied => return applied,
             }
@@ -222,11 +222,11 @@ impl Logins {
     async fn call_first(self, mut fallback: MethodFallback, from: ChallengeMethod) {
         let id = fallback.id;
         match self.call_user(id, fallback.why).await {
-            CallResult::Over => return,
-            CallResult::Unanswered(why) => fallback.why = why,
+            UserCallResult::Over => return,
+            UserCallResult::Unanswered(why) => fallback.why = why,
             // The provider reports to any node how the call ends. That node refuses the login if no
             // other way is tried.
-            CallResult::Placed => {
+            UserCallResult::Placed => {
                 if !fallback.has_channel() || !self.fails(id, from).await {
                     return;
                 }

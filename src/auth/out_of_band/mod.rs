@@ -6,6 +6,7 @@
 pub(crate) mod app;
 pub(crate) mod call;
 pub(crate) mod call_dialogue;
+mod challenge_result;
 mod delivery_host;
 pub(crate) mod fraud_mail;
 pub(crate) mod method_fallback;

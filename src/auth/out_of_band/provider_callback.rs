@@ -27,7 +27,7 @@ impl ProviderCallback<'_> {
 impl Logins {
     /// Checks that a provider for `medium` has signed `callback`. Returns the address at which
     /// phones and providers reach the nodes.
-    pub(crate) fn verified(
+    pub(crate) fn verify_callback(
         &self,
         medium: Medium,
         callback: &ProviderCallback<'_>,

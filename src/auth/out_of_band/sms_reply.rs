@@ -112,7 +112,7 @@ impl Logins {
         &self,
         callback: &ProviderCallback<'_>,
     ) -> Result<(), AppError> {
-        self.verified(Medium::Text, callback)?;
+        self.verify_callback(Medium::Text, callback)?;
         let field = |name| callback.field(name).unwrap_or_default();
         let report = match callback.field("MessageStatus") {
             None => SmsReport::answered(field("From"), field("Body")),
@@ -237,7 +237,7 @@ impl Logins {
         let challenge = open.id;
         let sms = self.cluster.look(State::rules).deduplicates_sms.then_some(text);
         let command = AnswerChallenge { challenge, answer, sms }.into();
-        self.answer_by(open, answer, command).await?;
+        self.propose_answer(open, answer, command).await?;
         Ok(())
     }
 

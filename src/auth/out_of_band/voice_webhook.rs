@@ -14,7 +14,7 @@ use watchword_core::settings::Settings;
 use watchword_delivery::twiml;
 use zeroize::Zeroizing;
 
-use crate::out_of_band::call::{CallResult, Callee, KEY_TIMEOUT, missed};
+use crate::out_of_band::call::{CalledUser, KEY_TIMEOUT, UserCallResult, missed};
 use crate::out_of_band::call_dialogue::{Dialogue, DialogueState, DialogueStep, FRAUD, NextPrompt};
 use crate::{APP_PAGE, AppError, Logins, ProviderCallback};
 
@@ -29,14 +29,14 @@ impl Logins {
     /// # Errors
     /// When the provider has not signed the request, or `progress` was not sealed for this call.
     #[compiled_here]
-    pub async fn next_voice(
+    pub async fn next_twiml(
         &self,
         challenge: ChallengeId,
         phone: DeviceId,
         progress: Option<&str>,
         callback: &ProviderCallback<'_>,
     ) -> Result<String, AppError> {
-        let url = self.verified(Medium::Call, callback)?;
+        let url = self.verify_callback(Medium::Call, callback)?;
         let callee = self.callee(challenge).await;
         let speech = |prompt| {
             self.cluster.look(|state| {
@@ -111,7 +111,7 @@ impl Logins {
         device: DeviceId,
         callback: &ProviderCallback<'_>,
     ) -> Result<(), AppError> {
-        self.verified(Medium::Call, callback)?;
+        self.verify_callback(Medium::Call, callback)?;
         let Some(callee) = self.callee(challenge).await else { return Ok(()) };
         if missed(&callee.open, device) {
             return Ok(());
@@ -133,13 +133,13 @@ impl Logins {
 
     /// Calls the next phone of the user, because nobody was there at `phone`. If there is none, the
     /// node that began the login may know another way.
-    async fn call_next(&self, callee: &Callee, phone: DeviceId, why: ContactFailure) {
+    async fn call_next(&self, callee: &CalledUser, phone: DeviceId, why: ContactFailure) {
         if !self.may_call_next(callee, phone).await {
             return;
         }
         let (logins, challenge) = (self.clone(), callee.open.id);
         tokio::spawn(async move {
-            if let CallResult::Unanswered(why) = logins.call_user(challenge, why).await {
+            if let UserCallResult::Unanswered(why) = logins.call_user(challenge, why).await {
                 logins.refuse_later(challenge, why).await;
             }
         });

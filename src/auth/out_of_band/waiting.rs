@@ -16,7 +16,7 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
 use crate::Error;
-use crate::request_context::recent_decision;
+use crate::login_context::recent_decision;
 
 /// The end of the wait.
 pub(crate) enum WaitEnd {
@@ -58,12 +58,12 @@ impl WatchPosition {
 }
 
 /// The place of a waiting request. When it is dropped, the request is forgotten.
-struct Waiter<'a> {
+struct WaitGuard<'a> {
     waiting: &'a WaitingRequests,
     request: RequestId,
 }
 
-impl Drop for Waiter<'_> {
+impl Drop for WaitGuard<'_> {
     fn drop(&mut self) {
         self.waiting.count.fetch_sub(1, Ordering::Relaxed);
         let mut waiters = self.waiting.waiters();
@@ -89,7 +89,7 @@ impl WaitingRequests {
         let changes = cluster.changes();
         let seen = cluster.look(WatchPosition::of);
         // Dropped after the receiver, which is closed by then.
-        let _place = Waiter { waiting: self, request };
+        let _place = WaitGuard { waiting: self, request };
         self.count.fetch_add(1, Ordering::Relaxed);
         let (decided, woken) = oneshot::channel();
         {

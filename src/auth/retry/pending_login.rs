@@ -27,8 +27,8 @@ use zeroize::Zeroizing;
 
 use crate::examine::Examination;
 use crate::factor::method_order::Channel;
+use crate::login_context::{LoginContext, recent_decision};
 use crate::out_of_band::OutOfBandLogin;
-use crate::request_context::{RequestContext, recent_decision};
 use crate::retry::failure_cache::SLOW;
 use crate::{Credential, Error, Logins, Outcome, RelayedReply, Request};
 
@@ -197,7 +197,7 @@ impl Logins {
     /// Continues a login that waits for its user already, if the request belongs to it.
     pub(crate) async fn join_pending_login(
         &self,
-        context: &RequestContext<'_>,
+        context: &LoginContext<'_>,
     ) -> Result<Option<Examination>, Error> {
         let request = context.request;
         let mark = match response_bytes(request) {

@@ -58,7 +58,7 @@ impl Default for CacheLimits {
 /// What makes two packets copies of one request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RequestKey {
-    slot: Slot,
+    slot: RequestSlot,
     authenticator: Authenticator,
 }
 
@@ -67,13 +67,13 @@ impl RequestKey {
     /// `listener`.
     pub fn new(listener: u16, source: SocketAddr, request: &Packet<'_>) -> Self {
         let Packet { code, identifier, authenticator, .. } = *request;
-        Self { slot: Slot { listener, source, code, identifier }, authenticator }
+        Self { slot: RequestSlot { listener, source, code, identifier }, authenticator }
     }
 }
 
 /// Where a client can have one request outstanding at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct Slot {
+struct RequestSlot {
     listener: u16,
     source: SocketAddr,
     code: Code,
@@ -165,7 +165,7 @@ pub struct CacheUsage {
 pub struct InFlight {
     /// `None` once answered.
     shard: Option<Arc<Mutex<Shard>>>,
-    slot: Slot,
+    slot: RequestSlot,
     generation: u64,
 }
 
@@ -203,7 +203,7 @@ enum ShardLookup {
 #[derive(Debug)]
 struct Shard {
     limits: CacheLimits,
-    entries: HashMap<Slot, Entry>,
+    entries: HashMap<RequestSlot, CacheEntry>,
     /// One place for each answer, the oldest first. When an entry is removed, its place stays, and
     /// its generation shows that it is outdated. Such places are skipped, and removed when they
     /// outnumber the others.
@@ -214,7 +214,7 @@ struct Shard {
 }
 
 #[derive(Debug)]
-struct Entry {
+struct CacheEntry {
     authenticator: Authenticator,
     /// Tells this entry from earlier and later ones in the same slot.
     generation: u64,
@@ -226,7 +226,7 @@ struct Entry {
 
 #[derive(Debug)]
 struct Expiry {
-    slot: Slot,
+    slot: RequestSlot,
     generation: u64,
     expires_ms: u64,
 }
@@ -265,13 +265,19 @@ impl Shard {
         self.generation += 1;
         let generation = self.generation;
         let authenticator = key.authenticator;
-        let entry = Entry { authenticator, generation, reply: None, expires_ms: 0 };
+        let entry = CacheEntry { authenticator, generation, reply: None, expires_ms: 0 };
         self.entries.insert(key.slot, entry);
         self.usage.in_flight += 1;
         ShardLookup::New(generation)
     }
 
-    fn answer(&mut self, slot: Slot, generation: u64, reply: Arc<[u8]>, now_ms: u64) -> bool {
+    fn answer(
+        &mut self,
+        slot: RequestSlot,
+        generation: u64,
+        reply: Arc<[u8]>,
+        now_ms: u64,
+    ) -> bool {
         self.usage.in_flight -= 1;
         self.sweep(now_ms);
         let expires_ms = self.now_ms.saturating_add(self.limits.keep_ms);
@@ -288,20 +294,20 @@ impl Shard {
         true
     }
 
-    fn forget(&mut self, slot: Slot, generation: u64) {
+    fn forget(&mut self, slot: RequestSlot, generation: u64) {
         self.usage.in_flight -= 1;
         if self.is_current(&slot, generation) {
             self.remove(&slot);
         }
     }
 
-    fn is_current(&self, slot: &Slot, generation: u64) -> bool {
+    fn is_current(&self, slot: &RequestSlot, generation: u64) -> bool {
         self.entries.get(slot).is_some_and(|entry| entry.generation == generation)
     }
 
     /// Removes an entry; its place in the queue stays and is outdated.
-    fn remove(&mut self, slot: &Slot) {
-        if let Some(Entry { reply: Some(reply), .. }) = self.entries.remove(slot) {
+    fn remove(&mut self, slot: &RequestSlot) {
+        if let Some(CacheEntry { reply: Some(reply), .. }) = self.entries.remove(slot) {
             self.usage.answers -= 1;
             self.usage.bytes -= reply.len();
         }

@@ -210,7 +210,7 @@ pub fn router(logins: Logins, certificate: Arc<ServerCertificate>) -> Router {
         .route("/text/{login}/{proof}", get(note_lost_sms).post(note_lost_sms))
         .route("/voice/{login}/{device}/end", post(end_call))
         .route("/voice/{login}/{device}", post(begin_voice))
-        .route("/voice/{login}/{device}/{turn}", post(next_voice))
+        .route("/voice/{login}/{device}/{turn}", post(next_twiml))
         .route("/said/{language}/{prompt}", get(recording));
     let (state, origins) = (logins.clone(), own_pages(logins, certificate));
     let routes = Router::new()
@@ -372,7 +372,7 @@ async fn begin_voice(
 }
 
 /// Tells it what to say next.
-async fn next_voice(
+async fn next_twiml(
     State(logins): State<Logins>,
     Path((login, device, turn)): Path<(String, String, String)>,
     news: Form,
@@ -387,7 +387,7 @@ async fn say(
     news: &Form,
 ) -> Result<Response, ApiError> {
     let (login, device) = ids(login, device)?;
-    let said = logins.next_voice(login, device, turn, &provider_report(news)).await?;
+    let said = logins.next_twiml(login, device, turn, &provider_report(news)).await?;
     Ok(([(CONTENT_TYPE, "text/xml")], said).into_response())
 }
 

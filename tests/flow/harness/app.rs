@@ -6,7 +6,7 @@ use tokio::time::sleep;
 use watchword_auth::{AppAnswer, AppError, ApprovalRequest, Subscription};
 use watchword_base::clock;
 use watchword_core::factor::{Algorithm, DIGITS_MIN, Generator, totp};
-use watchword_sim::phone::{Phone, Said};
+use watchword_sim::phone::{Phone, PhoneAnswer};
 
 use super::drive::TICK;
 use super::scene::Scene;
@@ -51,7 +51,11 @@ impl App {
     }
 
     /// Answers a login.
-    pub(crate) async fn answer(&self, login: ApprovalRequest, said: Said) -> Result<(), AppError> {
+    pub(crate) async fn answer(
+        &self,
+        login: ApprovalRequest,
+        said: PhoneAnswer,
+    ) -> Result<(), AppError> {
         let answered = self.phone.clone().answer(self.scene.host(), login, said).await;
         answered.expect("the node answers")
     }
@@ -84,14 +88,14 @@ impl App {
     }
 
     /// Answers the only login that waits. Waits for it if there is none yet.
-    pub(crate) async fn say(&self, said: impl Into<Said>) -> Result<(), AppError> {
+    pub(crate) async fn say(&self, said: impl Into<PhoneAnswer>) -> Result<(), AppError> {
         let login = self.wait_for(1).await.remove(0);
         self.answer(login, said.into()).await
     }
 }
 
 /// An approval with this number, if the login shows one, and with this PIN, unless it is empty.
-pub(crate) fn approval(number: Option<u8>, pin: &str) -> Said {
+pub(crate) fn approval(number: Option<u8>, pin: &str) -> PhoneAnswer {
     let pin = Some(pin.to_owned()).filter(|pin| !pin.is_empty());
-    Said { word: AppAnswer::Approve, number, pin }
+    PhoneAnswer { word: AppAnswer::Approve, number, pin }
 }

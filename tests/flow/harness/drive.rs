@@ -72,7 +72,7 @@ fn simulate(nodes: usize, counters: &Counters, test: Test) {
         Ok(())
     });
     loop {
-        for hand in world.hands.take() {
+        for hand in world.driver_actions.take() {
             hand(&mut sim);
         }
         entropy::set_now(sim.elapsed() + world.leapt.get());

@@ -6,9 +6,9 @@ use std::rc::Rc;
 use tokio::time::sleep;
 use watchword_api::{self as api, DirectoryFields, PhoneSpec};
 use watchword_core::user::device::Contact;
-use watchword_sim::directory::{self, CORP, Said};
+use watchword_sim::directory::{self, CORP, ReplyAttributes};
 use watchword_sim::phone::{Call, hear, next_turn, tell_of_call, tell_of_text};
-use watchword_sim::provider::{self, APP_URL, CARRIER, Errand, Receipt, providers};
+use watchword_sim::provider::{self, APP_URL, CARRIER, ProviderReply, ProviderRequest, providers};
 
 use super::drive::TICK;
 use super::outcome::Outcome as _;
@@ -17,25 +17,28 @@ use super::scene::Scene;
 /// How long the nodes wait for the directory. It is long, so that a test can delay the directory's
 /// answer.
 const DIRECTORY_TIMEOUT_MS: u64 = 10_000;
-/// How often [`Carrier::passcode`] looks for a text before it fails.
+/// How often [`ProviderLog::passcode`] looks for a text before it fails.
 const LOOKS_MAX: usize = 10_000;
 
 /// The provider, with the requests that it has received, oldest first.
 #[derive(Clone, Default)]
-pub(crate) struct Carrier(Rc<RefCell<Vec<Errand>>>);
+pub(crate) struct ProviderLog(Rc<RefCell<Vec<ProviderRequest>>>);
 
 impl Scene {
     /// Adds the directory `corp`. `check` gets a user name, in small letters and with single
     /// blanks, and a password. If it accepts them, it returns the attributes of the directory's
     /// answer.
-    pub(crate) async fn directory(&self, check: impl Fn(&str, &str) -> Option<Said> + 'static) {
-        let badge = self.world.office.badge().expect("a certificate");
-        let check: directory::Check = Rc::new(check);
+    pub(crate) async fn directory(
+        &self,
+        check: impl Fn(&str, &str) -> Option<ReplyAttributes> + 'static,
+    ) {
+        let tls_config = self.world.setup.tls_config().expect("a certificate");
+        let check: directory::PasswordCheck = Rc::new(check);
         let start = move |sim: &mut turmoil::Sim<'static>| {
-            sim.host(CORP, move || directory::run(badge.clone(), check.clone()));
+            sim.host(CORP, move || directory::run(tls_config.clone(), check.clone()));
         };
         self.drive(start).await;
-        let mut spec = directory::directory(self.world.office.fingerprint());
+        let mut spec = directory::directory(self.world.setup.fingerprint());
         if let DirectoryFields::Radius(radius) = &mut spec.fields {
             radius.timeout_ms = Some(DIRECTORY_TIMEOUT_MS);
         }
@@ -44,23 +47,23 @@ impl Scene {
 
     /// Adds a provider of texts, calls and pushes, which does everything that the nodes ask. A text
     /// contains only the passcode.
-    pub(crate) async fn carrier(&self) -> Carrier {
-        let badge = self.world.office.badge().expect("a certificate");
-        let carrier = Carrier::default();
+    pub(crate) async fn carrier(&self) -> ProviderLog {
+        let tls_config = self.world.setup.tls_config().expect("a certificate");
+        let carrier = ProviderLog::default();
         let one = carrier.clone();
-        let porter: provider::Porter = Rc::new(move |errand| {
-            one.0.borrow_mut().push(errand);
-            Receipt::Taken
+        let handler: provider::ProviderHandler = Rc::new(move |request| {
+            one.0.borrow_mut().push(request);
+            ProviderReply::Taken
         });
         let start = move |sim: &mut turmoil::Sim<'static>| {
-            sim.host(CARRIER, move || provider::run(badge.clone(), porter.clone()));
+            sim.host(CARRIER, move || provider::run(tls_config.clone(), handler.clone()));
         };
         self.drive(start).await;
         for message in ["text.message", "text.reply_message"] {
             self.set(message, "{passcode}").await;
         }
         self.set("app.url", APP_URL).await;
-        for provider in providers(self.world.office.fingerprint()) {
+        for provider in providers(self.world.setup.fingerprint()) {
             self.perform(api::PutProvider { body: provider }).await.done();
         }
         carrier
@@ -125,9 +128,9 @@ impl Scene {
     }
 }
 
-impl Carrier {
+impl ProviderLog {
     /// Returns the requests that it has received so far.
-    pub(crate) fn errands(&self) -> Vec<Errand> {
+    pub(crate) fn requests(&self) -> Vec<ProviderRequest> {
         self.0.borrow().clone()
     }
 
@@ -138,26 +141,26 @@ impl Carrier {
 
     /// Returns the phone number and the passcode of text number `number`, counted from zero.
     pub(crate) async fn text(&self, number: usize) -> (String, String) {
-        let is_text = |errand| match errand {
-            Errand::Text { number, text } => Some((number, text)),
-            Errand::Call(..) | Errand::Push(_) => None,
+        let is_text = |request| match request {
+            ProviderRequest::Text { number, text } => Some((number, text)),
+            ProviderRequest::Call(..) | ProviderRequest::Push(_) => None,
         };
-        self.errand(number, is_text).await
+        self.request(number, is_text).await
     }
 
     /// Returns the phone number of call number `number`, counted from zero, and its login.
     pub(crate) async fn call(&self, number: usize) -> (String, Call) {
-        let is_call = |errand| match errand {
-            Errand::Call(number, call) => Some((number, call)),
-            Errand::Text { .. } | Errand::Push(_) => None,
+        let is_call = |request| match request {
+            ProviderRequest::Call(number, call) => Some((number, call)),
+            ProviderRequest::Text { .. } | ProviderRequest::Push(_) => None,
         };
-        self.errand(number, is_call).await
+        self.request(number, is_call).await
     }
 
-    async fn errand<T>(&self, number: usize, is_such: fn(Errand) -> Option<T>) -> T {
+    async fn request<T>(&self, number: usize, is_such: fn(ProviderRequest) -> Option<T>) -> T {
         for _ in 0..LOOKS_MAX {
-            if let Some(errand) = self.errands().into_iter().filter_map(is_such).nth(number) {
-                return errand;
+            if let Some(request) = self.requests().into_iter().filter_map(is_such).nth(number) {
+                return request;
             }
             sleep(TICK).await;
         }

@@ -30,11 +30,11 @@ pub(crate) struct Nas {
     scene: Scene,
     secret: Rc<Secret>,
     port: u16,
-    line: Rc<Line>,
+    line: Rc<NasChannel>,
 }
 
 /// What the client's host shares with the test.
-struct Line {
+struct NasChannel {
     address: String,
     next_identifier: Cell<u8>,
     outgoing: mpsc::UnboundedSender<Datagram>,
@@ -55,7 +55,7 @@ impl Nas {
             sim.lookup(host).to_string()
         });
         let address = address.await;
-        let line = Line { address, next_identifier: Cell::new(0), outgoing, incoming };
+        let line = NasChannel { address, next_identifier: Cell::new(0), outgoing, incoming };
         let scene = scene.clone();
         Self { scene, secret: secret(SECRET), port: RADIUS, line: Rc::new(line) }
     }

@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 use turmoil::Sim;
 use watchword_cluster::{ReadError, Role};
 use watchword_core::node::FOUNDER;
-use watchword_sim::cluster_setup::{Office, admit, wait_until};
+use watchword_sim::cluster_setup::{ClusterSetup, admit, wait_until};
 use watchword_sim::entropy;
 use watchword_sim::host::{self, Handles, Host, all_vote};
 
@@ -29,16 +29,16 @@ const AGREEING: Duration = Duration::from_millis(2_500);
 const LEAP_MAX: Duration = Duration::from_secs(23 * 60 * 60);
 
 /// Something that only the code that drives the simulation can do, between two ticks.
-type Hand = Box<dyn FnOnce(&mut Sim<'static>)>;
+type DriverAction = Box<dyn FnOnce(&mut Sim<'static>)>;
 /// Something that a node does.
 type Work<T> = Box<dyn FnOnce(Handles) -> Pin<Box<dyn Future<Output = T>>>>;
 
 /// Everything around the test.
 pub(super) struct World {
     pub(super) hosts: Vec<Rc<Host>>,
-    pub(super) office: Office,
+    pub(super) setup: ClusterSetup,
     /// What the driver of the simulation must do next.
-    pub(super) hands: RefCell<Vec<Hand>>,
+    pub(super) driver_actions: RefCell<Vec<DriverAction>>,
     /// How far the clocks have jumped in all.
     pub(super) leapt: Cell<Duration>,
     pub(super) counters: Counters,
@@ -50,8 +50,8 @@ impl World {
         let host = |number| Rc::new(Host::new(number, SYNC, SNAPSHOT_AFTER));
         Self {
             hosts: (0..nodes).map(host).collect(),
-            office: Office::new(dir).expect("an office"),
-            hands: RefCell::default(),
+            setup: ClusterSetup::new(dir).expect("an authority"),
+            driver_actions: RefCell::default(),
             leapt: Cell::default(),
             counters,
         }
@@ -92,10 +92,10 @@ impl Scene {
 
     /// Creates the cluster.
     pub(super) async fn set_up(&self) {
-        let World { hosts, office, .. } = &*self.world;
-        office.appoint(&hosts[0], FOUNDER).expect("appointed");
+        let World { hosts, setup, .. } = &*self.world;
+        setup.appoint(&hosts[0], FOUNDER).expect("appointed");
         self.start(&hosts[0]).await;
-        office.found(&hosts[0]).await.expect("a cluster");
+        setup.found(&hosts[0]).await.expect("a cluster");
         for host in &hosts[1..] {
             let node = loop {
                 match admit(&hosts[0], host, 0).await.expect("it is admitted") {
@@ -103,7 +103,7 @@ impl Scene {
                     None => sleep(TICK).await,
                 }
             };
-            office.appoint(host, node).expect("appointed");
+            setup.appoint(host, node).expect("appointed");
             self.start(host).await;
             wait_until(|| all_vote(hosts)).await.expect("it votes");
         }
@@ -122,7 +122,7 @@ impl Scene {
     ) -> T {
         let (to, done) = oneshot::channel();
         let hand = move |sim: &mut Sim<'static>| drop(to.send(act(sim)));
-        self.world.hands.borrow_mut().push(Box::new(hand));
+        self.world.driver_actions.borrow_mut().push(Box::new(hand));
         done.await.expect("the simulation goes on")
     }
 

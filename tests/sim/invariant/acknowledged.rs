@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use watchword_core::user::name::UserName;
 
 use super::{Invariant, Moment};
-use crate::history::{End, Event, Field, Wish};
-use crate::observe::Seen;
+use crate::history::{ChangeRequest, End, Event, Field};
+use crate::observe::NodeObservation;
 
 #[derive(Default)]
 pub(crate) struct Acknowledged {
@@ -31,17 +31,17 @@ impl Acknowledged {
         let (Event::Invoked(number) | Event::Ended(number)) = event else { return Ok(()) };
         let change = &moment.history.changes[number];
         match (&change.wish, event, change.ended) {
-            (Wish::Write(one, version), Event::Invoked(_), _) => {
+            (ChangeRequest::Write(one, version), Event::Invoked(_), _) => {
                 self.possible.insert((*one, *version));
             }
-            (Wish::Write(one, version), Event::Ended(_), Some(End::Done(_))) => {
+            (ChangeRequest::Write(one, version), Event::Ended(_), Some(End::Done(_))) => {
                 self.possible.remove(&(*one, *version));
                 self.texts.insert(*one, *version);
             }
-            (Wish::Write(one, version), Event::Ended(_), Some(End::Refused)) => {
+            (ChangeRequest::Write(one, version), Event::Ended(_), Some(End::Refused)) => {
                 self.possible.remove(&(*one, *version));
             }
-            (Wish::Read(one), Event::Ended(_), Some(End::Done(Some(version)))) => {
+            (ChangeRequest::Read(one), Event::Ended(_), Some(End::Done(Some(version)))) => {
                 let told = self.texts.insert(*one, version).unwrap_or(0);
                 if version != told && !self.possible.remove(&(*one, version)) {
                     return Err(format!(
@@ -49,7 +49,11 @@ impl Acknowledged {
                     ));
                 }
             }
-            (Wish::Add(name), Event::Ended(_), Some(end @ (End::Done(_) | End::Refused))) => {
+            (
+                ChangeRequest::Add(name),
+                Event::Ended(_),
+                Some(end @ (End::Done(_) | End::Refused)),
+            ) => {
                 let name = UserName::canonical(name).map_err(|error| error.to_string())?;
                 match end {
                     End::Refused => self.refused.push(name),
@@ -90,7 +94,11 @@ impl Invariant for Acknowledged {
 
 /// Checks that a node knows every user whose addition it has applied, and no user whose addition
 /// was refused.
-fn knows(added: &[(UserName, u64)], refused: &[UserName], seen: &Seen) -> Result<(), String> {
+fn knows(
+    added: &[(UserName, u64)],
+    refused: &[UserName],
+    seen: &NodeObservation,
+) -> Result<(), String> {
     if let Some(name) = refused.iter().find(|name| seen.state.user_by_name(name).is_some()) {
         return Err(format!(
             "node {} knows {}, whose addition was refused",

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use watchword_core::id::ChallengeId;
 
 use super::{Invariant, Moment};
-use crate::history::{Class, End, Wish};
+use crate::history::{ChangeRequest, Class, End};
 
 #[derive(Default)]
 pub(crate) struct ApprovedOnce {
@@ -16,7 +16,7 @@ pub(crate) struct ApprovedOnce {
 
 /// The user's answers to one challenge.
 #[derive(Default)]
-struct Said {
+struct ChallengeAnswers {
     /// Whether a node has acknowledged an approval, and a refusal.
     acknowledged: [bool; 2],
     /// Whether an approval may have counted.
@@ -40,9 +40,10 @@ impl Invariant for ApprovedOnce {
         for (person, login) in accepted {
             let logins = self.accepted.entry(person).or_default();
             logins.insert(login);
-            let mut questions: BTreeMap<ChallengeId, Said> = BTreeMap::new();
+            let mut questions: BTreeMap<ChallengeId, ChallengeAnswers> = BTreeMap::new();
             for change in &moment.history.changes {
-                let Wish::Answer { person: whose, challenge, approves } = change.wish else {
+                let ChangeRequest::Answer { person: whose, challenge, approves } = change.wish
+                else {
                     continue;
                 };
                 if whose == person {

@@ -2,7 +2,7 @@
 //! passcode, an approval or a bypass.
 
 use super::{Invariant, Moment};
-use crate::history::{Typed, Wish};
+use crate::history::{ChangeRequest, PasscodeEntry};
 
 pub(crate) struct BothFactors;
 
@@ -17,16 +17,17 @@ impl Invariant for BothFactors {
             let stands_in = || {
                 let changes = &moment.history.changes;
                 changes.iter().any(|change| match change.wish {
-                    Wish::Bypass(person) | Wish::Answer { person, approves: true, .. } => {
+                    ChangeRequest::Bypass(person)
+                    | ChangeRequest::Answer { person, approves: true, .. } => {
                         person == login.person
                     }
                     _ => false,
                 })
             };
             let second = match login.typed {
-                Typed::Right(_) => true,
-                Typed::Wrong => false,
-                Typed::Nothing => stands_in(),
+                PasscodeEntry::Right(_) => true,
+                PasscodeEntry::Wrong => false,
+                PasscodeEntry::Nothing => stands_in(),
             };
             if login.password == Some(false) || !second {
                 return Err(format!(

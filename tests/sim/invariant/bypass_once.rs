@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Invariant, Moment};
-use crate::history::{Class, End, Wish};
+use crate::history::{ChangeRequest, Class, End};
 
 #[derive(Default)]
 pub(crate) struct BypassOnce {
@@ -36,7 +36,7 @@ impl Invariant for BypassOnce {
                         Some(End::Done(_)) => change.ended_at.is_some_and(|ended| ended >= at),
                         Some(End::Unknown) | None => true,
                     };
-                    change.wish == Wish::Bypass(login.person) && is_after
+                    change.wish == ChangeRequest::Bypass(login.person) && is_after
                 });
                 (after, granted.count())
             };

@@ -10,7 +10,7 @@ use sha2::{Digest, Sha256};
 use watchword_cluster::{InspectedEntry, NodeId};
 
 use super::{Invariant, Logs, Moment};
-use crate::observe::{Ballot, Seen};
+use crate::observe::{Ballot, NodeObservation};
 
 /// An index, and the leader that made the entry there.
 type Place = (u64, Ballot);
@@ -25,7 +25,11 @@ pub(crate) struct LogMatching {
 }
 
 impl LogMatching {
-    fn check_content(&mut self, seen: &Seen, entry: &InspectedEntry) -> Result<(), String> {
+    fn check_content(
+        &mut self,
+        seen: &NodeObservation,
+        entry: &InspectedEntry,
+    ) -> Result<(), String> {
         let digest: [u8; 32] = Sha256::digest(&entry.content).into();
         let place = (entry.index, entry.leader);
         let (first, by) = *self.entries.entry(place).or_insert((digest, seen.node));
@@ -39,7 +43,11 @@ impl LogMatching {
     }
 
     /// The entry before may be unknown, because a snapshot covers it.
-    fn check_before(&mut self, seen: &Seen, changed: &[InspectedEntry]) -> Result<(), String> {
+    fn check_before(
+        &mut self,
+        seen: &NodeObservation,
+        changed: &[InspectedEntry],
+    ) -> Result<(), String> {
         let log = self.logs.follow(seen);
         for InspectedEntry { index, leader, .. } in changed {
             let before = index.checked_sub(1).and_then(|index| log.get(&index).copied());

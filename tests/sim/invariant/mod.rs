@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use watchword_radius::packet::Code;
 
 use crate::history::{Event, History};
-use crate::observe::{Ballot, Seen};
+use crate::observe::{Ballot, NodeObservation};
 
 mod acknowledged;
 mod approved_once;
@@ -31,7 +31,7 @@ mod shut_out;
 /// A moment at which the invariants are checked.
 pub(crate) struct Moment<'a> {
     /// The running nodes.
-    pub(crate) nodes: &'a [Seen],
+    pub(crate) nodes: &'a [NodeObservation],
     /// The logins and changes so far.
     pub(crate) history: &'a History,
     /// The place of the first event since the last check.
@@ -53,7 +53,7 @@ impl Moment<'_> {
     }
 
     /// Returns the node that has applied the most entries.
-    pub(crate) fn furthest(&self) -> Option<&Seen> {
+    pub(crate) fn furthest(&self) -> Option<&NodeObservation> {
         self.nodes.iter().max_by_key(|seen| seen.applied)
     }
 }
@@ -65,7 +65,7 @@ struct Logs(BTreeMap<usize, BTreeMap<u64, Ballot>>);
 impl Logs {
     /// Applies the latest changes of a host's log, and returns the log. It does not contain entries
     /// that a snapshot covers: the node may have had others there that were never committed.
-    fn follow(&mut self, seen: &Seen) -> &BTreeMap<u64, Ballot> {
+    fn follow(&mut self, seen: &NodeObservation) -> &BTreeMap<u64, Ballot> {
         let log = self.0.entry(seen.host).or_default();
         if let Some(changed) = &seen.changed {
             let from = changed.first().map_or(seen.bounds.1 + 1, |entry| entry.index);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Invariant, Moment};
-use crate::history::Typed;
+use crate::history::PasscodeEntry;
 
 #[derive(Default)]
 pub(crate) struct PasscodeOnce {
@@ -19,7 +19,7 @@ impl Invariant for PasscodeOnce {
     fn check(&mut self, moment: &Moment<'_>) -> Result<(), String> {
         for number in moment.accepted() {
             let login = &moment.history.logins[number];
-            let Typed::Right(used) = login.typed else { continue };
+            let PasscodeEntry::Right(used) = login.typed else { continue };
             let first = *self.accepted.entry((login.person, used)).or_insert(number);
             let before = &moment.history.logins[first];
             let is_same = login.session.is_some()

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use watchword_core::id::ChallengeId;
 
 use super::{Invariant, Moment};
-use crate::history::{Event, Typed};
+use crate::history::{Event, PasscodeEntry};
 
 #[derive(Default)]
 pub(crate) struct ReachedOnce {
@@ -27,7 +27,7 @@ impl Invariant for ReachedOnce {
             match event {
                 Event::Sent(number) => {
                     let login = &moment.history.logins[number];
-                    let asks = login.typed == Typed::Nothing;
+                    let asks = login.typed == PasscodeEntry::Nothing;
                     self.counts.entry(login.person).or_default()[0] += usize::from(asks);
                 }
                 Event::Reached(person, called_for) => {

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use super::{Invariant, Moment};
-use crate::history::{End, Event, Wish};
+use crate::history::{ChangeRequest, End, Event};
 
 #[derive(Default)]
 pub(crate) struct ShutOut {
@@ -26,11 +26,13 @@ impl Invariant for ShutOut {
             let change = &moment.history.changes[change];
             match (&change.wish, event, change.ended) {
                 // From now on the user may log in again at any time.
-                (Wish::Open(person), Event::Invoked(_), _) => drop(self.shut.remove(person)),
-                (Wish::Shut(person), Event::Ended(_), Some(End::Done(_))) => {
+                (ChangeRequest::Open(person), Event::Invoked(_), _) => {
+                    self.shut.remove(person);
+                }
+                (ChangeRequest::Shut(person), Event::Ended(_), Some(End::Done(_))) => {
                     self.shut.insert(*person, place);
                 }
-                (Wish::Rotate(nas), Event::Ended(_), Some(End::Done(_))) => {
+                (ChangeRequest::Rotate(nas), Event::Ended(_), Some(End::Done(_))) => {
                     self.rotated.insert(*nas, place);
                 }
                 _ => {}

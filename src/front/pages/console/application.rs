@@ -11,8 +11,8 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
-    Action, Actions, Card, Cell, Changes, Columns, Facts, Field, Form, Secret, Table, Text, Tone,
-    View, capital,
+    Action, Actions, Card, CardColumns, Cell, Changes, Facts, Field, Form, SecretBox, Table, Text,
+    Tone, View, capital,
 };
 use crate::console::form_data::FormData;
 use crate::console::request::ConsoleRequest;
@@ -108,7 +108,7 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         link("Remove", "remove").dangerous().when(may_remove),
     ];
     let mut columns =
-        Columns { wide: Vec::new(), narrow: vec![Card::new("Policy").with(policy(&client))] };
+        CardColumns { wide: Vec::new(), narrow: vec![Card::new("Policy").with(policy(&client))] };
     if cx.may::<ListAttempts>() {
         let latest = sign_ins::latest(
             &cx,
@@ -404,7 +404,7 @@ async fn add_key(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         };
         let made = cx.call(AddKey { name: name.clone(), body }).await?;
         let card = Card::of(Text::new("Copy it into the program. It is shown only now."))
-            .with_all(made.secret.map(|text| Secret { text }));
+            .with_all(made.secret.map(|text| SecretBox { text }));
         let back = Actions::new([Action::link(format!("Back to {name}"), &page)]);
         cx.show(View::new(format!("The key of {name}")).with(card).with(back))
     })

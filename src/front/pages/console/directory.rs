@@ -10,7 +10,7 @@ use watchword_api::{
 use watchword_sign_in::PageResult;
 
 use crate::console::component::{
-    Action, Card, Cell, Changes, Columns, Facts, Field, Form, Table, Text, Tone, View, capital,
+    Action, Card, CardColumns, Cell, Changes, Facts, Field, Form, Table, Text, Tone, View, capital,
 };
 use crate::console::form_data::FormData;
 use crate::console::overview;
@@ -75,7 +75,7 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
                 .when(cx.may::<RemoveDirectory>()),
         ];
         let view = View::new(&directory.name).offering(actions.into_iter().flatten());
-        view.with(Columns {
+        view.with(CardColumns {
             wide: vec![test],
             narrow: vec![Card::new("How it is asked").with(facts(&directory))],
         })

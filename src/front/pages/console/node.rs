@@ -12,7 +12,7 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
-    Action, Actions, Card, Cell, Live, Secret, Table, Text, Tone, View, capital, figure,
+    Action, Actions, Card, Cell, Live, SecretBox, Table, Text, Tone, View, capital, figure,
 };
 use crate::console::overview;
 use crate::console::request::ConsoleRequest;
@@ -226,7 +226,7 @@ async fn joining(cx: &ConsoleRequest, leaving: Option<u64>) -> Result<Card, Page
         token.expires
     );
     Ok(Card::of(Text::new(how))
-        .with(Secret { text })
+        .with(SecretBox { text })
         .with(Actions::new([Action::link("Back to the nodes", "nodes")])))
 }
 

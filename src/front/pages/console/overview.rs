@@ -8,8 +8,8 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
-    Action, Card, Cell, Chart, Columns, Count, Counts, Live, Table, Text, Tone, View, capital,
-    counted, figure,
+    Action, Card, CardColumns, Cell, Chart, Count, Counters, Live, Table, Text, Tone, View,
+    capital, counted, figure,
 };
 use crate::console::form_data::FormData;
 use crate::console::people::person;
@@ -33,7 +33,7 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
         cx.call_if_allowed(CountPeople {}),
         cx.call_if_allowed(CountLogins { query: UsageQuery::default() }),
     )?;
-    let mut columns = Columns { wide: Vec::new(), narrow: Vec::new() };
+    let mut columns = CardColumns { wide: Vec::new(), narrow: Vec::new() };
     if status.is_some() {
         let nodes = Live::new("nodes?brief=yes", node::table(&cx, true).await?);
         columns.wide.push(
@@ -142,7 +142,7 @@ pub(super) fn notices(cx: &ConsoleRequest, alerts: &[AlertView]) -> Vec<Text> {
     notices
 }
 
-fn counts(people: &PeopleReport) -> Counts {
+fn counts(people: &PeopleReport) -> Counters {
     let all = [
         (UserStatus::Unenrolled, "not enrolled", "have no method yet"),
         (UserStatus::Locked, "locked out", "too many wrong tries"),
@@ -159,7 +159,7 @@ fn counts(people: &PeopleReport) -> Counts {
         note,
         to: people::list::page_of(status, ""),
     };
-    Counts { counts: known.map(count).collect() }
+    Counters { counts: known.map(count).collect() }
 }
 
 fn reasons(usage: &UsageReport) -> Table {

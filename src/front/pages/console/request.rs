@@ -12,7 +12,7 @@ use watchword_sign_in::{Page, PageError, PageResult, Site, Visitor, render_as};
 use crate::console::SECTIONS;
 use crate::console::component::{Card, Form, Prose, Text, View, sentence};
 use crate::console::form_data::FormData;
-use crate::console::route::Needs;
+use crate::console::route::RequiredPermission;
 use crate::console::url::address;
 
 /// Somebody who is signed in to the console. A handler that takes one runs for nobody else, and not
@@ -46,7 +46,7 @@ impl FromRequest<Site> for ConsoleRequest {
             sent: None,
             file: Bytes::new(),
         };
-        if let Some(Needs(needs)) = parts.extensions.get()
+        if let Some(RequiredPermission(needs)) = parts.extensions.get()
             && !cx.caller.has(*needs)
         {
             let permission = needs.name();

@@ -15,7 +15,7 @@ pub(crate) struct Route {
 
 /// The permission that a route needs, as an extension of its requests.
 #[derive(Clone, Copy)]
-pub(super) struct Needs(pub(super) Permission);
+pub(super) struct RequiredPermission(pub(super) Permission);
 
 impl Route {
     /// `needs` comes from the operation that the page is for, such as `BlockUser::NEEDS`. In `path`, a
@@ -25,7 +25,7 @@ impl Route {
     }
 
     pub(super) fn add_to(self, router: Router<Site>) -> Router<Site> {
-        router.route(self.path, self.handler.layer(Extension(Needs(self.needs))))
+        router.route(self.path, self.handler.layer(Extension(RequiredPermission(self.needs))))
     }
 }
 

@@ -26,7 +26,7 @@ const NUMBERED: [Offer; 3] = [Offer::Text, Offer::Call, Offer::Token];
 /// A method that somebody wants to add, as far as it is known.
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct NewMethod {
+pub(crate) struct NewMethodForm {
     kind: String,
     number: String,
     extension: String,
@@ -36,7 +36,7 @@ pub(crate) struct NewMethod {
     attestation: String,
 }
 
-impl NewMethod {
+impl NewMethodForm {
     /// What is to be added. `None`: there is no such thing.
     fn offer(&self) -> Option<Offer> {
         offer_named(&self.kind)
@@ -61,13 +61,13 @@ pub(crate) fn instead_of(tried: &EnrolmentView) -> String {
 struct ChooseMethodPage {
     page: Page,
     account: AccountView,
-    new: NewMethod,
+    new: NewMethodForm,
     replaced: Vec<OwnMethod>,
 }
 
 pub(crate) async fn choose(
     ConfirmedUser(person): ConfirmedUser,
-    Query(new): Query<NewMethod>,
+    Query(new): Query<NewMethodForm>,
     Query(last_action): Query<LastAction>,
 ) -> PageResult {
     let replaced = new.replaced(&person);
@@ -84,7 +84,7 @@ pub(crate) async fn choose(
 #[template(path = "portal/number.html")]
 struct NumberPage {
     page: Page,
-    new: NewMethod,
+    new: NewMethodForm,
 }
 
 /// A passkey to make.
@@ -92,7 +92,7 @@ struct NumberPage {
 #[template(path = "portal/passkey.html")]
 struct PasskeyPage {
     page: Page,
-    new: NewMethod,
+    new: NewMethodForm,
     options: PasskeyOptions,
 }
 
@@ -100,12 +100,12 @@ struct PasskeyPage {
 pub(crate) async fn describe(
     ConfirmedUser(PortalUser { visitor, account, page }): ConfirmedUser,
     Path(kind): Path<String>,
-    Query(NewMethod { replaces, .. }): Query<NewMethod>,
+    Query(NewMethodForm { replaces, .. }): Query<NewMethodForm>,
 ) -> PageResult {
     let offer = offer_named(&kind).ok_or_else(not_offered)?;
     account.check(offer)?;
     // A link must not fill in somebody else's number.
-    let new = NewMethod { kind, replaces, ..NewMethod::default() };
+    let new = NewMethodForm { kind, replaces, ..NewMethodForm::default() };
     match offer {
         Offer::Passkey => {
             render(&PasskeyPage { page, new, options: visitor.call(ShowPasskeyOptions {}).await? })
@@ -116,7 +116,7 @@ pub(crate) async fn describe(
 }
 
 /// Begins to add a method. What needs a number or a passkey asks for that first.
-pub(crate) async fn begin(person: PortalUser, Form(new): Form<NewMethod>) -> PageResult {
+pub(crate) async fn begin(person: PortalUser, Form(new): Form<NewMethodForm>) -> PageResult {
     let is_numbered = new.offer().is_some_and(|offer| NUMBERED.contains(&offer));
     let is_passkey = new.offer() == Some(Offer::Passkey);
     if is_numbered && new.number.is_empty() || is_passkey && new.attestation.is_empty() {

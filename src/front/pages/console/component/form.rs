@@ -106,7 +106,7 @@ impl Form {
     }
 
     fn has_file(&self) -> bool {
-        self.fields.iter().any(|field| matches!(field.kind, Kind::Input("file")))
+        self.fields.iter().any(|field| matches!(field.kind, FieldKind::Input("file")))
     }
 
     /// A page has a filter and one other form at most.
@@ -169,11 +169,11 @@ pub(crate) struct Field {
     label: String,
     hint: String,
     value: String,
-    kind: Kind,
+    kind: FieldKind,
     is_required: bool,
 }
 
-enum Kind {
+enum FieldKind {
     /// With its type in HTML.
     Input(&'static str),
     Lines,
@@ -184,33 +184,33 @@ enum Kind {
 }
 
 impl Field {
-    fn new(name: &'static str, label: &str, kind: Kind) -> Self {
+    fn new(name: &'static str, label: &str, kind: FieldKind) -> Self {
         let (hint, value) = Default::default();
         Self { name, label: label.to_owned(), hint, value, kind, is_required: false }
     }
 
     pub(crate) fn text(name: &'static str, label: &str) -> Self {
-        Self::new(name, label, Kind::Input("text"))
+        Self::new(name, label, FieldKind::Input("text"))
     }
 
     pub(crate) fn secret(name: &'static str, label: &str) -> Self {
-        Self::new(name, label, Kind::Input("password"))
+        Self::new(name, label, FieldKind::Input("password"))
     }
 
     pub(crate) fn file(name: &'static str, label: &str) -> Self {
-        Self::new(name, label, Kind::Input("file"))
+        Self::new(name, label, FieldKind::Input("file"))
     }
 
     pub(crate) fn lines(name: &'static str, label: &str) -> Self {
-        Self::new(name, label, Kind::Lines)
+        Self::new(name, label, FieldKind::Lines)
     }
 
     pub(crate) fn check(name: &'static str, label: &str, is_on: bool) -> Self {
-        Self::new(name, label, Kind::Check).value(if is_on { "yes" } else { "" })
+        Self::new(name, label, FieldKind::Check).value(if is_on { "yes" } else { "" })
     }
 
     pub(crate) fn hidden(name: &'static str, value: impl Into<String>) -> Self {
-        Self::new(name, "", Kind::Hidden).value(value)
+        Self::new(name, "", FieldKind::Hidden).value(value)
     }
 
     /// One of these values, each with its label.
@@ -220,7 +220,7 @@ impl Field {
         options: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>,
     ) -> Self {
         let options = options.into_iter().map(|(value, label)| (value.into(), label.into()));
-        Self::new(name, label, Kind::Choice(options.collect()))
+        Self::new(name, label, FieldKind::Choice(options.collect()))
     }
 
     pub(crate) fn hint(self, hint: impl Into<String>) -> Self {
@@ -237,8 +237,8 @@ impl Field {
 
     fn filled(self, sent: &FormData) -> Self {
         match self.kind {
-            Kind::Input("password" | "file") | Kind::Hidden => self,
-            Kind::Input(_) | Kind::Lines | Kind::Choice(_) | Kind::Check => {
+            FieldKind::Input("password" | "file") | FieldKind::Hidden => self,
+            FieldKind::Input(_) | FieldKind::Lines | FieldKind::Choice(_) | FieldKind::Check => {
                 let value = sent.get(self.name).to_owned();
                 self.value(value)
             }

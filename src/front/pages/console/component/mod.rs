@@ -115,7 +115,7 @@ impl Text {
 /// Something that is shown once, to be copied.
 #[derive(Template)]
 #[template(path = "console/secret.html")]
-pub(super) struct Secret {
+pub(super) struct SecretBox {
     pub(super) text: String,
 }
 
@@ -162,7 +162,7 @@ pub(super) fn boxed(
 /// Cards side by side, where there is room.
 #[derive(Template)]
 #[template(path = "console/columns.html")]
-pub(super) struct Columns {
+pub(super) struct CardColumns {
     pub(super) wide: Vec<Card>,
     pub(super) narrow: Vec<Card>,
 }
@@ -170,7 +170,7 @@ pub(super) struct Columns {
 /// Figures, each of which opens its list.
 #[derive(Template)]
 #[template(path = "console/counts.html")]
-pub(super) struct Counts {
+pub(super) struct Counters {
     pub(super) counts: Vec<Count>,
 }
 

@@ -7,7 +7,7 @@ use watchword_api::{
 };
 use watchword_sign_in::PageResult;
 
-use crate::console::component::{Actions, Card, Field, Form, Secret, Text, View};
+use crate::console::component::{Actions, Card, Field, Form, SecretBox, Text, View};
 use crate::console::form_data::FormData;
 use crate::console::people::help_desk::{back, page};
 use crate::console::people::person::{PersonRecord, page_of};
@@ -133,7 +133,7 @@ async fn new_pin(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         let body = PinSpec { pin: None, temporary: true };
         let new = cx.call(SetPin { user: person.username(), body }).await?;
         let card = Card::of(Text::new("Tell it to the person. It is shown only now."))
-            .with(Secret { text: new.pin });
+            .with(SecretBox { text: new.pin });
         cx.show(View::new(format!("New PIN: {}", person.name())).with(card).with(back(&person)))
     })
     .await

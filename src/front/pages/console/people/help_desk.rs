@@ -11,7 +11,7 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
-    Action, Actions, Card, Field, Form, Secret, Text, Tone, View, sentence,
+    Action, Actions, Card, Field, Form, SecretBox, Text, Tone, View, sentence,
 };
 use crate::console::people::person::{PersonRecord, is_enrolled, name_of, state_of};
 use crate::console::request::ConsoleRequest;
@@ -167,7 +167,7 @@ async fn invite(cx: &ConsoleRequest, person: &PersonRecord, replaces: Option<&st
         "No mail went out.",
         sentence(&why),
     ));
-    cx.show(view.with(card.with(Secret { text: code }).with_all(link)).with(back(person)))
+    cx.show(view.with(card.with(SecretBox { text: code }).with_all(link)).with(back(person)))
 }
 
 /// A page with one form about the person.

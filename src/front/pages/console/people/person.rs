@@ -10,7 +10,7 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
-    Action, Actions, Card, Cell, Columns, Live, Table, Text, Tone, View, capital, counted,
+    Action, Actions, Card, CardColumns, Cell, Live, Table, Text, Tone, View, capital, counted,
 };
 use crate::console::people::{account, help_desk};
 use crate::console::request::ConsoleRequest;
@@ -109,7 +109,7 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         .filter(|all| !all.is_empty())
         .map(|all| Card::new("Confirmations").with(confirmed(&all)));
     let narrow = [Some(methods(&cx, &person)), confirmations, account::card(&cx, &person)];
-    cx.show(view.with(Columns {
+    cx.show(view.with(CardColumns {
         wide: history.into_iter().chain(changes).collect(),
         narrow: narrow.into_iter().flatten().collect(),
     }))

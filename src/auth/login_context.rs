@@ -34,11 +34,11 @@ pub(crate) enum UserLookup<'a> {
     /// Nobody has this name.
     Unknown,
     /// The request is a login of this user.
-    User(RequestContext<'a>),
+    User(LoginContext<'a>),
 }
 
 /// The login being examined: a known user, at a moment.
-pub(crate) struct RequestContext<'a> {
+pub(crate) struct LoginContext<'a> {
     pub(crate) request: &'a Request,
     pub(crate) now: Timestamp,
     pub(crate) id: UserId,
@@ -86,7 +86,7 @@ impl<'a> UserLookup<'a> {
         let has_phone = devices.iter().any(|(_, device)| device.phone().is_some());
         let providers = if has_phone { state.providers() } else { Vec::new() };
         let provider_media = providers.iter().map(|(_, provider)| provider.fields.gateway.medium());
-        Self::User(RequestContext {
+        Self::User(LoginContext {
             request,
             now,
             id,
@@ -118,7 +118,7 @@ impl<'a> UserLookup<'a> {
     }
 }
 
-impl RequestContext<'_> {
+impl LoginContext<'_> {
     /// Whether `state` shows the same factors of the user.
     pub(crate) fn is_current(&self, state: &State) -> bool {
         let Some(now) = state.user(self.id) else { return false };
