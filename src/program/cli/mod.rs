@@ -48,12 +48,12 @@ enum Command {
     /// Show the state of the node and the cluster
     Status(command::cluster::status::StatusArgs),
     /// Join a cluster, and run the node
-    Join(command::cluster::members::JoinArgs),
+    Join(host::join::JoinArgs),
     /// List the nodes of the cluster
     Members(command::cluster::members::MembersArgs),
     /// Tokens that let nodes join
     #[command(subcommand)]
-    Token(command::cluster::members::TokenCommand),
+    Token(command::cluster::join_tokens::TokenCommand),
     /// Show the nodes' clocks, or confirm that they are right
     Clock(command::cluster::clock::ClockArgs),
     /// Hand leadership to another node
@@ -153,6 +153,15 @@ struct NodeArgs {
     request: Option<String>,
 }
 
+// The options of a command that only lists something.
+#[derive(Args)]
+struct ListArgs {
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: terminal::output::FormatArgs,
+}
+
 /// Why a command has failed: one line for the user.
 #[derive(Debug)]
 struct Failure(String);
@@ -199,9 +208,9 @@ fn run(command: Command) -> Done {
         Command::Serve(args) => host::ownership::keeping(&args.node, || host::serve::serve(&args)),
         Command::Check(args) => host::check::run(&args),
         Command::Status(args) => command::cluster::status::run(&args),
-        Command::Join(args) => command::cluster::members::join(&args),
+        Command::Join(args) => host::join::run(&args),
         Command::Members(args) => command::cluster::members::members(&args),
-        Command::Token(command) => command::cluster::members::token(command),
+        Command::Token(command) => command::cluster::join_tokens::run(command),
         Command::Clock(args) => command::cluster::clock::run(&args),
         Command::Transfer(args) => command::cluster::members::transfer(&args),
         Command::Drain(args) => command::cluster::members::drain(&args),

@@ -6,14 +6,8 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use serde::{Deserialize, Serialize};
-
-use crate::cli::client::connection::Connection;
-use crate::cli::client::transport::TransportError;
-use crate::cli::terminal::input::{ask, ask_openly, read_text};
-use crate::cli::terminal::output::print_line;
-use crate::cli::{Done, Failure, NODE_FILE};
 use hyper::StatusCode;
+use serde::{Deserialize, Serialize};
 use watchword_admin::parse_authorities;
 use watchword_api::{
     CallError, CreateSession, LoginState, LoginStep, LoginView, ShowCaller, SignIn, SignOut,
@@ -21,6 +15,12 @@ use watchword_api::{
 use watchword_base::error_chain::chain;
 use watchword_core::directory::Trust;
 use watchword_keys::{read_private, replace_private};
+
+use crate::cli::client::connection::Connection;
+use crate::cli::client::transport::TransportError;
+use crate::cli::terminal::input::{ask, ask_openly, read_text};
+use crate::cli::terminal::output::print_line;
+use crate::cli::{Done, Failure, NODE_FILE};
 
 /// How long one request waits for an answer in the app, in seconds.
 const WAIT_SECONDS: u64 = 30;

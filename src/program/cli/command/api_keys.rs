@@ -4,13 +4,13 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use watchword_api::{AddKey, KeySpec, KeyView, ListKeys, RemoveKey};
+use watchword_core::id::AccessId;
 
 use crate::cli::terminal::input::read_text;
 use crate::cli::terminal::local_time::localised;
 use crate::cli::terminal::output::{Format, FormatArgs, Listing, print_exactly, print_line, table};
-use crate::cli::{Done, Failure, NodeArgs};
-use watchword_api::{AddKey, KeySpec, KeyView, ListKeys, RemoveKey};
-use watchword_core::id::AccessId;
+use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 
 /// The length of a day in a time, such as 2026-12-31.
 const DAY: usize = "2026-12-31".len();
@@ -18,19 +18,19 @@ const DAY: usize = "2026-12-31".len();
 #[derive(Subcommand)]
 pub(crate) enum KeyCommand {
     /// Make a key for a program; it is shown once
-    Add(AddArgs),
+    Add(AddKeyArgs),
     /// List the keys, without their secrets
     #[command(after_help = "Example:\n  watchword key list")]
     List(ListArgs),
     /// Remove a key; no node accepts it afterwards
-    Remove(RemoveArgs),
+    Remove(RemoveKeyArgs),
 }
 
 #[derive(Args)]
 #[command(after_help = "Examples:\n  watchword key add shop\n  \
                   watchword key add intranet --permission users.edit --group staff --expires 365d\n\n\
                   The program shows the key as a bearer token, or as the password of HTTP Basic (see docs/sdk.md).")]
-pub(crate) struct AddArgs {
+pub(crate) struct AddKeyArgs {
     /// The client that the program is: one that was added by `client add sdk`
     client: String,
     /// A name for this key, such as the host that has it
@@ -56,16 +56,8 @@ pub(crate) struct AddArgs {
 }
 
 #[derive(Args)]
-pub(crate) struct ListArgs {
-    #[command(flatten)]
-    node: NodeArgs,
-    #[command(flatten)]
-    format: FormatArgs,
-}
-
-#[derive(Args)]
 #[command(after_help = "Example:\n  watchword key remove 0123456789abcdef0123456789abcdef")]
-pub(crate) struct RemoveArgs {
+pub(crate) struct RemoveKeyArgs {
     /// Id of the key, as `key list` shows it
     key: String,
     #[command(flatten)]
@@ -75,7 +67,7 @@ pub(crate) struct RemoveArgs {
 pub(crate) fn run(command: KeyCommand) -> Done {
     match command {
         KeyCommand::Add(args) => {
-            let AddArgs { client, label, permissions, groups, expires, node, format, .. } = args;
+            let AddKeyArgs { client, label, permissions, groups, expires, node, format, .. } = args;
             let seconds = expires.map(|time| time.as_secs());
             let certificate = args.certificate_file.as_deref().map(read_text).transpose()?;
             let spec = KeySpec { label, permissions, groups, seconds, certificate };

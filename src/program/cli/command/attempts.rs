@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use clap::Args;
+use watchword_api::{AttemptQuery, AttemptView, ListAttempts, PAGE_MAX, Records};
 
 use super::audit::{WAIT_SECONDS, all_records, ms_ago};
 use crate::cli::client::connection::Connection;
@@ -10,7 +11,6 @@ use crate::cli::terminal::output::{
     Format, FormatArgs, Listing, inert, print_csv, print_exactly, print_line, table,
 };
 use crate::cli::{Done, Failure, NodeArgs};
-use watchword_api::{AttemptQuery, AttemptView, ListAttempts, PAGE_MAX, Records};
 
 #[derive(Args)]
 #[command(

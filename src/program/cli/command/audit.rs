@@ -4,15 +4,15 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use serde::Serialize;
+use watchword_api::{
+    AuditQuery, AuditView, FieldView, ListChanges, PAGE_MAX, Records, VerifyHistory,
+};
+use watchword_base::clock;
 
 use crate::cli::client::connection::Connection;
 use crate::cli::terminal::local_time::localised;
 use crate::cli::terminal::output::{FormatArgs, inert, print_csv, print_line, table};
 use crate::cli::{Done, Failure, NodeArgs};
-use watchword_api::{
-    AuditQuery, AuditView, FieldView, ListChanges, PAGE_MAX, Records, VerifyHistory,
-};
-use watchword_base::clock;
 
 /// How long a request waits for the next record.
 pub(super) const WAIT_SECONDS: u64 = 30;

@@ -3,25 +3,21 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, Subcommand};
-use serde::de::DeserializeOwned;
 use watchword_api::{
     AddApplication, ClientEdit, ClientProtocol, ClientSpec, ClientType, ClientView,
     EditApplication, ListApplications, PolicyChange, RadiusChange, RadsecChange, RemoveApplication,
     SdkChange, ShowApplication,
 };
+use watchword_base::clock::in_ms;
 use watchword_core::client::{PasscodeInput, Requirement, Scope};
-use zeroize::Zeroizing;
 
 use crate::cli::client::connection::Connection;
 use crate::cli::terminal::confirm::YesArgs;
-use crate::cli::terminal::input::read_text;
+use crate::cli::terminal::input::{read_secret, read_texts};
 use crate::cli::terminal::output::{FormatArgs, Listing, print_line, properties, table};
-use crate::cli::{Done, Failure, NodeArgs};
-use watchword_base::clock::in_ms;
-use watchword_base::text::certain;
-use watchword_keys::read_private;
+use crate::cli::terminal::value_parser::{words, yes_or_no};
+use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 
 /// How many learnt addresses the table shows. `--format json` shows all of them.
 const PLACES_MAX: usize = 20;
@@ -30,19 +26,20 @@ const PLACES_MAX: usize = 20;
 pub(crate) enum ClientCommand {
     /// Add a client
     #[command(subcommand)]
-    Add(AddCommand),
+    Add(AddClientCommand),
     /// List all clients
+    #[command(after_help = "Example:\n  watchword client list --format json")]
     List(ListArgs),
     /// Show a client with all its rules
-    Show(ShowArgs),
+    Show(ShowClientArgs),
     /// Change a client
-    Edit(Box<EditArgs>),
+    Edit(Box<EditClientArgs>),
     /// Remove a client
-    Remove(RemoveArgs),
+    Remove(RemoveClientArgs),
 }
 
 #[derive(Subcommand)]
-pub(crate) enum AddCommand {
+pub(crate) enum AddClientCommand {
     /// A RADIUS client: VPN gateway, Wi-Fi controller, PAM host
     Radius(Box<AddRadiusArgs>),
     /// A client or proxy that sends RADIUS over TLS (RadSec) and shows a certificate
@@ -236,17 +233,8 @@ struct SignatureArgs {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword client list --format json")]
-pub(crate) struct ListArgs {
-    #[command(flatten)]
-    node: NodeArgs,
-    #[command(flatten)]
-    format: FormatArgs,
-}
-
-#[derive(Args)]
 #[command(after_help = "Example:\n  watchword client show vpn")]
-pub(crate) struct ShowArgs {
+pub(crate) struct ShowClientArgs {
     /// The client
     name: String,
     #[command(flatten)]
@@ -263,7 +251,7 @@ pub(crate) struct ShowArgs {
                   watchword client edit vpn --second-factor app --second-factor-of 'guests: text,call'\n  \
                   watchword client edit vpn --reply Filter-Id=vpn --reply 'staff: Class=staff'"
 )]
-pub(crate) struct EditArgs {
+pub(crate) struct EditClientArgs {
     /// The client
     name: String,
     /// New name
@@ -292,7 +280,7 @@ pub(crate) struct EditArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword client remove vpn")]
-pub(crate) struct RemoveArgs {
+pub(crate) struct RemoveClientArgs {
     /// The client
     name: String,
     #[command(flatten)]
@@ -303,7 +291,7 @@ pub(crate) struct RemoveArgs {
 
 pub(crate) fn run(command: ClientCommand) -> Done {
     match command {
-        ClientCommand::Add(AddCommand::Radius(args)) => {
+        ClientCommand::Add(AddClientCommand::Radius(args)) => {
             let radius = RadiusChange {
                 addresses: Some(args.addresses),
                 secret: Some(read_secret(&args.secret_file)?),
@@ -318,7 +306,7 @@ pub(crate) fn run(command: ClientCommand) -> Done {
                 &args.format,
             )
         }
-        ClientCommand::Add(AddCommand::Radsec(args)) => {
+        ClientCommand::Add(AddClientCommand::Radsec(args)) => {
             let protocol = args.certificate.change()?;
             let protocol = protocol.unwrap_or(ClientProtocol::Radsec(RadsecChange::default()));
             add(
@@ -327,7 +315,7 @@ pub(crate) fn run(command: ClientCommand) -> Done {
                 &args.format,
             )
         }
-        ClientCommand::Add(AddCommand::Sdk(args)) => {
+        ClientCommand::Add(AddClientCommand::Sdk(args)) => {
             let protocol = ClientProtocol::Sdk(SdkChange {});
             add(
                 ClientSpec { name: args.name, protocol, policy: args.policy.change() },
@@ -367,7 +355,7 @@ fn add(spec: ClientSpec, node: &NodeArgs, format: &FormatArgs) -> Done {
     format.print(&client, |client| listing(std::slice::from_ref(client)))
 }
 
-fn edit(args: EditArgs) -> Done {
+fn edit(args: EditClientArgs) -> Done {
     let radius = RadiusChange {
         addresses: args.addresses,
         secret: args.secret_file.as_deref().map(read_secret).transpose()?,
@@ -395,23 +383,6 @@ fn warn(client: &ClientView) {
     if let Some(advice) = &client.advice {
         eprintln!("watchword: warning: {advice}");
     }
-}
-
-/// Reads a shared secret: the first line of the file.
-pub(crate) fn read_secret(file: &std::path::Path) -> Result<String, Failure> {
-    let text = read_private_text(file)?;
-    Ok(text.split(['\r', '\n']).next().unwrap_or_default().to_owned())
-}
-
-/// Reads a file that only its owner may access.
-pub(crate) fn read_private_text(file: &std::path::Path) -> Result<Zeroizing<String>, Failure> {
-    let text = certain(&read_private(file)?).map(Zeroizing::new);
-    text.ok_or_else(|| Failure::new(format!("{} is not UTF-8", file.display())))
-}
-
-/// Reads several text files.
-pub(crate) fn read_texts(files: &[PathBuf]) -> Result<Vec<String>, Failure> {
-    files.iter().map(|file| read_text(file)).collect()
 }
 
 fn show(client: &ClientView) -> Listing {
@@ -507,19 +478,6 @@ fn listing(clients: &[ClientView]) -> Listing {
         ]);
     }
     table
-}
-
-/// Accepts one of the words in `allowed`, and converts it with serde.
-pub(crate) fn words<T>(allowed: &'static [&'static str]) -> impl TypedValueParser<Value = T>
-where
-    T: DeserializeOwned + Clone + Send + Sync + 'static,
-{
-    PossibleValuesParser::new(allowed)
-        .try_map(|word| serde_json::from_value(serde_json::Value::String(word)))
-}
-
-pub(crate) fn yes_or_no() -> impl TypedValueParser<Value = bool> {
-    PossibleValuesParser::new(["yes", "no"]).map(|word| word == "yes")
 }
 
 #[cfg(test)]

@@ -4,6 +4,10 @@ use std::path::PathBuf;
 
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, Subcommand};
+use watchword_api::{
+    AttributeView, DictionarySpec, DictionaryView, FindAttributes, ListDictionaries, PutDictionary,
+    RemoveDictionary, ShowDictionary,
+};
 
 use crate::cli::client::connection::Connection;
 use crate::cli::terminal::confirm::YesArgs;
@@ -11,11 +15,7 @@ use crate::cli::terminal::input::read_text;
 use crate::cli::terminal::output::{
     FormatArgs, Listing, counted, print_exactly, print_line, table,
 };
-use crate::cli::{Done, Failure, NodeArgs};
-use watchword_api::{
-    AttributeView, DictionarySpec, DictionaryView, FindAttributes, ListDictionaries, PutDictionary,
-    RemoveDictionary, ShowDictionary,
-};
+use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 
 /// The prefix of FreeRADIUS's dictionary files.
 const PREFIX: &str = "dictionary.";
@@ -23,20 +23,21 @@ const PREFIX: &str = "dictionary.";
 #[derive(Subcommand)]
 pub(crate) enum DictionaryCommand {
     /// Add a dictionary in the syntax of FreeRADIUS, or replace one
-    Add(AddArgs),
+    Add(AddDictionaryArgs),
     /// List the dictionaries that were added to the built-in one
+    #[command(after_help = "Example:\n  watchword dictionary list")]
     List(ListArgs),
     /// Print a dictionary that was added
-    Show(ShowArgs),
+    Show(ShowDictionaryArgs),
     /// Remove a dictionary that no other builds on
-    Remove(RemoveArgs),
+    Remove(RemoveDictionaryArgs),
     /// Find attributes by a part of their names
     Find(FindArgs),
 }
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword dictionary add dictionary.acme")]
-pub(crate) struct AddArgs {
+pub(crate) struct AddDictionaryArgs {
     /// The file
     file: PathBuf,
     /// Unique name [default: the file's name without "dictionary."]
@@ -49,17 +50,8 @@ pub(crate) struct AddArgs {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword dictionary list")]
-pub(crate) struct ListArgs {
-    #[command(flatten)]
-    node: NodeArgs,
-    #[command(flatten)]
-    format: FormatArgs,
-}
-
-#[derive(Args)]
 #[command(after_help = "Example:\n  watchword dictionary show acme > dictionary.acme")]
-pub(crate) struct ShowArgs {
+pub(crate) struct ShowDictionaryArgs {
     /// The dictionary
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     name: String,
@@ -69,7 +61,7 @@ pub(crate) struct ShowArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword dictionary remove acme")]
-pub(crate) struct RemoveArgs {
+pub(crate) struct RemoveDictionaryArgs {
     /// The dictionary
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     name: String,
@@ -118,7 +110,7 @@ pub(crate) fn run(command: DictionaryCommand) -> Done {
     }
 }
 
-fn add(args: &AddArgs) -> Done {
+fn add(args: &AddDictionaryArgs) -> Done {
     let text = read_text(&args.file)?;
     let of_file = args.file.file_name().map(|name| name.to_string_lossy().into_owned());
     let of_file = of_file.unwrap_or_default();

@@ -15,38 +15,39 @@ use watchword_core::directory::Probe;
 use watchword_import::listed;
 
 use crate::cli::client::connection::Connection;
-use crate::cli::command::clients::{read_secret, read_texts, words};
 use crate::cli::terminal::confirm::YesArgs;
-use crate::cli::terminal::input::ask;
+use crate::cli::terminal::input::{ask, read_secret, read_texts};
 use crate::cli::terminal::output::{
     FormatArgs, Listing, counted, print_exactly, print_line, table,
 };
-use crate::cli::{Done, Failure, NodeArgs};
+use crate::cli::terminal::value_parser::{words, yes_or_no};
+use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 
 #[derive(Subcommand)]
 pub(crate) enum DirectoryCommand {
     /// Add a directory that checks passwords
     #[command(subcommand)]
-    Add(AddCommand),
+    Add(AddDirectoryCommand),
     /// List all directories
+    #[command(after_help = "Example:\n  watchword directory list --format json")]
     List(ListArgs),
     /// Try a password at each server
-    Test(TestArgs),
+    Test(TestDirectoryArgs),
     /// List the users that a directory finds
-    Users(UsersArgs),
+    Users(DirectoryUsersArgs),
     /// Change a directory
     #[command(subcommand)]
     Edit(EditCommand),
     /// Remove a directory that no client asks
-    Remove(RemoveArgs),
+    Remove(RemoveDirectoryArgs),
 }
 
 #[derive(Subcommand)]
-pub(crate) enum AddCommand {
+pub(crate) enum AddDirectoryCommand {
     /// An LDAP server, or Active Directory
     Ldap(Box<AddLdapArgs>),
     /// Another RADIUS server
-    Radius(Box<AddRadiusArgs>),
+    Radius(Box<AddRadiusServerArgs>),
     /// A Windows domain, through Samba's winbind
     Winbind(Box<AddWinbindArgs>),
 }
@@ -55,13 +56,13 @@ pub(crate) enum AddCommand {
 pub(crate) enum EditCommand {
     /// An LDAP server, or Active Directory
     #[command(after_help = "Example:\n  watchword directory edit ldap corp --timeout 5s")]
-    Ldap(Box<EditArgs<LdapArgs>>),
+    Ldap(Box<EditDirectoryArgs<LdapArgs>>),
     /// Another RADIUS server
     #[command(after_help = "Example:\n  watchword directory edit radius nps --timeout 5s")]
-    Radius(Box<EditArgs<RadiusArgs>>),
+    Radius(Box<EditDirectoryArgs<RadiusServerArgs>>),
     /// A Windows domain, through Samba's winbind
     #[command(after_help = "Example:\n  watchword directory edit winbind corp --helpers 8")]
-    Winbind(Box<EditArgs<WinbindArgs>>),
+    Winbind(Box<EditDirectoryArgs<WinbindArgs>>),
 }
 
 #[derive(Args)]
@@ -89,11 +90,11 @@ pub(crate) struct AddLdapArgs {
     watchword directory add radius eduroam --server radsec://radius.example.org --ca-file ca.pem\n\n\
     The server checks whatever the client sends: a password, CHAP, MS-CHAP or EAP. Then let a client ask it:\n  \
     watchword client edit wifi --first-factor nps")]
-pub(crate) struct AddRadiusArgs {
+pub(crate) struct AddRadiusServerArgs {
     /// Unique name
     name: String,
     #[command(flatten)]
-    radius: RadiusArgs,
+    radius: RadiusServerArgs,
     #[command(flatten)]
     node: NodeArgs,
     #[command(flatten)]
@@ -134,7 +135,7 @@ pub(crate) struct WinbindArgs {
 
 /// How a RADIUS server is asked; what is absent keeps its value.
 #[derive(Args)]
-pub(crate) struct RadiusArgs {
+pub(crate) struct RadiusServerArgs {
     /// Server, the preferred one first, as HOST or HOST:PORT [default port: 1812], or as radsec://HOST for RADIUS over TLS
     /// [default port: 2083]. May be repeated
     #[arg(long = "server", value_name = "HOST")]
@@ -173,7 +174,7 @@ pub(crate) struct LdapArgs {
     #[arg(long = "server", value_name = "URL")]
     servers: Option<Vec<String>>,
     /// Whether ldap:// goes without StartTLS: anybody on the network path can then read the passwords [default: no]
-    #[arg(long, value_parser = crate::cli::command::clients::yes_or_no())]
+    #[arg(long, value_parser = yes_or_no())]
     unprotected: Option<bool>,
     /// PEM file with the authorities that issue the servers' certificates [default: the system's]. May be repeated
     #[arg(long = "ca-file", value_name = "FILE", conflicts_with = "fingerprints")]
@@ -202,19 +203,10 @@ pub(crate) struct LdapArgs {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword directory list --format json")]
-pub(crate) struct ListArgs {
-    #[command(flatten)]
-    node: NodeArgs,
-    #[command(flatten)]
-    format: FormatArgs,
-}
-
-#[derive(Args)]
 #[command(after_help = "Example:\n  watchword directory test corp jo\n\n\
                         Watchword does not count a wrong password here, but the directory does.\n\
                         Without a terminal the password is read from standard input.")]
-pub(crate) struct TestArgs {
+pub(crate) struct TestDirectoryArgs {
     /// The directory
     name: String,
     /// The user, in any spelling
@@ -229,7 +221,7 @@ pub(crate) struct TestArgs {
 #[command(after_help = "Examples:\n  watchword directory users corp\n  \
                         watchword directory users corp --csv | watchword user import -\n\n\
                         Only a directory that searches for its users (--base, --filter) can list them.")]
-pub(crate) struct UsersArgs {
+pub(crate) struct DirectoryUsersArgs {
     /// The directory
     name: String,
     /// Print the rows that `user import` reads
@@ -242,7 +234,7 @@ pub(crate) struct UsersArgs {
 }
 
 #[derive(Args)]
-pub(crate) struct EditArgs<A: Args> {
+pub(crate) struct EditDirectoryArgs<A: Args> {
     /// The directory
     name: String,
     /// New name
@@ -258,7 +250,7 @@ pub(crate) struct EditArgs<A: Args> {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword directory remove corp")]
-pub(crate) struct RemoveArgs {
+pub(crate) struct RemoveDirectoryArgs {
     /// The directory
     name: String,
     #[command(flatten)]
@@ -269,13 +261,13 @@ pub(crate) struct RemoveArgs {
 
 pub(crate) fn run(command: DirectoryCommand) -> Done {
     match command {
-        DirectoryCommand::Add(AddCommand::Ldap(args)) => {
+        DirectoryCommand::Add(AddDirectoryCommand::Ldap(args)) => {
             add(args.name, args.ldap.fields()?, &args.node, &args.format)
         }
-        DirectoryCommand::Add(AddCommand::Radius(args)) => {
+        DirectoryCommand::Add(AddDirectoryCommand::Radius(args)) => {
             add(args.name, args.radius.fields()?, &args.node, &args.format)
         }
-        DirectoryCommand::Add(AddCommand::Winbind(args)) => {
+        DirectoryCommand::Add(AddDirectoryCommand::Winbind(args)) => {
             add(args.name, args.winbind.fields(), &args.node, &args.format)
         }
         DirectoryCommand::List(args) => {
@@ -285,15 +277,15 @@ pub(crate) fn run(command: DirectoryCommand) -> Done {
         DirectoryCommand::Test(args) => test(&args),
         DirectoryCommand::Users(args) => users(&args),
         DirectoryCommand::Edit(EditCommand::Ldap(args)) => {
-            let EditArgs { name, rename, fields, node, format } = *args;
+            let EditDirectoryArgs { name, rename, fields, node, format } = *args;
             edit(name, rename, fields.fields()?, &node, &format)
         }
         DirectoryCommand::Edit(EditCommand::Radius(args)) => {
-            let EditArgs { name, rename, fields, node, format } = *args;
+            let EditDirectoryArgs { name, rename, fields, node, format } = *args;
             edit(name, rename, fields.fields()?, &node, &format)
         }
         DirectoryCommand::Edit(EditCommand::Winbind(args)) => {
-            let EditArgs { name, rename, fields, node, format } = *args;
+            let EditDirectoryArgs { name, rename, fields, node, format } = *args;
             edit(name, rename, fields.fields(), &node, &format)
         }
         DirectoryCommand::Remove(args) => {
@@ -323,7 +315,7 @@ fn edit(
     show(format, &directory)
 }
 
-impl RadiusArgs {
+impl RadiusServerArgs {
     fn fields(self) -> Result<DirectoryFields, Failure> {
         Ok(DirectoryFields::Radius(RadiusEdit {
             servers: self.servers,
@@ -366,7 +358,7 @@ impl LdapArgs {
     }
 }
 
-fn test(args: &TestArgs) -> Done {
+fn test(args: &TestDirectoryArgs) -> Done {
     let node = Connection::open(&args.node)?;
     let password = ask("Password: ")?.ok_or_else(|| Failure::new("there is no password"))?;
     let test = DirectoryTest { username: args.user.clone(), password };
@@ -385,7 +377,7 @@ fn test(args: &TestArgs) -> Done {
     }
 }
 
-fn users(args: &UsersArgs) -> Done {
+fn users(args: &DirectoryUsersArgs) -> Done {
     let people = args.node.call(ListPeople { name: args.name.clone() })?;
     if args.csv {
         let mut rows = csv::Writer::from_writer(Vec::new());

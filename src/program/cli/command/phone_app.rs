@@ -6,29 +6,26 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use crate::cli::client::sign_in::trust;
 use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair};
 use clap::{Args, Subcommand};
 use data_encoding::BASE64;
 use serde::{Deserialize, Serialize};
-use watchword_core::id::DeviceId;
-use watchword_core::time::Timestamp;
-use zeroize::Zeroizing;
-
-use crate::cli::client::connection::Connection;
-use crate::cli::command::clients::read_secret;
-use crate::cli::terminal::input::{ask, read_text};
-use crate::cli::terminal::output::{FormatArgs, Listing, print_line, table};
-use crate::cli::{Done, Failure};
 use watchword_auth::{
     APP_PAGE, AppAnswer, Subscription, answer_text, question_text, subscription_text,
 };
 use watchword_base::clock;
 use watchword_base::random;
-use watchword_front_web::{
-    Activated, Activation, AnswerRequest, LoginsRequest, PushRequest, WaitingLogin,
-};
+use watchword_core::id::DeviceId;
+use watchword_core::time::Timestamp;
+use watchword_front_web::{Activated, Activation, AnswerRequest, LoginsRequest, WaitingLogin, PushRequest};
 use watchword_keys::{read_private, replace_private};
+use zeroize::Zeroizing;
+
+use crate::cli::client::connection::Connection;
+use crate::cli::client::sign_in::trust;
+use crate::cli::terminal::input::{ask, read_secret, read_text};
+use crate::cli::terminal::output::{FormatArgs, Listing, print_line, table};
+use crate::cli::{Done, Failure};
 
 #[derive(Subcommand)]
 pub(crate) enum PhoneCommand {

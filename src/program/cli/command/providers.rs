@@ -9,30 +9,32 @@ use watchword_api::{
     GatewaySpec, ListProviders, ProviderSpec, ProviderTest, ProviderView, PutProvider,
     RemoveProvider, TestProvider,
 };
+use watchword_base::clock;
 use watchword_core::directory::Security;
 
 use crate::cli::client::connection::Connection;
-use crate::cli::command::clients::{read_private_text, read_secret, read_texts, words};
 use crate::cli::terminal::confirm::YesArgs;
+use crate::cli::terminal::input::{read_private_text, read_secret, read_texts};
 use crate::cli::terminal::output::{FormatArgs, Listing, print_line, table};
-use crate::cli::{Done, Failure, NodeArgs};
-use watchword_base::clock;
+use crate::cli::terminal::value_parser::words;
+use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 
 #[derive(Subcommand)]
 pub(crate) enum ProviderCommand {
     /// Add a provider that sends SMS, calls, pushes or mail
     #[command(subcommand)]
-    Add(Box<AddCommand>),
+    Add(Box<AddProviderCommand>),
     /// List all providers, in the order in which they are tried
+    #[command(after_help = "Example:\n  watchword provider list --format json")]
     List(ListArgs),
     /// Send an SMS or a mail, or make a call
-    Test(TestArgs),
+    Test(TestProviderArgs),
     /// Remove a provider
-    Remove(RemoveArgs),
+    Remove(RemoveProviderArgs),
 }
 
 #[derive(Subcommand)]
-pub(crate) enum AddCommand {
+pub(crate) enum AddProviderCommand {
     /// SMS by SMPP 3.4
     Smpp(AddSmppArgs),
     /// SMS by HTTP
@@ -309,17 +311,8 @@ struct ServiceAccount {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword provider list --format json")]
-pub(crate) struct ListArgs {
-    #[command(flatten)]
-    node: NodeArgs,
-    #[command(flatten)]
-    format: FormatArgs,
-}
-
-#[derive(Args)]
 #[command(after_help = "Example:\n  watchword provider test carrier '+49 170 1234567'")]
-pub(crate) struct TestArgs {
+pub(crate) struct TestProviderArgs {
     /// The provider
     name: String,
     /// Phone number with its country's code, or mail address
@@ -330,7 +323,7 @@ pub(crate) struct TestArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword provider remove carrier")]
-pub(crate) struct RemoveArgs {
+pub(crate) struct RemoveProviderArgs {
     /// The provider
     name: String,
     #[command(flatten)]
@@ -363,13 +356,13 @@ pub(crate) fn run(command: ProviderCommand) -> Done {
     }
 }
 
-fn add_by(command: AddCommand) -> Done {
+fn add_by(command: AddProviderCommand) -> Done {
     match command {
-        AddCommand::Smpp(args) => {
+        AddProviderCommand::Smpp(args) => {
             let AddSmppArgs { name, address, tls, trust, common } = args;
             add(name, GatewaySpec::Smpp { address, tls }, &trust, common)
         }
-        AddCommand::Http(args) => {
+        AddProviderCommand::Http(args) => {
             if args.like.is_some() && args.common.password_file.is_none() {
                 return Err(Failure::new("--like needs --account and --password-file"));
             }
@@ -386,11 +379,11 @@ fn add_by(command: AddCommand) -> Done {
             let gateway = gateway(args.like, args.url, (args.form, args.json), args.taken);
             add(args.name, gateway, &args.trust, args.common)
         }
-        AddCommand::Sip(args) => {
+        AddProviderCommand::Sip(args) => {
             let AddSipArgs { name, address, register: registers, common } = args;
             add(name, GatewaySpec::Sip { address, registers }, &TrustArgs::default(), common)
         }
-        AddCommand::Voice(args) => {
+        AddProviderCommand::Voice(args) => {
             let AddVoiceArgs { name, url, trust, common } = args;
             if common.password_file.is_none() {
                 return Err(Failure::new(
@@ -402,11 +395,11 @@ fn add_by(command: AddCommand) -> Done {
             }
             add(name, GatewaySpec::Voice { url }, &trust, common)
         }
-        AddCommand::Smtp(args) => {
+        AddProviderCommand::Smtp(args) => {
             let AddSmtpArgs { name, address, security, trust, common } = args;
             add(name, GatewaySpec::Smtp { address, security }, &trust, common)
         }
-        AddCommand::Webpush(args) => {
+        AddProviderCommand::Webpush(args) => {
             let AddWebPushArgs { name, contact, services, push } = args;
             if !contact.starts_with("mailto:") && !contact.starts_with("https://") {
                 let reason = format!("{contact:?} is neither mailto:ADDRESS nor https://PAGE");
@@ -415,13 +408,13 @@ fn add_by(command: AddCommand) -> Done {
             let services = services.unwrap_or_else(|| PUSH_SERVICES.map(str::to_owned).to_vec());
             add_push(name, GatewaySpec::WebPush { services }, (contact, None), push)
         }
-        AddCommand::Apns(args) => {
+        AddProviderCommand::Apns(args) => {
             let AddApnsArgs { name, topic, team, key_id, key_file, url, push } = args;
             let key = read_private_text(&key_file)?;
             let gateway = GatewaySpec::Apns { url, topic, key_id };
             add_push(name, gateway, (team, Some(key.to_string())), push)
         }
-        AddCommand::Fcm(args) => {
+        AddProviderCommand::Fcm(args) => {
             let AddFcmArgs { name, service_account, url, push } = args;
             let text = read_private_text(&service_account)?;
             let account: ServiceAccount = serde_json::from_str(&text).map_err(|error| {

@@ -4,21 +4,22 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use data_encoding::BASE64;
+use watchword_api::{ListRecordings, PutRecording, RecordingSpec, RecordingView, RemoveRecording};
 
 use crate::cli::client::connection::Connection;
 use crate::cli::terminal::confirm::YesArgs;
 use crate::cli::terminal::output::{FormatArgs, Listing, print_line, table};
-use crate::cli::{Done, Failure, NodeArgs};
-use watchword_api::{ListRecordings, PutRecording, RecordingSpec, RecordingView, RemoveRecording};
+use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 
 #[derive(Subcommand)]
 pub(crate) enum RecordingCommand {
     /// Add a recording, which calls then play in place of the built-in words
-    Add(AddArgs),
+    Add(AddRecordingArgs),
     /// List your recordings
+    #[command(after_help = "Example:\n  watchword recording list")]
     List(ListArgs),
     /// Go back to the built-in words
-    Remove(RemoveArgs),
+    Remove(RemoveRecordingArgs),
 }
 
 #[derive(Args)]
@@ -37,7 +38,7 @@ pub(crate) enum RecordingCommand {
                   A file has 8000 samples a second of 16 bits and one channel, and lasts twelve seconds at most:\n  \
                   sox IN.wav -r 8000 -c 1 -b 16 OUT.wav\n\
                   Where a recording in the user's language is missing, calls use the built-in English, or German.")]
-pub(crate) struct AddArgs {
+pub(crate) struct AddRecordingArgs {
     /// The WAV file
     file: PathBuf,
     /// What it says [default: the file's name without ".wav"]
@@ -53,17 +54,8 @@ pub(crate) struct AddArgs {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword recording list")]
-pub(crate) struct ListArgs {
-    #[command(flatten)]
-    node: NodeArgs,
-    #[command(flatten)]
-    format: FormatArgs,
-}
-
-#[derive(Args)]
 #[command(after_help = "Example:\n  watchword recording remove greeting --language fr")]
-pub(crate) struct RemoveArgs {
+pub(crate) struct RemoveRecordingArgs {
     /// What it says
     says: String,
     /// The language, as two letters
@@ -82,7 +74,7 @@ pub(crate) fn run(command: RecordingCommand) -> Done {
             let all = args.node.call(ListRecordings {})?;
             args.format.print(&all, |all| listing(all))
         }
-        RecordingCommand::Remove(RemoveArgs { says, language, yes, node }) => {
+        RecordingCommand::Remove(RemoveRecordingArgs { says, language, yes, node }) => {
             let node = Connection::open(&node)?;
             yes.confirm(|| Ok(format!("Remove the recording of {says} in {language}?")))?;
             node.call(RemoveRecording { language, prompt: says.clone() })?;
@@ -91,7 +83,7 @@ pub(crate) fn run(command: RecordingCommand) -> Done {
     }
 }
 
-fn add(args: AddArgs) -> Done {
+fn add(args: AddRecordingArgs) -> Done {
     let name = args.file.display();
     let file = std::fs::read(&args.file);
     let file = file.map_err(|error| Failure::new(format!("cannot read {name}: {error}")))?;

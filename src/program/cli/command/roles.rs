@@ -1,13 +1,13 @@
 //! `role …` and `admin …`: what administrators may do, and who they are.
 
 use clap::{Args, Subcommand};
-
-use crate::cli::terminal::output::{FormatArgs, Listing, print_line, table};
-use crate::cli::{Done, NodeArgs};
 use watchword_api::{
     AddAdministrator, AdministratorView, GrantView, ListAdministrators, ListRoles, PutRole,
     RemoveAdministrator, RemoveRole, RoleFilter, RoleSpec, RoleView,
 };
+
+use crate::cli::terminal::output::{Listing, print_line, table};
+use crate::cli::{Done, ListArgs, NodeArgs};
 
 #[derive(Subcommand)]
 pub(crate) enum RoleCommand {
@@ -15,9 +15,9 @@ pub(crate) enum RoleCommand {
     #[command(after_help = "Example:\n  watchword role list")]
     List(ListArgs),
     /// Add a role, or change what it allows
-    Set(SetArgs),
+    Set(SetRoleArgs),
     /// Remove a role that nobody has
-    Remove(RemoveArgs),
+    Remove(RemoveRoleArgs),
 }
 
 #[derive(Subcommand)]
@@ -26,23 +26,15 @@ pub(crate) enum AdminCommand {
     #[command(after_help = "Example:\n  watchword admin list")]
     List(ListArgs),
     /// Give a user a role
-    Add(AddArgs),
+    Add(AddAdminArgs),
     /// Remove a user's roles
-    Remove(DismissArgs),
-}
-
-#[derive(Args)]
-pub(crate) struct ListArgs {
-    #[command(flatten)]
-    node: NodeArgs,
-    #[command(flatten)]
-    format: FormatArgs,
+    Remove(RemoveAdminArgs),
 }
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword role set onboarding users.edit logins.see\n\n\
                   `watchword role list` shows all permissions: the role owner has them.")]
-pub(crate) struct SetArgs {
+pub(crate) struct SetRoleArgs {
     /// Name of the role
     role: String,
     /// What it allows
@@ -54,7 +46,7 @@ pub(crate) struct SetArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword role remove onboarding")]
-pub(crate) struct RemoveArgs {
+pub(crate) struct RemoveRoleArgs {
     /// Name of the role
     role: String,
     #[command(flatten)]
@@ -64,7 +56,7 @@ pub(crate) struct RemoveArgs {
 #[derive(Args)]
 #[command(after_help = "Examples:\n  watchword admin add ann --role owner\n  \
                   watchword admin add bob --role helpdesk --group sales --group support")]
-pub(crate) struct AddArgs {
+pub(crate) struct AddAdminArgs {
     /// The user
     user: String,
     /// The role: owner, administrator, helpdesk, auditor, or one of your own
@@ -79,7 +71,7 @@ pub(crate) struct AddArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword admin remove bob --role helpdesk")]
-pub(crate) struct DismissArgs {
+pub(crate) struct RemoveAdminArgs {
     /// The user
     user: String,
     /// The role [default: all roles of the user]
@@ -95,11 +87,11 @@ pub(crate) fn run_role(command: RoleCommand) -> Done {
             let roles = args.node.call(ListRoles {})?;
             args.format.print(&roles, |roles| list_roles(roles))
         }
-        RoleCommand::Set(SetArgs { role, permissions, node }) => {
+        RoleCommand::Set(SetRoleArgs { role, permissions, node }) => {
             node.call(PutRole { body: RoleSpec { name: role.clone(), permissions } })?;
             print_line(&format!("role {role} is set"))
         }
-        RoleCommand::Remove(RemoveArgs { role, node }) => {
+        RoleCommand::Remove(RemoveRoleArgs { role, node }) => {
             node.call(RemoveRole { name: role.clone() })?;
             print_line(&format!("role {role} is removed"))
         }
@@ -118,11 +110,11 @@ pub(crate) fn run_admin(command: AdminCommand) -> Done {
                 table
             })
         }
-        AdminCommand::Add(AddArgs { user, role, groups, node }) => {
+        AdminCommand::Add(AddAdminArgs { user, role, groups, node }) => {
             let all = node.call(AddAdministrator { user, body: GrantView { role, groups } })?;
             print_line(&format!("{} is {}", all.username, described(&all.roles)))
         }
-        AdminCommand::Remove(DismissArgs { user, role, node }) => {
+        AdminCommand::Remove(RemoveAdminArgs { user, role, node }) => {
             let query = RoleFilter { role: role.clone() };
             node.call(RemoveAdministrator { user: user.clone(), query })?;
             print_line(&match role {

@@ -13,36 +13,28 @@ use watchword_core::settings::{Kind, PICTURES, Setting, Value};
 
 use crate::cli::client::connection::Connection;
 use crate::cli::terminal::input::read_text;
-use crate::cli::terminal::output::{FormatArgs, print_exactly, print_line, table};
-use crate::cli::{Done, Failure, NodeArgs};
+use crate::cli::terminal::output::{print_exactly, print_line, table};
+use crate::cli::{Done, Failure, ListArgs, NodeArgs};
 use crate::config::read_toml;
 
 #[derive(Subcommand)]
 pub(crate) enum SettingsCommand {
     /// Show every setting with its range and meaning
     #[command(after_help = "Example:\n  watchword settings show --format json")]
-    Show(ShowArgs),
+    Show(ListArgs),
     /// Print one value
     Get(GetArgs),
     /// Change one setting
-    Set(SetArgs),
+    Set(SetSettingArgs),
     /// Show what `apply` would change
     Plan(PlanArgs),
     /// Change the settings to what a file says, all or none
     Apply(ApplyArgs),
     /// Show the latest changes
     #[command(after_help = "Example:\n  watchword settings history --format json")]
-    History(ShowArgs),
+    History(ListArgs),
     /// Go back to the settings of an earlier revision
     Rollback(RollbackArgs),
-}
-
-#[derive(Args)]
-pub(crate) struct ShowArgs {
-    #[command(flatten)]
-    node: NodeArgs,
-    #[command(flatten)]
-    format: FormatArgs,
 }
 
 #[derive(Args)]
@@ -58,7 +50,7 @@ pub(crate) struct GetArgs {
 #[command(after_help = "Examples:\n  watchword settings set lockout.minutes 30\n  \
                         watchword settings set lockout.minutes --default\n  \
                         watchword settings set portal.logo --file logo.svg")]
-pub(crate) struct SetArgs {
+pub(crate) struct SetSettingArgs {
     /// The setting
     key: String,
     /// The value

@@ -3,18 +3,18 @@
 use std::io::IsTerminal;
 
 use clap::Args;
+use watchword_api::{TestLogin, TestOutcome, TryLogin};
 
 use crate::cli::client::connection::Connection;
 use crate::cli::terminal::input::ask;
 use crate::cli::terminal::output::print_line;
 use crate::cli::{Done, Failure, NodeArgs};
-use watchword_api::{TestLogin, TestOutcome, TryLogin};
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword test jo\n\n\
                         This is a real login: it uses up a right passcode and counts a wrong one.\n\
                         Without a terminal the answers are read from standard input, a line each.")]
-pub(crate) struct TestArgs {
+pub(crate) struct TestLoginArgs {
     /// The user, in any spelling
     user: String,
     /// Apply the rules of this client
@@ -24,7 +24,7 @@ pub(crate) struct TestArgs {
     node: NodeArgs,
 }
 
-pub(crate) fn run(args: &TestArgs) -> Done {
+pub(crate) fn run(args: &TestLoginArgs) -> Done {
     let node = Connection::open(&args.node)?;
     let mut prompt = "Password, passcode, or password,passcode: ".to_owned();
     let mut challenge = None;

@@ -6,20 +6,19 @@ use std::sync::Arc;
 use clap::Args;
 use data_encoding::HEXLOWER;
 use rustls::pki_types::CertificateDer;
-use rustls::pki_types::pem::PemObject;
 use tokio::signal::unix::SignalKind;
 use tokio_util::sync::CancellationToken;
-use watchword_core::directory::Trust;
-
-use crate::cli::command::clients::read_texts;
-use crate::cli::host::serve::{StopSignal, leave_no_core_file};
-use crate::cli::{Done, Failure, small_runtime};
-use crate::config::DeliveryConfig;
-use crate::logging::{self, Level};
 use watchword_admin::{host_and_port, parse_authorities};
+use watchword_core::directory::Trust;
 use watchword_delivery::{RelayConfig, relay};
 use watchword_keys::certificate::{ServerCertificate, key_fingerprint};
 use watchword_keys::tls::client as mutual_tls_client;
+
+use crate::cli::host::serve::{StopSignal, leave_no_core_file};
+use crate::cli::terminal::input::read_texts;
+use crate::cli::{Done, Failure, small_runtime};
+use crate::config::DeliveryConfig;
+use crate::logging::{self, Level};
 
 /// The port of a node's `[https]` if none is given.
 const HTTPS_PORT: u16 = 8443;

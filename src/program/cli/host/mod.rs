@@ -2,6 +2,7 @@
 
 pub(crate) mod check;
 pub(crate) mod delivery;
+pub(crate) mod join;
 pub(crate) mod log_dump;
 pub(crate) mod ownership;
 pub(crate) mod portal;

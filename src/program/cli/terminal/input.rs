@@ -4,12 +4,14 @@
 use std::fs::{File, Metadata};
 use std::io::{IsTerminal, stdin};
 use std::os::unix::fs::PermissionsExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
+use watchword_base::text::{CodePages, Lines, certain};
+use watchword_keys::read_private;
+use zeroize::Zeroizing;
 
 use crate::cli::Failure;
-use watchword_base::text::{CodePages, Lines};
 
 /// How a text file is written.
 #[derive(Args)]
@@ -44,6 +46,23 @@ pub(crate) fn read_text(path: &Path) -> Result<String, Failure> {
     let text = lines.rest().map_err(failed)?;
     note_code_page(path, lines.code_page());
     Ok(text)
+}
+
+/// Reads a shared secret: the first line of the file.
+pub(crate) fn read_secret(file: &Path) -> Result<String, Failure> {
+    let text = read_private_text(file)?;
+    Ok(text.split(['\r', '\n']).next().unwrap_or_default().to_owned())
+}
+
+/// Reads a file that only its owner may access.
+pub(crate) fn read_private_text(file: &Path) -> Result<Zeroizing<String>, Failure> {
+    let text = certain(&read_private(file)?).map(Zeroizing::new);
+    text.ok_or_else(|| Failure::new(format!("{} is not UTF-8", file.display())))
+}
+
+/// Reads several text files.
+pub(crate) fn read_texts(files: &[PathBuf]) -> Result<Vec<String>, Failure> {
+    files.iter().map(|file| read_text(file)).collect()
 }
 
 /// Prints which code page was used for a file. It is only a guess.

@@ -5,3 +5,4 @@ pub(crate) mod input;
 pub(crate) mod local_time;
 pub(crate) mod output;
 pub(crate) mod table;
+pub(crate) mod value_parser;

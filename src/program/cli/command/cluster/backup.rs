@@ -4,6 +4,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use watchword_admin::backup_file::{self, Backup};
+use watchword_api::{BackupSpec, TakeBackup};
+use watchword_base::clock::{self, rfc3339};
+use watchword_keys::{create_private, read_private};
 use zeroize::Zeroizing;
 
 use crate::cli::host::serve::{how_to_run, not_made};
@@ -13,11 +17,6 @@ use crate::cli::{Done, Failure, NodeArgs, node_runtime};
 use crate::config::Config;
 use crate::logging;
 use crate::node;
-use watchword_admin::backup_file::{self, Backup};
-use watchword_api::{BackupSpec, TakeBackup};
-use watchword_base::clock;
-use watchword_base::clock::rfc3339;
-use watchword_keys::{create_private, read_private};
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword backup /var/backups/watchword-monday \

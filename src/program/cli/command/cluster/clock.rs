@@ -1,10 +1,10 @@
 //! `clock`: shows the nodes' clocks, and confirms that they are right.
 
 use clap::Args;
+use watchword_api::{AcceptTime, ShowClocks};
 
 use crate::cli::terminal::output::{FormatArgs, table};
 use crate::cli::{Done, NodeArgs};
-use watchword_api::{AcceptTime, ShowClocks};
 
 #[derive(Args)]
 #[command(after_help = "Examples:\n  watchword clock\n  watchword clock --accept\n\n\

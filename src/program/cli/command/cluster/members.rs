@@ -1,27 +1,15 @@
-//! `members`, `token …`, `join`, `transfer`, `remove`, `replace`, `drain`: manages the nodes of the
-//! cluster.
-
-use std::path::PathBuf;
-use std::time::Duration;
+//! `members`, `transfer`, `remove`, `replace`, `drain`: manages the nodes of the cluster.
 
 use clap::{Args, Subcommand};
+use watchword_api::{
+    AddJoinToken, DrainMember, DrainThisNode, EditMember, LeaderView, ListMembers, MemberEdit,
+    MemberQuery, MemberRole, MemberView, RemovalView, RemoveMember, TokenSpec, TransferLeadership,
+    TransferOwnLeadership,
+};
 
 use crate::cli::client::connection::Connection;
-use crate::cli::host::ownership::{keeping, making};
-use crate::cli::host::serve;
-use crate::cli::terminal::output::{Format, FormatArgs, Listing, print_exactly, print_line, table};
-use crate::cli::{Done, Failure, NodeArgs, node_runtime};
-use crate::config::Config;
-use crate::join::{self, JoinError};
-use crate::logging;
-use crate::node::setup_stage::StageError;
-use watchword_api::{
-    AddJoinToken, DrainMember, DrainThisNode, EditMember, LeaderView, ListJoinTokens, ListMembers,
-    MemberEdit, MemberQuery, MemberRole, MemberView, RemovalView, RemoveJoinToken, RemoveMember,
-    TokenSpec, TokenView, TransferLeadership, TransferOwnLeadership,
-};
-use watchword_keys::pki::Token;
-use watchword_keys::read_private;
+use crate::cli::terminal::output::{Format, FormatArgs, Listing, print_line, table};
+use crate::cli::{Done, Failure, NodeArgs};
 
 #[derive(Args)]
 #[command(
@@ -43,13 +31,13 @@ pub(crate) struct MembersArgs {
 #[derive(Subcommand)]
 enum MemberCommand {
     /// Change a node's address, or its priority as leader
-    Edit(EditArgs),
+    Edit(EditMemberArgs),
 }
 
 #[derive(Args)]
 #[command(after_help = "Examples:\n  watchword members edit 2 --priority 200\n  \
                   watchword members edit 3 --address node3.example.org:7400")]
-struct EditArgs {
+struct EditMemberArgs {
     /// The node's id
     id: u64,
     /// Where the other nodes reach it: host and port
@@ -119,137 +107,6 @@ fn listing(members: &[MemberView]) -> Listing {
     table
 }
 
-#[derive(Subcommand)]
-#[command(after_help = "Example:\n  watchword token create --uses 2 --for 2h")]
-pub(crate) enum TokenCommand {
-    /// Make a token that lets nodes join; it is shown once
-    Create(CreateArgs),
-    /// List the tokens that still let nodes join
-    List(TokensArgs),
-    /// Revoke a token
-    Revoke(RevokeArgs),
-}
-
-#[derive(Args)]
-#[command(after_help = "Example:\n  watchword token create --uses 2 --for 2h")]
-pub(crate) struct CreateArgs {
-    /// How many nodes may join with it
-    #[arg(long, default_value_t = 1)]
-    uses: u32,
-    /// How long it is valid
-    #[arg(long = "for", value_name = "TIME", default_value = "1h", value_parser = humantime::parse_duration)]
-    time: Duration,
-    #[command(flatten)]
-    node: NodeArgs,
-    #[command(flatten)]
-    format: FormatArgs,
-}
-
-#[derive(Args)]
-#[command(after_help = "Example:\n  watchword token list")]
-pub(crate) struct TokensArgs {
-    #[command(flatten)]
-    node: NodeArgs,
-    #[command(flatten)]
-    format: FormatArgs,
-}
-
-#[derive(Args)]
-#[command(after_help = "Example:\n  watchword token revoke 0f1e2d3c4b5a69788796a5b4c3d2e1f0")]
-pub(crate) struct RevokeArgs {
-    /// Its id, as `token list` shows it
-    id: String,
-    #[command(flatten)]
-    node: NodeArgs,
-}
-
-pub(crate) fn token(command: TokenCommand) -> Done {
-    match command {
-        TokenCommand::Create(args) => {
-            let spec = TokenSpec { seconds: args.time.as_secs(), uses: args.uses };
-            let token = args.node.call(AddJoinToken { body: spec })?;
-            match args.format.format {
-                Format::Json => print_exactly(&serde_json::to_string_pretty(&token)?),
-                // A table would break the token into several lines.
-                Format::Table => print_line(&format!(
-                    "{}\n\nid {}, valid until {}",
-                    token.token, token.id, token.expires
-                )),
-            }
-        }
-        TokenCommand::List(args) => {
-            let tokens = args.node.call(ListJoinTokens {})?;
-            args.format.print(&tokens, |tokens| {
-                let row = |token: &TokenView| {
-                    [token.id.clone(), token.uses_left.to_string(), token.expires.clone()]
-                };
-                let mut table = table(&["ID", "USES LEFT", "EXPIRES"]);
-                table.add_rows(tokens.iter().map(row));
-                table
-            })
-        }
-        TokenCommand::Revoke(args) => {
-            args.node.call(RemoveJoinToken { id: args.id })?;
-            print_line("the token is revoked")
-        }
-    }
-}
-
-#[derive(Args)]
-#[command(after_help = "Example:\n  watchword join node1.example.org:7400 --token wwjoin-…\n\n\
-                  This joins the cluster and runs the node. From the next start on, run it with `watchword serve`.")]
-pub(crate) struct JoinArgs {
-    /// Address of any node of the cluster: host and port
-    address: String,
-    /// The token, as `init` or `token create` has shown it
-    ///
-    /// Other users of this host may see it in the list of processes: there, use --token-file.
-    #[arg(
-        long,
-        env = "WATCHWORD_TOKEN",
-        hide_env_values = true,
-        required_unless_present = "token_file"
-    )]
-    token: Option<String>,
-    /// File that holds the token, readable only by its owner
-    #[arg(long, value_name = "FILE", conflicts_with = "token")]
-    token_file: Option<PathBuf>,
-    /// Only follow: answer clients, but never vote
-    #[arg(long)]
-    learner: bool,
-    /// Join, and end without running the node
-    #[arg(long)]
-    no_serve: bool,
-    #[command(flatten)]
-    node: NodeArgs,
-}
-
-pub(crate) fn join(args: &JoinArgs) -> Done {
-    let config = Config::read(&args.node.config)?;
-    let token: Token = match (&args.token, &args.token_file) {
-        (Some(token), _) => token.parse()?,
-        (None, Some(file)) => std::str::from_utf8(&read_private(file)?)?.parse()?,
-        (None, None) => return Err(Failure::new("a token is needed")),
-    };
-    logging::start(&config.log)?;
-    // Give the files to the node's user before the node runs. If the node were killed, nothing
-    // would do it later.
-    making(&args.node, || {
-        let joining = join::join(&config, &args.address, &token, !args.learner);
-        node_runtime()?.block_on(joining).map_err(|error| match error {
-            JoinError::Stage(error @ StageError::Made(_)) => {
-                serve::made_already(&error, &args.node.config)
-            }
-            error => error.into(),
-        })
-    })?;
-    if args.no_serve {
-        let run = serve::how_to_run(&args.node.config);
-        return print_line(&format!("joined; run the node: {run}"));
-    }
-    keeping(&args.node, || serve::run(&config, &args.node.config, false))
-}
-
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword transfer 2")]
 pub(crate) struct TransferArgs {
@@ -298,7 +155,7 @@ pub(crate) fn drain(args: &DrainArgs) -> Done {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword remove 3 --yes")]
-pub(crate) struct RemoveArgs {
+pub(crate) struct RemoveMemberArgs {
     /// The node's id
     id: u64,
     /// Confirm the removal
@@ -318,7 +175,7 @@ fn describe_removal(node: u64, removal: RemovalView) -> String {
     )
 }
 
-pub(crate) fn remove(args: &RemoveArgs) -> Done {
+pub(crate) fn remove(args: &RemoveMemberArgs) -> Done {
     check_meant(args.id, args.yes)?;
     let removal = args.node.call(RemoveMember { id: args.id })?;
     print_line(&describe_removal(args.id, removal))

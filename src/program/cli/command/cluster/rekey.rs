@@ -4,6 +4,10 @@ use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 
 use clap::{ArgGroup, Args};
+use watchword_api::{RekeySpec, RekeyView, ReplaceDataKey};
+use watchword_base::error_chain::chain;
+use watchword_keys::Keyring;
+use watchword_keys::config::KeySource;
 
 use crate::cli::client::connection::Connection;
 use crate::cli::host::ownership::sealing;
@@ -13,10 +17,6 @@ use crate::cli::{Done, Failure, NodeArgs};
 use crate::config::Config;
 use crate::logging;
 use crate::node::check_private;
-use watchword_api::{RekeySpec, RekeyView, ReplaceDataKey};
-use watchword_base::error_chain::chain;
-use watchword_keys::Keyring;
-use watchword_keys::config::KeySource;
 
 #[derive(Args)]
 #[command(

@@ -1,10 +1,10 @@
 //! `status`: shows the state of the node and the cluster.
 
 use clap::Args;
+use watchword_api::{CertificateView, ShowStatus, StatusView};
 
 use crate::cli::terminal::output::{FormatArgs, counted, properties};
 use crate::cli::{Done, Failure, NodeArgs};
-use watchword_api::{CertificateView, ShowStatus, StatusView};
 
 #[derive(Args)]
 #[command(after_help = "Examples:\n  watchword status --format json\n  watchword status --ready")]

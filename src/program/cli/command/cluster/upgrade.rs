@@ -1,10 +1,10 @@
 //! `upgrade`: shows which release each node runs, and finishes an upgrade.
 
 use clap::Args;
+use watchword_api::{FinishUpgrade, ShowUpgrade, UpgradeEnd, UpgradeView};
 
 use crate::cli::terminal::output::{Format, FormatArgs, print_line, table};
 use crate::cli::{Done, NodeArgs};
-use watchword_api::{FinishUpgrade, ShowUpgrade, UpgradeEnd, UpgradeView};
 
 #[derive(Args)]
 #[command(after_help = "Examples:\n  watchword upgrade\n  watchword upgrade --finish\n\n\

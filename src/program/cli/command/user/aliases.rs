@@ -1,25 +1,25 @@
 //! `user alias …`: the further names of users.
 
 use clap::{Args, Subcommand};
+use watchword_api::{EditNames, NamesEdit, ShowUser};
 
 use crate::cli::terminal::output::{FormatArgs, print_line, table};
 use crate::cli::{Done, NodeArgs};
-use watchword_api::{EditNames, NamesEdit, ShowUser};
 
 #[derive(Subcommand)]
 pub(crate) enum AliasCommand {
     /// Add aliases: more names to log in with
-    Add(AddArgs),
+    Add(AddAliasArgs),
     /// Remove aliases
-    Remove(RemoveArgs),
+    Remove(RemoveAliasArgs),
     /// List the names of a user
-    List(ListArgs),
+    List(ListAliasArgs),
 }
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user alias add ann ann@corp.example a.smith\n\n\
                   Two users may have the same name in two domains. Then both must log in with the domain.")]
-pub(crate) struct AddArgs {
+pub(crate) struct AddAliasArgs {
     /// The user, by any name
     user: String,
     /// The new names, with a domain or without
@@ -31,7 +31,7 @@ pub(crate) struct AddArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user alias remove ann a.smith")]
-pub(crate) struct RemoveArgs {
+pub(crate) struct RemoveAliasArgs {
     /// The user, by any name
     user: String,
     /// The aliases to remove
@@ -43,7 +43,7 @@ pub(crate) struct RemoveArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user alias list ann")]
-pub(crate) struct ListArgs {
+pub(crate) struct ListAliasArgs {
     /// The user, by any name
     user: String,
     #[command(flatten)]
@@ -54,13 +54,13 @@ pub(crate) struct ListArgs {
 
 pub(crate) fn run(command: AliasCommand) -> Done {
     match command {
-        AliasCommand::Add(AddArgs { user, names, node }) => {
+        AliasCommand::Add(AddAliasArgs { user, names, node }) => {
             edit(&node, user, NamesEdit { add: names, remove: Vec::new() })
         }
-        AliasCommand::Remove(RemoveArgs { user, names, node }) => {
+        AliasCommand::Remove(RemoveAliasArgs { user, names, node }) => {
             edit(&node, user, NamesEdit { add: Vec::new(), remove: names })
         }
-        AliasCommand::List(ListArgs { user, node, format }) => {
+        AliasCommand::List(ListAliasArgs { user, node, format }) => {
             let user = node.call(ShowUser { user })?.record;
             let names = [vec![user.username], user.aliases].concat();
             format.print(&names, |names| {

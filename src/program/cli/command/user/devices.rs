@@ -1,36 +1,30 @@
 //! `device …`: manages the users' devices.
 
-use std::io::{IsTerminal, Read};
+use std::io::IsTerminal;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand, ValueEnum};
-use data_encoding::HEXLOWER_PERMISSIVE;
 use qrcode::QrCode;
 use qrcode::render::unicode::Dense1x2;
-use serde::Serialize;
 use watchword_api::{
-    AddCodes, AddPhone, AddQuestions, AddToken, AssignToken, Assignment, CodesSpec, DeviceKind,
-    DeviceSpec, DeviceView, ExportSpec, ExportTokens, Invitation, InvitationSpec, InviteUser,
-    ListMethods, ListStock, PageQuery, PhoneSpec, QuestionSpec, QuestionsSpec, RemoveMethod,
-    ResyncSpec, ResyncToken, ShowUser, TokenRow, WithdrawInvitation,
+    AddCodes, AddPhone, AddQuestions, AddToken, CodesSpec, DeviceKind, DeviceSpec, DeviceView,
+    Invitation, InvitationSpec, InviteUser, ListMethods, PhoneSpec, QuestionSpec, QuestionsSpec,
+    RemoveMethod, ResyncSpec, ResyncToken, ShowUser, WithdrawInvitation,
 };
 use watchword_core::factor::Algorithm;
 use watchword_core::user::device::Contact;
-use watchword_import::{PskcSecret, Reading, read_pskc, read_tokens, write_pskc};
 use zeroize::Zeroizing;
 
+use super::token_stock::{self, AssignArgs, ExportArgs, ImportTokensArgs, ReleaseArgs, StockArgs};
 use crate::cli::client::connection::Connection;
-use crate::cli::command::clients::{read_private_text, read_secret, words};
-use crate::cli::command::user::importer::Importer;
 use crate::cli::terminal::confirm::YesArgs;
-use crate::cli::terminal::input::{EncodingArgs, ask_new, note_code_page, warn_of_argument};
+use crate::cli::terminal::input::{read_private_text, read_secret, warn_of_argument};
 use crate::cli::terminal::output::{
     Format, FormatArgs, Listing, counted, print_exactly, print_line, properties, table,
 };
+use crate::cli::terminal::value_parser::words;
 use crate::cli::{Done, Failure, NodeArgs};
-use watchword_base::text::Lines;
-use watchword_keys::create_private;
 
 /// How long an activation code is valid by default.
 const INVITATION: Duration = Duration::from_secs(600);
@@ -38,17 +32,17 @@ const INVITATION: Duration = Duration::from_secs(600);
 #[derive(Subcommand)]
 pub(crate) enum DeviceCommand {
     /// Enrol a token, a phone, recovery codes, or an app
-    Add(AddArgs),
+    Add(AddDeviceArgs),
     /// Let a user enrol an app that approves logins; prints the code for that
     Invite(InviteArgs),
     /// List a user's devices
-    List(ListArgs),
+    List(ListDeviceArgs),
     /// Remove a device
     Revoke(IdArgs),
     /// Resynchronise a token with two consecutive passcodes
     Resync(ResyncArgs),
     /// Import tokens from a manufacturer's file
-    Import(ImportArgs),
+    Import(ImportTokensArgs),
     /// Write the keys of all tokens into a file that a password protects
     Export(ExportArgs),
     /// List the tokens that belong to no user
@@ -61,90 +55,13 @@ pub(crate) enum DeviceCommand {
 }
 
 #[derive(Args)]
-#[command(
-    after_help = "Examples:\n  watchword device import tokens.pskc --password-file tokens.password\n  \
-    watchword device import tokens.csv\n\n\
-    The file is PSKC (RFC 6030), or a table whose first line names the columns: serial, totp_key or hotp_key (base32\n\
-    or hexadecimal), and any of username, algorithm, digits, period_seconds, counter, label. The usual names that makers give\n\
-    these columns are known, too.\n\
-    Tokens without user go into stock. Tokens that the cluster has already are skipped."
-)]
-pub(crate) struct ImportArgs {
-    /// The file
-    file: PathBuf,
-    /// File that holds the password of an encrypted PSKC file, readable only by its owner
-    #[arg(long, value_name = "FILE", conflicts_with = "key_file")]
-    password_file: Option<PathBuf>,
-    /// File that holds the key of an encrypted PSKC file in hexadecimal, readable only by its owner
-    #[arg(long, value_name = "FILE")]
-    key_file: Option<PathBuf>,
-    /// Check every token and change nothing. This may miss a token that the file holds twice
-    #[arg(long)]
-    dry_run: bool,
-    /// Put all tokens into stock, even if the file gives them to users
-    #[arg(long)]
-    into_stock: bool,
-    #[command(flatten)]
-    encoding: EncodingArgs,
-    #[command(flatten)]
-    node: NodeArgs,
-}
-
-#[derive(Args)]
-#[command(
-    after_help = "Example:\n  watchword device export tokens.pskc --password-file tokens.password\n\n\
-                  The file is PSKC (RFC 6030), which other products read, too. Anybody who opens it can log in as every user who \
-                  has a token.\n`device list` shows when a key was exported last."
-)]
-pub(crate) struct ExportArgs {
-    /// The file to write; it must not exist yet
-    file: PathBuf,
-    /// File that holds the password, readable only by its owner; without it, the command asks for the password
-    #[arg(long, value_name = "FILE")]
-    password_file: Option<PathBuf>,
-    #[command(flatten)]
-    node: NodeArgs,
-}
-
-#[derive(Args)]
-#[command(after_help = "Example:\n  watchword device stock --limit 20")]
-pub(crate) struct StockArgs {
-    /// How many to list at most
-    #[arg(long, default_value_t = 100)]
-    limit: usize,
-    #[command(flatten)]
-    node: NodeArgs,
-    #[command(flatten)]
-    format: FormatArgs,
-}
-
-#[derive(Args)]
-#[command(after_help = "Example:\n  watchword device assign 1001 jo")]
-pub(crate) struct AssignArgs {
-    /// The token's serial number
-    serial: String,
-    /// The user, in any spelling
-    user: String,
-    #[command(flatten)]
-    node: NodeArgs,
-}
-
-#[derive(Args)]
-pub(crate) struct ReleaseArgs {
-    /// The token's serial number, or its id
-    serial: String,
-    #[command(flatten)]
-    node: NodeArgs,
-}
-
-#[derive(Args)]
 #[command(after_help = "Examples:\n  watchword device add jo totp\n  \
                         watchword device add jo hotp --key-file token.key --digits 8\n  \
                         watchword device add jo phone --number '+49 30 1234567' --by call\n  \
                         watchword device add jo codes\n  \
                         watchword device add jo questions --answers-file jo.answers\n\n\
                         A token's key is printed once, as otpauth:// URI and QR code. Recovery codes are printed once, too.")]
-pub(crate) struct AddArgs {
+pub(crate) struct AddDeviceArgs {
     /// The user, in any spelling
     user: String,
     /// The kind of device
@@ -244,7 +161,7 @@ pub(crate) struct InviteArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword device list jo")]
-pub(crate) struct ListArgs {
+pub(crate) struct ListDeviceArgs {
     /// The user, in any spelling
     user: String,
     #[command(flatten)]
@@ -284,17 +201,11 @@ pub(crate) fn run(command: DeviceCommand) -> Done {
         DeviceCommand::Add(args) => add(args),
         DeviceCommand::Invite(args) => invite(&args),
         DeviceCommand::List(args) => list(&args),
-        DeviceCommand::Import(args) => import(&args),
-        DeviceCommand::Export(args) => export(&args),
-        DeviceCommand::Stock(args) => stock(&args),
-        DeviceCommand::Assign(args) => {
-            let token = assign(&args.node, args.serial, Some(args.user.clone()))?;
-            print_line(&format!("token {token} is {}'s", args.user))
-        }
-        DeviceCommand::Release(args) => {
-            let token = assign(&args.node, args.serial, None)?;
-            print_line(&format!("token {token} is in stock"))
-        }
+        DeviceCommand::Import(args) => token_stock::import(&args),
+        DeviceCommand::Export(args) => token_stock::export(&args),
+        DeviceCommand::Stock(args) => token_stock::list(&args),
+        DeviceCommand::Assign(args) => token_stock::assign(args),
+        DeviceCommand::Release(args) => token_stock::release(args),
         DeviceCommand::Revoke(args) => {
             let node = Connection::open(&args.node)?;
             args.yes.confirm(|| Ok(format!("Revoke device {}?", args.device)))?;
@@ -313,7 +224,7 @@ pub(crate) fn run(command: DeviceCommand) -> Done {
 }
 
 /// Returns a given option that does not apply to this kind of device.
-fn misplaced(args: &AddArgs) -> Option<&'static str> {
+fn misplaced(args: &AddDeviceArgs) -> Option<&'static str> {
     let (is_token, is_phone, is_list) = match args.kind {
         KindArg::Totp | KindArg::Hotp => (true, false, false),
         KindArg::Phone => (false, true, false),
@@ -331,7 +242,7 @@ fn misplaced(args: &AddArgs) -> Option<&'static str> {
     given.into_iter().find(|(_, given, fits)| *given && !fits).map(|(option, ..)| option)
 }
 
-fn add(args: AddArgs) -> Done {
+fn add(args: AddDeviceArgs) -> Done {
     if let Some(option) = misplaced(&args) {
         let kind = format!("{:?}", args.kind).to_lowercase();
         return Err(Failure::new(format!("{option} does not apply to {kind}")));
@@ -343,7 +254,7 @@ fn add(args: AddArgs) -> Done {
         KindArg::Codes => return add_codes(&args),
         KindArg::Questions => return add_questions(args),
         KindArg::App => {
-            let AddArgs { user, node, format, .. } = args;
+            let AddDeviceArgs { user, node, format, .. } = args;
             return invite(&InviteArgs {
                 user,
                 time: INVITATION,
@@ -385,60 +296,14 @@ fn add(args: AddArgs) -> Done {
     ))
 }
 
-fn import(args: &ImportArgs) -> Done {
-    let named =
-        |error: &dyn std::fmt::Display| Failure::new(format!("{}: {error}", args.file.display()));
-    let (mut importer, mut content) = Importer::open(&args.file, args.dry_run)?;
-    let mut bytes = Zeroizing::new(Vec::new());
-    content.read_to_end(&mut bytes).map_err(|error| named(&error))?;
-    let pages = args.encoding.pages();
-    let mut lines = Lines::new(bytes.as_slice(), pages.clone());
-    let text = Zeroizing::new(lines.rest().map_err(|error| named(&error))?);
-
-    if !text.trim_start().starts_with('<') {
-        let reading = Reading { pages, country: None };
-        let rows = read_tokens(bytes.as_slice(), &reading).map_err(|error| named(&error))?;
-        let rows = if args.into_stock { rows.without("username") } else { rows };
-        return importer.send_table(rows, |_| true, &args.node);
-    }
-    let password = args.password_file.as_deref().map(read_secret).transpose()?;
-    let key = args.key_file.as_deref().map(read_secret).transpose()?.map(|digits| {
-        let key = HEXLOWER_PERMISSIVE.decode(digits.trim().as_bytes());
-        key.map_err(|_| Failure::new("the key is not hexadecimal"))
-    });
-    let key = key.transpose()?.map(Zeroizing::new);
-    let secret = match (&password, &key) {
-        (Some(password), _) => Some(PskcSecret::Password(password.as_bytes())),
-        (None, key) => key.as_ref().map(|key| PskcSecret::Key(key)),
-    };
-    // If the file is encrypted, other users may read it.
-    let is_clear = secret.is_none();
-    let rows = read_pskc(&text, secret).map_err(|error| named(&error))?;
-    let rows = (1..).zip(rows).map(|(number, (line, row))| {
-        let owned =
-            |row: TokenRow| TokenRow { username: row.username.filter(|_| !args.into_stock), ..row };
-        // Some files have only one long line, so the number of the token is needed too.
-        (format!("line {line}, token {number}"), row.map(owned).map_err(|error| error.to_string()))
-    });
-    let done = importer.send(rows, |_| is_clear, &args.node);
-    note_code_page(&args.file, lines.code_page());
-    done
-}
-
-/// Gives a token to a user, or puts it back into stock. Returns the token's name.
-fn assign(node: &NodeArgs, id: String, username: Option<String>) -> Result<String, Failure> {
-    let token = node.call(AssignToken { id, body: Assignment { username } })?;
-    Ok(token.serial.unwrap_or(token.id))
-}
-
-fn add_phone(args: AddArgs) -> Done {
-    let AddArgs { user, label, number, by, extension, node, format, .. } = args;
+fn add_phone(args: AddDeviceArgs) -> Done {
+    let AddDeviceArgs { user, label, number, by, extension, node, format, .. } = args;
     let spec = PhoneSpec { number: number.unwrap_or_default(), extension, contact: by, label };
     let phone = node.call(AddPhone { user, body: spec })?;
     format.print(&phone, |phone| listing(std::slice::from_ref(phone)))
 }
 
-fn add_questions(args: AddArgs) -> Done {
+fn add_questions(args: AddDeviceArgs) -> Done {
     let text = args.answers_file.as_deref().map(read_private_text).transpose()?.unwrap_or_default();
     let lines = text.lines().filter(|line| !line.trim().is_empty());
     let questions = lines.map(|line| match line.rsplit_once('=') {
@@ -452,40 +317,12 @@ fn add_questions(args: AddArgs) -> Done {
     if spec.questions.is_empty() {
         return Err(Failure::new("the file holds no question"));
     }
-    let AddArgs { user, node, format, .. } = args;
+    let AddDeviceArgs { user, node, format, .. } = args;
     let device = node.call(AddQuestions { user, body: spec })?;
     format.print(&device, |device| listing(std::slice::from_ref(device)))
 }
 
-fn export(args: &ExportArgs) -> Done {
-    let name = args.file.display();
-    if args.file.try_exists()? {
-        return Err(Failure::new(format!("{name} exists already")));
-    }
-    let password = match &args.password_file {
-        Some(file) => read_secret(file)?,
-        None => ask_new("password of the file")?,
-    };
-    let password = Zeroizing::new(password);
-    if password.is_empty() {
-        return Err(Failure::new("an empty password protects nothing"));
-    }
-    let node = Connection::open(&args.node)?;
-    let (mut tokens, mut after) = (Vec::new(), None);
-    loop {
-        let page = node.call(ExportTokens { body: ExportSpec { after } })?;
-        tokens.extend(page.tokens);
-        after = page.next;
-        if after.is_none() {
-            break;
-        }
-    }
-    let text = Zeroizing::new(write_pskc(&tokens, password.as_bytes())?);
-    create_private(&args.file, text.as_bytes())?;
-    print_line(&format!("keys of {} written to {name}", counted(tokens.len(), "token")))
-}
-
-fn add_codes(args: &AddArgs) -> Done {
+fn add_codes(args: &AddDeviceArgs) -> Done {
     let body = CodesSpec { count: args.count };
     let sheet = args.node.call(AddCodes { user: args.user.clone(), body })?;
     match args.format.format {
@@ -554,32 +391,12 @@ fn qr_code(uri: &str) -> String {
     code.lines().map(|line| format!("\x1b[30;107m{line}\x1b[0m\n")).collect()
 }
 
-fn list(args: &ListArgs) -> Done {
+fn list(args: &ListDeviceArgs) -> Done {
     let devices = args.node.call(ListMethods { user: args.user.clone() })?;
     args.format.print(&devices, |devices| listing(devices))
 }
 
-/// What `device stock --format json` prints.
-#[derive(Serialize)]
-struct StockOutput {
-    tokens: Vec<DeviceView>,
-    /// How many tokens are in stock, also beyond `--limit`.
-    total: usize,
-}
-
-fn stock(args: &StockArgs) -> Done {
-    let node = Connection::open(&args.node)?;
-    let read = |at_most| node.list(ListStock { query: PageQuery::default() }, at_most);
-    let page = read(args.limit)?;
-    let total = match page.total {
-        Some(total) => total,
-        // Nodes before release 0.3 do not count.
-        None => read(usize::MAX)?.items.len(),
-    };
-    args.format.print(&StockOutput { tokens: page.items, total }, |stock| listing(&stock.tokens))
-}
-
-fn listing(devices: &[DeviceView]) -> Listing {
+pub(super) fn listing(devices: &[DeviceView]) -> Listing {
     let mut table = table(&["ID", "KIND", "LABEL", "DETAIL", "CREATED"]).sparing(&["CREATED"]);
     for device in devices {
         let DeviceView { id, kind, label, created, .. } = device;

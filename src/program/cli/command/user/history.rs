@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use clap::Args;
+use watchword_api::{AuditQuery, AuditView, EventQuery, EventView, ListChanges, ListUserEvents};
 
 use crate::cli::client::connection::Connection;
 use crate::cli::command::audit::{follow, ms_ago};
 use crate::cli::terminal::local_time::localised;
 use crate::cli::terminal::output::{FormatArgs, inert, print_csv, print_line, table};
 use crate::cli::{Done, NodeArgs};
-use watchword_api::{AuditQuery, AuditView, EventQuery, EventView, ListChanges, ListUserEvents};
 
 #[derive(Args)]
 #[command(after_help = "Examples:\n  watchword user history jo\n  \

@@ -20,7 +20,7 @@ use crate::cli::{Done, Failure, NodeArgs};
     Users who exist already are not changed. So run an interrupted import again to finish it.\n\
     The command names those who differ from their row.\n\
     The command reports a bad row with its line and goes on; the exit status is then 1.")]
-pub(crate) struct ImportArgs {
+pub(crate) struct ImportUsersArgs {
     /// CSV file, or - for standard input
     file: PathBuf,
     /// Check every row and change nothing
@@ -35,7 +35,7 @@ pub(crate) struct ImportArgs {
     node: NodeArgs,
 }
 
-pub(crate) fn run(args: &ImportArgs) -> Done {
+pub(crate) fn run(args: &ImportUsersArgs) -> Done {
     let (mut importer, content) = Importer::open(&args.file, args.dry_run)?;
     let reading = Reading { pages: args.encoding.pages(), country: args.country };
     let rows = read_rows(content, &reading);

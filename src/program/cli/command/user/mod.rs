@@ -5,6 +5,7 @@ pub(crate) mod devices;
 pub(crate) mod history;
 pub(crate) mod import;
 mod importer;
+mod token_stock;
 
 use clap::{Args, Subcommand};
 use watchword_api::{
@@ -15,28 +16,28 @@ use watchword_api::{
 use watchword_core::user::Method;
 
 use crate::cli::client::connection::Connection;
-use crate::cli::command::clients::yes_or_no;
 use crate::cli::command::user::aliases::AliasCommand;
 use crate::cli::command::user::devices::detail;
 use crate::cli::command::user::history::HistoryArgs;
-use crate::cli::command::user::import::ImportArgs;
+use crate::cli::command::user::import::ImportUsersArgs;
 use crate::cli::terminal::confirm::YesArgs;
 use crate::cli::terminal::input::{ask_new, ask_new_password};
 use crate::cli::terminal::output::{
     FormatArgs, Listing, Pages, counted, print_exactly, print_line, properties, table,
 };
+use crate::cli::terminal::value_parser::yes_or_no;
 use crate::cli::{Done, NodeArgs};
 
 #[derive(Subcommand)]
 pub(crate) enum UserCommand {
     /// Add a user
-    Add(AddArgs),
+    Add(AddUserArgs),
     /// Show a user
-    Show(ShowArgs),
+    Show(ShowUserArgs),
     /// List users by name
-    List(ListArgs),
+    List(ListUserArgs),
     /// Change a user
-    Edit(EditArgs),
+    Edit(EditUserArgs),
     /// Refuse a user until further notice
     #[command(after_help = "Example:\n  watchword user disable jo")]
     Disable(NameArgs),
@@ -59,7 +60,7 @@ pub(crate) enum UserCommand {
     /// Remove a user and all devices
     Delete(DeleteArgs),
     /// Add users from a CSV file
-    Import(ImportArgs),
+    Import(ImportUsersArgs),
     /// Print all data about a person, as JSON
     #[command(after_help = "Example:\n  watchword user data jo > jo.json")]
     Data(NameArgs),
@@ -92,7 +93,7 @@ pub(crate) struct DeleteArgs {
 #[command(
     after_help = "Example:\n  watchword user add jo --full-name 'Jo Doe' --group vpn --password"
 )]
-pub(crate) struct AddArgs {
+pub(crate) struct AddUserArgs {
     /// The user's name
     user: String,
     /// Full name
@@ -127,7 +128,7 @@ pub(crate) struct AddArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user show jo --format json")]
-pub(crate) struct ShowArgs {
+pub(crate) struct ShowUserArgs {
     /// The user, in any spelling
     user: String,
     #[command(flatten)]
@@ -138,7 +139,7 @@ pub(crate) struct ShowArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user list --limit 20")]
-pub(crate) struct ListArgs {
+pub(crate) struct ListUserArgs {
     /// Begin after this name
     #[arg(long, value_name = "USER")]
     after: Option<String>,
@@ -153,7 +154,7 @@ pub(crate) struct ListArgs {
 
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword user edit jo --mail jo@example.org --password")]
-pub(crate) struct EditArgs {
+pub(crate) struct EditUserArgs {
     /// The user, in any spelling
     user: String,
     /// New name
@@ -323,7 +324,7 @@ fn delete(args: &DeleteArgs) -> Done {
     print_line(&format!("{} {}", args.user, if args.erase { "is erased" } else { "deleted" }))
 }
 
-fn add(args: AddArgs) -> Done {
+fn add(args: AddUserArgs) -> Done {
     let spec = UserSpec {
         username: args.user,
         aliases: args.aliases,
@@ -348,7 +349,7 @@ fn add(args: AddArgs) -> Done {
     Ok(())
 }
 
-fn edit(args: EditArgs) -> Done {
+fn edit(args: EditUserArgs) -> Done {
     let edit = UserEdit {
         username: args.rename,
         full_name: args.full_name,
@@ -386,7 +387,7 @@ fn set_enabled(args: &NameArgs, enabled: bool) -> Done {
     print_line(&format!("{} {word}", user.username))
 }
 
-fn list(args: &ListArgs) -> Done {
+fn list(args: &ListUserArgs) -> Done {
     let node = Connection::open(&args.node)?;
     let mut pages = Pages::new(args.format, listed);
     let mut after = args.after.clone();

@@ -1,0 +1,71 @@
+//! `join`: makes this host a node of an existing cluster, and runs it.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use watchword_keys::pki::Token;
+use watchword_keys::read_private;
+
+use crate::cli::host::ownership::{keeping, making};
+use crate::cli::host::serve;
+use crate::cli::terminal::output::print_line;
+use crate::cli::{Done, Failure, NodeArgs, node_runtime};
+use crate::config::Config;
+use crate::join::{self, JoinError};
+use crate::logging;
+use crate::node::setup_stage::StageError;
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword join node1.example.org:7400 --token wwjoin-…\n\n\
+                  This joins the cluster and runs the node. From the next start on, run it with `watchword serve`.")]
+pub(crate) struct JoinArgs {
+    /// Address of any node of the cluster: host and port
+    address: String,
+    /// The token, as `init` or `token create` has shown it
+    ///
+    /// Other users of this host may see it in the list of processes: there, use --token-file.
+    #[arg(
+        long,
+        env = "WATCHWORD_TOKEN",
+        hide_env_values = true,
+        required_unless_present = "token_file"
+    )]
+    token: Option<String>,
+    /// File that holds the token, readable only by its owner
+    #[arg(long, value_name = "FILE", conflicts_with = "token")]
+    token_file: Option<PathBuf>,
+    /// Only follow: answer clients, but never vote
+    #[arg(long)]
+    learner: bool,
+    /// Join, and end without running the node
+    #[arg(long)]
+    no_serve: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+pub(crate) fn run(args: &JoinArgs) -> Done {
+    let config = Config::read(&args.node.config)?;
+    let token: Token = match (&args.token, &args.token_file) {
+        (Some(token), _) => token.parse()?,
+        (None, Some(file)) => std::str::from_utf8(&read_private(file)?)?.parse()?,
+        (None, None) => return Err(Failure::new("a token is needed")),
+    };
+    logging::start(&config.log)?;
+    // Give the files to the node's user before the node runs. If the node were killed, nothing
+    // would do it later.
+    making(&args.node, || {
+        let joining = join::join(&config, &args.address, &token, !args.learner);
+        node_runtime()?.block_on(joining).map_err(|error| match error {
+            JoinError::Stage(error @ StageError::Made(_)) => {
+                serve::made_already(&error, &args.node.config)
+            }
+            error => error.into(),
+        })
+    })?;
+    if args.no_serve {
+        let run = serve::how_to_run(&args.node.config);
+        return print_line(&format!("joined; run the node: {run}"));
+    }
+    keeping(&args.node, || serve::run(&config, &args.node.config, false))
+}
