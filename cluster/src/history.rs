@@ -27,7 +27,7 @@ use crate::blocking::off_thread;
 use crate::peer::client;
 use crate::raft_types::{Instant, NodeId, TypeConfig};
 
-/// Octets that a node asks for at once, and the pause after each answer.
+/// Bytes that a node asks for at once, and the pause after each answer.
 const PIECE: usize = 512 * 1024;
 const PAUSE: Duration = Duration::from_millis(30);
 /// How long another node may take to answer.

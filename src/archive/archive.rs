@@ -229,7 +229,7 @@ impl Archive {
     }
 
     /// Calls `see` with the number and content of each record in `numbers`, until it says stop;
-    /// with a key, only of records that have it. Missing records are passed over.
+    /// with a key, only of records that have it. Missing records are skipped.
     pub fn visit(
         &self,
         numbers: Range<u64>,

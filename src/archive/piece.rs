@@ -102,13 +102,13 @@ pub(crate) fn note_place(places: &mut Vec<Position>, place: Position) {
 }
 
 /// The bytes of a piece: in its file, and behind that in a buffer that is not written yet.
-pub(crate) struct Octets {
+pub(crate) struct PieceBytes {
     pub(crate) file: File,
     pub(crate) written: u32,
     pub(crate) buffer: Vec<u8>,
 }
 
-impl Octets {
+impl PieceBytes {
     /// Those of a piece to which nothing is added any more.
     pub(crate) fn of_file(file: File) -> Result<Self, Error> {
         let written = u32::try_from(file.length()?);
@@ -145,7 +145,7 @@ impl Octets {
 
 /// Finds the records of a piece by their lengths, without checking them. Returns known places among
 /// them, and the place behind the last one.
-pub(crate) fn survey(bytes: &Octets) -> Result<(Vec<Position>, Position), Error> {
+pub(crate) fn survey(bytes: &PieceBytes) -> Result<(Vec<Position>, Position), Error> {
     let (mut places, mut at) = (Vec::new(), Position::FIRST);
     let (mut window, length) = (Vec::new(), bytes.length());
     loop {
@@ -169,7 +169,7 @@ pub(crate) fn survey(bytes: &Octets) -> Result<(Vec<Position>, Position), Error>
 
 /// Reads single records of a piece. Keeps one page of them, so that neighbours cost little.
 pub(crate) struct Pages {
-    bytes: Octets,
+    bytes: PieceBytes,
     first: u64,
     places: Vec<Position>,
     /// The place behind the last record.
@@ -183,7 +183,7 @@ pub(crate) struct Pages {
 
 impl Pages {
     /// `places` and `end` are what [`survey`] has found.
-    pub(crate) fn new(bytes: Octets, first: u64, places: Vec<Position>, end: Position) -> Self {
+    pub(crate) fn new(bytes: PieceBytes, first: u64, places: Vec<Position>, end: Position) -> Self {
         let (page, starts) = (Vec::new(), Vec::new());
         Self { bytes, first, places, end, page, page_first: 0, starts }
     }

@@ -7,7 +7,7 @@ use crate::Error;
 use crate::chain::{Chain, TailView};
 use crate::files::Files;
 use crate::index::Index;
-use crate::piece::{Octets, Pages, Piece, survey};
+use crate::piece::{Pages, Piece, PieceBytes, survey};
 
 /// The archive as it was at some moment.
 pub(crate) struct ReadView(Vec<ChainView>);
@@ -79,10 +79,10 @@ impl Part<'_> {
         let file = files.open(&self.piece.name())?;
         let first = self.piece.first;
         if let Some(tail) = self.tail {
-            let bytes = Octets { file, written: tail.written, buffer: tail.buffer.clone() };
+            let bytes = PieceBytes { file, written: tail.written, buffer: tail.buffer.clone() };
             return Ok(Pages::new(bytes, first, tail.places.clone(), tail.end));
         }
-        let bytes = Octets::of_file(file)?;
+        let bytes = PieceBytes::of_file(file)?;
         let (places, end) = match index {
             Some(index) => (index.places.clone(), index.end),
             None => survey(&bytes)?,
@@ -94,7 +94,7 @@ impl Part<'_> {
     pub(crate) fn bytes(&self, files: &Files) -> Result<u32, Error> {
         match self.tail {
             Some(tail) => Ok(tail.end.bytes),
-            None => Ok(Octets::of_file(files.open(&self.piece.name())?)?.length()),
+            None => Ok(PieceBytes::of_file(files.open(&self.piece.name())?)?.length()),
         }
     }
 

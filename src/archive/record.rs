@@ -15,7 +15,7 @@ use crc32fast::Hasher;
 /// The longest record.
 pub const RECORD_BYTES_MAX: usize = 1 << 20;
 
-/// Octets before each record.
+/// Bytes before each record.
 pub(crate) const HEAD_BYTES: usize = 8;
 
 const CHECK_BYTES: usize = 4;

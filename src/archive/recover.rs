@@ -12,7 +12,7 @@ use watchword_core::mutant::Mutant;
 use crate::chain::{Chain, Tail};
 use crate::erase::is_unfinished;
 use crate::files::Files;
-use crate::piece::{Octets, Pages, Piece, survey};
+use crate::piece::{Pages, Piece, PieceBytes, survey};
 use crate::sync_mark::SyncMark;
 use crate::{Error, index};
 
@@ -104,7 +104,7 @@ fn end_of(piece: &Piece, tail: &Tail) -> u64 {
 fn cut_off(files: &Files, piece: &Piece) -> Result<Option<Tail>, Error> {
     let file = files.open(&piece.name())?;
     file.settle()?;
-    let bytes = Octets::of_file(file)?;
+    let bytes = PieceBytes::of_file(file)?;
     if !bytes.belong_to(piece)? {
         return Ok(None);
     }

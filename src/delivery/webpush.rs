@@ -229,9 +229,9 @@ fn covers(service: &str, origin: &str) -> bool {
 }
 
 /// How many bytes to derive.
-struct Octets(usize);
+struct OutputLength(usize);
 
-impl KeyType for Octets {
+impl KeyType for OutputLength {
     fn len(&self) -> usize {
         self.0
     }
@@ -239,7 +239,7 @@ impl KeyType for Octets {
 
 fn derived<const LENGTH: usize>(key: &Prk, info: &[&[u8]]) -> Option<[u8; LENGTH]> {
     let mut bytes = [0; LENGTH];
-    key.expand(info, Octets(LENGTH)).ok()?.fill(&mut bytes).ok()?;
+    key.expand(info, OutputLength(LENGTH)).ok()?.fill(&mut bytes).ok()?;
     Some(bytes)
 }
 

@@ -62,7 +62,7 @@ impl Level {
         // logs errors that it also returns to its callers. All of these are useful only for
         // debugging.
         let quiet = "openraft=error,openraft::raft=off,openraft::core::heartbeat=off";
-        // The libraries for texts and calls log whole messages, with phone numbers and passcodes.
+        // The libraries for SMS and calls log whole messages, with phone numbers and passcodes.
         let private = "rsipstack=off,rusmppc=off,rusmpp=off";
         let level = with_present_names(&config.level);
         let filter = EnvFilter::try_new(format!("{quiet},{private},{level}")).ok();
@@ -181,7 +181,7 @@ mod tests {
                 "warn, watchword::radius=debug",
                 "warn,watchword_radius=debug,watchword_front_radius=debug",
             ),
-            ("watchword::radius_front::exchange=trace", "watchword_front_radius::handler=trace"),
+            ("watchword::radius_front::client=trace", "watchword_front_radius::client=trace"),
             ("watchword::https[request]=debug,info", "watchword_front_web[request]=debug,info"),
             ("watchword=debug,watchword::node=warn", "watchword=debug,watchword::node=warn"),
             ("watchword::administration=debug", "watchword::administration=debug"),

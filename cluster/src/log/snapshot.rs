@@ -22,7 +22,7 @@ const CHUNKS_PER_REQUEST: usize = 64;
 /// The content of a snapshot, as openraft hands it from one part of this crate to another.
 #[derive(Clone)]
 pub(crate) enum SnapshotData {
-    /// It lies on a shelf, and is read when it is needed.
+    /// It is kept in a slot, and is read when it is needed.
     Stored(SnapshotSlot, SnapshotRecord),
     /// It came from the leader.
     Received(Arc<[u8]>),
@@ -37,7 +37,7 @@ impl SnapshotData {
         }
     }
 
-    /// Notes that it is being sent to a peer, for as long as the loan is kept.
+    /// Notes that it is being sent to a peer, for as long as the guard is kept.
     pub(crate) fn begin_send(&self) -> Option<SendGuard> {
         match self {
             Self::Stored(snapshot_slot, _) => Some(SendGuard::new(snapshot_slot.senders.clone())),
@@ -78,7 +78,7 @@ pub(crate) struct SnapshotSlot {
 }
 
 impl SnapshotSlot {
-    /// The shelf on `medium`, with the snapshot `current`.
+    /// The slot on `medium`, with the snapshot `current`.
     pub(crate) fn new(medium: Medium, current: Option<SnapshotRecord>) -> Self {
         let generation = current.as_ref().map_or(0, |record| record.generation);
         Self {
@@ -92,7 +92,7 @@ impl SnapshotSlot {
 
     /// Waits until no peer is being sent the state.
     pub(crate) async fn wait_for_senders(&self) {
-        // The sender is this shelf's own, so it is there.
+        // The sender is this slot's own, so it is there.
         drop(self.senders.subscribe().wait_for(|senders| *senders == 0).await);
     }
 
@@ -107,7 +107,7 @@ impl SnapshotSlot {
         Snapshot { meta, snapshot: SnapshotData::Stored(self.clone(), record) }
     }
 
-    /// Makes sure that a snapshot whose content was read lies on this shelf.
+    /// Makes sure that a snapshot whose content was read is in this slot.
     pub(crate) async fn keep(
         &self,
         meta: &SnapshotMeta,

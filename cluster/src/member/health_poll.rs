@@ -128,7 +128,7 @@ impl PeerHealth {
     }
 }
 
-/// The results of the survey.
+/// The results of the health poll.
 pub(crate) struct HealthPoll {
     /// Whether this node knows the time.
     pub(crate) time: ClockSync,
@@ -571,7 +571,7 @@ mod tests {
         }
     }
 
-    /// Node 1's survey at checkpoint 9, and what sets its clock. Node 1 has digest 1. `others`
+    /// Node 1's health poll at checkpoint 9, and what sets its clock. Node 1 has digest 1. `others`
     /// gives the other nodes, how far their clocks are ahead of node 1's, and their digests.
     fn survey(others: &[(NodeId, i64, u8)]) -> (HealthPoll, Arc<AtomicU64>) {
         let shown = Arc::new(AtomicU64::new(START));

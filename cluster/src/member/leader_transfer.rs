@@ -1,8 +1,8 @@
 //! Moves leadership to another voter, or leaves it where it is.
 //!
 //! A leader that has begun openraft's own hand-over proposes nothing more, even if the other node
-//! does not take over. So this leader only asks the heir to stand for election, as that protocol
-//! does, and leads on until the heir is elected. Meanwhile proposals wait, but only for a moment.
+//! does not take over. So this leader only asks the successor to stand for election, as that protocol
+//! does, and stays leader until the successor is elected. Meanwhile proposals wait, but only for a moment.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -141,7 +141,7 @@ impl Cluster {
         let address = address.map(|node| node.addr.clone()).unwrap_or_default();
         let mut peer = self.inner.network.peer(successor, &address).ok_or(not_taken.clone())?;
         let _halted = self.inner.halt.begin();
-        // First, everything under way must be decided: entries that the heir does not have would be
+        // First, everything under way must be decided: entries that the successor does not have would be
         // lost.
         let wait = raft.wait(Some(self.inner.leader_timeout));
         let settled = wait.metrics(

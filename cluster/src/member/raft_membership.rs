@@ -60,7 +60,7 @@ pub(crate) struct MembershipTiming {
 /// Pause between two hand-overs to a node that is preferred: the first may not have worked out.
 const PREFERENCE_PAUSE: Duration = Duration::from_secs(10);
 
-/// How long a node is passed over after it did not take over, and after it could not get a vote.
+/// How long a node is skipped after it did not take over, and after it could not get a vote.
 /// Meanwhile the leader tries another node, or does something else.
 const HAND_OVER_PAUSE: Duration = Duration::from_secs(10);
 const PROMOTION_PAUSE: Duration = Duration::from_secs(1);
@@ -165,7 +165,7 @@ struct Followers {
     settle: Duration,
     /// Since when each follower has kept up.
     kept_up: BTreeMap<NodeId, Instant>,
-    /// Nodes whose step has failed, and until when they are passed over.
+    /// Nodes whose step has failed, and until when they are skipped.
     backed_off: BTreeMap<NodeId, Instant>,
 }
 
@@ -188,7 +188,7 @@ impl Followers {
         }
     }
 
-    /// Whether `id` has kept up for long enough, and is not passed over.
+    /// Whether `id` has kept up for long enough, and is not skipped.
     fn is_ready(&self, id: NodeId) -> bool {
         let has_kept_up = |since: &Instant| *since + self.settle <= TypeConfig::now();
         !self.is_backed_off(id)
@@ -199,7 +199,7 @@ impl Followers {
         self.backed_off.contains_key(&id)
     }
 
-    /// Takes a step. If it fails, its node is passed over for a while: it must not keep others
+    /// Takes a step. If it fails, its node is skipped for a while: it must not keep others
     /// waiting.
     async fn take(&mut self, cluster: &Cluster, step: MembershipStep) {
         let with = match step {

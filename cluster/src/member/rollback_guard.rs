@@ -3,7 +3,7 @@
 //! An old copy of a data directory has an equally old sidecar. So a node that runs on such a copy
 //! cannot notice by itself that it has forgotten votes and entries. Therefore each member remembers
 //! what every other member has acknowledged to it, also after a restart, and repeats this in each
-//! call and in each answer to the survey. A node that has forgotten a promise neither votes nor
+//! call and in each answer to the health poll. A node that has forgotten a promise neither votes nor
 //! follows under its id any more, because a majority may have relied on that promise.
 
 use std::collections::BTreeMap;

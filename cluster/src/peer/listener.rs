@@ -244,7 +244,7 @@ impl tokio::io::AsyncWrite for PeerStream {
     }
 }
 
-/// Logs callers that are turned away, once a second at most: anybody can call.
+/// Logs callers that are refused, once a second at most: anybody can call.
 #[derive(Default)]
 struct Strangers {
     last: Mutex<Option<(Instant, u64)>>,

@@ -259,7 +259,7 @@ impl Cluster {
 
     /// Whether the sender's time agrees with this node's: no further away than clocks may be apart,
     /// plus the time for which the proposal may have waited. If it is further away, one of the two
-    /// clocks is wrong, and the survey finds out which.
+    /// clocks is wrong, and the health poll finds out which.
     fn agrees(&self, sent: Timestamp, now: Timestamp) -> bool {
         let limit = u64::try_from(self.inner.survey.time.limit_ms()).unwrap_or(u64::MAX);
         let waited = LEADER_TIMEOUT.as_millis() as u64;

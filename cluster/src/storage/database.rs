@@ -24,7 +24,7 @@ const CACHE_BYTES: u64 = 4 * 1024 * 1024;
 pub(super) const FILE: &str = "db";
 
 /// A key or a value. A clone is a counter.
-pub(super) type Octets = sled::IVec;
+pub(super) type Blob = sled::IVec;
 
 /// The open database. Clones share it; it is closed when the last one goes.
 #[derive(Clone)]
@@ -80,7 +80,7 @@ impl Database {
     }
 
     /// The value of `key`.
-    pub(super) fn get(&self, tree: Tree, key: &[u8]) -> io::Result<Option<Octets>> {
+    pub(super) fn get(&self, tree: Tree, key: &[u8]) -> io::Result<Option<Blob>> {
         self.tree(tree).get(key).map_err(io_error)
     }
 

@@ -9,13 +9,13 @@ use std::io;
 use std::ops::Bound;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use super::database::Octets;
+use super::database::Blob;
 use super::trees::{Batch, Pair, Tree};
 
 /// The key of the vote.
 const VOTE: &[u8] = b"vote";
 
-type Image = BTreeMap<(Tree, Vec<u8>), Octets>;
+type Image = BTreeMap<(Tree, Vec<u8>), Blob>;
 
 /// A drive. Clones share it.
 #[derive(Clone, Default)]
@@ -67,7 +67,7 @@ impl Drive {
         self.content().live.is_empty()
     }
 
-    pub(super) fn get(&self, tree: Tree, key: &[u8]) -> io::Result<Option<Octets>> {
+    pub(super) fn get(&self, tree: Tree, key: &[u8]) -> io::Result<Option<Blob>> {
         Ok(self.powered()?.live.get(&(tree, key.to_vec())).cloned())
     }
 
@@ -161,6 +161,6 @@ fn write(image: &mut Image, tree: Tree, batch: &Batch) {
     }
 }
 
-fn pair(((_, key), value): (&(Tree, Vec<u8>), &Octets)) -> Pair {
+fn pair(((_, key), value): (&(Tree, Vec<u8>), &Blob)) -> Pair {
     (key.as_slice().into(), value.clone())
 }

@@ -9,7 +9,7 @@ use serde::de::DeserializeOwned;
 use watchword_core::format::codec;
 
 use super::OpenError;
-use super::database::Octets;
+use super::database::Blob;
 use super::error::damaged;
 use super::trees::{Batch, Pair, Tree, Trees};
 use crate::log::block::{self, BlockWriter};
@@ -71,7 +71,7 @@ impl Records {
     }
 
     /// The block that begins at or before `index`.
-    pub(super) fn block_of(&self, index: u64) -> io::Result<Option<Octets>> {
+    pub(super) fn block_of(&self, index: u64) -> io::Result<Option<Blob>> {
         Ok(self.0.last_until(Tree::Log, &index.to_be_bytes())?.map(|(_, block)| block))
     }
 
@@ -79,7 +79,7 @@ impl Records {
     pub(super) fn entries(&self, from: u64, to: u64) -> io::Result<Vec<RaftEntry>> {
         let (mut entries, mut bytes) = (Vec::new(), 0);
         let start = self.0.last_until(Tree::Log, &from.to_be_bytes())?;
-        let start = start.map_or_else(|| Octets::from(&from.to_be_bytes()), |(key, _)| key);
+        let start = start.map_or_else(|| Blob::from(&from.to_be_bytes()), |(key, _)| key);
         for pair in self.0.pairs_from(Tree::Log, &start) {
             let (key, block) = pair?;
             if *key >= to.to_be_bytes()[..] || bytes >= READ_BYTES_MAX {

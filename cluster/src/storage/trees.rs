@@ -5,11 +5,11 @@
 
 use std::io;
 
-use super::database::{Database, Octets};
+use super::database::{Blob, Database};
 use super::drive::Drive;
 
 /// A key and its value.
-pub(super) type Pair = (Octets, Octets);
+pub(super) type Pair = (Blob, Blob);
 /// New values by their keys, and keys that go.
 pub(super) type Batch = Vec<(Vec<u8>, Option<Vec<u8>>)>;
 
@@ -49,7 +49,7 @@ pub(super) enum Trees {
 
 impl Trees {
     /// The value of `key`.
-    pub(super) fn get(&self, tree: Tree, key: &[u8]) -> io::Result<Option<Octets>> {
+    pub(super) fn get(&self, tree: Tree, key: &[u8]) -> io::Result<Option<Blob>> {
         match self {
             Self::Database(database) => database.get(tree, key),
             Self::Drive(drive) => drive.get(tree, key),

@@ -76,7 +76,7 @@ mod tests {
                 Some(leap),
                 "nor when it is told again"
             );
-            // The clocks were put right, or the leader has written an entry.
+            // The clocks were corrected, or the leader has written an entry.
             assert_eq!(trusted.check_plausible(7, Some(leap.signum() * DAY)), None);
         }
         assert_eq!(

@@ -65,7 +65,7 @@ struct AgreedTime {
 }
 
 impl ClockSync {
-    /// Makes a timekeeper that does not know the time yet.
+    /// Makes one that does not know the time yet.
     pub(crate) fn new(clock: Clock) -> Self {
         Self {
             clock,

@@ -56,7 +56,7 @@ pub use proofs_of_possession;
 #[derive(Debug)]
 struct AcceptAnyClient {
     provider: Arc<CryptoProvider>,
-    /// Whether clients without a certificate are turned away.
+    /// Whether clients without a certificate are refused.
     is_required: bool,
 }
 

@@ -61,7 +61,7 @@ enum Command {
     /// Take this node out of service, or put it back
     Drain(command::cluster::members::DrainArgs),
     /// Remove a node from the cluster, for ever
-    Remove(command::cluster::members::RemoveArgs),
+    Remove(command::cluster::members::RemoveMemberArgs),
     /// Remove a node and let another take its place
     Replace(command::cluster::members::ReplaceArgs),
     /// Continue with this node alone when a majority is lost for good
@@ -121,7 +121,7 @@ enum Command {
     #[command(subcommand)]
     Phone(command::phone_app::PhoneCommand),
     /// Try one login, step by step
-    Test(command::test_login::TestArgs),
+    Test(command::test_login::TestLoginArgs),
     /// The log and the snapshot of a node
     #[command(subcommand)]
     Log(host::log_dump::LogCommand),

@@ -29,9 +29,9 @@ const RETRANSMISSION: Duration = Duration::from_millis(300);
 const KILL_EVERY: usize = 600;
 
 /// Makes numbers that only need to look random.
-struct Dice(u64);
+struct Prng(u64);
 
-impl Dice {
+impl Prng {
     fn roll(&mut self, sides: u64) -> u64 {
         self.0 ^= self.0 << 13;
         self.0 ^= self.0 >> 7;
@@ -43,7 +43,7 @@ impl Dice {
 /// A NAS behind a load balancer that sends its packets to any node.
 pub(crate) struct Client {
     nas: Nas,
-    dice: Dice,
+    dice: Prng,
     /// The latest request with each identifier, and its answer.
     told: HashMap<u8, (Sent, Option<Code>)>,
 }
@@ -51,7 +51,7 @@ pub(crate) struct Client {
 impl Client {
     /// Makes client number `number`. Each one makes other random choices.
     pub(crate) fn new(number: usize, servers: &[SocketAddr]) -> Self {
-        let dice = Dice(0x9e37_79b9_7f4a_7c15 ^ (number as u64 + 1));
+        let dice = Prng(0x9e37_79b9_7f4a_7c15 ^ (number as u64 + 1));
         Self { nas: Nas::at("127.0.0.1", servers[0], SECRET), dice, told: HashMap::new() }
     }
 

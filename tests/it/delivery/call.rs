@@ -1,4 +1,4 @@
-//! Logins that users approve in a call. SIPp and baresip are the telephones.
+//! Logins that users approve in a call. SIPp and baresip are the phones.
 
 use std::fs;
 
@@ -6,12 +6,13 @@ use watchword_radius::packet::Code;
 
 use crate::delivery::sms::PASSWORD;
 use crate::harness::{
-    Baresip, Manner, Nas, Node, Question, SECRET, Sipp, hum, in_namespaces, radclient, silence,
+    Baresip, CalleeBehaviour, Nas, Node, Question, SECRET, Sipp, hum, in_namespaces, radclient,
+    silence,
 };
 
 const NUMBER: &str = "+493022730000";
 
-/// A node that makes its calls through `exchange`, and jo with a telephone.
+/// A node that makes its calls through `exchange`, and jo with a phone.
 fn node(exchange: &str) -> Node {
     node_with_phone(exchange, "")
 }
@@ -26,7 +27,7 @@ fn node_with_phone(exchange: &str, extension: &str) -> Node {
 fn populate(node: &Node, exchange: &str, extension: &str) {
     node.import(&format!("username,password\njo,{PASSWORD}\n"));
     add_phone(node, "+49 30 22730000", extension);
-    add_exchange(node, exchange, &[]);
+    add_pbx(node, exchange, &[]);
     node.add_client("vpn", "127.0.0.1", &["--timeout", "60s"]);
 }
 
@@ -35,7 +36,7 @@ fn add_phone(node: &Node, number: &str, extension: &str) {
     node.cli(&[&add[..], &["--extension", extension]].concat()).done();
 }
 
-fn add_exchange(node: &Node, exchange: &str, more: &[&str]) {
+fn add_pbx(node: &Node, exchange: &str, more: &[&str]) {
     let add = ["provider", "add", "sip", "pbx", "--address", exchange, "--sender", "4711"];
     node.cli(&[&add[..], &["--timeout", "2s", "--replace"], more].concat()).done();
 }
@@ -52,18 +53,34 @@ fn by_sipp() {
     assert!(login().contains("Received Access-Reject"));
     assert_eq!(node.last_reason(), "the user's phone could not be texted or called");
     for (manner, code, reason) in [
-        (Manner::Presses("#"), "Access-Accept", "approved by a call to "),
-        (Manner::Presses("0#"), "Access-Reject", "reported as fraud"),
-        (Manner::HangsUp, "Access-Reject", "the call was ended without an answer"),
-        (Manner::Says("486 Busy Here"), "Access-Reject", "the phone was busy"),
-        (Manner::Says("480 Temporarily Unavailable"), "Access-Reject", "nobody answered the phone"),
-        (Manner::Says("603 Decline"), "Access-Reject", "the call was ended without an answer"),
-        // The telephone rang, so somebody has refused the call, whatever status the exchange sends.
-        (Manner::Says("500 Internal"), "Access-Reject", "the call was ended without an answer"),
-        (Manner::Refuses("408 Timeout"), "Access-Reject", "the user's phone could not be texted"),
+        (CalleeBehaviour::Presses("#"), "Access-Accept", "approved by a call to "),
+        (CalleeBehaviour::Presses("0#"), "Access-Reject", "reported as fraud"),
+        (CalleeBehaviour::HangsUp, "Access-Reject", "the call was ended without an answer"),
+        (CalleeBehaviour::Says("486 Busy Here"), "Access-Reject", "the phone was busy"),
+        (
+            CalleeBehaviour::Says("480 Temporarily Unavailable"),
+            "Access-Reject",
+            "nobody answered the phone",
+        ),
+        (
+            CalleeBehaviour::Says("603 Decline"),
+            "Access-Reject",
+            "the call was ended without an answer",
+        ),
+        // The phone rang, so somebody has refused the call, whatever status the PBX sends.
+        (
+            CalleeBehaviour::Says("500 Internal"),
+            "Access-Reject",
+            "the call was ended without an answer",
+        ),
+        (
+            CalleeBehaviour::Refuses("408 Timeout"),
+            "Access-Reject",
+            "the user's phone could not be texted",
+        ),
     ] {
         let phone = Sipp::start(&manner);
-        add_exchange(&node, &phone.address.to_string(), &[]);
+        add_pbx(&node, &phone.address.to_string(), &[]);
         let said = login();
         assert!(said.contains(&format!("Received {code}")), "{reason}: {said}");
         assert!(node.last_reason().starts_with(reason), "{}", node.last_reason());
@@ -73,7 +90,7 @@ fn by_sipp() {
 }
 
 fn by_nobody_at_home() {
-    let phone = Sipp::start(&Manner::Rings);
+    let phone = Sipp::start(&CalleeBehaviour::Rings);
     let node = node(&phone.address.to_string());
     assert_eq!(Nas::new(&node).login("jo", PASSWORD), Code::AccessReject);
     assert_eq!(node.last_reason(), "nobody answered the phone");
@@ -150,7 +167,7 @@ fn by_silence() {
 }
 
 #[test]
-fn an_exchange_that_demands_a_password_is_shown_it() {
+fn a_pbx_that_demands_a_password_is_shown_it() {
     in_namespaces(by_account);
 }
 
@@ -158,10 +175,10 @@ fn by_account() {
     let node = node("127.0.0.1:9");
     let mut nas = Nas::new(&node);
     let mut guarded = |password: &str, more: &[&str]| {
-        let exchange = Sipp::start_guarded("secret", NUMBER, &Manner::Presses("#"));
+        let exchange = Sipp::start_guarded("secret", NUMBER, &CalleeBehaviour::Presses("#"));
         let file = node.directory().write_file("pbx.secret", password).display().to_string();
         let account = [&["--account", "4711", "--password-file", &file], more].concat();
-        add_exchange(&node, &exchange.address.to_string(), &account);
+        add_pbx(&node, &exchange.address.to_string(), &account);
         (exchange, nas.login("jo", PASSWORD))
     };
     for (more, why) in [
@@ -181,18 +198,18 @@ fn by_account() {
 }
 
 #[test]
-fn the_next_telephone_is_called_when_nobody_answers() {
+fn the_next_phone_is_called_when_nobody_answers() {
     in_namespaces(by_last_phone);
 }
 
 fn by_last_phone() {
     let number = |number: usize| format!("+4930227300{number:02}");
     let manners = [
-        Manner::Says("486 Busy Here"),
-        Manner::Says("480 Temporarily Unavailable"),
-        Manner::Says("603 Decline"),
-        Manner::Deaf,
-        Manner::Presses("#"),
+        CalleeBehaviour::Says("486 Busy Here"),
+        CalleeBehaviour::Says("480 Temporarily Unavailable"),
+        CalleeBehaviour::Says("603 Decline"),
+        CalleeBehaviour::Deaf,
+        CalleeBehaviour::Presses("#"),
     ];
     let numbers: Vec<_> = (0..manners.len()).map(number).collect();
     let phones: Vec<_> = numbers.iter().map(String::as_str).zip(&manners).collect();
@@ -255,7 +272,7 @@ fn by_machine() {
     let said = node.cli(&["provider", "test", "pbx", NUMBER]).done();
     assert!(said.contains("the call was answered, and nothing pressed"), "{said}");
     let machine = Baresip::saying(NUMBER, &hum(30));
-    add_exchange(&node, &machine.address.to_string(), &[]);
+    add_pbx(&node, &machine.address.to_string(), &[]);
     assert_eq!(Nas::new(&node).login("jo", PASSWORD), Code::AccessReject);
     assert_eq!(node.last_reason(), "a machine answered the phone, it seems");
 }
@@ -299,8 +316,8 @@ fn by_nobody() {
     drop(phone);
     assert_eq!(nas.receive(&sent).code, Code::AccessReject);
     assert_eq!(node.last_reason(), "not answered in time");
-    let phone = Sipp::start(&Manner::Presses("#"));
-    add_exchange(&node, &phone.address.to_string(), &[]);
+    let phone = Sipp::start(&CalleeBehaviour::Presses("#"));
+    add_pbx(&node, &phone.address.to_string(), &[]);
     assert_eq!(nas.login("jo", PASSWORD), Code::AccessAccept, "{}", node.last_reason());
     phone.ended();
     // The node stops without waiting for the first call, which has not ended as far as the node
@@ -308,17 +325,17 @@ fn by_nobody() {
     node.stop();
 }
 
-/// Tests that wait until a telephone has rung, or was silent, for long enough.
+/// Tests that wait until a phone has rung, or was silent, for long enough.
 mod slow {
     use super::*;
 
     #[test]
-    fn a_telephone_does_not_ring_for_ever() {
+    fn a_phone_does_not_ring_for_ever() {
         in_namespaces(by_nobody_at_home);
     }
 
     #[test]
-    fn a_telephone_that_vanishes_in_a_call_lets_nobody_in() {
+    fn a_phone_that_vanishes_in_a_call_lets_nobody_in() {
         in_namespaces(by_nobody);
     }
 }

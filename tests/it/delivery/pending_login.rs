@@ -28,7 +28,7 @@ fn eap_answer(name: &str, asked: &Answer) -> Question {
     here(Question::named(name)).with(AttributeType::EAP_MESSAGE, &answer).answering(asked)
 }
 
-/// Adds the address of the user's telephone or laptop. It shows which requests are the same login.
+/// Adds the address of the user's phone or laptop. It shows which requests are the same login.
 fn here(question: Question) -> Question {
     question.with(AttributeType::CALLING_STATION_ID, b"aa-bb-cc-dd-ee-ff")
 }

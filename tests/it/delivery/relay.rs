@@ -6,8 +6,8 @@ use crate::delivery::app::{Phone, node};
 use crate::delivery::push::{add_provider, woken_by};
 use crate::delivery::sms::{PASSWORD, passcode};
 use crate::harness::{
-    Baresip, Certificates, Manner, Nas, Node, Process, PushService, Question, Sipp, Smsc, code_of,
-    in_namespaces, watchword, write_secret,
+    Baresip, CalleeBehaviour, Certificates, Nas, Node, Process, PushService, Question, Sipp, Smsc,
+    code_of, in_namespaces, watchword, write_secret,
 };
 
 const NUMBER: &str = "+49 30 22730000";
@@ -165,9 +165,9 @@ fn call() {
     let (_host, digest) = host(&node, &certificates, "host");
     let mut nas = Nas::new(&node);
     for (manner, code) in [
-        (Manner::Presses("#"), Code::AccessAccept),
-        (Manner::Says("486 Busy Here"), Code::AccessReject),
-        (Manner::HangsUp, Code::AccessReject),
+        (CalleeBehaviour::Presses("#"), Code::AccessAccept),
+        (CalleeBehaviour::Says("486 Busy Here"), Code::AccessReject),
+        (CalleeBehaviour::HangsUp, Code::AccessReject),
     ] {
         let phone = Sipp::start(&manner);
         let address = phone.address.to_string();

@@ -15,7 +15,7 @@ use crate::radius::login::KEY;
 pub(crate) const PASSWORD: &str = "correct horse";
 const NUMBER: &str = "+49 30 22730000";
 
-/// Adds a client that waits long enough, and jo, who has a telephone.
+/// Adds a client that waits long enough, and jo, who has a phone.
 fn populate(node: &Node) {
     node.add_client("vpn", "127.0.0.1", &["--timeout", "30s", "--application", "the VPN"]);
     node.import(&format!("username,password\njo,{PASSWORD}\n"));
@@ -193,7 +193,7 @@ fn users_say_how_they_want_to_be_asked() {
         assert_eq!(code_of(&mut nas, &wish), Code::AccessReject);
         assert_eq!(node.last_reason(), "challenge answered already");
     }
-    // Jo has no telephone for calls, and later there is no provider for them. In both cases the
+    // Jo has no phone for calls, and later there is no provider for them. In both cases the
     // node ignores the wish for a call.
     let call = Question::login("jo", &format!("{PASSWORD},call"));
     assert_eq!(nas.ask(&call).prompt(), "Enter your passcode: ");
@@ -251,7 +251,7 @@ fn a_login_is_approved_by_answering_the_text() {
     let sent = nas.sealed(&Question::login("jo", PASSWORD));
     nas.send(&sent.bytes);
     let right = passcode(&smsc, 0);
-    // The first answer comes from another telephone, and the second one has a wrong passcode.
+    // The first answer comes from another phone, and the second one has a wrong passcode.
     smsc.reply("493022730001", &right);
     smsc.reply("493022730000", &another(&right));
     node.directory()
@@ -546,7 +546,7 @@ fn an_administrator_says_what_a_gateway_answers_when_it_has_taken_a_text() {
 }
 
 #[test]
-fn a_text_that_the_centre_refuses_goes_to_the_next_telephone() {
+fn a_text_that_the_centre_refuses_goes_to_the_next_phone() {
     let smsc = Smsc::start();
     let node = Node::start();
     node.add_client("vpn", "127.0.0.1", &["--timeout", "30s"]);

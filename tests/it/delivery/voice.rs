@@ -77,7 +77,7 @@ fn a_pin_is_changed_and_a_fraud_confirmed_in_a_call() {
 }
 
 #[test]
-fn the_next_telephone_is_called_by_way_of_the_provider_too() {
+fn the_next_phone_is_called_by_way_of_the_provider_too() {
     let certificates = Certificates::new();
     let mut service = VoiceService::start(&certificates);
     let node = node(&certificates, &[]);

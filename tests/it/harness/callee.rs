@@ -13,13 +13,13 @@ use super::{Process, free_port, sh};
 /// Recorded packets of pressed keys. SIPp sends them with raw sockets, for which it must be root.
 const KEYS: &str = "/usr/share/sip-tester/dtmf_2833";
 
-/// How a telephone reacts to a call.
-pub(crate) enum Manner {
+/// How a phone reacts to a call.
+pub(crate) enum CalleeBehaviour {
     /// Answers, and presses these keys.
     Presses(&'static str),
     /// Answers, and hangs up.
     HangsUp,
-    /// Answers through an exchange that does not pass on any keys.
+    /// Answers through a PBX that does not pass on any keys.
     Deaf,
     /// Rings, and then answers with this status, such as `486 Busy Here`.
     Says(&'static str),
@@ -29,7 +29,7 @@ pub(crate) enum Manner {
     Rings,
 }
 
-/// An exchange that ends when it has got the expected number of calls.
+/// A PBX that ends when it has got the expected number of calls.
 pub(crate) struct Sipp {
     process: Process,
     /// Its address.
@@ -39,18 +39,18 @@ pub(crate) struct Sipp {
 
 impl Sipp {
     /// Waits for a call to any number.
-    pub(crate) fn start(manner: &Manner) -> Self {
+    pub(crate) fn start(manner: &CalleeBehaviour) -> Self {
         Self::start_each(&[("", manner)])
     }
 
     /// Waits for a call to each of these numbers.
-    pub(crate) fn start_each(phones: &[(&str, &Manner)]) -> Self {
+    pub(crate) fn start_each(phones: &[(&str, &CalleeBehaviour)]) -> Self {
         Self::run(phones.len(), |_| by_number(phones))
     }
 
     /// Waits for two calls to `number`, or for a registration and a call. The caller is `4711`, who
     /// must know the password. An attempt that fails counts, too.
-    pub(crate) fn start_guarded(password: &str, number: &str, manner: &Manner) -> Self {
+    pub(crate) fn start_guarded(password: &str, number: &str, manner: &CalleeBehaviour) -> Self {
         Self::run(2, |address| guarded(password, &format!("sip:{number}@{address}"), manner))
     }
 
@@ -91,8 +91,8 @@ const END: &str = "<nop next=\"end\"/>\n";
 /// A message without a body.
 const NO_BODY: &str = "Content-Length: 0\n";
 
-/// Reacts to each call in the manner of the telephone that was called.
-fn by_number(phones: &[(&str, &Manner)]) -> String {
+/// Reacts to each call in the manner of the phone that was called.
+fn by_number(phones: &[(&str, &CalleeBehaviour)]) -> String {
     let (mut finds, mut goes, mut takes) = (String::new(), String::new(), String::new());
     for (place, (number, manner)) in phones.iter().enumerate() {
         let number = number.replace('+', "[+]");
@@ -107,7 +107,7 @@ fn by_number(phones: &[(&str, &Manner)]) -> String {
 
 /// Demands a password: for a registration, as a registrar does (RFC 3261 section 22.2), and for a
 /// call to `callee`, as a proxy does (section 22.3).
-fn guarded(password: &str, callee: &str, manner: &Manner) -> String {
+fn guarded(password: &str, callee: &str, manner: &CalleeBehaviour) -> String {
     // SIPp can check an Authorization, but no Proxy-Authorization. Without qop the response is the
     // same each time (RFC 2617 section 3.2.2.1), so the scenario compares it.
     let hash = |text: String| HEXLOWER.encode(&Md5::digest(text));
@@ -159,7 +159,7 @@ fn answer(status: &str, rest: &str) -> String {
     )
 }
 
-fn taken(manner: &Manner) -> String {
+fn taken(manner: &CalleeBehaviour) -> String {
     let sdp = "Content-Type: application/sdp\nContent-Length: [len]\n\nv=0\no=- 1 1 IN IP4 [local_ip]\ns=-\n\
                c=IN IP4 [media_ip]\nt=0 0\nm=audio [media_port] RTP/AVP 8 101\na=rtpmap:8 PCMA/8000\n\
                a=rtpmap:101 telephone-event/8000\n";
@@ -171,10 +171,10 @@ fn taken(manner: &Manner) -> String {
         answer("200 OK", sdp)
     );
     let then = match manner {
-        Manner::Says(status) | Manner::Refuses(status) => {
+        CalleeBehaviour::Says(status) | CalleeBehaviour::Refuses(status) => {
             format!("{}<recv request=\"ACK\"/>\n", answer(status, NO_BODY))
         }
-        Manner::Rings => {
+        CalleeBehaviour::Rings => {
             // The request that ends the call is not the one that began it (RFC 3261 section 9.2).
             let cancelled = answer("487 Request Terminated", NO_BODY);
             format!(
@@ -183,16 +183,16 @@ fn taken(manner: &Manner) -> String {
                 cancelled.replace("[last_CSeq:]", "CSeq: 1 INVITE"),
             )
         }
-        Manner::HangsUp => format!(
+        CalleeBehaviour::HangsUp => format!(
             "{answered}<send retrans=\"500\"><![CDATA[\n\nBYE [next_url] SIP/2.0\nVia: SIP/2.0/UDP [local_ip]:[local_port];\
              branch=[branch]\nFrom: <sip:callee@[local_ip]>;tag=[call_number]\n\
              To: <sip:caller@127.0.0.1>;[$caller]\n[last_Call-ID:]\nCSeq: 1 BYE\n\
              Max-Forwards: 70\nContent-Length: 0\n\n]]></send>\n<recv response=\"200\"/>\n"
         ),
-        Manner::Deaf => {
+        CalleeBehaviour::Deaf => {
             format!("{}<recv request=\"ACK\"/>\n{ended}", answer("200 OK", &without_keys))
         }
-        Manner::Presses(keys) => {
+        CalleeBehaviour::Presses(keys) => {
             let pressed = keys.chars().map(|key| {
                 let name = if key == '#' { "pound".to_owned() } else { key.to_string() };
                 format!(
@@ -204,7 +204,7 @@ fn taken(manner: &Manner) -> String {
         }
     };
     match manner {
-        Manner::Refuses(_) => then,
+        CalleeBehaviour::Refuses(_) => then,
         _ => format!("{}{then}", answer("180 Ringing", NO_BODY)),
     }
 }

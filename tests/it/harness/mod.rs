@@ -24,7 +24,7 @@ mod smsc;
 mod voice_service;
 
 pub(crate) use browser::{Browser, PushService, curl, script};
-pub(crate) use callee::{Baresip, Manner, Sipp, hum, silence};
+pub(crate) use callee::{Baresip, CalleeBehaviour, Sipp, hum, silence};
 pub(crate) use certificates::Certificates;
 pub(crate) use command::{Outcome, WATCHWORD, release, run, watchword};
 pub(crate) use freeradius::FreeRadius;

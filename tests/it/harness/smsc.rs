@@ -47,7 +47,7 @@ impl Smsc {
         Self { process, address: SocketAddr::from(([127, 0, 0, 1], port)) }
     }
 
-    /// Sends a text from a telephone.
+    /// Sends a text from a phone.
     pub(crate) fn reply(&mut self, number: &str, text: &str) {
         self.process.write(&format!("{number} {text}\n"));
     }

@@ -24,12 +24,12 @@ const PIN: &str = "837465";
 const RUN_AGAIN: &str = "WATCHWORD_TEST_TOKEN";
 
 /// A node's directory, and the environment variable that its commands need.
-struct Sealed {
+struct SealedNode {
     directory: Directory,
     variable: (&'static str, PathBuf),
 }
 
-impl Sealed {
+impl SealedNode {
     /// Makes a node with `key` in place of its key file.
     fn new(key: &str, variable: (&'static str, &Path)) -> Self {
         let directory = Directory::new();
@@ -89,7 +89,7 @@ fn contents(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 }
 
 /// Makes the node, logs in, kills it, and logs in again.
-fn serve_through_a_crash(sealed: Sealed) -> Directory {
+fn serve_through_a_crash(sealed: SealedNode) -> Directory {
     let made = sealed.cli(&["init"]);
     assert!(made.stderr.is_empty(), "nothing to warn of: {made}");
     made.done();
@@ -97,7 +97,7 @@ fn serve_through_a_crash(sealed: Sealed) -> Directory {
     node.add_client("vpn", "127.0.0.1", &["--first-factor", "none"]);
     node.import(&format!("username,hotp_key\nalice,{}\n", KEY.0));
     assert_eq!(Nas::new(&node).login("alice", &KEY.passcode(0)), Code::AccessAccept);
-    let (node, _) = Sealed { directory: node.kill(), variable }.serve();
+    let (node, _) = SealedNode { directory: node.kill(), variable }.serve();
     let mut nas = Nas::new(&node);
     assert_eq!(nas.login("alice", &KEY.passcode(0)), Code::AccessReject);
     assert_eq!(nas.login("alice", &KEY.passcode(1)), Code::AccessAccept);
@@ -137,9 +137,9 @@ fn credentials(text: &str) -> TempDir {
     dir
 }
 
-fn sealed_by_credential(credentials: &Path) -> Sealed {
+fn sealed_by_credential(credentials: &Path) -> SealedNode {
     let key = "[key]\nsystemd_credential = \"data-key\"\n";
-    Sealed::new(key, ("CREDENTIALS_DIRECTORY", credentials))
+    SealedNode::new(key, ("CREDENTIALS_DIRECTORY", credentials))
 }
 
 #[test]
@@ -158,7 +158,7 @@ fn a_credential_from_systemd_opens_the_node_and_its_log() {
 fn a_missing_or_wrong_credential_is_refused_and_changes_nothing() {
     let [good, short, other] = [DIGITS, "0011", &"7".repeat(64)].map(credentials);
     let mut sealed = sealed_by_credential(good.path());
-    let without = |sealed: &Sealed, command: &str| {
+    let without = |sealed: &SealedNode, command: &str| {
         run(sealed.directory.command(&[command]).env_remove("CREDENTIALS_DIRECTORY"), "").refused()
     };
     let said = without(&sealed, "init");
@@ -234,12 +234,12 @@ impl SoftHsm {
 }
 
 /// Makes a node whose data key is wrapped by the token. SoftHSM2 finds the token by `conf`.
-fn sealed_by_token(conf: &Path) -> Sealed {
+fn sealed_by_token(conf: &Path) -> SealedNode {
     let key = format!(
         "[key.pkcs11]\nmodule = \"{MODULE}\"\ntoken = \"mfa\"\nkey = \"wrapping\"\n\
          pin_file = \"pin\"\n"
     );
-    let sealed = Sealed::new(&key, ("SOFTHSM2_CONF", conf));
+    let sealed = SealedNode::new(&key, ("SOFTHSM2_CONF", conf));
     sealed.directory.write_file("pin", &format!("{PIN}\n"));
     sealed
 }
@@ -247,7 +247,7 @@ fn sealed_by_token(conf: &Path) -> Sealed {
 /// A test that uses a token in its own process needs an environment that names the token. So the
 /// test starts itself again in a new process. Only there this returns the node of
 /// [`sealed_by_token`].
-fn sealed_for_own_process() -> Option<Sealed> {
+fn sealed_for_own_process() -> Option<SealedNode> {
     if let Some(conf) = env::var_os(RUN_AGAIN) {
         return Some(sealed_by_token(Path::new(&conf)));
     }
@@ -320,7 +320,7 @@ const FAULTS: &[(&str, &str, &str)] = &[
     ("\"wrapping\"", "\"rsa\"", "token mfa holds no AES key rsa"),
 ];
 
-fn every_fault_is_refused(sealed: &mut Sealed, command: &str, token: &SoftHsm) {
+fn every_fault_is_refused(sealed: &mut SealedNode, command: &str, token: &SoftHsm) {
     for (right, wrong, said) in FAULTS {
         sealed.edit(right, wrong);
         sealed.refused_by(&[command], said);

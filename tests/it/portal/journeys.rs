@@ -37,7 +37,7 @@ mod slow {
     }
 
     #[test]
-    fn a_host_in_the_perimeter_serves_the_same_and_learns_nothing_else() {
+    fn a_host_in_the_dmz_serves_the_same_and_learns_nothing_else() {
         in_namespaces(|| go_through("remote"));
     }
 

@@ -129,7 +129,7 @@ fn a_password_may_hold_commas_and_end_in_digits() {
 }
 
 #[test]
-fn a_password_may_end_in_a_word_that_others_choose_a_telephone_by() {
+fn a_password_may_end_in_a_word_that_others_choose_a_phone_by() {
     let node = Node::start();
     node.add_client("vpn", "127.0.0.1", &["--passcode-input", "separator"]);
     node.import(&format!("username,password,hotp_key\njo,\"pull,push\",{}\n", KEY.0));

@@ -13,11 +13,11 @@ use crate::harness::{
 use crate::radius::login::KEY;
 
 /// Somebody who has signed in at another host.
-struct Elsewhere {
+struct RemoteAdmin {
     home: PathBuf,
 }
 
-impl Elsewhere {
+impl RemoteAdmin {
     /// Signs the owner ann in.
     fn new(node: &Node, certificates: &Certificates) -> Self {
         node.import(&format!("username,password,hotp_key\nann,{PASSWORD},{}\n", KEY.0));
@@ -44,7 +44,7 @@ impl Elsewhere {
 fn the_stock_has_its_true_total_from_elsewhere() {
     let certificates = Certificates::new();
     let node = node(&certificates, &[]);
-    let ann = Elsewhere::new(&node, &certificates);
+    let ann = RemoteAdmin::new(&node, &certificates);
     let tokens = format!("serial,hotp_key\n1,{0}\n2,{0}\n3,{0}\n", KEY.0);
     ann.say(&["device", "import", "-"], &tokens).done();
     let list = ["device", "stock", "--limit", "2", "--format", "json"];
@@ -61,7 +61,7 @@ fn a_session_does_what_the_role_allows_and_ends_with_it() {
     node.import("username\nold-ann\n");
     node.cli(&["role", "set", "spare-ann", "users.see"]).done();
     node.add_client("ann", "192.0.2.3", &[]);
-    let ann = Elsewhere::new(&node, &certificates);
+    let ann = RemoteAdmin::new(&node, &certificates);
     for (_, command) in COMMANDS {
         let command = command.replace("ROLE", "ann");
         ann.say(&command.split(' ').collect::<Vec<_>>(), "").done();
@@ -200,7 +200,7 @@ fn every_released_command_that_speaks_to_a_node_works_from_elsewhere() {
     let certificates = Certificates::new();
     let clouds = PushClouds::start(&certificates);
     let [first, _second, _third] = nodes(&certificates, &[]);
-    let ann = Elsewhere::new(&first, &certificates);
+    let ann = RemoteAdmin::new(&first, &certificates);
     for (name, text) in [
         ("users.csv", "username\nsue\n".to_owned()),
         ("tokens.csv", format!("serial,hotp_key\n1001,{}\n", KEY.0)),

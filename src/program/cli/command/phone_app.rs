@@ -17,7 +17,9 @@ use watchword_base::clock;
 use watchword_base::random;
 use watchword_core::id::DeviceId;
 use watchword_core::time::Timestamp;
-use watchword_front_web::{Activated, Activation, AnswerRequest, LoginsRequest, WaitingLogin, PushRequest};
+use watchword_front_web::{
+    Activated, Activation, AnswerRequest, LoginsRequest, PushRequest, WaitingLogin,
+};
 use watchword_keys::{read_private, replace_private};
 use zeroize::Zeroizing;
 

@@ -447,7 +447,7 @@ fn gateway(
         (Some(Preset::Kannel), url) => {
             let base = url.unwrap_or_else(|| "http://localhost:13013".to_owned());
             let base = base.trim_end_matches('/');
-            // 18: report texts that the phone or the message centre did not accept.
+            // 18: report SMS that the phone or the message centre did not accept.
             let query = "username={account}&password={password}&from={from}&to={to}&text={text}&charset=UTF-8&coding={coding}\
                          &dlr-mask=18&dlr-url={lost}";
             format!("{base}/cgi-bin/sendsms?{query}")

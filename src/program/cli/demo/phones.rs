@@ -1,4 +1,4 @@
-//! The demo's phones. They print the texts and calls that they get, and accept pressed keys over
+//! The demo's phones. They print the SMS and calls that they get, and accept pressed keys over
 //! HTTP.
 
 use std::net::TcpListener;
@@ -36,7 +36,7 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 /// How long the user may take to press a key. The user has to type a command for that.
 const TIMEOUT_WITH_USER: Duration = Duration::from_secs(30);
 
-/// Accepts texts and calls, as a provider does.
+/// Accepts SMS and calls, as a provider does.
 pub(super) struct Phones {
     listener: TcpListener,
     exchange: HttpClient,

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use clap::Args;
 use data_encoding::HEXLOWER;
 use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject;
 use tokio::signal::unix::SignalKind;
 use tokio_util::sync::CancellationToken;
 use watchword_admin::{host_and_port, parse_authorities};

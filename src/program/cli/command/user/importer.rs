@@ -1,6 +1,7 @@
 //! What all imports share: the file, batches of rows, the progress bar and the counts.
 
 use std::fs::{File, Metadata};
+use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use indicatif::ProgressBar;
