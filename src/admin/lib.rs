@@ -28,7 +28,7 @@ use std::ops::Deref;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
-pub use access::request_context::RequestContext;
+pub use access::actor_context::ActorContext;
 pub use certificate::parse_authorities;
 pub use cluster::member::{JoinSpec, NodeAdmission};
 pub use directory::host_and_port;
@@ -61,7 +61,7 @@ const PROPOSALS_MAX: usize = 4;
 #[derive(Clone)]
 pub struct Admin {
     parts: Arc<AdminParts>,
-    context: RequestContext,
+    context: ActorContext,
 }
 
 impl Deref for Admin {
@@ -188,7 +188,7 @@ impl Admin {
         logins: Logins,
         stop: CancellationToken,
     ) -> Self {
-        let context = RequestContext::node(cluster.status().node_id);
+        let context = ActorContext::node(cluster.status().node_id);
         let (shown, uses, index, shared_statistics, syslog, data_dir) = Default::default();
         let parts = AdminParts {
             cluster,
@@ -208,7 +208,7 @@ impl Admin {
 
     /// The same, acting for the sender of a request.
     #[must_use]
-    pub fn with_context(&self, context: RequestContext) -> Self {
+    pub fn with_context(&self, context: ActorContext) -> Self {
         Self { context, parts: self.parts.clone() }
     }
 

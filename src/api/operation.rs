@@ -4,7 +4,7 @@ use bytes::Bytes;
 use http::{Method, Request};
 use watchword_core::access::permission::Permission;
 
-use crate::openapi::Description;
+use crate::openapi::OperationEntry;
 use crate::wire::{AnswerFormat, InvalidRequest, RequestParts};
 
 /// Something that a caller can ask of a node. Its fields are the parameters of the path, the query
@@ -65,7 +65,7 @@ pub struct Declaration {
     pub has_body: bool,
     /// Its OpenAPI id, if that does not follow from its name. Else empty.
     pub(crate) released_id: &'static str,
-    pub(crate) describe: fn(&mut Description<'_>),
+    pub(crate) describe: fn(&mut OperationEntry<'_>),
 }
 
 impl Declaration {
@@ -183,11 +183,11 @@ macro_rules! operations {
                     has_query: !stringify!($($query)?).is_empty(),
                     has_body: !stringify!($($body)?).is_empty(),
                     released_id: concat!($($id)?),
-                    describe: |description| {
-                        $($(description.path_parameter::<$kind>(stringify!($parameter));)+)?
-                        $(description.query::<$query>();)?
-                        $(<$body as $crate::wire::BodyFormat>::describe(description);)?
-                        <$answer as $crate::wire::AnswerFormat>::describe(description);
+                    describe: |entry| {
+                        $($(entry.path_parameter::<$kind>(stringify!($parameter));)+)?
+                        $(entry.query::<$query>();)?
+                        $(<$body as $crate::wire::BodyFormat>::describe(entry);)?
+                        <$answer as $crate::wire::AnswerFormat>::describe(entry);
                     },
                 };
                 type Answer = <$answer as $crate::wire::AnswerFormat>::Value;

@@ -1,6 +1,6 @@
 //! What people do about their own accounts, where time and providers matter.
 
-use watchword_admin::{Admin, AdminError, RequestContext};
+use watchword_admin::{ActorContext, Admin, AdminError};
 use watchword_api::{
     self as api, AccountEdit, EnrolmentAnswer, EnrolmentSpec, InvitationSpec, SignIn,
 };
@@ -25,7 +25,7 @@ async fn jo(admin: Admin, passcode: Option<String>) -> Result<Admin, AdminError>
         .secret
         .expect("a session");
     let actor = admin.holder(&secret).await?.expect("its holder");
-    Ok(admin.with_context(RequestContext::new(actor, "", None)))
+    Ok(admin.with_context(ActorContext::new(actor, "", None)))
 }
 
 #[test]

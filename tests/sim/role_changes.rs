@@ -4,7 +4,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use tokio::time::{sleep, timeout};
-use watchword_admin::{Admin, AdminError, RequestContext};
+use watchword_admin::{ActorContext, Admin, AdminError};
 use watchword_api::{self as api, BlockSpec, GrantView, RoleFilter, UserSpec};
 use watchword_core::access::actor::Actor;
 use watchword_core::id::RequestId;
@@ -83,7 +83,7 @@ async fn block(admin: Admin, request: RequestId) -> Result<(), AdminError> {
     let actor = Actor::Administrator { user: admin.id_of(DEPUTY).await?, through: "".into() };
     let spec = BlockSpec { reason: "a test".to_owned(), seconds: Some(60) };
     admin
-        .with_context(RequestContext::new(actor, "", Some(request)))
+        .with_context(ActorContext::new(actor, "", Some(request)))
         .call(api::BlockUser { user: CHARGE.to_owned(), body: spec })
         .await
         .map(drop)

@@ -1,6 +1,6 @@
 //! Keys of programs, sessions of people, and who shows one of them.
 
-pub(crate) mod request_context;
+pub(crate) mod actor_context;
 pub(crate) mod role;
 
 use std::sync::Arc;

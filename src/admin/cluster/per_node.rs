@@ -13,7 +13,7 @@ use watchword_base::error_chain::chain;
 use watchword_cluster::ManagementError;
 use watchword_core::node::NodeId;
 
-use crate::{Admin, AdminError, Handler, RequestContext};
+use crate::{ActorContext, Admin, AdminError, Handler};
 
 /// What a node is asked to do.
 #[derive(Serialize, Deserialize)]
@@ -115,7 +115,7 @@ impl Admin {
     pub async fn serve_peer(&self, caller: NodeId, request: &[u8]) -> Vec<u8> {
         let reply = match serde_json::from_slice::<NodeRequest>(request) {
             Ok(request) => {
-                self.with_context(RequestContext::node(caller)).run_task(caller, request).await
+                self.with_context(ActorContext::node(caller)).run_task(caller, request).await
             }
             Err(_) => {
                 NodeReply::Refused("it runs another release; ask it on its own host".to_owned())

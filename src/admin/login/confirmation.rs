@@ -39,7 +39,7 @@ impl Handler<api::RequestConfirmation> for Admin {
     }
 }
 
-/// How a confirmation stands. Waits for an open one.
+/// The state of a confirmation. Waits for an open one.
 #[async_trait]
 impl Handler<api::ShowConfirmation> for Admin {
     async fn handle(&self, op: api::ShowConfirmation) -> Result<ConfirmationView, AdminError> {
@@ -77,7 +77,7 @@ impl Handler<api::VerifyCaller> for Admin {
     }
 }
 
-/// How that stands. Waits for the user.
+/// The state of a verification. Waits for the user.
 #[async_trait]
 impl Handler<api::ShowVerification> for Admin {
     async fn handle(&self, op: api::ShowVerification) -> Result<ConfirmationView, AdminError> {
@@ -100,7 +100,7 @@ impl Handler<api::ShowVerification> for Admin {
 }
 
 impl Admin {
-    /// How a login or an event stands. Waits for its user. A node that stops answers at once, so that
+    /// The state of a login or an event. Waits for its user. A node that stops answers at once, so that
     /// the program asks another.
     pub(crate) async fn awaited(
         &self,

@@ -83,7 +83,7 @@ impl Handler<api::Authenticate> for Admin {
     }
 }
 
-/// How a login stands. Waits for an open one.
+/// The state of a login. Waits for an open one.
 #[async_trait]
 impl Handler<api::ShowAuthentication> for Admin {
     async fn handle(&self, op: api::ShowAuthentication) -> Result<LoginView, AdminError> {
@@ -161,7 +161,7 @@ impl Admin {
         }
     }
 
-    /// How a login or an event stands, if there is one. Refuses to tell a program about a user whom
+    /// The state of a login or an event, if there is one. Refuses to tell a program about a user whom
     /// its key does not cover any more.
     pub(super) fn known(
         &self,

@@ -51,10 +51,10 @@ impl Handler<api::TryLogin> for Admin {
         };
         let trace = Trace::default();
         let timeout = TIMEOUT + asking;
-        let request_context = Requester { asker: Asker::AdminTest, revision: 0, policy, timeout };
+        let actor_context = Requester { asker: Asker::AdminTest, revision: 0, policy, timeout };
         let credential = Credential::Typed(Zeroizing::new(login.credential.into_bytes()));
         let id = RequestId(random::bytes()?);
-        let mut request = Request::new(id, request_context, login.username.as_str(), credential);
+        let mut request = Request::new(id, actor_context, login.username.as_str(), credential);
         request.challenge = challenge;
         request.remote = "console".into();
         request.is_signed = true;

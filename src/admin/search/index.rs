@@ -37,12 +37,12 @@ struct SharedIndex {
 }
 
 struct IndexState {
-    index: Arc<Index>,
+    index: Arc<UserIndex>,
     used: Instant,
 }
 
 /// The text, and who was changed since it was written.
-pub(crate) struct Index {
+pub(crate) struct UserIndex {
     written: Arc<IndexText>,
     /// The people as this index knows them.
     people: People,
@@ -81,7 +81,7 @@ pub(super) struct IndexLine {
     pub(super) id: UserId,
     /// Where the user's text ends.
     end: u32,
-    /// Which of [`Index::groups`] the user has.
+    /// Which of [`UserIndex::groups`] the user has.
     pub(super) groups: u32,
     pub(super) flags: UserFlags,
     /// A time at which the user was added or has logged in. There may be a later one.
@@ -97,7 +97,7 @@ struct IndexText {
 
 impl SearchIndex {
     /// The index for `state`. `None`: it must be written first, which begins now. Call this in a runtime.
-    pub(crate) fn of(&self, state: &State) -> Option<Arc<Index>> {
+    pub(crate) fn of(&self, state: &State) -> Option<Arc<UserIndex>> {
         let before = self.kept().as_ref().map(|kept| kept.index.clone());
         let index = before.and_then(|before| before.followed_by(state.people())).map(Arc::new);
         match &index {
@@ -108,7 +108,7 @@ impl SearchIndex {
     }
 
     /// Returns what was kept before.
-    fn keep(&self, index: Arc<Index>) -> Option<IndexState> {
+    fn keep(&self, index: Arc<UserIndex>) -> Option<IndexState> {
         self.kept().replace(IndexState { index, used: tokio::time::Instant::now() })
     }
 
@@ -118,7 +118,7 @@ impl SearchIndex {
         }
         let one = self.clone();
         tokio::spawn(async move {
-            let written = watchword_cluster::off_thread(move || Index::write(&state)).await;
+            let written = watchword_cluster::off_thread(move || UserIndex::write(&state)).await;
             // If it cannot be written, searches do without it.
             let before = written.map(|index| one.keep(Arc::new(index)));
             one.0.is_being_written.store(false, Ordering::Relaxed);
@@ -144,7 +144,7 @@ impl SearchIndex {
     }
 }
 
-impl Index {
+impl UserIndex {
     pub(super) fn write(state: &State) -> Self {
         let (mut text, mut lines) = (String::new(), Vec::with_capacity(state.user_count()));
         let (mut groups, mut numbers) = (Vec::new(), BTreeMap::new());
@@ -223,7 +223,7 @@ impl Index {
 /// The users of whom `index` knows nothing, or something that is not true any more.
 pub(super) fn unindexed<'a>(
     state: &'a State,
-    index: Option<&'a Index>,
+    index: Option<&'a UserIndex>,
 ) -> Box<dyn Iterator<Item = UserEntry<'a>> + 'a> {
     match index {
         Some(index) => {
@@ -301,7 +301,7 @@ impl IndexText {
     }
 }
 
-/// Adds the line of a user: all that [`super::Sought::is_in`] looks at, in small letters. Its parts end
+/// Adds the line of a user: all that [`super::SearchTerm::is_in`] looks at, in small letters. Its parts end
 /// with a line break, so that nothing is found across them.
 fn describe(state: &State, user: &User, text: &mut String) {
     let mut add = |part: &str| {
@@ -368,12 +368,12 @@ mod tests {
             after in prop::option::of("[ab]{1,2}"),
         ) {
             let mut state = State::default();
-            let mut index = Index::write(&state);
+            let mut index = UserIndex::write(&state);
             let after = after.map(|name| UserName::canonical(&name).expect("a name"));
             for (entry, (number, name)) in (1..).zip(changes) {
                 let command = command(&state, number, &name);
                 state.apply(entry, &Entry { time: Timestamp(1), command });
-                index = index.followed_by(state.people()).unwrap_or_else(|| Index::write(&state));
+                index = index.followed_by(state.people()).unwrap_or_else(|| UserIndex::write(&state));
                 let is_meant = |id: &UserId| {
                     let mut line = String::new();
                     state.user(*id).into_iter().for_each(|user| {

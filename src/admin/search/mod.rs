@@ -8,8 +8,8 @@ mod user_flag;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use index::Index;
 pub(crate) use index::SearchIndex;
+use index::UserIndex;
 use user_count::FlagReader;
 pub(crate) use user_count::covered;
 use watchword_api::{self as api, Page, UserFilter, UserStatus, UserView, page_size};
@@ -57,7 +57,7 @@ fn page(
     state: &State,
     reach: &UserScope,
     flag_reader: &FlagReader<'_>,
-    index: Option<&Index>,
+    index: Option<&UserIndex>,
     after: Option<&UserName>,
 ) -> Page<UserView> {
     let (items, next) = select(filter, state, reach, flag_reader, index, after, |found| {
@@ -85,7 +85,7 @@ fn select<T>(
     state: &State,
     reach: &UserScope,
     flag_reader: &FlagReader<'_>,
-    index: Option<&Index>,
+    index: Option<&UserIndex>,
     after: Option<&UserName>,
     consume: impl FnOnce(&mut dyn Iterator<Item = UserEntry<'_>>) -> T,
 ) -> T {

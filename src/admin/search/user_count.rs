@@ -13,7 +13,7 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::User;
 
-use super::index::{Index, IndexLine, UserIdSet};
+use super::index::{IndexLine, UserIdSet, UserIndex};
 use super::user_flag::{INACTIVE_MS, UserFlags};
 use crate::history::statistics::StatisticsCache;
 use crate::{Admin, AdminError, Handler};
@@ -107,7 +107,11 @@ impl Handler<api::CountPeople> for Admin {
     }
 }
 
-fn count(flag_reader: &FlagReader<'_>, index: Option<&Index>, reach: &UserScope) -> PeopleReport {
+fn count(
+    flag_reader: &FlagReader<'_>,
+    index: Option<&UserIndex>,
+    reach: &UserScope,
+) -> PeopleReport {
     // Few users differ in their groups and marks.
     let mut alike: BTreeMap<&[Arc<str>], Vec<(UserFlags, u64)>> = BTreeMap::new();
     let add = |counts: &mut Vec<(UserFlags, u64)>, flags| match counts
@@ -144,7 +148,11 @@ fn count(flag_reader: &FlagReader<'_>, index: Option<&Index>, reach: &UserScope)
 }
 
 /// The users whom `reach` covers. Blocks.
-pub(crate) fn covered(state: &State, index: Option<&Index>, reach: &UserScope) -> HashSet<UserId> {
+pub(crate) fn covered(
+    state: &State,
+    index: Option<&UserIndex>,
+    reach: &UserScope,
+) -> HashSet<UserId> {
     let others = super::index::unindexed(state, index).filter(|(_, user)| reach.covers(Some(user)));
     let mut covered: HashSet<_> = others.map(|(id, _)| id).collect();
     if let Some(index) = index {
@@ -196,11 +204,11 @@ mod tests {
             changes in prop::collection::vec((0_u8..12, 0_u8..7), 1..60),
         ) {
             let (mut state, statistics) = (State::default(), StatisticsCache::default());
-            let mut index = Index::write(&state);
+            let mut index = UserIndex::write(&state);
             for (entry, (number, what)) in (1..).zip(changes) {
                 let command = command(&state, number, what);
                 state.apply(entry, &Entry { time: Timestamp(1), command });
-                index = index.followed_by(state.people()).unwrap_or_else(|| Index::write(&state));
+                index = index.followed_by(state.people()).unwrap_or_else(|| UserIndex::write(&state));
                 let flag_reader = FlagReader::new(&state, Some(&statistics));
                 for reach in [UserScope::Everybody, UserScope::Groups(["a".into()].into())] {
                     let counted = count(&flag_reader, Some(&index), &reach);

@@ -163,7 +163,7 @@ impl Handler<api::StepUp> for Admin {
     }
 }
 
-/// Removes a method of the caller. The last one is removed only if it `is_lost`.
+/// Removes a method of the caller. The last one is removed only if it is lost.
 #[async_trait]
 impl Handler<api::RemoveOwnMethod> for Admin {
     async fn handle(&self, op: api::RemoveOwnMethod) -> Result<(), AdminError> {

@@ -72,7 +72,7 @@ impl Handler<api::BeginEnrolment> for Admin {
     }
 }
 
-/// How an enrolment of the caller stands. Waits for a change for some seconds.
+/// The state of an enrolment of the caller. Waits for a change for some seconds.
 #[async_trait]
 impl Handler<api::ShowEnrolment> for Admin {
     async fn handle(&self, op: api::ShowEnrolment) -> Result<EnrolmentView, AdminError> {
@@ -236,7 +236,7 @@ impl Admin {
         Ok(ApiLogin { asker, id: request, username, remote, text: (&*text).into() })
     }
 
-    /// How an enrolment stands. After a failure, the user decides whether to try again (`again`): a text
+    /// The state of an enrolment. After a failure, the user decides whether to try again (`again`): a text
     /// costs something.
     async fn enrolment_of(
         &self,

@@ -22,7 +22,7 @@ pub(crate) fn check_batch<T>(rows: &[T]) -> Result<(), AdminError> {
     }
 }
 
-/// Adds the users of `rows`, in order, each on its own. With `dry_run`, only finds out what the
+/// Adds the users of the rows, in order, each on its own. With `dry_run`, only finds out what the
 /// result would be. Answers in order.
 #[async_trait]
 impl Handler<api::ImportUsers> for Admin {

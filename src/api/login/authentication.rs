@@ -76,7 +76,7 @@ pub struct LoginAnswer {
     pub answer: String,
 }
 
-/// How a login stands.
+/// The state of a login.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct LoginView {
     /// `accepted`, `refused` or `open`.

@@ -51,7 +51,7 @@ pub struct ConfirmationSpec {
     pub remote: String,
 }
 
-/// How a confirmation stands.
+/// The state of a confirmation.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct ConfirmationView {
     /// `confirmed`, `refused` or `open`.

@@ -69,7 +69,7 @@ pub struct SignIn {
 /// The result of a sign-in.
 #[derive(Clone, Serialize, Deserialize, JsonSchema)]
 pub struct SignedIn {
-    /// How the login stands. If it is open, it goes on with its id.
+    /// The state of the login. If it is open, it goes on with its id.
     pub login: LoginView,
     /// What the person shows from now on, as a bearer token. Shown once.
     pub secret: Option<String>,

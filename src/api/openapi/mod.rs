@@ -3,13 +3,13 @@
 
 #[cfg(test)]
 mod compatibility;
-mod description;
+mod entry;
 pub(crate) mod schema;
 mod simplify;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(crate) use description::Description;
+pub(crate) use entry::OperationEntry;
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value, json};
 use simplify::{be_plain, name_choices};
@@ -56,7 +56,7 @@ pub fn openapi(version: OpenApiVersion) -> Value {
     let mut answered = version.settings().for_serialize().into_generator();
     let (mut paths, mut cleared) = (Map::new(), BTreeMap::new());
     for operation in &operations {
-        let described = Description::new(&mut sent, &mut answered, &mut cleared).of(operation);
+        let described = OperationEntry::new(&mut sent, &mut answered, &mut cleared).of(operation);
         let path = paths.entry(operation.path).or_insert_with(|| json!({}));
         if let Some(path) = path.as_object_mut() {
             path.insert(operation.method.as_str().to_ascii_lowercase(), described);

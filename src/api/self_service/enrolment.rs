@@ -85,7 +85,7 @@ pub struct CreatedPasskey {
     pub attestation: String,
 }
 
-/// How the enrolment of a method stands.
+/// The state of the enrolment of a method.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct EnrolmentView {
     /// Names it in the next request.

@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use serde::ser::Error as _;
 
 use super::{JSON, Json};
-use crate::openapi::Description;
+use crate::openapi::OperationEntry;
 use crate::{Page, Versioned};
 
 /// An answer is not what its operation declares.
@@ -37,7 +37,7 @@ pub trait AnswerFormat {
     fn read(response: Response<Bytes>) -> Result<Self::Value, UnexpectedAnswer>;
 
     /// Adds the answer to the OpenAPI document.
-    fn describe(description: &mut Description<'_>);
+    fn describe(entry: &mut OperationEntry<'_>);
 }
 
 /// A new record in JSON, with the status 201.
@@ -66,8 +66,8 @@ impl<T: Serialize + DeserializeOwned + JsonSchema> AnswerFormat for Json<T> {
         })
     }
 
-    fn describe(description: &mut Description<'_>) {
-        description.answer::<T>(StatusCode::OK);
+    fn describe(entry: &mut OperationEntry<'_>) {
+        entry.answer::<T>(StatusCode::OK);
     }
 }
 
@@ -84,8 +84,8 @@ impl<T: Serialize + DeserializeOwned + JsonSchema> AnswerFormat for Created<T> {
         Json::read(response)
     }
 
-    fn describe(description: &mut Description<'_>) {
-        description.answer::<T>(StatusCode::CREATED);
+    fn describe(entry: &mut OperationEntry<'_>) {
+        entry.answer::<T>(StatusCode::CREATED);
     }
 }
 
@@ -100,8 +100,8 @@ impl<T: Serialize + DeserializeOwned + JsonSchema> AnswerFormat for Page<T> {
         Json::read(response)
     }
 
-    fn describe(description: &mut Description<'_>) {
-        Json::<Self>::describe(description);
+    fn describe(entry: &mut OperationEntry<'_>) {
+        Json::<Self>::describe(entry);
     }
 }
 
@@ -116,8 +116,8 @@ impl<T: Serialize + DeserializeOwned + JsonSchema> AnswerFormat for Items<T> {
         Ok(Page::read(response)?.items)
     }
 
-    fn describe(description: &mut Description<'_>) {
-        Page::<T>::describe(description);
+    fn describe(entry: &mut OperationEntry<'_>) {
+        Page::<T>::describe(entry);
     }
 }
 
@@ -142,9 +142,9 @@ impl<T: Serialize + DeserializeOwned + JsonSchema> AnswerFormat for Versioned<T>
         Ok(Self { version, record: Json::read(response)? })
     }
 
-    fn describe(description: &mut Description<'_>) {
-        Json::<T>::describe(description);
-        description.versioned();
+    fn describe(entry: &mut OperationEntry<'_>) {
+        Json::<T>::describe(entry);
+        entry.versioned();
     }
 }
 
@@ -161,8 +161,8 @@ impl AnswerFormat for NoContent {
         Ok(())
     }
 
-    fn describe(description: &mut Description<'_>) {
-        description.no_content();
+    fn describe(entry: &mut OperationEntry<'_>) {
+        entry.no_content();
     }
 }
 
@@ -177,8 +177,8 @@ impl AnswerFormat for Download {
         Ok(response.into_body().into())
     }
 
-    fn describe(description: &mut Description<'_>) {
-        description.download();
+    fn describe(entry: &mut OperationEntry<'_>) {
+        entry.download();
     }
 }
 

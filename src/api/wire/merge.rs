@@ -12,7 +12,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
 use super::{BodyFormat, InvalidRequest, read_json};
-use crate::openapi::Description;
+use crate::openapi::OperationEntry;
 
 /// A change in JSON. Fields that are left out stay, and `null` takes a value away.
 pub struct Patch<T>(PhantomData<T>);
@@ -37,9 +37,9 @@ impl<T: Blank> BodyFormat for Patch<T> {
         read_change(body, false)
     }
 
-    fn describe(description: &mut Description<'_>) {
-        description.nullable::<T>(named_fields(&T::blank()).unwrap_or_default());
-        description.body::<T>("Fields that are left out stay. `null` takes a value away.");
+    fn describe(entry: &mut OperationEntry<'_>) {
+        entry.nullable::<T>(named_fields(&T::blank()).unwrap_or_default());
+        entry.body::<T>("Fields that are left out stay. `null` takes a value away.");
     }
 }
 
@@ -54,9 +54,9 @@ impl<T: Blank> BodyFormat for Put<T> {
         read_change(body, true)
     }
 
-    fn describe(description: &mut Description<'_>) {
-        description.nullable::<T>(named_fields(&T::blank()).unwrap_or_default());
-        description.body::<T>(
+    fn describe(entry: &mut OperationEntry<'_>) {
+        entry.nullable::<T>(named_fields(&T::blank()).unwrap_or_default());
+        entry.body::<T>(
             "Values that are left out are taken away, except names, secrets and what decides how \
              safe a login is.",
         );

@@ -12,7 +12,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::{JSON, Json, read_json};
-use crate::openapi::Description;
+use crate::openapi::OperationEntry;
 use crate::{Declaration, SDK_PATH};
 
 /// All but the unreserved characters of RFC 3986 section 2.3.
@@ -50,7 +50,7 @@ pub trait BodyFormat {
     fn read(body: &[u8]) -> Result<Self::Value, InvalidRequest>;
 
     /// Adds the body to the OpenAPI document.
-    fn describe(description: &mut Description<'_>);
+    fn describe(entry: &mut OperationEntry<'_>);
 }
 
 impl<T: Serialize + DeserializeOwned + JsonSchema> BodyFormat for Json<T> {
@@ -64,8 +64,8 @@ impl<T: Serialize + DeserializeOwned + JsonSchema> BodyFormat for Json<T> {
         read_json(body)
     }
 
-    fn describe(description: &mut Description<'_>) {
-        description.body::<T>("");
+    fn describe(entry: &mut OperationEntry<'_>) {
+        entry.body::<T>("");
     }
 }
 

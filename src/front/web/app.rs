@@ -26,7 +26,7 @@ use zeroize::Zeroizing;
 use super::error::ApiError;
 use super::origin::is_own;
 use super::page;
-use super::request::{AnyInput, Form, Json, Path};
+use super::request::{AnyInput, Json, Path, ProviderForm};
 use super::route::{BodyLimits, Origins, Routes, get, post};
 use super::sdk;
 use super::server::RemoteAddress;
@@ -344,7 +344,7 @@ async fn take_key(
 /// answer the user.
 async fn process_sms_callback(
     State(logins): State<Logins>,
-    news: Form,
+    news: ProviderForm,
 ) -> Result<Response, ApiError> {
     logins.process_sms_callback(&provider_report(&news)).await?;
     Ok(([(CONTENT_TYPE, "text/xml")], "<Response/>").into_response())
@@ -366,7 +366,7 @@ async fn note_lost_sms(
 async fn begin_voice(
     State(logins): State<Logins>,
     Path((login, device)): Path<(String, String)>,
-    news: Form,
+    news: ProviderForm,
 ) -> Result<Response, ApiError> {
     say(&logins, (&login, &device), None, &news).await
 }
@@ -375,7 +375,7 @@ async fn begin_voice(
 async fn next_twiml(
     State(logins): State<Logins>,
     Path((login, device, turn)): Path<(String, String, String)>,
-    news: Form,
+    news: ProviderForm,
 ) -> Result<Response, ApiError> {
     say(&logins, (&login, &device), Some(&turn), &news).await
 }
@@ -384,7 +384,7 @@ async fn say(
     logins: &Logins,
     (login, device): (&str, &str),
     turn: Option<&str>,
-    news: &Form,
+    news: &ProviderForm,
 ) -> Result<Response, ApiError> {
     let (login, device) = ids(login, device)?;
     let said = logins.next_twiml(login, device, turn, &provider_report(news)).await?;
@@ -411,7 +411,7 @@ async fn recording(
 async fn end_call(
     State(logins): State<Logins>,
     Path((login, device)): Path<(String, String)>,
-    news: Form,
+    news: ProviderForm,
 ) -> Result<StatusCode, ApiError> {
     let (login, device) = ids(&login, &device)?;
     logins.end_call(login, device, &provider_report(&news)).await?;
@@ -424,7 +424,7 @@ fn ids(login: &str, device: &str) -> Result<(ChallengeId, DeviceId), AppError> {
 }
 
 /// A signed form.
-fn provider_report(form: &Form) -> ProviderCallback<'_> {
+fn provider_report(form: &ProviderForm) -> ProviderCallback<'_> {
     let signature = form.headers.get("x-twilio-signature");
     let signature = signature.and_then(|value| value.to_str().ok()).unwrap_or_default();
     ProviderCallback { path: &form.path, fields: &form.fields, signature }

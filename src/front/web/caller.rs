@@ -10,7 +10,7 @@ use axum::http::header::{AUTHORIZATION, IF_MATCH};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, StatusCode};
 use data_encoding::BASE64;
-use watchword_admin::{Admin, RequestContext};
+use watchword_admin::{ActorContext, Admin};
 use watchword_api::{ACTING_AS, Audience, Declaration, IDEMPOTENCY_KEY};
 use watchword_core::access::actor::Actor;
 use watchword_core::history::Digest;
@@ -18,7 +18,7 @@ use watchword_core::id::{RequestId, UserId};
 
 use super::error::{ApiError, ApiResult};
 use super::route::BodyDigest;
-use super::server::{ClientCertificate, LocalProcess, RemoteAddress};
+use super::server::{CertificateDigest, LocalProcess, RemoteAddress};
 
 /// Longest idempotency key, in bytes.
 const KEY_BYTES_MAX: usize = 255;
@@ -33,10 +33,10 @@ pub(super) async fn authenticate(admin: &Admin, request: &mut Request) -> ApiRes
     if request.extensions().get::<RemoteAddress>().is_none() {
         return Ok(());
     }
-    let certificate = request.extensions().get::<ClientCertificate>();
+    let certificate = request.extensions().get::<CertificateDigest>();
     let holder = match (secret(request.headers()), certificate) {
         (Some(secret), _) => admin.holder(&secret).await?,
-        (None, Some(ClientCertificate(digest))) => admin.holder_of_certificate(*digest).await?,
+        (None, Some(CertificateDigest(digest))) => admin.holder_of_certificate(*digest).await?,
         (None, None) => {
             let missing =
                 "show a key: Authorization: Bearer KEY, or HTTP Basic with the key as the password";
@@ -61,7 +61,7 @@ pub(super) async fn authorize(
     let source = source.unwrap_or_default();
     if operation.audience == Audience::Anybody {
         // No user has this id, so nothing is permitted.
-        return Ok(admin.with_context(RequestContext::new(
+        return Ok(admin.with_context(ActorContext::new(
             Actor::User(UserId([0; 16])),
             &source,
             None,
@@ -69,7 +69,7 @@ pub(super) async fn authorize(
     }
     let actor = actor(admin, head).await?;
     let request = request_id(head, &actor)?;
-    let admin = admin.with_context(RequestContext::new(actor, &source, request));
+    let admin = admin.with_context(ActorContext::new(actor, &source, request));
     admin.authorize(operation)?;
     match header(head, &IF_MATCH).filter(|version| version.trim() != "*") {
         None => Ok(admin),
@@ -116,7 +116,7 @@ fn request_id(head: &Parts, actor: &Actor) -> ApiResult<Option<RequestId>> {
     let body = head.extensions.get::<BodyDigest>().map(|BodyDigest(digest)| digest);
     // With HTTP/2, the whole address would name the node as well.
     let path = head.uri.path_and_query();
-    Ok(Some(RequestContext::request(key, &format!("{} {path:?} {caller:?} {body:?}", head.method))))
+    Ok(Some(ActorContext::request(key, &format!("{} {path:?} {caller:?} {body:?}", head.method))))
 }
 
 /// A header as text. Names of users may have any letters.

@@ -25,21 +25,21 @@ pub(super) type Pending = BoxFuture<'static, ApiResult<Response<Bytes>>>;
 pub(super) type Start = fn(Admin, &RequestParts<'_>) -> Result<Pending, InvalidRequest>;
 
 /// An operation at a path.
-pub(super) struct Route {
+pub(super) struct OperationRoute {
     pub(super) declaration: Declaration,
     pub(super) path: String,
     pub(super) start: Start,
 }
 
 /// Collects the routes. This does not compile if [`Admin`] lacks the handler of an operation.
-struct RouteTable(Vec<Route>);
+struct RouteTable(Vec<OperationRoute>);
 
 impl<O: Operation> Visit<O> for RouteTable
 where
     Admin: Handler<O>,
 {
     fn visit(&mut self) {
-        self.0.push(Route {
+        self.0.push(OperationRoute {
             declaration: O::DECLARATION,
             path: O::DECLARATION.path.to_owned(),
             start: |admin, request| Ok(call(admin, O::read(request)?, O::Format::write)),
@@ -48,7 +48,9 @@ where
 }
 
 /// The routes of the operations that `selects` takes, as they are declared.
-pub(super) fn routes(selects: impl Fn(&Declaration) -> bool) -> impl Iterator<Item = Route> {
+pub(super) fn routes(
+    selects: impl Fn(&Declaration) -> bool,
+) -> impl Iterator<Item = OperationRoute> {
     let mut table = RouteTable(Vec::new());
     visit_all(&mut table);
     table.0.into_iter().filter(move |route| selects(&route.declaration))
@@ -66,8 +68,8 @@ where
     Box::pin(async move { Ok(write(admin.call(operation).await?)?) })
 }
 
-/// A router for these routes. A layer around it must read the bodies: see [`BodyLimits`](super::route::Bodies).
-pub(super) fn router(admin: Admin, routes: impl Iterator<Item = Route>) -> Router {
+/// A router for these routes. A layer around it must read the bodies: see [`BodyLimits`](super::route::BodyLimits).
+pub(super) fn router(admin: Admin, routes: impl Iterator<Item = OperationRoute>) -> Router {
     let router = routes.map(Arc::new).fold(Router::new(), |router, route| {
         #[expect(clippy::expect_used, reason = "axum knows every method that `http` names")]
         let method = MethodFilter::try_from(route.declaration.method.clone()).expect("a method");
@@ -77,7 +79,11 @@ pub(super) fn router(admin: Admin, routes: impl Iterator<Item = Route>) -> Route
     router.with_state(admin)
 }
 
-async fn serve(route: Arc<Route>, admin: Admin, request: Request) -> ApiResult<Response<Body>> {
+async fn serve(
+    route: Arc<OperationRoute>,
+    admin: Admin,
+    request: Request,
+) -> ApiResult<Response<Body>> {
     let Declaration { method, has_query, has_body, .. } = &route.declaration;
     let body = *has_body || method == Method::POST;
     check(&request, Inputs { query: *has_query, body, foreign: false })?;

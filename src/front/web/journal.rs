@@ -9,7 +9,7 @@ use serde_json::Value;
 use watchword_api::{self as api, Declaration, Operation, RequestParts};
 use watchword_core::user::name::UserName;
 
-use super::dispatch::Route;
+use super::dispatch::OperationRoute;
 use super::server::LocalProcess;
 
 /// Operations that look like a change but are none, or that are one step of many and are logged
@@ -27,7 +27,7 @@ const UNLOGGED: [Declaration; 6] = [
 const FIELDS_BYTES_MAX: usize = 64 * 1024;
 
 /// Logs a request that has succeeded, if it has changed something.
-pub(super) fn record(route: &Route, head: &Parts, request: &RequestParts<'_>) {
+pub(super) fn record(route: &OperationRoute, head: &Parts, request: &RequestParts<'_>) {
     let Some(process) = head.extensions.get::<ConnectInfo<LocalProcess>>() else { return };
     let operation = &route.declaration;
     let is_change = !operation.is_safe() && operation.needs().is_some();

@@ -23,7 +23,7 @@ pub(super) struct Json<T>(pub(super) T);
 pub(super) struct Path<T>(pub(super) T);
 
 /// A form, and the path to which it was sent.
-pub(super) struct Form {
+pub(super) struct ProviderForm {
     pub(super) path: String,
     pub(super) fields: Vec<(String, String)>,
     pub(super) headers: HeaderMap,
@@ -73,7 +73,7 @@ impl<T: DeserializeOwned + Send, S: Send + Sync> FromRequestParts<S> for Path<T>
     }
 }
 
-impl<S: Send + Sync> FromRequest<S> for Form {
+impl<S: Send + Sync> FromRequest<S> for ProviderForm {
     type Rejection = ApiError;
 
     async fn from_request(request: Request, state: &S) -> Result<Self, ApiError> {

@@ -25,7 +25,7 @@ use watchword_core::history::Digest;
 use watchword_core::mutant::Mutant;
 
 use super::error::ApiError;
-use super::request::{AnyInput, Form, Json, Path, is_json, query};
+use super::request::{AnyInput, Json, Path, ProviderForm, is_json, query};
 use watchword_base::connection_limit::ConnectionSlot;
 
 /// How much of a body that is too long is read and forgotten, in bytes.
@@ -48,7 +48,7 @@ impl<T> Reads for Path<T> {}
 impl<T> Reads for Json<T> {
     const BODY: bool = true;
 }
-impl Reads for Form {
+impl Reads for ProviderForm {
     const QUERY: bool = true;
     const BODY: bool = true;
     const FOREIGN: bool = true;
@@ -152,7 +152,7 @@ pub(super) fn check(request: &Request, reads: Inputs) -> Result<(), ApiError> {
         let reason = format!("this request takes no query, but has {unread:?}");
         return Err(ApiError::invalid(reason));
     }
-    // The body has arrived completely; see [`Bodies::take`].
+    // The body has arrived completely; see [`BodyLimits::take`].
     if !reads.body && !request.body().is_end_stream() {
         return Err(ApiError::invalid("this request takes no body".to_owned()));
     }

@@ -92,7 +92,7 @@ pub(super) struct RemoteAddress(pub(super) IpAddr);
 /// The SHA-256 digest of the certificate that the client of a request has shown, as an extension of
 /// the request.
 #[derive(Clone, Copy)]
-pub(super) struct ClientCertificate(pub(super) [u8; 32]);
+pub(super) struct CertificateDigest(pub(super) [u8; 32]);
 
 /// Whoever sends a request.
 trait RequestSender: Clone + Send + Sync + 'static {
@@ -303,7 +303,7 @@ impl Server {
         let stream = tokio::time::timeout(TIMEOUT, greeting.into_stream(tls.clone())).await??;
         let session = stream.get_ref().1;
         let shown = session.peer_certificates().and_then(<[_]>::first);
-        let sender = (source, shown.map(|shown| ClientCertificate(fingerprint(shown))));
+        let sender = (source, shown.map(|shown| CertificateDigest(fingerprint(shown))));
         match handoff {
             // If this fails, the receiver has stopped, or has too many connections already.
             Some(handoff) => drop(handoff.connections.try_send(stream)),
@@ -324,7 +324,7 @@ impl Server {
     /// Answers requests, each of which carries the sender and `slot`.
     fn service<S: RequestSender>(
         &self,
-        (source, certificate): (S, Option<ClientCertificate>),
+        (source, certificate): (S, Option<CertificateDigest>),
         slot: &Arc<ConnectionSlot>,
     ) -> impl HttpService<Incoming, ResBody = Body, Error = Infallible, Future: Send> + use<S> {
         let (router, slot) = (TowerToHyperService::new(self.router.clone()), slot.clone());
@@ -343,7 +343,7 @@ impl Server {
     async fn serve_connection<S>(
         &self,
         stream: S,
-        sender: (impl RequestSender, Option<ClientCertificate>),
+        sender: (impl RequestSender, Option<CertificateDigest>),
         slot: &Arc<ConnectionSlot>,
         stop: CancellationToken,
     ) where

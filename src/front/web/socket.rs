@@ -17,7 +17,7 @@ use watchword_api::{
     Page, PageQuery, SDK_PATH, UserFilter, UserView, Versioned, collect_pages,
 };
 
-use super::dispatch::{self, Encoded, Route, Start, call};
+use super::dispatch::{self, Encoded, OperationRoute, Start, call};
 use super::route::BodyLimits;
 use super::sdk;
 
@@ -39,7 +39,7 @@ pub fn router(admin: Admin) -> Router {
     BODIES.of(dispatch::router(admin.clone(), routes)).nest_service(SDK_PATH, sdk::router(admin))
 }
 
-fn v1_routes() -> Vec<Route> {
+fn v1_routes() -> Vec<OperationRoute> {
     let mut routes = vec![
         moved::<api::ListJoinTokens>("/tokens"),
         moved::<api::AddJoinToken>("/tokens"),
@@ -76,7 +76,7 @@ fn v1_routes() -> Vec<Route> {
 }
 
 /// Here `null` leaves a field as it is, and settings have no dry run.
-fn edits() -> [Route; 3] {
+fn edits() -> [OperationRoute; 3] {
     [
         route::<api::EditUser>("/users/{user}", |admin, request| {
             let (user, body) = (request.path_parameter("user")?, read_json(request.body)?);
@@ -94,7 +94,7 @@ fn edits() -> [Route; 3] {
 }
 
 /// Here each list in pages has a shape of its own.
-fn lists() -> [Route; 4] {
+fn lists() -> [OperationRoute; 4] {
     [
         route::<api::ListUsers>("/users", |admin, request| {
             let PageQuery { after, limit } = request.query()?;
@@ -145,15 +145,15 @@ enum V1Page {
 }
 
 /// An operation that has only another path here.
-fn moved<O: Operation<Format: V1Format>>(path: &str) -> Route
+fn moved<O: Operation<Format: V1Format>>(path: &str) -> OperationRoute
 where
     Admin: Handler<O>,
 {
     route::<O>(path, |admin, request| Ok(call(admin, O::read(request)?, O::Format::write_v1)))
 }
 
-fn route<O: Operation>(path: &str, start: Start) -> Route {
-    Route { declaration: O::DECLARATION, path: format!("/v1{path}"), start }
+fn route<O: Operation>(path: &str, start: Start) -> OperationRoute {
+    OperationRoute { declaration: O::DECLARATION, path: format!("/v1{path}"), start }
 }
 
 /// How these routes answer: with the status 200, a list as a bare array, and a record without its version.

@@ -4,7 +4,7 @@ use std::io::Read;
 
 use super::cell::{bare, has_word, shown};
 use super::heading::{Column, Heading};
-use super::record::{Found, Records};
+use super::record::{RawRecord, RecordReader};
 use super::token::unnamed;
 use super::{Known, RowError, SAMPLE_LINES, SEPARATORS};
 
@@ -39,7 +39,7 @@ impl Titles {
 impl Columns {
     /// Takes the lines down to the names of the columns.
     pub(super) fn find<R: Read>(
-        records: &mut Records<R>,
+        records: &mut RecordReader<R>,
         titles: &mut Titles,
         known: Known,
     ) -> Result<Self, RowError> {
@@ -77,13 +77,13 @@ impl Columns {
     /// Reads the next record as the names of columns, if it is that, with the separator that finds
     /// most of the `known` ones.
     fn look<R: Read>(
-        records: &mut Records<R>,
+        records: &mut RecordReader<R>,
         separators: &[char],
         known: Known,
     ) -> Result<Option<Self>, RowError> {
         let mut best: Option<Self> = None;
         for &separator in separators {
-            let Some(Found { lines, fields: names, padded, flaw: None }) =
+            let Some(RawRecord { lines, fields: names, padded, flaw: None }) =
                 records.look(separator, None)?
             else {
                 continue;
@@ -103,7 +103,7 @@ impl Columns {
     /// line tells: it names more columns, or has text where this one has none.
     fn is_title<R: Read>(
         &self,
-        records: &mut Records<R>,
+        records: &mut RecordReader<R>,
         separators: &[char],
         known: Known,
     ) -> Result<bool, RowError> {
@@ -137,7 +137,10 @@ impl Columns {
     }
 
     /// Refuses a table of tokens in which a column of unknown name says how passcodes are made.
-    pub(super) fn check_unused<R: Read>(&self, records: &mut Records<R>) -> Result<(), RowError> {
+    pub(super) fn check_unused<R: Read>(
+        &self,
+        records: &mut RecordReader<R>,
+    ) -> Result<(), RowError> {
         if !self.heading.has_keys() || self.heading.unused.is_empty() {
             return Ok(());
         }
@@ -158,7 +161,10 @@ impl Columns {
     }
 
     /// Whether all of the next rows have more fields than there are names.
-    pub(super) fn is_short_of<R: Read>(&self, records: &mut Records<R>) -> Result<bool, RowError> {
+    pub(super) fn is_short_of<R: Read>(
+        &self,
+        records: &mut RecordReader<R>,
+    ) -> Result<bool, RowError> {
         for at in 0..SAMPLE_LINES {
             if records.line(at)?.is_some_and(|line| !is_text(line)) {
                 continue;

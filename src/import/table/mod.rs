@@ -27,7 +27,7 @@ use cell::narrow;
 use columns::{Columns, Titles};
 use heading::{ACCESS, Column, Heading};
 use password::Passwords;
-use record::{Found, QuoteError, Records};
+use record::{QuoteError, RawRecord, RecordReader};
 use row::{Row, bad};
 
 pub use error::RowError;
@@ -59,7 +59,7 @@ type Known = &'static [&'static [Column]];
 
 /// The rows of a table, with the lines where they begin.
 pub struct Rows<R, T> {
-    records: Records<R>,
+    records: RecordReader<R>,
     known: Known,
     columns: Columns,
     /// Lines with text above the names of the columns.
@@ -78,7 +78,7 @@ pub struct Rows<R, T> {
 impl<R: Read, T> Rows<R, T> {
     /// Finds the names of the columns in `file`. The first of the `known` ones must be there.
     fn open(file: R, pages: CodePages, known: Known, parse: Parse<T>) -> Result<Self, RowError> {
-        let mut records = Records::new(Lines::new(file, pages));
+        let mut records = RecordReader::new(Lines::new(file, pages));
         let mut titles = Titles::default();
         let columns = Columns::find(&mut records, &mut titles, known)?;
         columns.check_unused(&mut records)?;
@@ -221,7 +221,7 @@ impl<R: Read, T> Rows<R, T> {
     }
 
     /// Returns why the fields of a row may stand in the wrong columns.
-    fn check_length(&mut self, found: &Found) -> Result<Option<RowError>, RowError> {
+    fn check_length(&mut self, found: &RawRecord) -> Result<Option<RowError>, RowError> {
         let (length, width) = (found.fields.len(), self.columns.names.len());
         let needed = self.columns.heading.columns.iter().map(|(_, place)| place + 1).max();
         let has_more = found.fields.iter().skip(width).any(|field| !field.is_empty());

@@ -24,7 +24,7 @@ pub(super) enum QuoteError {
 }
 
 /// A record that the caller has looked at, and can now take.
-pub(super) struct Found {
+pub(super) struct RawRecord {
     /// The number of its lines.
     pub(super) lines: usize,
     /// The fields, up to the first quote in a wrong place. Those without quotes have lost the
@@ -38,14 +38,14 @@ pub(super) struct Found {
 
 /// Lets the caller look at a record before taking it, because the caller must first find the
 /// separator.
-pub(super) struct Records<R> {
+pub(super) struct RecordReader<R> {
     lines: Lines<R>,
     ahead: VecDeque<String>,
     /// The number of the next line.
     number: u64,
 }
 
-impl<R: Read> Records<R> {
+impl<R: Read> RecordReader<R> {
     pub(super) fn new(lines: Lines<R>) -> Self {
         Self { lines, ahead: VecDeque::new(), number: 1 }
     }
@@ -95,7 +95,7 @@ impl<R: Read> Records<R> {
         &mut self,
         separator: char,
         columns: Option<usize>,
-    ) -> io::Result<Option<Found>> {
+    ) -> io::Result<Option<RawRecord>> {
         let Some(first) = self.line(0)? else { return Ok(None) };
         let begun = split(first, separator);
         if begun.flaw != Some(QuoteError::Open) {
@@ -121,7 +121,7 @@ impl<R: Read> Records<R> {
                     // If the first field ends in the last line, that line has as many as a row.
                     is_around |= is_row && (place > 0 || columns == Some(1));
                     let flaw = is_around.then_some(QuoteError::Around);
-                    return Ok(Some(Found { lines, flaw, ..record }));
+                    return Ok(Some(RawRecord { lines, flaw, ..record }));
                 }
                 // The quote belongs to a later field.
                 Some(QuoteError::Within | QuoteError::Around) => break,
@@ -133,8 +133,8 @@ impl<R: Read> Records<R> {
 
 /// Splits a record that has one line, or is put together to one. Blanks around fields do not count,
 /// unless they are in quotes.
-fn split(text: &str, separator: char) -> Found {
-    let mut found = Found { lines: 1, fields: Vec::new(), padded: Vec::new(), flaw: None };
+fn split(text: &str, separator: char) -> RawRecord {
+    let mut found = RawRecord { lines: 1, fields: Vec::new(), padded: Vec::new(), flaw: None };
     let mut rest = text;
     loop {
         let Some(quoted) = rest.trim_start_matches(' ').strip_prefix('"') else {
@@ -151,14 +151,14 @@ fn split(text: &str, separator: char) -> Found {
             continue;
         };
         let Some((field, behind)) = unquote(quoted) else {
-            return Found { flaw: Some(QuoteError::Open), ..found };
+            return RawRecord { flaw: Some(QuoteError::Open), ..found };
         };
         found.fields.push(field);
         let behind = behind.trim_start_matches(' ');
         match behind.strip_prefix(separator) {
             Some(behind) => rest = behind,
             None if behind.is_empty() => return found,
-            None => return Found { flaw: Some(QuoteError::Within), ..found },
+            None => return RawRecord { flaw: Some(QuoteError::Within), ..found },
         }
     }
 }
@@ -186,7 +186,7 @@ mod tests {
     use watchword_base::text::CodePages;
 
     fn records(text: &str) -> Vec<(u64, Result<Vec<String>, QuoteError>)> {
-        let mut records = Records::new(Lines::new(text.as_bytes(), CodePages::default()));
+        let mut records = RecordReader::new(Lines::new(text.as_bytes(), CodePages::default()));
         let next = || {
             let found = records.look(';', Some(3)).expect("reads")?;
             let line = records.number();
@@ -237,7 +237,8 @@ mod tests {
 
     #[test]
     fn blanks_belong_to_a_field_in_quotes_alone() {
-        let mut records = Records::new(Lines::new(&b" a ;\" b \";c"[..], CodePages::default()));
+        let mut records =
+            RecordReader::new(Lines::new(&b" a ;\" b \";c"[..], CodePages::default()));
         let found = records.look(';', None).expect("reads").expect("a record");
         assert_eq!((Ok(found.fields), found.padded), (fields(&["a", " b ", "c"]), vec![0]));
     }

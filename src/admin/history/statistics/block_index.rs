@@ -30,9 +30,9 @@ impl AttemptKind {
 
 /// The blocks, the oldest first.
 #[derive(Default)]
-pub(crate) struct BlockIndex(Vec<Block>);
+pub(crate) struct BlockIndex(Vec<IndexBlock>);
 
-struct Block {
+struct IndexBlock {
     /// The number of its first attempt among the attempts.
     first_attempt: u64,
     /// From its first attempt to the last record about any of its attempts. The next block may begin earlier.
@@ -50,10 +50,10 @@ impl BlockIndex {
             Record::WentOn { attempt, .. } | Record::Explained { attempt, .. } => (*attempt, None),
             Record::Event(_) | Record::Signed(_) => return,
         };
-        let is_full = |last: &Block| attempt >= last.first_attempt + ATTEMPTS;
+        let is_full = |last: &IndexBlock| attempt >= last.first_attempt + ATTEMPTS;
         if sample.is_some() && self.0.last().is_none_or(is_full) {
             let records = number..number;
-            self.0.push(Block { first_attempt: attempt, records, samples: Vec::new() });
+            self.0.push(IndexBlock { first_attempt: attempt, records, samples: Vec::new() });
         }
         let mut newest_first = self.0.iter_mut().rev();
         let Some(block) = newest_first.find(|block| block.first_attempt <= attempt) else { return };

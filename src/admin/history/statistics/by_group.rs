@@ -24,9 +24,9 @@ const KEPT_MAX: usize = 64;
 #[derive(Default)]
 pub(crate) struct GroupCounts(Mutex<VecDeque<(UserScope, CountsSlot)>>);
 
-type CountsSlot = Arc<Mutex<Option<Counts>>>;
+type CountsSlot = Arc<Mutex<Option<GroupTotals>>>;
 
-struct Counts {
+struct GroupTotals {
     /// Whose logins these are: the sum of their ids. Ids are random, so other users have another sum.
     users: u128,
     /// The time from which they are counted, in milliseconds since 1970.
@@ -53,7 +53,7 @@ impl GroupCounts {
         let usable = kept.take().filter(|counts| counts.users == sum && counts.since <= since);
         let mut counts = usable.unwrap_or_else(|| {
             let next = first_since(state.history(), Some(since));
-            Counts { users: sum, since, next, hours: HourlyCounts::default() }
+            GroupTotals { users: sum, since, next, hours: HourlyCounts::default() }
         });
         let new = counts.next..state.history().next().max(counts.next);
         if cluster.lacks_history(&new) {

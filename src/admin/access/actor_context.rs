@@ -19,7 +19,7 @@ use crate::{Admin, AdminError, find_user};
 
 /// Who asks, from where, and by which request.
 #[derive(Clone, Debug)]
-pub struct RequestContext {
+pub struct ActorContext {
     pub(crate) actor: Actor,
     pub(crate) from: SmolStr,
     request: Option<RequestId>,
@@ -65,7 +65,7 @@ impl Admin {
     }
 }
 
-impl RequestContext {
+impl ActorContext {
     /// A request of `actor`, who is at the address `from`. The same `request` makes the same
     /// changes once, whichever node gets it, and however often.
     pub fn new(actor: Actor, from: &str, request: Option<RequestId>) -> Self {

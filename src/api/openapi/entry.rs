@@ -11,7 +11,7 @@ use super::simplify::be_plain;
 use crate::{Audience, Declaration};
 
 /// An operation that is being described. Its parameters, body and answer each add their part.
-pub struct Description<'a> {
+pub struct OperationEntry<'a> {
     /// Schemas of what is sent.
     sent: &'a mut SchemaGenerator,
     /// Schemas of what is answered.
@@ -43,7 +43,7 @@ impl PathParameter for u64 {
     }
 }
 
-impl<'a> Description<'a> {
+impl<'a> OperationEntry<'a> {
     pub(super) fn new(
         sent: &'a mut SchemaGenerator,
         answered: &'a mut SchemaGenerator,
