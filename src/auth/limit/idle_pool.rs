@@ -20,9 +20,12 @@ use watchword_cluster::off_thread;
 const IDLE_TIMEOUT: Duration = Duration::from_millis(250);
 /// Its nice(1) value from then on: it gets a tenth of the time that another thread gets.
 const NICENESS: i32 = 10;
+/// How long it may take like that. Then other programs keep the host so busy that users would not
+/// get in at all, and the work runs like any other.
+const NICE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// If the processor is seldom idle, two threads do the same work: one runs only when the processor
-/// is idle, the other does not wait for that. The first result counts.
+/// If the processor is seldom idle, further threads do the same work, each with a higher priority.
+/// The first result counts.
 #[derive(Clone)]
 pub(crate) struct IdlePool {
     /// Limits the threads that wait for an idle processor. If all of them get no time, no further
@@ -35,6 +38,7 @@ enum Priority {
     /// `SCHED_IDLE` of sched(7): any other thread that wakes up goes first.
     Idle,
     Nice,
+    Normal,
 }
 
 impl IdlePool {
@@ -48,21 +52,33 @@ impl IdlePool {
         &self,
         work: impl FnOnce() -> Option<T> + Clone + Send + 'static,
     ) -> Option<T> {
-        let nice = work.clone();
-        let nice = async || off_thread(|| on_own_thread(Priority::Nice, nice)).await.ok()?;
-        let Ok(idle) = self.idle.clone().try_acquire_owned() else { return nice().await };
-        let mut done = pin!(off_thread(move || {
-            let _idle = idle;
+        let (nice, normal) = (work.clone(), work.clone());
+        let normal = async { off_thread(|| on_own_thread(Priority::Normal, normal)).await.ok()? };
+        let nice = async { off_thread(|| on_own_thread(Priority::Nice, nice)).await.ok()? };
+        let busy = with_fallback(nice, NICE_TIMEOUT, normal);
+        let Ok(permit) = self.idle.clone().try_acquire_owned() else { return busy.await };
+        let idle = off_thread(move || {
+            let _permit = permit;
             on_own_thread(Priority::Idle, work)
-        }));
-        if let Ok(done) = timeout(IDLE_TIMEOUT, &mut done).await {
-            return done.ok()?;
-        }
-        tokio::select! {
-            Ok(Some(done)) = done => Some(done),
-            Some(done) = nice() => Some(done),
-            else => None,
-        }
+        });
+        with_fallback(async { idle.await.ok()? }, IDLE_TIMEOUT, busy).await
+    }
+}
+
+/// Starts `fallback` if `first` takes longer than `delay`, and returns the first result.
+async fn with_fallback<T>(
+    first: impl Future<Output = Option<T>>,
+    delay: Duration,
+    fallback: impl Future<Output = Option<T>>,
+) -> Option<T> {
+    let mut first = pin!(first);
+    if let Ok(done) = timeout(delay, &mut first).await {
+        return done;
+    }
+    tokio::select! {
+        Some(done) = first => Some(done),
+        Some(done) = fallback => Some(done),
+        else => None,
     }
 }
 
@@ -91,6 +107,7 @@ impl Priority {
                     .map_err(|error| chain(&error))
             }
             Self::Nice => setpriority_process(None, NICENESS).map_err(|error| chain(&error)),
+            Self::Normal => Ok(()),
         };
         if let Err(error) = applied {
             tracing::debug!(error, priority = ?self, "cannot lower the priority of a thread");
@@ -100,6 +117,9 @@ impl Priority {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::Barrier;
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
     use super::*;
 
     #[tokio::test(flavor = "multi_thread")]
@@ -110,5 +130,20 @@ mod tests {
         let starving = idle_pool.idle.clone().acquire_owned().await;
         assert_eq!(idle_pool.run(|| Some(7)).await, Some(7));
         drop(starving);
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn work_is_done_when_all_threads_of_a_lower_priority_starve() {
+        let (starts, end) = (Arc::new(AtomicUsize::new(0)), Arc::new(Barrier::new(3)));
+        let starving = end.clone();
+        let work = move || {
+            if starts.fetch_add(1, Ordering::Relaxed) < 2 {
+                starving.wait();
+            }
+            Some(7)
+        };
+        let done = timeout(Duration::from_secs(60), IdlePool::new(1).run(work)).await;
+        end.wait();
+        assert_eq!(done, Ok(Some(7)));
     }
 }
