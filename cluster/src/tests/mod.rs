@@ -12,11 +12,11 @@ mod full;
 #[path = "../../tests/common/members.rs"]
 mod members;
 mod membership;
+mod openraft_suite;
 mod peer;
 #[path = "../../tests/common/pki.rs"]
 mod pki;
 mod snapshot;
-mod suite;
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -12,8 +12,8 @@ use indicatif::{ProgressBar, ProgressStyle};
 use super::BenchError;
 use super::interrupt::Interrupt;
 use super::longest_gap::LongestGap;
-use super::pool::{Login, NoLogin, Pool};
 use super::totals::{Totals, Verdict};
+use super::user_pool::{Login, NoLogin, Pool};
 use super::users::{MovingFactor, Users};
 use watchword_base::clock;
 

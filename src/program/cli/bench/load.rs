@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use super::generator::{Bench, Outcome, RunLength, Target};
 use super::interrupt::Interrupt;
-use super::pool::Pool;
 use super::radius::{Credentials, Plan, Radius};
 use super::sdk::Sdk;
+use super::user_pool::Pool;
 use super::users::{MovingFactor, Users};
 use super::{BenchError, Factors, MeasureArgs, RadiusArgs, SdkArgs, report, used_passcodes};
 use crate::cli::Failure;

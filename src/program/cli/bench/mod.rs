@@ -10,7 +10,6 @@ mod interrupt;
 mod latency;
 mod load;
 mod longest_gap;
-mod pool;
 mod radius;
 mod report;
 #[cfg(test)]
@@ -19,6 +18,7 @@ mod sdk;
 mod synthetic;
 mod totals;
 mod used_passcodes;
+mod user_pool;
 mod users;
 
 use std::io;

@@ -18,8 +18,8 @@ use std::time::{Duration, Instant};
 
 use super::BenchError;
 use super::generator::{PendingLogin, Run, Target};
-use super::pool::Login;
 use super::totals::{Totals, Verdict};
+use super::user_pool::Login;
 use watchword_radius::attribute::AttributeType;
 use watchword_radius::mschap::{self, NtHash};
 use watchword_radius::packet::{Authenticator, Code, PACKET_BYTES_MAX};

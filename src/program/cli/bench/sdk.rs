@@ -14,8 +14,8 @@ use watchword_core::directory::Trust;
 
 use super::BenchError;
 use super::generator::{Run, Target};
-use super::pool::Login;
 use super::totals::{Totals, Verdict};
+use super::user_pool::Login;
 use crate::cli::client::transport::{Endpoint, HttpTransport, TransportError};
 
 /// How long to wait before a connection that ended is made again.

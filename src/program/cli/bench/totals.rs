@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use super::latency::Histogram;
-use super::pool::Login;
+use super::user_pool::Login;
 
 /// What a server said about a login.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
