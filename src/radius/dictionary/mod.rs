@@ -180,7 +180,7 @@ mod tests {
             ),
             (
                 "ATTRIBUTE X 11.1 string",
-                "line 1: 11.1 stands within an attribute that no line before this one defines as tlv, extended or long-extended",
+                "line 1: 11.1 is nested in an attribute that no earlier line defines as tlv, extended or long-extended",
             ),
             (
                 "ATTRIBUTE X 241.0 string",

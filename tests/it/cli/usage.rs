@@ -182,7 +182,7 @@ fn what_cannot_be_undone_is_asked_for_on_a_terminal_and_nowhere_else() {
     assert!(done == Some(0) && said.contains("alice with 1 device?"), "{said}");
     node.cli(&["user", "show", "alice"]).refused();
     let told = node.process().wait_for_error("who has done it", |line| {
-        line.contains("DELETE /v1/users/{name}").then(|| line.to_owned())
+        line.contains("DELETE /users/{user}").then(|| line.to_owned())
     });
     assert!(told.contains("alice") && told.contains("local uid "), "{told}");
     // Without a terminal there is no question, as in all commands before.

@@ -118,9 +118,9 @@ fn a_join_that_is_cut_off_anywhere_ends_as_the_same_node() {
         assert_eq!(joiner.path("data/identity.json").exists(), number == last);
         assert_eq!(fs::read(joiner.path("data/join.key")).expect("its key"), key);
         let cut_off = joiner.cli(&["serve"]).refused();
-        assert!(cut_off.contains("`watchword join` was cut off"), "{cut_off}");
+        assert!(cut_off.contains("`watchword join` was interrupted"), "{cut_off}");
         let other = joiner.cli(&["init"]).refused();
-        assert!(other.contains("`watchword join` was cut off"), "{other}");
+        assert!(other.contains("`watchword join` was interrupted"), "{other}");
         obstacle.clear();
     }
     joiner.cli(&join).done();

@@ -44,7 +44,7 @@ fn a_user_is_invited_by_mail_and_administrators_hear_of_frauds() {
     assert_eq!(tested, "the provider has taken the mail");
     mailbox.line("This is a test of Watchword.");
     assert!(
-        node.cli(&["provider", "test", "mail", "nobody"]).refused().contains("no mail address")
+        node.cli(&["provider", "test", "mail", "nobody"]).refused().contains("not a mail address")
     );
 
     let invite = ["device", "invite", "jo", "--mail", "--format", "json"];

@@ -70,7 +70,7 @@ fn an_app_is_woken_once_for_a_login_and_no_more_when_it_has_left() {
     phone.run(&["approve"]).done();
     assert_eq!(nas.receive(&sent).code, Code::AccessAccept);
     node.process().wait_for_error("that it is gone", |line| {
-        line.contains("does not want to be woken any more").then_some(())
+        line.contains("push subscription of an app has ended").then_some(())
     });
     for _ in 0..2 {
         let sent = nas.sealed(&Question::login("jo", PASSWORD));
@@ -79,7 +79,7 @@ fn an_app_is_woken_once_for_a_login_and_no_more_when_it_has_left() {
         assert_eq!(nas.receive(&sent).code, Code::AccessAccept);
     }
     let said = node.process().errors();
-    assert_eq!(said.matches("does not want to be woken any more").count(), 1, "{said}");
+    assert_eq!(said.matches("push subscription of an app has ended").count(), 1, "{said}");
 }
 
 #[test]
@@ -275,7 +275,7 @@ fn an_app_of_ones_own_is_woken_by_apple_and_by_google() {
         phone.run(&["wake", &format!("{service}:gone")]).done();
         log_in();
     }
-    let left = || node.process().errors().matches("does not want to be woken any more").count();
+    let left = || node.process().errors().matches("push subscription of an app has ended").count();
     while left() < 2 {}
     // The services take a client for an attacker if it connects for each push.
     assert!(!clouds.output().contains("connection 2"), "{}", clouds.output());

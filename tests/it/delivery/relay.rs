@@ -79,7 +79,7 @@ fn texts_go_through_whichever_host_is_attached() {
         // The next login must find at once that this host is gone.
         drop(hosts.remove(0));
         node.process().wait_for_error("that it has left", |line| {
-            (line.matches("has left").count() > 0).then_some(())
+            (line.matches("has disconnected").count() > 0).then_some(())
         });
     }
     assert_eq!(smsc.texts().len(), 2);

@@ -151,7 +151,8 @@ impl Importer {
     fn import<T: Importable>(&mut self, node: &Connection, batch: Vec<(String, T)>) -> Done {
         let rows = batch.iter().map(|(_, row)| row.clone()).collect();
         let import = T::import(DryRun { dry_run: self.dry_run }, rows);
-        let warn = |reason: &str| self.warn(&format!("watchword: {reason}; trying again"));
+        // Only a terminal shows this: scripts expect one line that says why a command has failed.
+        let warn = |reason: &str| self.bar.println(format!("watchword: {reason}; trying again"));
         let outcomes = send_batch(node, &import, warn)?;
         let mut existing = Vec::new();
         for ((place, row), outcome) in batch.into_iter().zip(outcomes) {
