@@ -130,7 +130,7 @@ token create
 
 /// Changes that need feature level 2.
 const CHANGES_OF_LEVEL_2: &str = "
-user alias add jo NAME.jo
+user alias add userNUMBER NAME.alias
 settings set portal.name NAME
 role set NAME users.see
 admin add jo --role helpdesk
@@ -140,7 +140,7 @@ user edit jo --mail NAME@example.org --request REQUEST
 
 /// Runs each line of `commands`, for records whose names end with `number`.
 fn run_each(node: &Node, commands: &str, number: usize) -> Vec<Outcome> {
-    let commands = commands.replace("NAME", &format!("name{number}"));
+    let commands = commands.replace("NAME", "nameNUMBER").replace("NUMBER", &number.to_string());
     let commands = commands.replace("REQUEST", &format!("{number:032}"));
     commands.trim().lines().map(|line| node.cli(&line.split(' ').collect::<Vec<_>>())).collect()
 }
