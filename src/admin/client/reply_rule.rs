@@ -167,7 +167,7 @@ mod tests {
                 "Filter-Id:1=x",
                 "Filter-Id takes no such tag; tags are 0 to 31, for the attributes of tunnels",
             ),
-            ("staff", "\"staff\" is no attribute; write NAME=VALUE"),
+            ("staff", "\"staff\" is not an attribute; write NAME=VALUE"),
         ] {
             let error = parse_rules(&names(), &[text.to_owned()]).expect_err(text);
             assert_eq!(error.to_string(), message);

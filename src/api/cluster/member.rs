@@ -119,6 +119,8 @@ pub struct MemberView {
     /// `ready`, `not ready`, `drained` or `down`; `up` for a member of the first release that
     /// answers.
     #[serde(default)]
+    // The released document has this default, although a node always sends a word.
+    #[schemars(extend("default" = ""))]
     pub state: MemberState,
     /// Why it is not ready, or not reached.
     #[serde(default)]

@@ -114,6 +114,8 @@ pub struct ClientView {
     /// Name.
     pub name: String,
     /// `radius`, `radsec` or `sdk`.
+    // The released document has this default, although a node always sends a word.
+    #[schemars(extend("default" = ""))]
     pub kind: ClientType,
     /// How nodes recognise it: by addresses or ranges that it sends from, or by names or digests of
     /// its certificate.
