@@ -38,10 +38,10 @@ const LISTINGS: [&[&str]; 11] = [
 /// The lists in which later entries may stand between those of a release, and the field that
 /// identifies an entry.
 const GROWING: [(&str, &str); 2] = [(".settings", "key"), ("audit --limit 1000", "number")];
-/// Values that a backup does not know, or that a restore removes so that nothing is accepted twice:
+/// Lists and values that a backup does not know, or that a restore removes so that nothing is accepted twice:
 /// see `docs/backup.md`.
-const CHANGED_BY_RESTORE: [&str; 5] =
-    ["bypass_until", "bypass_detail", "codes_left", "next_counter", "used"];
+const CHANGED_BY_RESTORE: [&str; 6] =
+    ["audit", "bypass_until", "bypass_detail", "codes_left", "next_counter", "used"];
 /// The description of a setting, and its range of values. These may differ in each release.
 const OF_THE_RELEASE: [&str; 2] = ["doc", "range"];
 /// Messages to users whose built-in words have been improved since a release.
@@ -98,7 +98,7 @@ impl Release {
         format!("{:+}s", made.as_secs() as i64 + 60 - clock::now().seconds() as i64)
     }
 
-    /// Checks that `node` has everything that the release had. Values whose names are in `changed`
+    /// Checks that `node` has everything that the release had. Lists and values whose names are in `changed`
     /// may differ.
     #[track_caller]
     fn assert_held_by(&self, node: &Node, changed: &[&str]) {
@@ -107,7 +107,8 @@ impl Release {
         let held: Vec<Value> = held.collect::<Result<_, _>>().expect("JSON");
         assert!([7, LISTINGS.len()].contains(&held.len()), "an answer for each listing");
         let mut differences = Vec::new();
-        for (words, held) in LISTINGS.into_iter().zip(&held) {
+        let listings = LISTINGS.into_iter().zip(&held);
+        for (words, held) in listings.filter(|(words, _)| !changed.contains(&words[0])) {
             let today = node.cli(&[words, &["--format", "json"]].concat()).json();
             compare(&words.join(" "), (held, &today), changed, &mut differences);
         }
@@ -194,7 +195,7 @@ fn approve_a_login_at_the_shop(
     clock: &str,
 ) {
     let shop = Program::with_key(certificates, release.text("shop.key").trim());
-    let login = json!({ "username": "cleo", "password": "correct horse" });
+    let login = json!({ "username": "cleo" });
     let (status, open) = shop.post(node, "/authentications", &login);
     assert_eq!((status, &open["asks"]), (201, &json!("app")), "{open}");
     let mut phone: Value = serde_json::from_str(&release.text("phone.json")).expect("JSON");
@@ -203,7 +204,6 @@ fn approve_a_login_at_the_shop(
     let mut approve = watchword();
     approve.args(["phone", "approve", "--wait", "30s", "--server", &address(node)]);
     approve.args(["--number", &open["number"].to_string()]).arg("--file").arg(phone);
-    approve.arg("--pin-file").arg(node.directory().write_file("cleo.pin", "2580"));
     run(set_clock(&mut approve, clock), "").done();
     let id = open["id"].as_str().expect("an id");
     let (_, done) = shop.get(node, &format!("/authentications/{id}?wait=20"));
@@ -263,6 +263,9 @@ fn the_api_key_and_the_app_of_a_release_still_work() {
             let directory = release.directory().with_https(&certificates);
             let node = directory.serve_by(|command| set_clock(command, &clock));
             node.cli(&["user", "bypass", "cleo", "--withdraw"]).done();
+            // The folder has neither her password nor her PIN.
+            node.cli(&["client", "edit", "shop", "--first-factor", "none"]).done();
+            node.cli(&["user", "pin", "cleo", "--remove"]).done();
             approve_a_login_at_the_shop(&release, &node, &certificates, &clock);
             node.cli(&["upgrade", "--finish"]).done();
             let (directory, _) = node.stop();

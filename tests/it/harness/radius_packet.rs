@@ -76,7 +76,7 @@ impl Question {
 
     /// Encodes the question, with a new Request Authenticator.
     pub(crate) fn sealed(&self, identifier: u8, secret: &Secret) -> Sent {
-        let authenticator = random::bytes().expect("random raw");
+        let authenticator = random::bytes().expect("random bytes");
         let mut bytes = Vec::new();
         let mut request = if self.is_status {
             Request::status_server(&mut bytes, identifier, authenticator)
