@@ -391,6 +391,6 @@ mod tests {
     fn debug_output_holds_no_value() {
         let bytes = packet(1, &[(2, b"hunter2".to_vec())]);
         let packet = Packet::parse(&bytes).expect("well formed");
-        assert_eq!(format!("{packet:?}"), "Access-Request 7 [User-Password(7 raw)]");
+        assert_eq!(format!("{packet:?}"), "Access-Request 7 [User-Password(7 bytes)]");
     }
 }

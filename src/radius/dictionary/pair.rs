@@ -450,8 +450,8 @@ mod tests {
     fn what_is_no_attribute_is_refused() {
         let dictionary = dictionary();
         for (text, message) in [
-            ("Filter-Id", "\"Filter-Id\" is no attribute; write NAME=VALUE"),
-            ("=x", "\"=x\" is no attribute; write NAME=VALUE"),
+            ("Filter-Id", "\"Filter-Id\" is not an attribute; write NAME=VALUE"),
+            ("=x", "\"=x\" is not an attribute; write NAME=VALUE"),
             (
                 "Filter-Idd=x",
                 "no dictionary has an attribute \"Filter-Idd\"; look names up with: watchword dictionary find TEXT",

@@ -1,6 +1,7 @@
 //! Apps that get Web Push: one in Firefox, and one whose push service shows its pushes.
 
 use std::net::SocketAddr;
+use std::time::Instant;
 
 use serde_json::{Value, json};
 use watchword_radius::packet::Code;
@@ -10,6 +11,7 @@ use crate::delivery::app::{Phone, address, invite, node, nodes};
 use crate::delivery::sms::PASSWORD;
 use crate::harness::{
     Browser, Certificates, Nas, Node, PushClouds, PushService, Question, code_of, curl,
+    may_look_again,
 };
 
 pub(crate) fn add_provider(node: &Node, service: SocketAddr, more: &[&str]) {
@@ -276,7 +278,10 @@ fn an_app_of_ones_own_is_woken_by_apple_and_by_google() {
         log_in();
     }
     let left = || node.process().errors().matches("push subscription of an app has ended").count();
-    while left() < 2 {}
+    let begun = Instant::now();
+    while left() < 2 {
+        assert!(may_look_again(begun), "both subscriptions end\n{}", node.process());
+    }
     // The services take a client for an attacker if it connects for each push.
     assert!(!clouds.output().contains("connection 2"), "{}", clouds.output());
 }

@@ -492,7 +492,7 @@ fn the_next_way_is_taken_though_nothing_can_be_decided_for_a_while() {
     let (mut asked, _) = gateway.accept().expect("the text");
     others.iter().for_each(|node| node.process().signal("STOP"));
     asked.write_all(b"HTTP/1.1 400 Bad Request\r\ncontent-length: 0\r\n\r\n").expect("refused");
-    let failed = |line: &str| line.contains("was not committed").then_some(());
+    let failed = |line: &str| line.contains("cannot commit the answer").then_some(());
     leader.process().wait_for_error("the leader is alone", failed);
     others.iter().for_each(|node| node.process().signal("CONT"));
     app.run(&["approve", "--wait", "50s"]).done();

@@ -4,12 +4,13 @@
 use std::fs;
 use std::net::SocketAddr;
 use std::process::Command;
+use std::time::Instant;
 
 use serde_json::Value;
 use tempfile::TempDir;
 
 use super::browser::script;
-use super::{Certificates, Process, free_port, get};
+use super::{Certificates, Process, free_port, get, may_look_again};
 
 /// A running centre: node-smpp with our own script. It has the account `mfa` with the password
 /// `secret`.
@@ -95,7 +96,10 @@ impl Kannel {
         let all = format!("{core}\n{sms}");
         let bearerbox = start("bearerbox", &all);
         bearerbox.wait_for_listener(boxes);
-        while !get(admin, "/status.txt?password=secret").1.contains("(online ") {}
+        let begun = Instant::now();
+        while !get(admin, "/status.txt?password=secret").1.contains("(online ") {
+            assert!(may_look_again(begun), "Kannel never connects to the SMSC");
+        }
         let smsbox = start("smsbox", &all);
         smsbox.wait_for_listener(address);
         Self { _smsbox: smsbox, _bearerbox: bearerbox, address, _dir: dir }

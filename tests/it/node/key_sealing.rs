@@ -375,7 +375,10 @@ fn another_key_of_the_same_name_and_a_damaged_keyring_do_not_open() {
         bytes[at] ^= 1;
         let damaged = intact.replace(wrapped, &BASE64.encode(&bytes));
         sealed.directory.write_file("data/keyring.json", &damaged);
-        sealed.refused_by(&["serve"], "key wrapping of PKCS#11 token mfa does not open");
+        sealed.refused_by(
+            &["serve"],
+            "key wrapping of PKCS#11 token mfa cannot decrypt the data key",
+        );
     };
     // This damages the initialisation vector, the ciphertext and the tag.
     [0, 20, 59].into_iter().for_each(damage);
