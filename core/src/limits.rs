@@ -18,7 +18,7 @@ pub const USER_NAMES_MAX: usize = 16;
 pub const USER_GROUPS_MAX: usize = 64;
 /// Devices that one user may hold.
 pub const USER_DEVICES_MAX: usize = 16;
-/// Digits of a telephone number with its country's code. E.164 allows 15, and no subscriber has
+/// Digits of a phone number with its country's code. E.164 allows 15, and no subscriber has
 /// fewer than 7.
 pub const PHONE_DIGITS: RangeInclusive<usize> = 7..=15;
 /// Keys that are dialled when somebody has answered a call.

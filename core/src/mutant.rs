@@ -14,7 +14,7 @@ use serde::{Deserialize, de::IntoDeserializer, de::value::Error};
 #[cfg(all(feature = "mutants", not(debug_assertions)))]
 compile_error!("a release has no mutants");
 
-/// The rules. The code of each rule asks `lives` whether to break it: `Mutant::AcceptUsed.is_active()`.
+/// The rules. The code of each rule asks whether to break it: `Mutant::AcceptUsed.is_active()`.
 #[derive(Clone, Copy, PartialEq, Eq)]
 #[cfg_attr(feature = "mutants", derive(Deserialize), serde(rename_all = "snake_case"))]
 #[expect(missing_docs, reason = "a name says what is broken")]

@@ -142,9 +142,9 @@ pub enum Gateway {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Medium {
-    /// Texts to telephones.
+    /// SMS to phones.
     Text,
-    /// Calls to telephones.
+    /// Calls to phones.
     Call,
     /// Pushes to apps.
     Push,
@@ -172,7 +172,7 @@ pub enum Body {
     Json(Arc<str>),
 }
 
-/// Placeholders for the telephone's number, the sender, the text, the account's name, its password,
+/// Placeholders for the phone's number, the sender, the text, the account's name, its password,
 /// the text's alphabet, and the address that the provider asks if the text does not arrive.
 /// Alphabets have numbers, as in Kannel: 0 is that of GSM, 2 is UCS-2.
 pub const PLACEHOLDERS: [&str; 7] =

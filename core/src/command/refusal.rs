@@ -34,7 +34,7 @@ pub enum Refusal {
     /// The token must first be put back into stock.
     #[error("the token belongs to another user; release it first")]
     DeviceTaken,
-    /// The user has this telephone already, and it would ring twice.
+    /// The user has this phone already, and it would ring twice.
     #[error("the user already has this number with the same way to answer")]
     NumberTaken,
     /// A login asks the questions of one device only.

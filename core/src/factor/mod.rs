@@ -35,9 +35,9 @@ pub enum Factor {
     Hotp,
     /// An app in which the user approves the login.
     App,
-    /// Passcodes that are texted to a telephone.
+    /// Passcodes that are sent by SMS to a phone.
     Text,
-    /// A telephone that is called, where the user presses a key.
+    /// A phone that is called, where the user presses a key.
     Call,
     /// Codes on paper, for when everything else is lost.
     Recovery,

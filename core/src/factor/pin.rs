@@ -2,11 +2,11 @@
 
 /// So many consecutive or equal digits make a PIN weak.
 const RUN: usize = 3;
-/// So many digits of a telephone number, in their order, make a PIN weak.
+/// So many digits of a phone number, in their order, make a PIN weak.
 const NUMBER_RUN: usize = 4;
 
 /// Whether `pin` contains three consecutive or equal digits, or four digits of one of the user's
-/// telephone `numbers`.
+/// phone `numbers`.
 pub fn is_weak<'a>(pin: &str, mut numbers: impl Iterator<Item = &'a str>) -> bool {
     let steps = |step: i16| {
         pin.as_bytes().windows(RUN).any(|run| {

@@ -117,11 +117,11 @@ pub enum Acceptance {
     Remembered,
     /// The user approved the login in this app.
     Approved(DeviceId),
-    /// The user approved the login in a call to this telephone.
+    /// The user approved the login in a call to this phone.
     Called(DeviceId),
-    /// A passcode that was texted to this telephone.
+    /// A passcode that was sent by SMS to this phone.
     Texted(DeviceId),
-    /// The user approved the login by a text from this telephone.
+    /// The user approved the login by an SMS from this phone.
     Replied(DeviceId),
     /// A recovery code of this sheet.
     Recovery(DeviceId),
@@ -330,7 +330,7 @@ pub enum Reason {
     /// A provider has accepted the text, and reports that it did not arrive.
     #[error("the text did not arrive")]
     TextLost,
-    /// The telephone was busy.
+    /// The phone was busy.
     #[error("the phone was busy")]
     PhoneBusy,
     /// The user has not answered the call.

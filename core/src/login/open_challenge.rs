@@ -42,7 +42,7 @@ pub enum ChallengeMethod {
         /// The number that the login shows and the user must repeat in the app: 10 to 99.
         number: Option<u8>,
     },
-    /// With calls to the user's telephones.
+    /// With calls to the user's phones.
     Call {
         /// The running node that calls them, by the number of its process. Its calls end when the
         /// process ends.
@@ -50,7 +50,7 @@ pub enum ChallengeMethod {
     },
     /// With a texted passcode, which the user types into the login.
     Text {
-        /// The telephone that gets the text.
+        /// The phone that gets the SMS.
         phone: DeviceId,
         /// The digest of the passcode.
         passcode: SmsDigest,
@@ -60,7 +60,7 @@ pub enum ChallengeMethod {
     },
     /// With a text that contains a passcode, which the user must send back.
     Reply {
-        /// The telephone that gets the text.
+        /// The phone that gets the SMS.
         phone: DeviceId,
         /// The digest of the passcode.
         passcode: SmsDigest,
@@ -77,7 +77,7 @@ impl ChallengeMethod {
         }
     }
 
-    /// The telephone that gets the text.
+    /// The phone that gets the SMS.
     pub fn texted(self) -> Option<DeviceId> {
         match self {
             Self::Text { phone, .. } | Self::Reply { phone, .. } => Some(phone),
@@ -89,7 +89,7 @@ impl ChallengeMethod {
 /// A user's approval.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Approval {
-    /// The app that has signed it, or the telephone that was called.
+    /// The app that has signed it, or the phone that was called.
     pub device: DeviceId,
     /// Revision of the PIN that the user gave.
     pub pin: Option<u64>,

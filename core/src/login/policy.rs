@@ -130,7 +130,7 @@ pub fn remembers(
     })
 }
 
-/// Whether `policy` leaves `user` nothing but telephones, none of which a provider can reach.
+/// Whether `policy` leaves `user` nothing but phones, none of which a provider can reach.
 pub fn is_out_of_reach(state: &State, user: &User, policy: &ClientPolicy) -> bool {
     let devices: Vec<_> = state
         .devices_of(user)

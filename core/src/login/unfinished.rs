@@ -58,7 +58,7 @@ pub(crate) fn texts_of(id: ChallengeId) -> ChallengeId {
 pub struct EarlierSms {
     /// The challenge that it was sent for. The digest of its passcode depends on it.
     pub challenge: ChallengeId,
-    /// The telephone that it was sent to.
+    /// The phone that it was sent to.
     pub phone: DeviceId,
     /// The digest of its passcode.
     pub passcode: SmsDigest,

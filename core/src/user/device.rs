@@ -1,4 +1,4 @@
-//! Devices of users: OATH tokens, apps, telephones, and codes on paper.
+//! Devices of users: OATH tokens, apps, phones, and codes on paper.
 
 use std::sync::Arc;
 
@@ -59,7 +59,7 @@ pub enum Kind {
         /// id. `None`: the app asks the nodes by itself.
         push: Option<Sealed>,
     },
-    /// A telephone.
+    /// A phone.
     Phone(Phone),
     /// Recovery codes that have not been used.
     Codes(Arc<[RecoveryDigest]>),
@@ -109,7 +109,7 @@ pub struct Question {
     pub answer: Sealed,
 }
 
-/// A telephone, and how its user is asked there.
+/// A phone, and how its user is asked there.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Phone {
     /// The number in E.164 format: `+`, the country code and the rest, only digits.
@@ -121,7 +121,7 @@ pub struct Phone {
     pub contact: Contact,
 }
 
-/// How the user of a telephone is asked.
+/// How the user of a phone is asked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Contact {
@@ -215,7 +215,7 @@ impl Device {
         }
     }
 
-    /// The number, if it is a telephone.
+    /// The number, if it is a phone.
     pub fn phone(&self) -> Option<&Phone> {
         match &self.kind {
             Kind::Phone(phone) => Some(phone),

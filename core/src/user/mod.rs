@@ -130,7 +130,7 @@ pub struct Password {
     pub revision: u64,
 }
 
-/// Digits that only the user knows, in case a telephone or token is stolen.
+/// Digits that only the user knows, in case a phone or token is stolen.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pin {
     /// The argon2id hash in PHC format, sealed for the user's id.

@@ -27,7 +27,7 @@ pub struct Notice {
     pub news: NoticeKind,
     /// The mail address before the change. May be empty.
     pub mail: Arc<str>,
-    /// The telephones that were texted or called before the change.
+    /// The phones that were texted or called before the change.
     pub phones: Arc<[Arc<str>]>,
     /// Whether it was sent.
     pub is_sent: bool,

@@ -78,12 +78,12 @@ pub enum ChallengeReport {
     Cancelled,
 }
 
-/// Why a user could not be asked, or has not answered, on the telephone.
+/// Why a user could not be asked, or has not answered, on the phone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ContactFailure {
     /// No provider could be reached, or there is none.
     Undelivered,
-    /// The telephone was busy.
+    /// The phone was busy.
     Busy,
     /// The user has not answered.
     Unanswered,

@@ -142,7 +142,7 @@ pub enum Proof {
     /// The user has approved the login in an app, in a call or by a text. Only an answer to an open
     /// challenge leads to this.
     Approved {
-        /// The app, or the telephone.
+        /// The app, or the phone.
         device: DeviceId,
     },
     /// The user has typed something that may be the passcode from the text. `apply` compares it.

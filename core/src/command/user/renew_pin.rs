@@ -67,11 +67,11 @@ impl Apply<Applied> for RenewPin {
 pub enum PinLogin {
     /// The attempt with this number, which was refused because the PIN had to be changed.
     Attempt(u64),
-    /// A login that waits for its user, who is on the telephone.
+    /// A login that waits for its user, who is on the phone.
     Call {
         /// Its challenge.
         challenge: ChallengeId,
-        /// The telephone.
+        /// The phone.
         phone: DeviceId,
     },
 }
