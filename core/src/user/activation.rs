@@ -80,7 +80,6 @@ impl Activations {
     pub(crate) fn forget(&mut self, digest: &CodeDigest) {
         let Some(activation) = self.by_digest.remove(digest) else { return };
         self.by_user.remove(&activation.user);
-
         self.by_expiry.remove(&(activation.expires, *digest));
     }
 
@@ -132,5 +131,14 @@ mod tests {
         assert_eq!(kept, [3, 4]);
         let same = Activations::from_records(activations.iter().copied().collect());
         assert!(same.iter().eq(activations.iter()) && same.by_expiry.len() == 2);
+    }
+
+    #[test]
+    fn a_code_that_two_users_have_got_lapses_too() {
+        let mut activations = Activations::default();
+        activations.invite(activation(1, 1, 10), Timestamp(0));
+        activations.invite(activation(1, 2, 30), Timestamp(0));
+        activations.invite(activation(2, 3, 60), Timestamp(40));
+        assert_eq!((activations.iter().count(), activations.by_expiry.len()), (1, 1));
     }
 }
