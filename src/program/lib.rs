@@ -4,7 +4,7 @@
 //! [`watchword_auth`] checks it against the replicated state and proposes the decision, and the
 //! front answers. [`watchword_admin`] carries out what administrators do. [`watchword_front_web`]
 //! offers that over HTTP, and [`cli`] uses it. [`join`] asks a cluster to accept this node, and
-//! [`admission`] answers such requests. [`node`] starts and stops all of them according to its
+//! [`node::admission`] answers such requests. [`node`] starts and stops all of them according to its
 //! [`config`].
 
 pub mod cli;

@@ -65,7 +65,7 @@ impl Links {
         });
     }
 
-    /// Removes `link_fault`, which [`link_fault`](Self::harm) added to the same links.
+    /// Removes `link_fault`, which [`Self::link_fault`] added to the same links.
     pub(crate) fn mend(&mut self, sim: &mut Sim<'_>, ways: &[Direction], link_fault: LinkFault) {
         self.change(sim, ways, |link, direction| match link_fault {
             LinkFault::Cut => link.cuts[direction] -= 1,

@@ -165,7 +165,7 @@ impl Cluster {
     }
 
     /// Asks the removed nodes whether one of them has continued alone, too. If so, and if
-    /// [`yields_to`](Apart::gives_way) says so, this node stops deciding. With `first`, the others
+    /// [`yields_to`](RecoveryRecord::yields_to) says so, this node stops deciding. With `first`, the others
     /// ask back before they answer.
     pub(crate) async fn check_split_brain(&self, first: bool) {
         let (Some(apart), Some(transport)) = (&self.inner.apart, &self.inner.transport) else {

@@ -176,7 +176,7 @@ pub fn prepare_data_dir(config: &Config) -> Result<(), NodeError> {
 }
 
 impl Node {
-    /// Starts a node on the data that [`init`] made.
+    /// Starts a node on the data that [`init()`] made.
     ///
     /// # Errors
     /// When a part cannot be started; then none is.

@@ -59,7 +59,7 @@ pub(in crate::command) fn check_device(state: &State, new: &NewDevice) -> Result
     if fits { Ok(()) } else { Err(Refusal::DeviceMalformed) }
 }
 
-/// The record of a device that has passed [`check`].
+/// The record of a device that has passed [`check_device`].
 pub(in crate::command) fn enrolled(
     new: &NewDevice,
     user: Option<UserId>,

@@ -1,7 +1,7 @@
 //! The users of a bench, and their passcodes.
 //!
 //! The file has the format of `watchword user import`, and is read by the same code.
-//! [`super::pool`] decides which passcode of a user comes next.
+//! [`super::user_pool`] decides which passcode of a user comes next.
 
 use std::fs::File;
 use std::io::BufReader;

@@ -58,7 +58,7 @@ impl PersonRecord {
         Action::link(label, format!("{}/{page}", self.page))
     }
 
-    /// A button for [`super::help_desk::act`].
+    /// A button for an action of [`super::help_desk`].
     pub(crate) fn button(&self, label: &str, act: &str) -> Action {
         Action::post(label, format!("{}/help", self.page)).field("act", act)
     }
