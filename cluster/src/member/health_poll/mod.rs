@@ -1,0 +1,319 @@
+//! Asks all members once a second for a report about themselves, and decides what follows for this
+//! node.
+//!
+//! Two things can go wrong with a replica that Raft does not notice. Its clock can be wrong: the
+//! leader's clock judges passcodes. And its state can differ from the others' although the log is
+//! the same: a defect of the machine or of this program. Each member therefore tells its time and
+//! the digest of its state at the latest checkpoints, and compares what the others tell with its
+//! own. A node whose clock or state differs from the majority's takes itself out of service.
+//!
+//! Each question also measures the round trip to the member.
+
+mod checkpoints;
+mod comparison;
+mod report;
+mod round;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use openraft::Instant as _;
+use openraft::type_config::TypeConfigExt;
+use watchword_core::time::Timestamp;
+
+pub(crate) use self::checkpoints::Checkpoints;
+pub(crate) use self::report::HealthReport;
+use self::report::ReportExtension;
+pub(crate) use self::round::{ask_all, keep, would_lead};
+use crate::Cluster;
+use crate::member::leader_contact::LAG_MAX;
+use crate::options::Clock;
+use crate::propose::ProposeError;
+use crate::raft_types::{Instant, NodeId, TypeConfig};
+use crate::status::Role;
+use crate::time::clock_sync::ClockSync;
+use crate::timeouts::Timeouts;
+
+/// How long an answer counts, and how long the member that gave it counts as present: two rounds.
+/// Both grow by the round trips for which rounds wait.
+const FRESH: Duration = Duration::from_secs(5);
+const PRESENT: Duration = Duration::from_millis(2_500);
+/// After how many rounds in a row without an answer a member's process counts as ended. Only rounds
+/// count in which a quorum has answered. For a while after the start of this node, no process
+/// counts as ended.
+const MISSED_MAX: u32 = 5;
+const ACQUAINTANCE: Duration = Duration::from_secs(10);
+/// The latest answer of another member.
+struct ReceivedReport {
+    at: Instant,
+    /// How far its wall clock was from this node's steady one, in milliseconds.
+    clock_distance_ms: i64,
+    report: HealthReport,
+    addition: ReportExtension,
+    /// Rounds since then in which a quorum has answered.
+    missed: u32,
+}
+
+/// The facts about another member.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PeerHealth {
+    /// Its id.
+    pub id: NodeId,
+    /// The release that it runs.
+    pub version: String,
+    /// Its role.
+    pub role: Role,
+    /// Its term.
+    pub term: u64,
+    /// Index of the last entry in its state.
+    pub applied: u64,
+    /// By how many milliseconds its clock is ahead of this node's.
+    pub clock_offset_ms: i64,
+    /// How long ago it answered.
+    pub silence: Duration,
+    /// Whether that is so recent that its answer still counts.
+    pub is_fresh: bool,
+    /// The time from a question to its answer: the median of the latest ones. `None` if it does not
+    /// answer any more.
+    pub round_trip: Option<Duration>,
+    /// The highest feature level that it understands.
+    pub feature_level: u32,
+    /// Why it is not ready; empty if it is. `None` if it runs the first release, which does not say
+    /// it.
+    pub not_ready: Option<String>,
+    /// Whether an administrator has taken it out of service.
+    pub drained: bool,
+}
+
+impl PeerHealth {
+    /// Whether other nodes can count on it: it has answered recently, and its store works.
+    pub fn is_up(&self) -> bool {
+        self.is_fresh && self.role != Role::Stopped
+    }
+}
+
+/// The results of the health poll.
+pub(crate) struct HealthPoll {
+    /// Whether this node knows the time.
+    pub(crate) time: ClockSync,
+    heard: Mutex<BTreeMap<NodeId, ReceivedReport>>,
+    timeouts: Timeouts,
+    checkpoints: Arc<Checkpoints>,
+    /// Whether another process answered for this node.
+    has_duplicate: AtomicBool,
+    /// Whether a quorum has answered, and has said what this node has promised.
+    has_heard_quorum: AtomicBool,
+    /// Index of the latest checkpoint at which all voters that answer hold the same state.
+    equal_at: AtomicU64,
+    /// Index of the first checkpoint at which a member was found to differ; zero for none.
+    differs_at: AtomicU64,
+    /// The same, if this node alone has such a state.
+    is_alone_at: AtomicU64,
+}
+
+impl HealthPoll {
+    /// Nothing is known yet.
+    pub(crate) fn new(clock: Clock, checkpoints: Arc<Checkpoints>, timeouts: Timeouts) -> Self {
+        Self {
+            time: ClockSync::new(clock),
+            heard: Mutex::default(),
+            timeouts,
+            checkpoints,
+            has_duplicate: AtomicBool::new(false),
+            has_heard_quorum: AtomicBool::new(false),
+            equal_at: AtomicU64::new(0),
+            differs_at: AtomicU64::new(0),
+            is_alone_at: AtomicU64::new(0),
+        }
+    }
+
+    /// The time, if this node may decide something by it and on its state.
+    ///
+    /// # Errors
+    /// Why it must not.
+    pub(crate) fn time(&self) -> Result<Timestamp, String> {
+        if let Some(index) = self.is_alone_at() {
+            return Err(format!(
+                "its state differs from the other nodes' since entry {index}; rebuild it"
+            ));
+        }
+        if self.has_duplicate.load(Ordering::Relaxed) {
+            return Err("another process runs as this node; stop one of them".to_owned());
+        }
+        self.time.time()
+    }
+
+    /// Whether a quorum has answered this node since it was started.
+    pub(crate) fn has_heard_quorum(&self) -> bool {
+        self.has_heard_quorum.load(Ordering::Acquire)
+    }
+
+    /// Index of the latest checkpoint at which all voters that answer hold the same state.
+    pub(crate) fn equal_at(&self) -> Option<u64> {
+        Some(self.equal_at.load(Ordering::Relaxed)).filter(|&index| index != 0)
+    }
+
+    /// Index of the first checkpoint at which some member's state differed from this node's.
+    pub(crate) fn differs_at(&self) -> Option<u64> {
+        Some(self.differs_at.load(Ordering::Relaxed)).filter(|&index| index != 0)
+    }
+
+    /// The same, if this node alone has such a state.
+    pub(crate) fn is_alone_at(&self) -> Option<u64> {
+        Some(self.is_alone_at.load(Ordering::Relaxed)).filter(|&index| index != 0)
+    }
+
+    /// Returns the facts about the other members, by id.
+    pub(crate) fn peers(&self) -> Vec<PeerHealth> {
+        let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        let own = self.time.distance(self.time.shown());
+        let peer = |(&id, heard): (&NodeId, &ReceivedReport)| {
+            let ReceivedReport { at, clock_distance_ms, ref report, ref addition, .. } = *heard;
+            PeerHealth {
+                id,
+                version: report.version.clone(),
+                role: report.role,
+                term: report.term,
+                applied: report.applied,
+                clock_offset_ms: clock_distance_ms.saturating_sub(own),
+                silence: at.elapsed(),
+                is_fresh: self.is_fresh(heard),
+                round_trip: self.timeouts.round_trips().to(id).filter(|_| self.is_fresh(heard)),
+                feature_level: addition.feature_level,
+                not_ready: addition.not_ready.clone(),
+                drained: addition.drained,
+            }
+        };
+        heard.iter().map(peer).collect()
+    }
+
+    fn is_fresh(&self, heard: &ReceivedReport) -> bool {
+        heard.at.elapsed() < self.timeouts.for_any(FRESH, 6)
+    }
+
+    /// Index of the last entry that `id` has reported as applied.
+    pub(crate) fn applied_by(&self, id: NodeId) -> Option<u64> {
+        let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        heard.get(&id).map(|heard| heard.report.applied).filter(|&index| index != 0)
+    }
+
+    /// Returns a member that has answered recently but does not reach this node, and the reason.
+    pub(crate) fn unreached(&self) -> Option<(NodeId, String)> {
+        let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut fresh = heard.iter().filter(|(_, heard)| self.is_fresh(heard));
+        let (&id, heard) = fresh.find(|(_, heard)| !heard.addition.unreached.is_empty())?;
+        Some((id, heard.addition.unreached.clone()))
+    }
+
+    /// Whether this node has recently got a report from `id`, and `id` would lead.
+    pub(crate) fn stands(&self, id: NodeId) -> bool {
+        let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        heard.get(&id).is_some_and(|heard| heard.report.stands && self.is_fresh(heard))
+    }
+
+    /// Whether `id` has said at `since` or later that it would lead.
+    pub(crate) fn stands_since(&self, id: NodeId, since: Instant) -> bool {
+        let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        heard.get(&id).is_some_and(|heard| heard.report.stands && heard.at >= since)
+    }
+
+    /// Whether the process `instance` may still run as a member.
+    fn may_run(&self, instance: u64) -> bool {
+        let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_it =
+            |one: &ReceivedReport| one.report.instance == instance && one.missed < MISSED_MAX;
+        self.time.age() < ACQUAINTANCE || heard.values().any(is_it)
+    }
+
+    /// Notes which members have not answered in the round that began at `begun`. If no quorum has
+    /// answered, no member counts as missing, because the fault may be this node's own.
+    fn note_missing(&self, begun: Instant, others: &[NodeId], votes: bool) {
+        let mut heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        let answers = |one: &ReceivedReport| one.at >= begun;
+        let present = others.iter().filter(|id| heard.get(id).is_some_and(answers)).count();
+        let votes = usize::from(votes);
+        let is_quorum = (present + votes) * 2 > others.len() + votes;
+        for one in heard.values_mut() {
+            one.missed = if is_quorum && !answers(one) { one.missed + 1 } else { 0 };
+        }
+    }
+
+    /// Whether this node has recently got a report from `id`.
+    pub(crate) fn hears(&self, id: NodeId) -> bool {
+        let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        heard.get(&id).is_some_and(|heard| heard.at.elapsed() < self.timeouts.for_any(PRESENT, 4))
+    }
+
+    /// Whether this node has got a report from `id` at `since` or later.
+    pub(crate) fn hears_since(&self, id: NodeId, since: Instant) -> bool {
+        let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        heard.get(&id).is_some_and(|heard| heard.at >= since)
+    }
+
+    /// Notes that another process runs as this node, at `address`.
+    pub(crate) fn note_duplicate(&self, address: &str) {
+        if !self.has_duplicate.swap(true, Ordering::Relaxed) {
+            tracing::error!(address, "another process runs as this node");
+        }
+    }
+
+    fn note(
+        &self,
+        id: NodeId,
+        clock_distance_ms: i64,
+        report: HealthReport,
+        addition: ReportExtension,
+    ) {
+        let mut heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        let at = TypeConfig::now();
+        heard.insert(id, ReceivedReport { at, clock_distance_ms, report, addition, missed: 0 });
+    }
+}
+
+impl Cluster {
+    /// A number that tells this process from every other that runs, or ran, as a member.
+    pub fn instance(&self) -> u64 {
+        self.inner.instance
+    }
+
+    /// Whether the process known as `instance` may still run, as far as this node can tell.
+    pub fn may_run(&self, instance: u64) -> bool {
+        instance == self.inner.instance || self.inner.survey.may_run(instance)
+    }
+
+    /// The time, by a clock that was compared with those of a quorum.
+    ///
+    /// # Errors
+    /// When this node must decide nothing by its clock.
+    pub fn time(&self) -> Result<Timestamp, ProposeError> {
+        self.inner.survey.time().map_err(|reason| ProposeError::Unfit { reason })
+    }
+
+    /// Why this node must not decide anything; `None` if it may.
+    pub(crate) fn unfit(&self) -> Option<String> {
+        let fault = self.fault().map(str::to_owned);
+        fault.or_else(|| self.inner.survey.time().err())
+    }
+
+    /// Why this node must not examine requests. `None` if it may. This call costs next to nothing,
+    /// unless the node is a little behind, as after an election. Then it waits for the entries.
+    pub async fn cannot_examine(&self) -> Option<String> {
+        let lag = |applied: u64| self.inner.contact.lag(applied);
+        if lag(self.inner.view.applied()).is_some_and(|behind| behind <= LAG_MAX) {
+            let mut changes = self.changes();
+            let caught_up = changes.wait_for(|applied| lag(*applied).is_none());
+            drop(TypeConfig::timeout(self.timeouts().quorum_silence(), caught_up).await);
+        }
+        self.unfit().or_else(|| self.lagging())
+    }
+
+    /// Why this node must not examine anything yet: its state is too old.
+    pub(crate) fn lagging(&self) -> Option<String> {
+        let behind = self.inner.contact.lag(self.inner.view.applied())?;
+        Some(format!("it is {behind} entries behind the leader and is catching up"))
+    }
+}

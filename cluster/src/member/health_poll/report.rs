@@ -1,0 +1,80 @@
+//! What a member says about itself.
+
+use serde::{Deserialize, Serialize};
+use watchword_core::format::{FEATURE_LEVEL, Format};
+use watchword_core::time::Timestamp;
+use watchword_proto::Frame;
+
+use super::checkpoints::Digest;
+use crate::Cluster;
+use crate::peer::client;
+use crate::raft_types::NodeId;
+use crate::status::Role;
+
+/// The report of a member about itself.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct HealthReport {
+    pub(super) version: String,
+    pub(crate) instance: u64,
+    pub(super) role: Role,
+    /// Whether it would lead.
+    pub(crate) stands: bool,
+    pub(super) term: u64,
+    pub(super) applied: u64,
+    pub(super) clock: Timestamp,
+    /// Index and digest of the state at the latest checkpoints.
+    pub(super) checkpoints: Vec<(u64, Digest)>,
+}
+
+/// The part of a member's answer that the first release does not send. The form of the report
+/// itself cannot change, because that release reads it.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ReportExtension {
+    /// The highest feature level that it understands.
+    pub(super) feature_level: u32,
+    /// Why it is not ready; empty if it is. `None` if it runs the first release, which does not say
+    /// it.
+    pub(super) not_ready: Option<String>,
+    /// Whether an administrator has taken it out of service.
+    pub(super) drained: bool,
+    /// Why it does not reach this node; empty if it does.
+    pub(super) unreached: String,
+}
+
+impl ReportExtension {
+    /// Takes the extension out of a member's answer.
+    pub(super) fn read(answer: Frame) -> Self {
+        Self {
+            // The first release does not send its feature level.
+            feature_level: answer.feature_level.max(Format::OLDEST.level()),
+            not_ready: answer.not_ready,
+            drained: answer.drained,
+            unreached: answer.unreached,
+        }
+    }
+}
+
+impl Cluster {
+    /// Returns this node's answer to the member `asker`: its report, and the part that the first
+    /// release does not send.
+    pub(crate) fn answer_to(&self, asker: NodeId) -> Result<Frame, tonic::Status> {
+        let status = self.status();
+        let report = HealthReport {
+            version: self.inner.version.to_owned(),
+            instance: self.inner.instance,
+            stands: status.cannot_lead().is_none(),
+            role: status.role,
+            term: status.term,
+            applied: status.applied.unwrap_or(0),
+            clock: self.inner.survey.time.shown(),
+            checkpoints: self.inner.survey.checkpoints.latest(),
+        };
+        Ok(Frame {
+            feature_level: FEATURE_LEVEL,
+            not_ready: Some(status.unready().unwrap_or_default()),
+            drained: status.drained,
+            unreached: self.inner.network.connection_error(asker).unwrap_or_default(),
+            ..client::frame(&report)?
+        })
+    }
+}
