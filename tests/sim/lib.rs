@@ -8,15 +8,11 @@
 //! * `world`: one run, from the creation of the cluster to its healing
 //! * [`host`], [`net`], [`cluster_setup`]: a host with its node, the network, and the creation of
 //!   the cluster
-//! * `nas`, `app_users`, `administrator`: clients, users with phones, and administrators
-//! * `application`, [`ldap`]: an application that binds over LDAP, and its connections
-//! * `shop`: a program that repeats its requests, also after a rekey, an erasure, a restore and days
-//! * `membership_changes`, `role_changes`: nodes that are replaced, and a role that comes and goes
-//! * `source_runs`: runs of a source that overlap
+//! * `workload`: clients, users, administrators and programs; [`ldap`]: connections over LDAP
 //! * [`maintenance`]: a new data key, and backups
 //! * [`phone`], [`provider`], [`directory`]: the phones, a provider of SMS and calls, a directory
 //! * `archive_check`: what must be true of the archives
-//! * `fault`: causes faults; `link`: the faults of links; [`distance`]: their delays and rates
+//! * `fault`: causes faults; [`distance`]: the delays and rates of links
 //! * `history`: the logins and changes of a run; `observe`: the nodes as they are after a tick
 //! * `invariant`: what must be true; `progress`: what must happen
 //! * [`entropy`], [`panics`]: time and randomness for all code of the process, and panics
@@ -24,9 +20,6 @@
 //!
 //! The modules with a link are public, because the tests in `tests/flow` use them, too.
 
-mod administrator;
-mod app_users;
-mod application;
 mod archive_check;
 pub mod cluster_setup;
 pub mod directory;
@@ -37,19 +30,14 @@ mod history;
 pub mod host;
 mod invariant;
 pub mod ldap;
-mod link;
 pub mod maintenance;
-mod membership_changes;
-mod nas;
 pub mod net;
 mod observe;
 pub mod panics;
 pub mod phone;
 mod progress;
 pub mod provider;
-mod role_changes;
 mod scenario;
 pub mod seeds;
-mod shop;
-mod source_runs;
+mod workload;
 mod world;

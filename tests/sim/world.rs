@@ -18,28 +18,28 @@ use watchword_cluster::Role;
 use watchword_core::node::FOUNDER;
 use watchword_radius::packet::Code;
 
-use crate::administrator::{OPERATORS, Operator, populate};
-use crate::app_users;
 use crate::archive_check;
 use crate::cluster_setup::ClusterSetup;
 use crate::directory::{self, CORP};
 use crate::distance::{self, patience};
 use crate::entropy;
 use crate::fault::Nemesis;
+use crate::fault::membership_changes::{self, HostAction, MembershipWork, Task};
 use crate::history::{Class, End, Event, Login, SharedHistory};
 use crate::host::{Host, all_vote, software};
 use crate::invariant::{self, Invariant, Moment};
-use crate::membership_changes::{self, HostAction, MembershipWork, Task};
-use crate::nas::{LoginStyle, Nas, RunFlags};
 use crate::net::network;
 use crate::observe::{NodeObservation, Observer};
 use crate::panics;
 use crate::progress::Progress;
 use crate::provider::{self, CARRIER};
-use crate::role_changes;
 use crate::scenario::{Fault, Scenario, TICK};
-use crate::shop::Shop;
-use crate::source_runs;
+use crate::workload::administrator::{OPERATORS, Operator, populate};
+use crate::workload::app_users;
+use crate::workload::nas::{LoginStyle, Nas, RunFlags};
+use crate::workload::role_changes;
+use crate::workload::shop::Shop;
+use crate::workload::source_runs;
 
 /// The longest time for creating the cluster.
 const SETUP_TICKS: u64 = 30_000;

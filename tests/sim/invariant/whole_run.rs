@@ -4,7 +4,7 @@
 use watchword_core::sync::Standing;
 
 use super::{Invariant, Moment};
-use crate::source_runs::SOURCE;
+use crate::workload::source_runs::SOURCE;
 
 pub(crate) struct WholeRun;
 

@@ -22,11 +22,11 @@ use crate::directory::{self, CORP};
 use crate::distance::patience;
 use crate::history::{ChangeRequest, Class, End, Field, Person, SharedHistory};
 use crate::host::Host;
-use crate::nas::{LoginStyle, RunFlags, secret};
 use crate::phone::Phone;
 use crate::provider::{APP_URL, providers};
 use crate::scenario::{CLOCK_ERROR_SECONDS_MAX, Scenario, challenge_seconds};
-use crate::{role_changes, source_runs};
+use crate::workload::nas::{LoginStyle, RunFlags, secret};
+use crate::workload::{role_changes, source_runs};
 
 /// How many administrators there are.
 pub(crate) const OPERATORS: usize = 3;

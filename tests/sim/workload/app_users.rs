@@ -13,9 +13,9 @@ use watchword_core::id::ChallengeId;
 
 use crate::history::{ChangeRequest, Class, End, Event, History, Person, SharedHistory};
 use crate::host::Host;
-use crate::nas::RunFlags;
 use crate::phone::{Call, hear, next_turn};
 use crate::provider::{ProviderHandler, ProviderReply, ProviderRequest};
+use crate::workload::nas::RunFlags;
 
 /// The key that a user presses to approve.
 const APPROVES: &str = "#";

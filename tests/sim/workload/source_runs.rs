@@ -19,7 +19,7 @@ use watchword_core::user::name_index::FullName;
 
 use crate::distance::patience;
 use crate::host::Host;
-use crate::nas::RunFlags;
+use crate::workload::nas::RunFlags;
 
 /// The source.
 pub(crate) const SOURCE: SourceId = SourceId([0x5c; 16]);

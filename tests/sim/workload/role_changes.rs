@@ -11,7 +11,7 @@ use watchword_core::id::RequestId;
 
 use crate::distance::patience;
 use crate::host::Host;
-use crate::nas::RunFlags;
+use crate::workload::nas::RunFlags;
 
 /// The administrator, and a user whom only this one changes.
 const DEPUTY: &str = "deputy";

@@ -1,4 +1,10 @@
 //! Causes faults, and ends them.
+//!
+//! * `link`: the faults of links
+//! * `membership_changes`: nodes that are added, removed and replaced
+
+pub(crate) mod link;
+pub(crate) mod membership_changes;
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -8,9 +14,9 @@ use fastrand::Rng;
 use turmoil::Sim;
 
 use crate::entropy;
+use crate::fault::link::{Direction, LinkFault, Links, between, towards};
+use crate::fault::membership_changes::{MembershipWork, Task};
 use crate::host::{Host, all_vote};
-use crate::link::{Direction, LinkFault, Links, between, towards};
-use crate::membership_changes::{MembershipWork, Task};
 use crate::scenario::{Fault, Scenario};
 use watchword_cluster::Role;
 

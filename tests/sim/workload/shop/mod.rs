@@ -19,10 +19,10 @@ use watchword_auth::AppAnswer;
 
 use crate::cluster_setup::ClusterSetup;
 use crate::entropy;
+use crate::fault::membership_changes::MembershipWork;
 use crate::history::{ApiReply, SharedHistory};
 use crate::host::{Handles, Host};
-use crate::membership_changes::MembershipWork;
-use crate::nas::RunFlags;
+use crate::workload::nas::RunFlags;
 use interlude::Interlude;
 use request::{Account, Request};
 

@@ -15,11 +15,11 @@ use watchword_radius::packet::Code;
 use watchword_radius::request::{MessageAuthenticatorRule, Request, SentRequest};
 use watchword_radius::secret::Secret;
 
-use crate::application::Application;
 use crate::directory;
 use crate::history::{Class, Event, Login, PasscodeEntry, Person, SharedHistory};
 use crate::host::{Host, RADIUS};
 use crate::scenario::{CLOCK_ERROR_SECONDS_MAX, challenge_seconds};
+use crate::workload::application::Application;
 
 /// How long a client waits before it sends a request again.
 const RETRY: Duration = Duration::from_millis(700);
