@@ -1,12 +1,14 @@
 //! The condition of this node and its cluster.
 
+use std::path::Path;
+
 use async_trait::async_trait;
 use rustls::pki_types::CertificateDer;
 use watchword_api::{
     self as api, CertificateView, DataTransferView, NodeRole, StatusView, TransferredData,
 };
 use watchword_base::clock::rfc3339;
-use watchword_cluster::{DataKind, DataTransfer, Role};
+use watchword_cluster::{Cluster, DataKind, DataTransfer, Role};
 use watchword_core::format::FEATURE_LEVEL;
 
 use crate::{Admin, AdminError, Handler};
@@ -23,69 +25,79 @@ impl Handler<api::ShowStatus> for Admin {
 impl Admin {
     /// The condition of the node and the cluster, as far as this node knows.
     pub fn status(&self) -> StatusView {
-        let status = self.cluster.status();
         let state = self.cluster.state();
-        StatusView {
-            version: env!("CARGO_PKG_VERSION").to_owned(),
-            node: status.node_id,
-            role: match status.role {
-                Role::Leader => NodeRole::Leader,
-                Role::Follower => NodeRole::Follower,
-                Role::Learner => NodeRole::Learner,
-                Role::Candidate => NodeRole::Candidate,
-                Role::Stopped => NodeRole::Stopped,
-            },
-            leader: status.leader,
-            term: status.term,
-            ready: status.is_ready(),
-            not_ready: status.unready(),
-            clock_error_ms: status.clock_error_ms,
-            states_equal_at: status.equal_at,
-            states_differ_at: status.differs_at,
-            voters: status.voters.iter().map(|voter| voter.id).collect(),
-            failure_tolerance: status.failure_tolerance(),
-            down: status.down().into_iter().collect(),
-            fault: status.fault,
-            last_log: status.last_log.unwrap_or(0),
-            applied: status.applied.unwrap_or(0),
-            snapshot: status.snapshot.unwrap_or(0),
-            time: rfc3339(state.time()),
-            time_problem: self.cluster.time_problem(),
-            users: state.user_count(),
-            devices: state.device_count(),
-            clients: state.clients().count(),
-            attempts: state.attempts().next(),
-            feature_level: state.feature_level(),
-            newest_feature_level: FEATURE_LEVEL,
-            data_key: state.data_keys().current.map(|key| key.to_string()),
+        let mut status = StatusView {
             data_keys_held: self.keys.ids().len(),
-            rekey_unfinished: !state.data_keys().is_settled,
-            settings_revision: state.settings().revision(),
-            certificates: self.certificates(),
-            disk_free_bytes: (self.data_dir.as_ref())
-                .and_then(|dir| rustix::fs::statvfs(dir).ok())
-                .map(|disk| disk.f_bavail.saturating_mul(disk.f_frsize)),
             alerts: self.own_alerts(&state),
-            transfers: status.transfers.iter().map(transfer).collect(),
             ldap: self.ldap_listeners(&state),
             api: self.api_listener(&state),
-        }
-    }
-
-    fn certificates(&self) -> Vec<CertificateView> {
-        let of_peers = ("peers", self.cluster.certificates());
-        let others = self.shown.iter().map(|(section, shown)| (*section, shown.chain()));
-        let view = |(name, chain): (&str, Vec<CertificateDer<'static>>)| {
-            let end = end(&chain)?;
-            Some(CertificateView {
-                name: name.to_owned(),
-                expires: rfc3339(end),
-                expires_ms: end.0,
-                warning: ExpiryWarning::of(&chain, clock::now()).map(|lapse| lapse.to_string()),
-            })
+            ..replica_status(&self.cluster, self.data_dir.as_deref())
         };
-        [of_peers].into_iter().chain(others).filter_map(view).collect()
+        let shown = self.shown.iter().filter_map(|(name, shown)| certificate(name, &shown.chain()));
+        status.certificates.extend(shown);
+        status
     }
+}
+
+/// The part of the status that the replica knows, without keys and fronts. A witness has no more.
+pub(super) fn replica_status(cluster: &Cluster, data_dir: Option<&Path>) -> StatusView {
+    let status = cluster.status();
+    let state = cluster.state();
+    StatusView {
+        version: env!("CARGO_PKG_VERSION").to_owned(),
+        node: status.node_id,
+        role: match status.role {
+            Role::Leader => NodeRole::Leader,
+            Role::Follower => NodeRole::Follower,
+            Role::Learner => NodeRole::Learner,
+            Role::Candidate => NodeRole::Candidate,
+            Role::Stopped => NodeRole::Stopped,
+        },
+        leader: status.leader,
+        term: status.term,
+        ready: status.is_ready(),
+        not_ready: status.unready(),
+        clock_error_ms: status.clock_error_ms,
+        states_equal_at: status.equal_at,
+        states_differ_at: status.differs_at,
+        voters: status.voters.iter().map(|voter| voter.id).collect(),
+        failure_tolerance: status.failure_tolerance(),
+        down: status.down().into_iter().collect(),
+        fault: status.fault,
+        last_log: status.last_log.unwrap_or(0),
+        applied: status.applied.unwrap_or(0),
+        snapshot: status.snapshot.unwrap_or(0),
+        time: rfc3339(state.time()),
+        time_problem: cluster.time_problem(),
+        users: state.user_count(),
+        devices: state.device_count(),
+        clients: state.clients().count(),
+        attempts: state.attempts().next(),
+        feature_level: state.feature_level(),
+        newest_feature_level: FEATURE_LEVEL,
+        data_key: state.data_keys().current.map(|key| key.to_string()),
+        data_keys_held: 0,
+        rekey_unfinished: !state.data_keys().is_settled,
+        settings_revision: state.settings().revision(),
+        certificates: certificate("peers", &cluster.certificates()).into_iter().collect(),
+        disk_free_bytes: data_dir
+            .and_then(|dir| rustix::fs::statvfs(dir).ok())
+            .map(|disk| disk.f_bavail.saturating_mul(disk.f_frsize)),
+        alerts: Vec::new(),
+        transfers: status.transfers.iter().map(transfer).collect(),
+        ldap: Vec::new(),
+        api: None,
+    }
+}
+
+fn certificate(name: &str, chain: &[CertificateDer<'static>]) -> Option<CertificateView> {
+    let end = end(chain)?;
+    Some(CertificateView {
+        name: name.to_owned(),
+        expires: rfc3339(end),
+        expires_ms: end.0,
+        warning: ExpiryWarning::of(chain, clock::now()).map(|lapse| lapse.to_string()),
+    })
 }
 
 fn transfer(transfer: &DataTransfer) -> DataTransferView {
