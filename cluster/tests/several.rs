@@ -557,7 +557,7 @@ async fn a_follower_that_does_not_reach_the_leader_is_not_ready() {
     let leader = sites.remove(leader_of(&sites));
     let node = leader.cluster.status().node_id;
     let address = own_address().to_string();
-    let change = NodeChange { address: Some(address.as_str().into()), priority: None };
+    let change = NodeChange { address: Some(address.as_str().into()), ..NodeChange::default() };
     let told = leader.cluster.propose(EditNode { node, change }.into()).await;
     assert_eq!(told, Ok(Applied::Done));
     for site in &sites {

@@ -230,6 +230,12 @@ pub const SETTING_CHANGES_MAX: usize = 256;
 pub const TIME_AHEAD_MS: u64 = 60_000;
 /// Nodes in the cluster at one time.
 pub const NODES_MAX: u32 = 64;
+/// Nodes that vote. More would make every decision slower, and nothing safer.
+pub const VOTERS_MAX: usize = 7;
+/// Longest name of a node, in bytes: that of a host.
+pub const NODE_NAME_BYTES_MAX: usize = 63;
+/// Longest name of a site, in characters.
+pub const SITE_LETTERS_MAX: usize = 63;
 /// Tokens that are remembered, open or not.
 pub const TOKENS_MAX: usize = 256;
 /// How long a token may admit nodes, in milliseconds: a week.

@@ -66,7 +66,7 @@ impl State {
         self.forwarded = self.forwarded.map(|_| self.history.next());
         self.nodes =
             Nodes { authority: Some(Arc::new(found.authority.clone())), ..Nodes::default() };
-        let founder = Node::new(found.address.clone(), found.public_key.clone(), true, self.time);
+        let founder = Node::new(found.address.clone(), found.public_key.clone(), self.time);
         self.nodes.nodes.insert(FOUNDER, Arc::new(founder));
         self
     }

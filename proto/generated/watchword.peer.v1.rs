@@ -19,6 +19,12 @@ pub struct Frame {
     /// In the transfer of a snapshot: one chunk of it, as it is.
     #[prost(bytes = "bytes", tag = "10")]
     pub chunk: ::prost::bytes::Bytes,
+    /// In the answer to a survey: milliseconds in which a voter reaches a majority of the voters. Absent: not known.
+    #[prost(uint32, optional, tag = "40")]
+    pub majority_distance_ms: ::core::option::Option<u32>,
+    /// In the answer to a survey: the member's round trip to its leader, in milliseconds. Absent: not known.
+    #[prost(uint32, optional, tag = "41")]
+    pub leader_distance_ms: ::core::option::Option<u32>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct JoinRequest {
@@ -35,6 +41,17 @@ pub struct JoinRequest {
     /// the cluster's authority, the connection and the key.
     #[prost(bytes = "bytes", tag = "4")]
     pub proof: ::prost::bytes::Bytes,
+    /// The node's name. Empty: the cluster names it after its host.
+    #[prost(string, tag = "5")]
+    pub name: ::prost::alloc::string::String,
+    #[prost(string, tag = "6")]
+    pub host_name: ::prost::alloc::string::String,
+    /// The node's site. Empty: none.
+    #[prost(string, tag = "7")]
+    pub site: ::prost::alloc::string::String,
+    /// True for a node that only stores and votes, and gets no key.
+    #[prost(bool, tag = "8")]
+    pub witness: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct JoinAnswer {
@@ -55,6 +72,9 @@ pub struct JoinAnswer {
     /// How often the cluster went on without a majority that was lost.
     #[prost(uint64, tag = "6")]
     pub epoch: u64,
+    /// False if the node that answers runs 06e0438, which ignores the name and the site in the request.
+    #[prost(bool, tag = "40")]
+    pub knows_sites: bool,
 }
 /// Generated client implementations.
 pub mod peer_client {

@@ -1,5 +1,6 @@
 //! Settings: shows them, changes them, and goes back to earlier ones.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -14,6 +15,7 @@ use watchword_core::Command;
 use watchword_core::command::{ChangeSettings, Entry};
 use watchword_core::history::secret::{HIDDEN, without_secret};
 use watchword_core::limits::URL_BYTES_MAX;
+use watchword_core::node::{Nodes, is_same_site};
 use watchword_core::settings::{Kind, Setting, Settings, SettingsChange, Value, table};
 use watchword_core::state::State;
 
@@ -24,6 +26,8 @@ use watchword_delivery::{Webhook, is_mail_address};
 
 /// The setting that decides when a node with a wrong clock is taken out of service.
 const CLOCK_LIMIT: &str = "clock.error_seconds_max";
+/// The setting that names the site of the leader.
+const PREFERRED_SITE: &str = "cluster.preferred_site";
 
 /// New values by their keys. `None` is the default.
 type SettingValues = Vec<(Arc<str>, Option<Value>)>;
@@ -107,6 +111,27 @@ fn check_passkey_origins(settings: &Settings, changes: &SettingValues) -> Result
         None => Some("set app.url first, with a name: passkeys belong to that name".to_owned()),
     };
     flaw.map_or(Ok(()), |flaw| Err(AdminError::Invalid(format!("passkey.origins: {flaw}"))))
+}
+
+/// Refuses a preferred site at which no node could lead: most likely its name is mistyped.
+fn check_preferred_site(nodes: &Nodes, changes: &SettingValues) -> Result<(), AdminError> {
+    let typed = changes.iter().find_map(|(key, value)| match value {
+        Some(Value::Text(site)) if &**key == PREFERRED_SITE && !site.is_empty() => Some(site),
+        _ => None,
+    });
+    let Some(typed) = typed else { return Ok(()) };
+    let able = nodes.present().filter(|(_, node)| node.may_lead());
+    let sites: BTreeSet<&str> = able.filter_map(|(_, node)| node.site.as_deref()).collect();
+    if sites.iter().any(|site| is_same_site(site, typed)) {
+        return Ok(());
+    }
+    let advice = match sites.is_empty() {
+        true => {
+            "first give the nodes their sites: watchword members edit NODE --site SITE".to_owned()
+        }
+        false => format!("choose one of these: {}", Vec::from_iter(sites).join(", ")),
+    };
+    Err(AdminError::Invalid(format!("{PREFERRED_SITE}: no node at {typed:?} can lead; {advice}")))
 }
 
 /// `#RRGGBB`.
@@ -299,6 +324,7 @@ impl Admin {
                 state.require(|rules| rules.takes_long_urls)?;
             }
         }
+        check_preferred_site(state.nodes(), &changes)?;
         Ok(Some(changes))
     }
 

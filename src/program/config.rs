@@ -79,13 +79,17 @@ impl PeersConfig {
         match &self.advertise {
             Some(address) => address.clone(),
             None if self.listen.ip().is_unspecified() => {
-                let host = std::fs::read_to_string("/proc/sys/kernel/hostname");
-                let host = host.as_deref().map_or("localhost", str::trim);
-                format!("{host}:{}", self.listen.port())
+                format!("{}:{}", host_name(), self.listen.port())
             }
             None => self.listen.to_string(),
         }
     }
+}
+
+/// The name of this machine.
+pub(crate) fn host_name() -> String {
+    let name = std::fs::read_to_string("/proc/sys/kernel/hostname");
+    name.as_deref().map_or("localhost", str::trim).to_owned()
 }
 
 /// The configuration file of a delivery host, `delivery.toml`. The host keeps nothing else on disk.

@@ -165,7 +165,7 @@ pub async fn admit(at: &Host, host: &Host, start: u64) -> anyhow::Result<Option<
     let public_key: Arc<[u8]> =
         format!("key of {} after {start} starts", host.name).as_bytes().into();
     let admitted = at.run(async move |node| {
-        let admit = AdmitNode { token: TOKEN, address: address.into(), public_key, votes: true };
+        let admit = AdmitNode::new(TOKEN, address.into(), public_key);
         node.cluster.propose(admit.into()).await
     });
     match admitted.await {

@@ -93,7 +93,7 @@ impl Cluster {
         if let Err(error) = self.try_address(node, address).await {
             return tracing::debug!(node, %error, "cannot record a node's new address yet");
         }
-        let change = NodeChange { address: Some(address.into()), priority: None };
+        let change = NodeChange { address: Some(address.into()), ..NodeChange::default() };
         match self.propose(EditNode { node, change }.into()).await {
             Ok(Applied::Refused(refusal)) => {
                 tracing::warn!(node, address, %refusal, "a node's new address was refused");

@@ -269,7 +269,7 @@ pub(crate) fn successors(
     let state = cluster.state();
     let matched = |id: &NodeId| metrics.replication.as_ref().and_then(|all| all.get(id).cloned());
     let priority = |id: NodeId| {
-        let node = state.nodes().get(id).filter(|node| node.removed.is_none() && node.votes)?;
+        let node = state.nodes().get(id).filter(|node| node.may_lead())?;
         Some((node.priority, id))
     };
     let voters = metrics.membership_config.membership().voter_ids();

@@ -248,7 +248,7 @@ fn next_step(
         let is_member = is_voter || learners.contains(&id);
         let step = match node.removed {
             None if !is_member => MembershipStep::AddLearner(id, node.address.to_string()),
-            None if node.votes
+            None if node.vote != watchword_core::node::VotePolicy::Never
                 && !is_voter
                 && voters.len() < VOTERS_MAX
                 && followers.is_ready(id) =>

@@ -30,11 +30,6 @@ pub(crate) fn token() -> Command {
 
 /// Admits `node`, the next one, which is reached at `address`.
 pub(crate) fn admission(node: u64, address: &str) -> Command {
-    AdmitNode {
-        token: TokenId([1; 16]),
-        address: address.into(),
-        public_key: [u8::try_from(node).expect("small")].into(),
-        votes: true,
-    }
-    .into()
+    let public_key = [u8::try_from(node).expect("small")].into();
+    AdmitNode::new(TokenId([1; 16]), address.into(), public_key).into()
 }

@@ -396,6 +396,17 @@ pub enum Refusal {
     /// The attempt is no recent accept of this user at this client.
     #[error("this application has no such accepted login of this user in the last five minutes")]
     NotRedeemable,
+    /// Two nodes cannot share a name.
+    #[error("node {node} is called {name} already; choose another name, or first remove that node")]
+    NodeNameTaken {
+        /// The name.
+        name: Arc<str>,
+        /// The node that has it.
+        node: NodeId,
+    },
+    /// A node cannot have this name, site, vote or priority, as the sentence says.
+    #[error("{0}")]
+    NodeInvalid(Arc<str>),
 }
 
 /// A text that was refused.

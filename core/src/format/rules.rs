@@ -114,6 +114,8 @@ rules! {
         marks_proved_phones,
         /// Each notice has a number of its own, so one entry can notify several people.
         numbers_notices,
+        /// Nodes have names and sites, and the leader may take a vote from a node that stays.
+        has_sites,
     }
 }
 

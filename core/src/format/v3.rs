@@ -5,6 +5,7 @@
 //! `#[moved]`: that marks the fields that format 2 keeps in twins and side tables.
 
 mod sync;
+mod vote;
 
 use core::net::IpAddr;
 use std::sync::Arc;
@@ -22,11 +23,12 @@ use crate::client::{
     RadsecClient,
 };
 use crate::command::{
-    AddSource, AddUser, AnswerChallenge, Applied, ApproveLeavers, ClientFields, Command, Conclude,
-    Countable, EditSource, EndRun, Finding, FirstProof, FollowUp, InviteApp, InvitePeople,
-    KeepAnswer, LearnClient, LoginClaim, LoginOrigin, NoteInvited, OpenRequest, PutClient,
-    PutScimGroup, RadiusFields, RecordDigest, RecordVersion, RedeemLogin, Refusal, RemoveScimGroup,
-    RemoveSource, RequestRun, StartChallenge, SweepLeavers, SyncPeople, Text, UnlinkUser, UseKey,
+    AddSource, AddUser, AdmitNode, AnswerChallenge, Applied, ApproveLeavers, ClientFields, Command,
+    Conclude, Countable, EditSource, EndRun, Finding, FirstProof, FollowUp, InviteApp,
+    InvitePeople, KeepAnswer, LearnClient, LoginClaim, LoginOrigin, NodeChange, NoteInvited,
+    OpenRequest, PutClient, PutScimGroup, RadiusFields, RecordDigest, RecordVersion, RedeemLogin,
+    Refusal, RemoveScimGroup, RemoveSource, RequestRun, StartChallenge, SweepLeavers, SyncPeople,
+    Text, UnlinkUser, UseKey,
 };
 use crate::directory::{Ldap, Trust};
 use crate::id::{AccessId, ClientId, DeviceId, ObjectId, RequestId, SourceId, UserId};
@@ -34,7 +36,7 @@ use crate::login::attempt::{Acceptance, Reason};
 use crate::login::burst::{BurstAnswer, Follower};
 use crate::login::open_challenge::{LoginMark, OpenChallenge, SmsDigest};
 use crate::login::redemption::Redemption;
-use crate::node::JoinToken;
+use crate::node::{JoinToken, Node, NodeId, VotePolicy};
 use crate::provider::{Gateway, MailOptions, OAuth, OAuthGrant, ProviderFields, WebhookFormat};
 use crate::sealed::{KeyId, Sealed};
 use crate::sync::{DirectoryPreset, PersonOutcome, SourceLink};
@@ -101,6 +103,22 @@ additions! { V3:
     struct JoinToken {
         issuer: Option<Issuer>,
     }
+    struct Node {
+        name: Option<Arc<str>>,
+        site: Option<Arc<str>>,
+        is_witness: bool,
+    }
+    struct AdmitNode {
+        name: Option<Arc<str>>,
+        host_name: Option<Arc<str>>,
+        site: Option<Arc<str>>,
+        is_witness: bool,
+    }
+    struct NodeChange {
+        name: Option<Arc<str>>,
+        site: Option<Arc<str>>,
+        vote: Option<VotePolicy>,
+    }
     struct OpenChallenge {
         #[moved] explanation: Option<Arc<str>>,
         followers: Arc<[Follower]>,
@@ -165,6 +183,8 @@ additions! { V3:
         110 => AdfsClientInvalid(Arc<str>),
         111 => RedeemedAlready,
         112 => NotRedeemable,
+        113 => NodeNameTaken { name: Arc<str>, node: NodeId },
+        114 => NodeInvalid(Arc<str>),
     }
     enum Text {
         18 => SourceName,

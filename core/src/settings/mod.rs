@@ -177,6 +177,8 @@ integer_settings! {
         "Days that a block lasts, unless the administrator gives another time.";
     clock_error_seconds_max, "clock.error_seconds_max", 1, 10, 3_600,
         "Seconds by which a node's clock may differ from the median of the voters' clocks; a node that is further off decides no logins.";
+    dead_voter_seconds, "cluster.dead_voter_seconds", 0, 60, 86_400,
+        "Seconds for which a voter may be down before a learner steps in for it; 0: no learner steps in.";
     soap_enabled, "soap.enabled", 0, 0, 1,
         "1 serves the predecessor's SOAP service, PfWsSdk.asmx, for existing scripts; 0 does not.";
     attempts_kept, "attempts.kept", 1_024, 131_072, 1_048_576,
@@ -241,6 +243,11 @@ const TEXTS: &[Setting] = &[
         key: "method.order",
         kind: Kind::Order { among: &["app", "call", "text", "passcode"] },
         doc: "Order in which methods are tried for users who have not chosen one: the first that the user has is taken. A user who has none of them is asked for a token's passcode.",
+    },
+    Setting {
+        key: "cluster.preferred_site",
+        kind: Kind::Text { default: "" },
+        doc: "Site whose nodes lead whenever they can; empty: the leader is where a majority of the voters is nearest.",
     },
     Setting {
         key: "user.language",
@@ -559,6 +566,11 @@ impl Settings {
     /// Further addresses of our pages, at which passkeys work, separated by commas.
     pub fn passkey_origins(&self) -> Arc<str> {
         self.text("passkey.origins")
+    }
+
+    /// The site whose nodes lead if they can, as an administrator has typed it. Empty: none.
+    pub fn preferred_site(&self) -> Arc<str> {
+        self.text("cluster.preferred_site")
     }
 
     /// How to ask users who have not chosen a method, the preferred one first.

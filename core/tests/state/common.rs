@@ -384,13 +384,7 @@ pub(crate) fn create_token(token: u8, uses: u32) -> Command {
 }
 
 pub(crate) fn admit(token: u8, key: u8, address: &str) -> Command {
-    AdmitNode {
-        token: token_id(token),
-        address: address.into(),
-        public_key: public_key(key),
-        votes: true,
-    }
-    .into()
+    AdmitNode::new(token_id(token), address.into(), public_key(key)).into()
 }
 
 /// Something sealed under key `n`.

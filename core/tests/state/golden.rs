@@ -98,7 +98,8 @@ fn commands() -> Vec<(&'static str, Command)> {
         };
         put
     };
-    let change = NodeChange { address: Some("b:7401".into()), priority: Some(200) };
+    let change =
+        NodeChange { address: Some("b:7401".into()), priority: Some(200), ..NodeChange::default() };
     let edit_node = EditNode { node: 1, change }.into();
     vec![
         ("add_user", new_user(1, "alice", vec![hotp_device(1), totp_device(2)])),

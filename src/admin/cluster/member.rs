@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use watchword_api::{
-    self as api, DrainView, LeaderView, MemberRole, MemberState, MemberView, NewToken, RemovalView,
-    TokenView,
+    self as api, DrainView, LeaderView, MemberRole, MemberState, MemberView, MemberVote, NewToken,
+    RemovalView, TokenView,
 };
 use watchword_base::clock::rfc3339;
 use watchword_cluster::{
@@ -17,7 +17,7 @@ use watchword_core::command::{
     AdmitNode, CreateToken, EditNode, Found, NodeChange, RemoveNode, RevokeToken,
 };
 use watchword_core::id::TokenId;
-use watchword_core::node::{Authority, Node, NodeId};
+use watchword_core::node::{Authority, FOUNDER, Node, NodeId, VotePolicy};
 use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command, Refusal};
 
@@ -39,6 +39,14 @@ pub struct JoinSpec {
     pub votes: bool,
     /// Proof that it holds the private half of the key: a signature of its [`Claim`].
     pub proof: Vec<u8>,
+    /// The name that an administrator has given it.
+    pub name: Option<String>,
+    /// The name of its host, after which it is named otherwise.
+    pub host_name: Option<String>,
+    /// Its site.
+    pub site: Option<String>,
+    /// Whether it wants to be a witness.
+    pub is_witness: bool,
 }
 
 /// The data for an admitted node.
@@ -172,8 +180,20 @@ impl Handler<api::EditMember> for Admin {
         {
             self.cluster.try_address(node, address).await?;
         }
-        let change = NodeChange { address: edit.address.map(Into::into), priority: edit.priority };
-        self.propose(EditNode { node, change }.into()).await
+        let change = NodeChange {
+            address: edit.address.map(Into::into),
+            priority: edit.priority,
+            name: edit.name.map(|name| name.trim().into()),
+            site: edit.site.map(|site| site.trim().into()),
+            vote: edit.vote.map(|vote| match vote {
+                MemberVote::Automatic => VotePolicy::Automatic,
+                MemberVote::Always => VotePolicy::Always,
+                MemberVote::Never => VotePolicy::Never,
+            }),
+        };
+        let command = EditNode { node, change }.into();
+        state.check_level(&command)?;
+        self.propose(command).await
     }
 }
 
@@ -231,6 +251,26 @@ impl Admin {
             Err(AdminError::Refused(Refusal::FoundedAlready)) => Ok(()),
             founded => founded,
         }
+    }
+
+    /// Gives the founder of a new cluster its name, or else that of its host, and its site.
+    ///
+    /// # Errors
+    /// When the name or the site is not allowed, or they cannot be proposed.
+    pub async fn name_founder(
+        &self,
+        name: Option<&str>,
+        host_name: &str,
+        site: Option<&str>,
+    ) -> Result<(), AdminError> {
+        let default_name =
+            || self.cluster.look(|state| state.nodes().default_name(host_name, FOUNDER));
+        let change = NodeChange {
+            name: name.map(Into::into).or_else(default_name),
+            site: site.map(Into::into),
+            ..NodeChange::default()
+        };
+        self.propose_alone(EditNode { node: FOUNDER, change }.into()).await
     }
 
     /// A node as shown; `None` for one that has left.
@@ -311,12 +351,19 @@ impl Admin {
         };
         self.check_proof(bearer, &spec)?;
         reachability::check(&spec.address, bearer.source).await?;
+        // Nobody has asked for a default name, so an earlier feature level does without it.
+        let has_sites = self.cluster.look(|state| state.rules().has_sites);
         let admit = AdmitNode {
             token: bearer.token,
             address: spec.address.into(),
             public_key: spec.public_key.into(),
-            votes: spec.votes,
+            vote: if spec.votes { VotePolicy::Automatic } else { VotePolicy::Never },
+            name: spec.name.map(Into::into),
+            host_name: spec.host_name.filter(|_| has_sites).map(Into::into),
+            site: spec.site.map(Into::into),
+            is_witness: spec.is_witness,
         };
+        self.cluster.look(|state| state.check_level(&admit.clone().into()))?;
         // Try this before anything is written: a node whose key cannot be certified is not
         // admitted.
         let authority = self.authority()?;

@@ -149,6 +149,18 @@ state_words! {
         Down = "down",
     }
 
+    /// Whether a member votes, as an administrator has decided it.
+    #[derive(Default)]
+    MemberVote {
+        /// The cluster decides.
+        #[default]
+        Automatic = "automatic",
+        /// It votes, and keeps its vote while it is down.
+        Always = "always",
+        /// It does not vote.
+        Never = "never",
+    }
+
     /// Whether a member serves clients.
     #[derive(Default)]
     MemberState {
@@ -174,6 +186,15 @@ pub struct MemberEdit {
     pub address: Option<String>,
     /// If several nodes can lead, the one with the highest priority does.
     pub priority: Option<u8>,
+    /// Its name: letters, digits, hyphens, underscores and dots. An empty text removes the name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// The place whose nodes are lost together. An empty text removes the site.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub site: Option<String>,
+    /// `always` gives it a vote, `never` takes its vote, and `automatic` lets the cluster decide.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub vote: Option<MemberVote>,
 }
 
 /// The result of a removal.

@@ -199,6 +199,7 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::TokenUsed
         | Refusal::NodeRemoved(_)
         | Refusal::NodeAddressTaken { .. }
+        | Refusal::NodeNameTaken { .. }
         | Refusal::LastVoter(_)
         | Refusal::DataKeyReplaced
         | Refusal::RotationUnfinished
@@ -243,6 +244,7 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::ClientPace
         | Refusal::LdapClientInvalid(_)
         | Refusal::AdfsClientInvalid(_)
+        | Refusal::NodeInvalid(_)
         | Refusal::PreviousSecretTooLong
         | Refusal::DirectoryMalformed
         | Refusal::DirectoryNameReserved

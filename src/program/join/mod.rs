@@ -11,12 +11,13 @@
 use std::path::{Path, PathBuf};
 
 use watchword_cluster::Cluster;
+use watchword_core::Refusal;
 use watchword_core::id::ClusterId;
 use watchword_proto::{JoinAnswer, JoinRequest};
 
-use crate::config::Config;
+use crate::config::{Config, host_name};
 use crate::node::setup_stage::{self, SetupCommand, Stage, StageError};
-use crate::node::{self, NodeError};
+use crate::node::{self, Naming, NodeError};
 use watchword_base::clock;
 use watchword_base::connect::is_address;
 use watchword_keys::identity::{Identity, IdentityError};
@@ -26,6 +27,17 @@ use watchword_keys::{KeyError, Keyring};
 mod admission_client;
 
 pub use admission_client::{AdmissionChannel, ConnectError};
+
+/// What the new node wants to be.
+#[derive(Clone, Debug, Default)]
+pub struct JoinOptions {
+    /// Its name and its site.
+    pub naming: Naming,
+    /// Whether it never votes.
+    pub is_learner: bool,
+    /// Whether it is a witness.
+    pub is_witness: bool,
+}
 
 /// Why the node could not join.
 #[derive(Debug, thiserror::Error)]
@@ -44,6 +56,9 @@ pub enum JoinError {
         "{0:?} is not the address of a node; write it as HOST:PORT, such as node1.example.org:7400"
     )]
     Address(String),
+    /// The name or the site is not allowed.
+    #[error(transparent)]
+    Naming(#[from] Refusal),
     /// Nothing answers at the address, or not the cluster of the token.
     #[error("cannot join through {address}")]
     Connect {
@@ -83,8 +98,9 @@ pub async fn join(
     config: &Config,
     address: &str,
     token: &Token,
-    votes: bool,
+    options: &JoinOptions,
 ) -> Result<(), JoinError> {
+    options.naming.check()?;
     if !is_address(address) {
         return Err(JoinError::Address(address.to_owned()));
     }
@@ -100,7 +116,7 @@ pub async fn join(
     // The identity is the last that is written before the store.
     if !Identity::exists(data_dir) {
         let key = join_key(data_dir)?;
-        let answer = ask(address, token, &key, config.peers.advertised(), votes).await?;
+        let answer = ask(address, token, &key, config.peers.advertised(), options).await?;
         let keys = match Keyring::adopt(data_dir, &source, &answer.data_keys) {
             Err(KeyError::Exists(_)) => Keyring::load(data_dir, &source)?,
             keys => keys?,
@@ -156,7 +172,7 @@ async fn ask(
     token: &Token,
     key: &PrivateKey,
     advertised: String,
-    votes: bool,
+    options: &JoinOptions,
 ) -> Result<JoinAnswer, JoinError> {
     let door = AdmissionChannel::knock(address, token).await.map_err(|source| match source {
         ConnectError::Pki(error) => JoinError::Pki(error),
@@ -164,13 +180,24 @@ async fn ask(
     })?;
     let public_key = key.public_key();
     let proof = door.claim(&public_key).prove(key)?;
+    let Naming { name, site } = &options.naming;
     let request = JoinRequest {
         address: advertised,
         public_key: public_key.into(),
-        votes,
+        votes: !options.is_learner,
         proof: proof.into(),
+        name: name.clone().unwrap_or_default(),
+        host_name: host_name(),
+        site: site.clone().unwrap_or_default(),
+        witness: options.is_witness,
     };
     let answer = door.ask(request).await;
     let answer = answer.map_err(|status| JoinError::Refused(status.message().to_owned()))?;
+    if !answer.knows_sites && (name.is_some() || site.is_some()) {
+        tracing::warn!(
+            "the cluster runs an earlier release, which has recorded neither the name nor the site; \
+             set them with `watchword members edit` after `watchword upgrade --finish`"
+        );
+    }
     if token.is_of(&answer.authority) { Ok(answer) } else { Err(JoinError::Answer) }
 }

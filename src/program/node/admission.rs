@@ -28,8 +28,18 @@ impl Admission for AdmissionService {
         let caller = request.extensions().get::<Caller>().copied();
         let caller = caller
             .ok_or_else(|| Status::unauthenticated("no certificate or join token was shown"))?;
-        let JoinRequest { address, public_key, votes, proof } = request.into_inner();
-        let spec = JoinSpec { address, public_key: public_key.into(), votes, proof: proof.into() };
+        let request = request.into_inner();
+        let given = |text: String| Some(text).filter(|text| !text.is_empty());
+        let spec = JoinSpec {
+            address: request.address,
+            public_key: request.public_key.into(),
+            votes: request.votes,
+            proof: request.proof.into(),
+            name: given(request.name),
+            host_name: given(request.host_name),
+            site: given(request.site),
+            is_witness: request.witness,
+        };
         let admitted = self.0.admit(caller, spec).await.map_err(|error| {
             tracing::warn!(error = chain(&error), "a node was not admitted");
             refused(&error)
@@ -41,6 +51,7 @@ impl Admission for AdmissionService {
             certificate: admitted.certificate.into(),
             data_keys: admitted.data_keys.to_vec().into(),
             epoch: admitted.epoch,
+            knows_sites: true,
         }))
     }
 }

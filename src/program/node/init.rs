@@ -15,11 +15,11 @@ use watchword_core::id::ClusterId;
 use watchword_core::node::{self as replicated, FOUNDER};
 
 use super::recover::still_running;
-use super::{NodeError, open_keys, options, prepare_data_dir};
-use crate::config::Config;
+use super::{Naming, NodeError, open_keys, options, prepare_data_dir};
+use crate::config::{Config, host_name};
 use crate::node::setup_stage::{SetupCommand, Stage, StageError};
-use watchword_admin::Admin;
 use watchword_admin::backup_file::Backup;
+use watchword_admin::{Admin, AdminError};
 use watchword_auth::{Backends, Logins};
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
@@ -37,7 +37,8 @@ const FIRST_TOKEN: TokenSpec = TokenSpec { seconds: 3600, uses: 2 };
 /// # Errors
 /// When there is a cluster already, or something cannot be made. Then the same command continues
 /// where it was interrupted.
-pub async fn init(config: &Config) -> Result<NewToken, NodeError> {
+pub async fn init(config: &Config, naming: &Naming) -> Result<NewToken, NodeError> {
+    naming.check().map_err(AdminError::from)?;
     prepare_data_dir(config)?;
     let source = config.key_source().ok_or(NodeError::KeySource)?;
     let stage = Stage::begin(&config.data_dir, SetupCommand::Init)?;
@@ -53,7 +54,7 @@ pub async fn init(config: &Config) -> Result<NewToken, NodeError> {
             Cluster::create(options, config.peers.advertised()).await?
         }
     };
-    let token = first_token(config, &identity, &cluster, Arc::new(keys)).await;
+    let token = first_token(config, naming, &identity, &cluster, Arc::new(keys)).await;
     let closed = cluster.shutdown().await;
     let token = token?;
     closed?;
@@ -64,6 +65,7 @@ pub async fn init(config: &Config) -> Result<NewToken, NodeError> {
 /// Founds the cluster in its log, and makes the first token.
 async fn first_token(
     config: &Config,
+    naming: &Naming,
     identity: &Identity,
     cluster: &Cluster,
     keys: Arc<Keyring>,
@@ -73,6 +75,7 @@ async fn first_token(
     let admin = Admin::new(cluster.clone(), keys, reach, logins, CancellationToken::new());
     found(config, identity, &admin).await?;
     admin.enable_newest().await?;
+    admin.name_founder(naming.name.as_deref(), &host_name(), naming.site.as_deref()).await?;
     Ok(admin.call(api::AddJoinToken { body: FIRST_TOKEN }).await?)
 }
 

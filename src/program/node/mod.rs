@@ -38,6 +38,7 @@ use watchword_keys::{DataKey, KeyError, Keyring, Owner};
 pub mod admission;
 mod init;
 mod ldap;
+mod naming;
 mod recover;
 mod reload;
 pub(crate) mod remote_management;
@@ -47,6 +48,7 @@ pub mod setup_stage;
 
 use init::found;
 pub use init::{init, restore};
+pub use naming::Naming;
 pub use recover::{RecoverRefusal, Remains, recover, remains};
 pub use reload::ReloadError;
 use reload::RestartKeys;
@@ -411,7 +413,7 @@ mod tests {
         let dir = tempfile::tempdir().expect("a directory");
         // The state machine takes no address as long as this, so the cluster cannot be founded.
         let bad = config(dir.path(), &format!("{}:7400", "a".repeat(300)));
-        assert!(matches!(init(&bad).await, Err(NodeError::Admin(_))));
+        assert!(matches!(init(&bad, &Naming::default()).await, Err(NodeError::Admin(_))));
         for _ in 0..2 {
             let started = Node::start(&bad, recorder(), Mode::Member).await;
             assert!(matches!(started, Err(NodeError::Admin(_))));
@@ -433,7 +435,7 @@ mod tests {
     async fn a_node_that_is_dropped_takes_all_its_tasks_with_it() {
         let dir = tempfile::tempdir().expect("a directory");
         let config = config(dir.path(), "127.0.0.1:7400");
-        init(&config).await.expect("made");
+        init(&config, &Naming::default()).await.expect("made");
         let node = Node::start(&config, recorder(), Mode::Member).await.expect("started");
         let tasks = node.services.tasks();
         drop(node);

@@ -46,6 +46,7 @@ async fn ask(
         public_key: public_key.to_vec().into(),
         votes: true,
         proof: prove(&door).into(),
+        ..JoinRequest::default()
     };
     door.ask(request).await.map_err(|status| (status.code(), status.message().to_owned()))
 }

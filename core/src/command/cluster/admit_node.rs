@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use smol_str::SmolStr;
 
+use super::edit_node::check_vote;
 use super::found::check_key;
 use crate::access::actor::Actor;
 use crate::command::refusal::{check_count, check_text};
@@ -11,7 +12,7 @@ use crate::command::{Applied, Apply, Countable, Moment, Refusal, Text};
 use crate::history::record::{Event, Record};
 use crate::id::TokenId;
 use crate::limits::NODES_MAX;
-use crate::node::{FOUNDER, JoinToken, Node, NodeId};
+use crate::node::{FOUNDER, JoinToken, Node, NodeId, VotePolicy};
 use crate::state::State;
 
 /// Admits a node that has shown a token. A node that did not get the first answer asks again, with the
@@ -24,8 +25,48 @@ pub struct AdmitNode {
     pub address: Arc<str>,
     /// The key for its certificate, a DER SubjectPublicKeyInfo.
     pub public_key: Arc<[u8]>,
-    /// False for a node that only follows.
-    pub votes: bool,
+    /// Whether it votes.
+    pub vote: VotePolicy,
+    /// The name that an administrator has given it.
+    pub name: Option<Arc<str>>,
+    /// The name of its host. It is named after that, if it was given no name.
+    pub host_name: Option<Arc<str>>,
+    /// Its site.
+    pub site: Option<Arc<str>>,
+    /// Whether it is a witness.
+    pub is_witness: bool,
+}
+
+impl AdmitNode {
+    /// Admits a full node without a name and a site, which votes if it is needed.
+    pub fn new(token: TokenId, address: Arc<str>, public_key: Arc<[u8]>) -> Self {
+        Self {
+            token,
+            address,
+            public_key,
+            vote: VotePolicy::Automatic,
+            name: None,
+            host_name: None,
+            site: None,
+            is_witness: false,
+        }
+    }
+
+    /// The record of the new node `id`.
+    fn node(&self, state: &State, id: NodeId, at: Moment) -> Result<Node, Refusal> {
+        let nodes = &state.nodes;
+        self.name.iter().try_for_each(|name| nodes.check_name(name, id))?;
+        check_vote(nodes, id, self.vote)?;
+        let default_name = || nodes.default_name(self.host_name.as_deref()?, id);
+        Ok(Node {
+            admitted_by: Some(self.token),
+            name: self.name.clone().or_else(default_name),
+            site: self.site.as_deref().map(|site| nodes.spelled(site)).transpose()?,
+            is_witness: self.is_witness,
+            vote: self.vote,
+            ..Node::new(self.address.clone(), self.public_key.clone(), at.now)
+        })
+    }
 }
 
 impl Apply<Applied> for AdmitNode {
@@ -52,8 +93,7 @@ impl Apply<Applied> for AdmitNode {
         }
         check_count(state.nodes.present().count() + 1, NODES_MAX as usize, Countable::Nodes)?;
         let id = state.nodes.iter().last().map_or(FOUNDER, |(last, _)| last + 1);
-        let node = Node::new(self.address.clone(), self.public_key.clone(), self.votes, at.now);
-        let node = Node { admitted_by: Some(self.token), ..node };
+        let node = self.node(state, id, at)?;
         state.nodes.nodes.insert(id, Arc::new(node));
         state.add_record(Record::Event(Box::new(Event {
             time: at.now,

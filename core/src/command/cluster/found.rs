@@ -34,7 +34,7 @@ impl Apply for Found {
         state.nodes.authority = Some(Arc::new(self.authority.clone()));
         state.data_keys.current = self.authority.key.key();
         state.data_keys.revision = at.index;
-        let founder = Node::new(self.address.clone(), self.public_key.clone(), true, at.now);
+        let founder = Node::new(self.address.clone(), self.public_key.clone(), at.now);
         state.nodes.nodes.insert(FOUNDER, Arc::new(founder));
         Ok(())
     }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::command::{Apply, Moment, Refusal};
 use crate::mutant::Mutant;
-use crate::node::NodeId;
+use crate::node::{NodeId, VotePolicy};
 use crate::state::State;
 
 /// Continues with one node alone after a majority was lost: all others are removed, and a new
@@ -26,7 +26,9 @@ impl Apply for Recover {
         }
         // The node may have been only a follower, or may have been removed. No other node is left.
         if let Some(node) = state.nodes.nodes.get_mut(&id).map(Arc::make_mut) {
-            node.votes = true;
+            if node.vote == VotePolicy::Never {
+                node.vote = VotePolicy::Automatic;
+            }
             node.removed = None;
         }
         state.nodes.epoch += 1;

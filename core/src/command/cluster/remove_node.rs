@@ -6,7 +6,7 @@ use crate::access::actor::Actor;
 use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject, Target};
 use crate::command::{Apply, Moment, Refusal};
-use crate::node::{Node, NodeId};
+use crate::node::NodeId;
 use crate::state::State;
 
 /// Marks a node as removed, for ever.
@@ -24,13 +24,11 @@ impl RemoveNode {
 impl Apply for RemoveNode {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
         let Self { node: id } = *self;
-        let votes = |node: &Node| node.votes && node.removed.is_none();
-        let is_last = !state.nodes.iter().any(|(other, node)| other != id && votes(node));
-        let node =
-            state.nodes.nodes.get_mut(&id).map(Arc::make_mut).ok_or(Refusal::NodeUnknown(id))?;
-        if is_last && votes(node) {
+        if state.nodes.is_last_voter(id) {
             return Err(Refusal::LastVoter(id));
         }
+        let node =
+            state.nodes.nodes.get_mut(&id).map(Arc::make_mut).ok_or(Refusal::NodeUnknown(id))?;
         node.removed.get_or_insert(at.now);
         Ok(())
     }

@@ -6,7 +6,7 @@ use crate::command::{NodeChange, ResealedSecret};
 use crate::data_key::{DataKeys, Secret};
 use crate::format::layout::layouts;
 use crate::id::{ClientId, ClusterId, DeviceId, DirectoryId, ProviderId, TokenId, UserId};
-use crate::node::{Authority, JoinToken, Node, NodeId, Nodes};
+use crate::node::{Authority, JoinToken, Node, NodeId, Nodes, VotePolicy};
 use crate::persistent_map::OrdMap;
 use crate::sealed::{KeyId, Sealed};
 use crate::settings::{Settings, SettingsChange, Value};
@@ -28,7 +28,7 @@ layouts! { V1:
         address: Arc<str>,
         public_key: Arc<[u8]>,
         admitted_by: Option<TokenId>,
-        votes: bool,
+        vote as votes: VotePolicy,
         priority: u8,
         admitted: Timestamp,
         removed: Option<Timestamp>,

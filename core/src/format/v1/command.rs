@@ -18,7 +18,7 @@ use crate::format::layout::layouts;
 use crate::id::{ChallengeId, ClientId, DeviceId, DirectoryId, ProviderId, TokenId, UserId};
 use crate::login::held_reply::HeldReply;
 use crate::login::open_challenge::{ChallengeMethod, LoginMark};
-use crate::node::{Authority, NodeId};
+use crate::node::{Authority, NodeId, VotePolicy};
 use crate::recording::{PromptKey, Recording};
 use crate::sealed::{KeyId, Sealed};
 use crate::settings::Value;
@@ -180,7 +180,7 @@ layouts! { V1:
         token: TokenId,
         address: Arc<str>,
         public_key: Arc<[u8]>,
-        votes: bool,
+        vote as votes: VotePolicy,
     }
     struct RemoveNode {
         node: NodeId,

@@ -191,13 +191,18 @@ fn start(
         logging::start(&config.log)?;
     }
     match founder {
-        None => drop(small_runtime()?.block_on(node::init(&config))?),
+        None => drop(small_runtime()?.block_on(node::init(&config, &node::Naming::default()))?),
         Some(founder) => {
             let spec = TokenSpec { seconds: 60, uses: 1 };
             let token =
                 Connection::open_node(&founder.config)?.call(AddJoinToken { body: spec })?;
             let (address, token) = (founder.config.peers.advertised(), token.token.parse()?);
-            small_runtime()?.block_on(join::join(&config, &address, &token, true))?;
+            small_runtime()?.block_on(join::join(
+                &config,
+                &address,
+                &token,
+                &join::JoinOptions::default(),
+            ))?;
         }
     }
     for _ in 0..STARTS_MAX {

@@ -11,7 +11,7 @@ use crate::cli::host::serve;
 use crate::cli::terminal::output::print_line;
 use crate::cli::{Done, Failure, NodeArgs, node_runtime};
 use crate::config::Config;
-use crate::join::{self, JoinError};
+use crate::join::{self, JoinError, JoinOptions};
 use crate::logging;
 use crate::node::Mode;
 use crate::node::setup_stage::StageError;
@@ -52,11 +52,12 @@ pub(crate) fn run(args: &JoinArgs) -> Done {
         (None, Some(file)) => std::str::from_utf8(&read_private(file)?)?.parse()?,
         (None, None) => return Err(Failure::new("a token is needed")),
     };
+    let options = JoinOptions { is_learner: args.learner, ..JoinOptions::default() };
     logging::start(&config.log)?;
     // Give the files to the node's user before the node runs. If the node were killed, nothing
     // would do it later.
     making(&args.node, || {
-        let joining = join::join(&config, &args.address, &token, !args.learner);
+        let joining = join::join(&config, &args.address, &token, &options);
         node_runtime()?.block_on(joining).map_err(|error| match error {
             JoinError::Stage(error @ StageError::Made(_)) => {
                 serve::made_already(&error, &args.node.config)

@@ -53,7 +53,7 @@ pub(crate) struct ServeArgs {
 pub(crate) fn init(args: &InitArgs) -> Done {
     let config = Config::read(&args.node.config)?;
     logging::start(&config.log)?;
-    let made = node_runtime()?.block_on(node::init(&config));
+    let made = node_runtime()?.block_on(node::init(&config, &node::Naming::default()));
     let token = made.map_err(|error| not_made(error, &args.node.config))?;
     let (data, run) = (config.data_dir.display(), how_to_run(&args.node.config));
     let (address, expires) = (config.peers.advertised(), &token.expires);

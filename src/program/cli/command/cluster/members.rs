@@ -54,7 +54,11 @@ struct EditMemberArgs {
 
 pub(crate) fn members(args: &MembersArgs) -> Done {
     if let Some(MemberCommand::Edit(args)) = &args.command {
-        let edit = MemberEdit { address: args.address.clone(), priority: args.priority };
+        let edit = MemberEdit {
+            address: args.address.clone(),
+            priority: args.priority,
+            ..MemberEdit::default()
+        };
         args.node.call(EditMember { id: args.id, body: edit })?;
         return print_line(&format!("node {} is changed", args.id));
     }

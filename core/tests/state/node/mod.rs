@@ -1,5 +1,7 @@
 //! Admission to the cluster, and nodes that can never come back.
 
+mod site;
+
 use watchword_core::command::{
     Countable, CreateToken, EditNode, EnableFeature, NodeChange, Recover, RemoveNode, RevokeToken,
 };
@@ -19,7 +21,7 @@ fn founded() -> Replica {
 #[test]
 fn a_cluster_is_founded_once() {
     let mut replica = founded();
-    assert!(replica.state.nodes().get(FOUNDER).is_some_and(|node| node.votes));
+    assert!(replica.state.nodes().get(FOUNDER).is_some_and(|node| node.may_lead()));
     refuses(&mut replica, found(), Refusal::FoundedAlready);
 }
 
@@ -135,7 +137,8 @@ fn a_node_gets_another_address_and_priority() {
     replica.apply(create_token(1, 1));
     replica.apply(admit(1, 2, "b:7400"));
     let edit = |node, address: Option<&str>, priority| {
-        EditNode { node, change: NodeChange { address: address.map(Into::into), priority } }.into()
+        let address = address.map(Into::into);
+        EditNode { node, change: NodeChange { address, priority, ..NodeChange::default() } }.into()
     };
     assert_eq!(replica.apply(edit(2, Some("b:7401"), Some(200))), Applied::Done);
     let node = replica.state.nodes().get(2).expect("there");

@@ -4,6 +4,10 @@
 //! given out twice, a removed node stays recognisable, and a token admits only as many nodes as it
 //! was made for.
 
+mod name;
+
+pub use name::{check_node_name, is_same_site, site_name};
+
 use std::sync::Arc;
 
 use crate::access::revocation::Issuer;
@@ -53,6 +57,18 @@ impl JoinToken {
     }
 }
 
+/// Whether a node votes, as an administrator has decided it. Raft's membership says who votes now.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum VotePolicy {
+    /// The leader gives it a vote if the cluster survives more with it.
+    #[default]
+    Automatic,
+    /// It votes, and keeps its vote while it is down.
+    Always,
+    /// It only follows.
+    Never,
+}
+
 /// One node that was admitted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Node {
@@ -64,8 +80,14 @@ pub struct Node {
     /// The token that admitted it; none for the founder. Only a node that shows this token again
     /// gets the answer again, because the answer contains the data keys, which open every secret.
     pub admitted_by: Option<TokenId>,
-    /// False for a node that only follows.
-    pub votes: bool,
+    /// Its name for people. No other node of the cluster has it.
+    pub name: Option<Arc<str>>,
+    /// The place whose nodes are lost together. All of them spell it alike.
+    pub site: Option<Arc<str>>,
+    /// Whether it only stores and votes, and can read nothing. That never changes.
+    pub is_witness: bool,
+    /// Whether it votes.
+    pub vote: VotePolicy,
     /// If several nodes can lead, the one with the highest priority does.
     pub priority: u8,
     /// When it was admitted.
@@ -75,22 +97,25 @@ pub struct Node {
 }
 
 impl Node {
-    /// A new node: without a token, with the usual priority, and not removed.
-    pub(crate) fn new(
-        address: Arc<str>,
-        public_key: Arc<[u8]>,
-        votes: bool,
-        admitted: Timestamp,
-    ) -> Self {
+    /// A new full node: without a token, a name and a site, and with the usual vote and priority.
+    pub(crate) fn new(address: Arc<str>, public_key: Arc<[u8]>, admitted: Timestamp) -> Self {
         Self {
             address,
             public_key,
             admitted_by: None,
-            votes,
+            name: None,
+            site: None,
+            is_witness: false,
+            vote: VotePolicy::Automatic,
             priority: PRIORITY_DEFAULT,
             admitted,
             removed: None,
         }
+    }
+
+    /// Whether it is a full node of the cluster that may vote. A cluster needs one such node.
+    pub fn may_lead(&self) -> bool {
+        self.removed.is_none() && !self.is_witness && self.vote != VotePolicy::Never
     }
 }
 
@@ -133,6 +158,11 @@ impl Nodes {
     /// The nodes that belong to the cluster, by id.
     pub fn present(&self) -> impl Iterator<Item = (NodeId, &Node)> {
         self.iter().filter(|(_, node)| node.removed.is_none())
+    }
+
+    /// Whether `id` is the only node that may lead.
+    pub(crate) fn is_last_voter(&self, id: NodeId) -> bool {
+        self.iter().filter(|(_, node)| node.may_lead()).map(|(id, _)| id).eq([id])
     }
 
     /// Whether `id` was a node and was removed.
