@@ -72,6 +72,9 @@ pub enum Mutant {
     KeepExpired,
     AdmitOtherKeys,
     UseUnheldKey,
+    AdmitWitnessAsFull,
+    GiveWitnessKeys,
+    RetireWitnessKey,
     ResealWhatChanged,
     // Sources of people.
     TrustOldRun,

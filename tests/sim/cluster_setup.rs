@@ -144,6 +144,7 @@ impl ClusterSetup {
                 public_key: [100].into(),
                 for_ms: 24 * 60 * 60 * 1000,
                 uses: 60,
+                for_witness: false,
             }
             .into();
             ensure!(node.cluster.propose(token).await? == Applied::Done);

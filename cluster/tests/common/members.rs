@@ -24,8 +24,8 @@ pub(crate) fn founding(address: &str) -> Command {
 
 /// Creates the token by which [`admission`] admits nodes.
 pub(crate) fn token() -> Command {
-    CreateToken { token: TokenId([1; 16]), public_key: [100].into(), for_ms: 60_000, uses: 8 }
-        .into()
+    let (token, public_key) = (TokenId([1; 16]), [100].into());
+    CreateToken { token, public_key, for_ms: 60_000, uses: 8, for_witness: false }.into()
 }
 
 /// Admits `node`, the next one, which is reached at `address`.

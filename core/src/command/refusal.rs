@@ -404,7 +404,7 @@ pub enum Refusal {
         /// The node that has it.
         node: NodeId,
     },
-    /// A node cannot have this name, site, vote or priority, as the sentence says.
+    /// A node cannot have this name, site, role, vote or priority, as the sentence says.
     #[error("{0}")]
     NodeInvalid(Arc<str>),
 }

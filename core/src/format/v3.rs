@@ -24,7 +24,7 @@ use crate::client::{
 };
 use crate::command::{
     AddSource, AddUser, AdmitNode, AnswerChallenge, Applied, ApproveLeavers, ClientFields, Command,
-    Conclude, Countable, EditSource, EndRun, Finding, FirstProof, FollowUp, InviteApp,
+    Conclude, Countable, CreateToken, EditSource, EndRun, Finding, FirstProof, FollowUp, InviteApp,
     InvitePeople, KeepAnswer, LearnClient, LoginClaim, LoginOrigin, NodeChange, NoteInvited,
     OpenRequest, PutClient, PutScimGroup, RadiusFields, RecordDigest, RecordVersion, RedeemLogin,
     Refusal, RemoveScimGroup, RemoveSource, RequestRun, StartChallenge, SweepLeavers, SyncPeople,
@@ -102,6 +102,10 @@ additions! { V3:
     }
     struct JoinToken {
         issuer: Option<Issuer>,
+        for_witness: bool,
+    }
+    struct CreateToken {
+        for_witness: bool,
     }
     struct Node {
         name: Option<Arc<str>>,

@@ -48,6 +48,8 @@ pub struct JoinToken {
     pub uses_left: u32,
     /// Whose right it depends on.
     pub issuer: Option<Issuer>,
+    /// Whether it admits only witnesses. Then its holder cannot get the data keys.
+    pub for_witness: bool,
 }
 
 impl JoinToken {
@@ -158,6 +160,16 @@ impl Nodes {
     /// The nodes that belong to the cluster, by id.
     pub fn present(&self) -> impl Iterator<Item = (NodeId, &Node)> {
         self.iter().filter(|(_, node)| node.removed.is_none())
+    }
+
+    /// Those of them that are no witnesses: they have the state and the keys, and serve clients.
+    pub fn full(&self) -> impl Iterator<Item = (NodeId, &Node)> {
+        self.present().filter(|(_, node)| !node.is_witness)
+    }
+
+    /// Whether `id` is or was a witness.
+    pub fn is_witness(&self, id: NodeId) -> bool {
+        self.get(id).is_some_and(|node| node.is_witness)
     }
 
     /// Whether `id` is the only node that may lead.

@@ -379,8 +379,14 @@ pub(crate) fn create_token(token: u8, uses: u32) -> Command {
         public_key: public_key(100 + token),
         for_ms: 3_600_000,
         uses,
+        for_witness: false,
     }
     .into()
+}
+
+pub(crate) fn admit_witness(token: u8, key: u8, address: &str) -> Command {
+    let admit = AdmitNode::new(token_id(token), address.into(), public_key(key));
+    AdmitNode { is_witness: true, ..admit }.into()
 }
 
 pub(crate) fn admit(token: u8, key: u8, address: &str) -> Command {

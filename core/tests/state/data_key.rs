@@ -109,6 +109,14 @@ fn a_key_that_not_every_node_holds_is_not_used() {
 }
 
 #[test]
+fn a_key_that_a_witness_holds_is_not_used() {
+    let mut replica = cluster();
+    assert_eq!(replica.apply(admit_witness(1, 3, "c:7400")), Applied::Admitted(3));
+    refuses(&mut replica, use_key(2, 1, &[1, 2, 3]), Refusal::NodesChanged(3));
+    assert_eq!(replica.apply(use_key(2, 1, &[1, 2])), Applied::Done);
+}
+
+#[test]
 fn one_key_is_replaced_after_the_other() {
     let mut replica = cluster();
     refuses(&mut replica, use_key(1, 1, &[1, 2]), Refusal::DataKeyReplaced);

@@ -98,8 +98,10 @@ impl Handler<api::AddJoinToken> for Admin {
             public_key: token.key()?.public_key().into(),
             for_ms: op.body.seconds.saturating_mul(1000),
             uses: op.body.uses,
+            for_witness: op.body.witness,
         }
         .into();
+        state.check_level(&command)?;
         self.propose(command).await?;
         let state = self.cluster.state();
         let expires = state.nodes().token(id).map(|token| rfc3339(token.expires));
@@ -118,6 +120,7 @@ impl Handler<api::ListJoinTokens> for Admin {
             id: id.to_string(),
             expires: rfc3339(token.expires),
             uses_left: token.uses_left,
+            witness: token.for_witness,
         };
         Ok(open.map(view).collect())
     }

@@ -213,6 +213,10 @@ pub struct TokenSpec {
     /// How many nodes it admits.
     #[schemars(range(min = 1, max = NODES_MAX))]
     pub uses: u32,
+    /// Whether it admits only witnesses. Nobody can get the data key with such a token.
+    // A node of an earlier release refuses the field.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub witness: bool,
 }
 
 /// A token as listed: never the token itself.
@@ -224,6 +228,11 @@ pub struct TokenView {
     pub expires: String,
     /// Nodes that it may still admit.
     pub uses_left: u32,
+    /// Whether it admits only witnesses.
+    #[serde(default)]
+    // A node of an earlier release leaves it out, so the document must not promise it.
+    #[schemars(skip_serializing_if = "std::ops::Not::not")]
+    pub witness: bool,
 }
 
 /// A new token.

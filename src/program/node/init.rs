@@ -29,7 +29,7 @@ use watchword_keys::pki::{Authority, PkiError, PrivateKey};
 use watchword_keys::{KeyError, Keyring, Owner};
 
 /// The token that comes with a new cluster: enough for three nodes.
-const FIRST_TOKEN: TokenSpec = TokenSpec { seconds: 3600, uses: 2 };
+const FIRST_TOKEN: TokenSpec = TokenSpec { seconds: 3600, uses: 2, witness: false };
 
 /// Makes the first node of a new cluster: its data directory, data key, authority and log; and a
 /// token for the next nodes.

@@ -12,6 +12,7 @@ use crate::command::{Applied, Apply, Countable, Moment, Refusal, Text};
 use crate::history::record::{Event, Record};
 use crate::id::TokenId;
 use crate::limits::NODES_MAX;
+use crate::mutant::Mutant;
 use crate::node::{FOUNDER, JoinToken, Node, NodeId, VotePolicy};
 use crate::state::State;
 
@@ -76,6 +77,11 @@ impl Apply<Applied> for AdmitNode {
         if token.expires <= at.now {
             return Err(Refusal::TokenExpired);
         }
+        if token.for_witness && !self.is_witness && !Mutant::AdmitWitnessAsFull.is_active() {
+            let reason = "the token admits only a witness; add --witness, or make a token for a full \
+                          node with: watchword token create";
+            return Err(Refusal::NodeInvalid(reason.into()));
+        }
         let known = state.nodes.iter().find(|(_, node)| node.public_key == self.public_key);
         if let Some((id, node)) = known {
             return match node.removed {
@@ -84,6 +90,7 @@ impl Apply<Applied> for AdmitNode {
                 None if node.admitted_by != Some(self.token) => {
                     Err(Refusal::NodeAdmittedOtherwise(id))
                 }
+                None if node.is_witness != self.is_witness => Err(other_role(id, node)),
                 None => Ok(Applied::Admitted(id)),
             };
         }
@@ -106,10 +113,23 @@ impl Apply<Applied> for AdmitNode {
             user: None,
             changes: Vec::new(),
         })));
-        let uses_left = token.uses_left - 1;
+        // A token for full nodes is worth the data keys, and now the host of a witness knows it.
+        let is_exposed = self.is_witness && !token.for_witness;
+        let uses_left = if is_exposed { 0 } else { token.uses_left - 1 };
         state.nodes.tokens.insert(self.token, JoinToken { uses_left, ..token });
         Ok(Applied::Admitted(id))
     }
+}
+
+/// Refuses a node that asks again, but for another role than it got.
+fn other_role(id: NodeId, node: &Node) -> Refusal {
+    let (role, flag) =
+        if node.is_witness { ("a witness", "with") } else { ("a full node", "without") };
+    let reason = format!(
+        "node {id} was admitted as {role}; finish its join {flag} --witness, or remove it, empty its \
+         data directory and join again"
+    );
+    Refusal::NodeInvalid(reason.into())
 }
 
 /// Checks that no other node is at `address`.

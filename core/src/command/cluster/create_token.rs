@@ -23,6 +23,8 @@ pub struct CreateToken {
     pub for_ms: u64,
     /// How many nodes it admits.
     pub uses: u32,
+    /// Whether it admits only witnesses.
+    pub for_witness: bool,
 }
 
 impl CreateToken {
@@ -32,7 +34,7 @@ impl CreateToken {
 
 impl Apply for CreateToken {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
-        let Self { token: id, ref public_key, for_ms, uses } = *self;
+        let Self { token: id, ref public_key, for_ms, uses, for_witness } = *self;
         check_key(public_key)?;
         if for_ms == 0 || for_ms > TOKEN_MS_MAX || uses == 0 || uses > NODES_MAX {
             return Err(Refusal::TokenMalformed);
@@ -49,7 +51,8 @@ impl Apply for CreateToken {
             state.nodes.tokens.remove(&oldest.ok_or(too_many)?);
         }
         let (expires, issuer) = (state.capped_expiry(at.issuer, at.now.plus_ms(for_ms)), at.issuer);
-        let token = JoinToken { public_key: public_key.clone(), expires, uses_left: uses, issuer };
+        let public_key = public_key.clone();
+        let token = JoinToken { public_key, expires, uses_left: uses, issuer, for_witness };
         state.nodes.tokens.insert(id, token);
         Ok(())
     }

@@ -18,8 +18,8 @@ use crate::user::enrolment::Enrolments;
 /// Makes another data key the current one. Secrets that are sealed under the earlier key are refused
 /// from then on.
 ///
-/// All members of the cluster must hold it, and nobody else: a node that joined meanwhile could open
-/// nothing, and a removed node must not know it.
+/// All full nodes of the cluster must hold it, and nobody else: a node that joined meanwhile could
+/// open nothing, and neither a removed node nor a witness may know it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UseKey {
     /// The key.
@@ -47,7 +47,7 @@ impl Apply for UseKey {
         if generation != keys.generation.saturating_add(1) || keys.current == Some(key) {
             return Err(Refusal::DataKeyReplaced);
         }
-        let present: BTreeSet<NodeId> = state.nodes.present().map(|(id, _)| id).collect();
+        let present: BTreeSet<NodeId> = state.nodes.full().map(|(id, _)| id).collect();
         let holders = holders.iter().copied().collect();
         let mut differing = present.symmetric_difference(&holders);
         if let Some(&node) = differing.next().filter(|_| !Mutant::UseUnheldKey.is_active()) {

@@ -58,6 +58,35 @@ fn a_node_is_known_to_the_token_that_admitted_it_and_to_no_other() {
 }
 
 #[test]
+fn a_token_for_a_witness_admits_no_full_node() {
+    let mut replica = founded();
+    let Command::CreateToken(token) = create_token(1, 2) else { panic!("a token") };
+    assert_eq!(replica.apply(CreateToken { for_witness: true, ..token }.into()), Applied::Done);
+    let is_refused = |applied| matches!(applied, Applied::Refused(Refusal::NodeInvalid(_)));
+    assert!(is_refused(replica.apply(admit(1, 2, "b:7400"))));
+    for _ in 0..2 {
+        assert_eq!(replica.apply(admit_witness(1, 2, "b:7400")), Applied::Admitted(2));
+    }
+    assert!(is_refused(replica.apply(admit(1, 2, "b:7400"))), "the witness asks again");
+    assert!(is_refused(replica.apply(admit(1, 3, "c:7400"))), "it asks with another key");
+    assert_eq!(replica.apply(admit_witness(1, 3, "c:7400")), Applied::Admitted(3));
+}
+
+#[test]
+fn a_witness_uses_up_a_token_for_full_nodes_and_no_node_changes_its_role() {
+    let mut replica = founded();
+    replica.apply(create_token(1, 5));
+    assert_eq!(replica.apply(admit(1, 2, "b:7400")), Applied::Admitted(2));
+    assert_eq!(replica.apply(admit_witness(1, 3, "c:7400")), Applied::Admitted(3));
+    refuses(&mut replica, admit(1, 4, "d:7400"), Refusal::TokenUsed);
+    for again in [admit(1, 3, "c:7400"), admit_witness(1, 2, "b:7400")] {
+        let applied = replica.apply(again);
+        assert!(matches!(applied, Applied::Refused(Refusal::NodeInvalid(_))), "{applied:?}");
+    }
+    assert_eq!(replica.apply(admit_witness(1, 3, "c:7400")), Applied::Admitted(3));
+}
+
+#[test]
 fn a_token_lapses_and_can_be_taken_back() {
     let mut replica = founded();
     replica.apply(create_token(1, 1));
@@ -112,6 +141,7 @@ fn only_a_token_that_lapsed_makes_room_for_another() {
             public_key: id.into(),
             for_ms: if n == 7 { 1_000 } else { 3_600_000 },
             uses: 1,
+            for_witness: false,
         }
         .into()
     };

@@ -237,8 +237,9 @@ async fn joining(cx: &ConsoleRequest, leaving: Option<u64>) -> Result<Card, Page
         .iter()
         .filter(|member| Some(member.node) != leaving)
         .min_by_key(|member| member.state != MemberState::Ready);
-    let token =
-        cx.call(AddJoinToken { body: TokenSpec { seconds: TOKEN_SECONDS, uses: 1 } }).await?;
+    let token = cx
+        .call(AddJoinToken { body: TokenSpec { seconds: TOKEN_SECONDS, uses: 1, witness: false } })
+        .await?;
     let text = format!(
         "watchword join {} --token {}",
         contact.map_or("ADDRESS", |member| &member.address),

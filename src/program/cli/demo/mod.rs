@@ -193,7 +193,7 @@ fn start(
     match founder {
         None => drop(small_runtime()?.block_on(node::init(&config, &node::Naming::default()))?),
         Some(founder) => {
-            let spec = TokenSpec { seconds: 60, uses: 1 };
+            let spec = TokenSpec { seconds: 60, uses: 1, witness: false };
             let token =
                 Connection::open_node(&founder.config)?.call(AddJoinToken { body: spec })?;
             let (address, token) = (founder.config.peers.advertised(), token.token.parse()?);

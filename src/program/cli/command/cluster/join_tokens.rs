@@ -23,7 +23,9 @@ pub(crate) enum TokenCommand {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword token create --uses 2 --for 2h")]
+#[command(
+    after_help = "Examples:\n  watchword token create --uses 2 --for 2h\n  watchword token create --witness"
+)]
 pub(crate) struct CreateArgs {
     /// How many nodes may join with it
     #[arg(long, default_value_t = 1)]
@@ -31,6 +33,9 @@ pub(crate) struct CreateArgs {
     /// How long it is valid
     #[arg(long = "for", value_name = "TIME", default_value = "1h", value_parser = humantime::parse_duration)]
     time: Duration,
+    /// Admit only a witness: nobody can get the data key with this token
+    #[arg(long)]
+    witness: bool,
     #[command(flatten)]
     node: NodeArgs,
     #[command(flatten)]
@@ -49,7 +54,8 @@ pub(crate) struct RevokeArgs {
 pub(crate) fn run(command: TokenCommand) -> Done {
     match command {
         TokenCommand::Create(args) => {
-            let spec = TokenSpec { seconds: args.time.as_secs(), uses: args.uses };
+            let spec =
+                TokenSpec { seconds: args.time.as_secs(), uses: args.uses, witness: args.witness };
             let token = args.node.call(AddJoinToken { body: spec })?;
             match args.format.format {
                 Format::Json => print_json(&token),
@@ -64,9 +70,10 @@ pub(crate) fn run(command: TokenCommand) -> Done {
             let tokens = args.node.call(ListJoinTokens {})?;
             args.format.print(&tokens, |tokens| {
                 let row = |token: &TokenView| {
-                    [token.id.clone(), token.uses_left.to_string(), token.expires.clone()]
+                    let admits = if token.witness { "witnesses" } else { "any node" }.to_owned();
+                    [token.id.clone(), token.uses_left.to_string(), token.expires.clone(), admits]
                 };
-                let mut table = table(&["ID", "USES LEFT", "EXPIRES"]);
+                let mut table = table(&["ID", "USES LEFT", "EXPIRES", "ADMITS"]);
                 table.add_rows(tokens.iter().map(row));
                 table
             })

@@ -217,7 +217,7 @@ pub(crate) fn replace(args: &ReplaceArgs) -> Done {
     let node = Connection::open(&args.node)?;
     let members = node.call(ListMembers { query: MemberQuery::default() })?;
     // Make the token first. Then the removed node can be replaced even if a later step fails.
-    let spec = TokenSpec { seconds: REPLACEMENT_SECONDS, uses: 1 };
+    let spec = TokenSpec { seconds: REPLACEMENT_SECONDS, uses: 1, witness: false };
     let token = node.call(AddJoinToken { body: spec })?;
     let removal = node.call(RemoveMember { id: args.id })?;
     let other =
