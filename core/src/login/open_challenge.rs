@@ -205,6 +205,16 @@ impl OpenChallenges {
         all.map(|(&(_, request), ())| request)
     }
 
+    /// Returns the users whose logins have opened or changed since `earlier`. It skips the
+    /// parts that both copies share.
+    pub fn users_asked_since(&self, earlier: &Self) -> Vec<UserId> {
+        let mut users = Vec::new();
+        self.by_id.for_each_change(&earlier.by_id, |_, _, now| {
+            users.extend(now.and_then(|open| open.unanswered.user));
+        });
+        users
+    }
+
     /// Returns the challenges that have expired at `now`, the oldest first.
     pub fn expired(&self, now: Timestamp) -> impl Iterator<Item = ChallengeId> {
         let all = self.by_expiry.iter();
