@@ -8,6 +8,7 @@
 //! * [`rng`]: random numbers that follow from the run's seed.
 //! * [`wait`]: waits for other processes.
 //! * [`lab`]: hosts, with everything that can break.
+//! * [`site`]: the sites of a cluster, and the turns in which they fail.
 //! * [`nemesis`]: the faults, their schedule, and their evidence.
 //! * [`client`]: the protocols of the product's users.
 //! * [`db`]: the cluster under test.
@@ -38,6 +39,7 @@ pub mod run;
 pub mod runner;
 #[cfg(test)]
 mod sample;
+pub mod site;
 pub mod suite;
 pub mod wait;
 pub mod workload;

@@ -84,12 +84,14 @@ impl Circumstances<'_> {
             begun: now(),
             watchword,
             nodes: run.nodes,
+            sites: run.sites.clone(),
             seconds: run.seconds,
             workloads,
             nemeses,
             pace: run.pace,
             heal_seconds: run.heal_seconds,
             routes: run.routes(seed),
+            hurried: run.hurried,
             plan: Default::default(),
         };
         options.plan = run::plan(&options)?;
@@ -212,9 +214,10 @@ impl Display {
         }
         let word = results.verdict.word();
         println!("{word:8} {:28} {}", label(job), job.dir.display());
-        // The waits are the result of a run over distance, also if it is valid.
-        let is_shown =
-            |one: &&Finding| one.validity != Validity::Valid || one.checker.starts_with("progress");
+        // The waits are the result of a run over distance or sites, also if it is valid.
+        let has_waits =
+            |one: &Finding| one.checker.starts_with("progress") || one.checker == "sites";
+        let is_shown = |one: &&Finding| one.validity != Validity::Valid || has_waits(one);
         for finding in results.findings.iter().filter(is_shown) {
             println!(
                 "         {:8} {}: {}",

@@ -17,11 +17,12 @@ use crate::rng::Rng;
 use crate::workload;
 
 /// The suites that are part of the program.
-pub const SHIPPED: [(&str, &str); 8] = [
+pub const SHIPPED: [(&str, &str); 9] = [
     ("change", include_str!("../suites/change.toml")),
     ("smoke", include_str!("../suites/smoke.toml")),
     ("ci", include_str!("../suites/ci.toml")),
     ("distance", include_str!("../suites/distance.toml")),
+    ("sites", include_str!("../suites/sites.toml")),
     ("power", include_str!("../suites/power.toml")),
     ("soak", include_str!("../suites/soak.toml")),
     ("release", include_str!("../suites/release.toml")),
@@ -48,6 +49,9 @@ pub struct Run {
     /// Number of nodes.
     #[serde(default = "five")]
     pub nodes: usize,
+    /// The numbers of full nodes at two sites. With this, the last node is a witness at a third.
+    #[serde(default)]
+    pub sites: Vec<usize>,
     /// Seconds with faults.
     pub seconds: u64,
     /// The possible workloads.
@@ -75,6 +79,9 @@ pub struct Run {
     /// Whether the seed chooses the round trip and the rate of each link from these lists.
     #[serde(default)]
     pub links_drawn: bool,
+    /// Whether the nodes take snapshots often although the run names round trips.
+    #[serde(default)]
+    pub hurried: bool,
 }
 
 fn five() -> usize {
@@ -129,6 +136,13 @@ impl Run {
             let known = nemesis::list().any(|known| known == name);
             ensure!(known, "run {:?}: there is no nemesis {name:?}", self.name);
         }
+        let fit = |one: usize, other: usize| one.min(other) > 0 && one + other + 1 == self.nodes;
+        ensure!(
+            self.sites.is_empty() || matches!(self.sites[..], [one, other] if fit(one, other)),
+            "run {:?}: `sites` are two numbers that leave one of the {} nodes for the witness",
+            self.name,
+            self.nodes
+        );
         let (min, max) = self.pace;
         ensure!(
             PACE_MIN <= min && min <= max,

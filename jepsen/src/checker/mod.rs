@@ -28,6 +28,7 @@ pub mod progress;
 pub mod refusal;
 pub mod register;
 pub mod session;
+pub mod sites;
 pub mod verdicts;
 pub mod wgl;
 pub mod zones;
@@ -273,6 +274,7 @@ fn judge(
             Ok(availability::check(events, operations, *bound_ms))
         }
         Checker::Progress { bound_ms } => Ok(progress::check(events, operations, *bound_ms)),
+        Checker::Sites { bound_ms } => Ok(sites::check(events, operations, *bound_ms)),
         Checker::Refusal => Ok(refusal::check(events)),
         Checker::Coverage { required } => Ok(coverage::check(events, required)),
         Checker::Logs { paths, excuses } => Ok(logs::check(events, paths, excuses)),

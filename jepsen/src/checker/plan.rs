@@ -94,6 +94,11 @@ pub enum Checker {
         /// The longest wait of a login, in milliseconds.
         bound_ms: u64,
     },
+    /// [`super::sites`].
+    Sites {
+        /// The longest time from the failure of a site to the next accept, in milliseconds.
+        bound_ms: u64,
+    },
     /// [`super::digest`].
     Digest,
     /// [`super::refusal`].
@@ -153,6 +158,7 @@ impl fmt::Display for Check {
             Checker::Session => "session",
             Checker::Availability { .. } => "availability",
             Checker::Progress { .. } => "progress",
+            Checker::Sites { .. } => "sites",
             Checker::Digest => "digest",
             Checker::Refusal => "refusal",
             Checker::Coverage { .. } => "coverage",

@@ -28,6 +28,7 @@ use crate::client::metrics;
 use crate::client::phone::Phone;
 use crate::client::program::Program;
 use crate::lab::Lab;
+use crate::site::Site;
 use crate::wait;
 use certificate::Certificate;
 use node::Node;
@@ -80,6 +81,7 @@ pub struct Db {
     timing: Timing,
     lab: Arc<Lab>,
     nodes: Vec<Node>,
+    sites: Vec<Site>,
     program: PathBuf,
     dir: PathBuf,
     certificate: Certificate,
@@ -91,17 +93,26 @@ impl Db {
     ///
     /// # Errors
     /// When the files cannot be written.
-    pub fn new(lab: Arc<Lab>, program: &Path, dir: &Path, timing: Timing) -> Result<Self> {
+    pub fn new(
+        lab: Arc<Lab>,
+        program: &Path,
+        dir: &Path,
+        timing: Timing,
+        sites: Vec<Site>,
+    ) -> Result<Self> {
         fs::create_dir_all(dir)?;
         let addresses = (0..lab.hosts()).map(|host| Ok(lab.address(host)?.into()));
         let certificate = Certificate::make(dir, &addresses.collect::<Result<Vec<_>>>()?)?;
-        let nodes =
-            (0..lab.hosts()).map(|host| Node::new(&lab, host, dir, program, &certificate, timing));
+        let nodes = (0..lab.hosts()).map(|host| {
+            let site = sites.iter().find(|site| site.hosts.contains(&host)).cloned();
+            Node::new(&lab, host, dir, program, &certificate, timing, site)
+        });
         let nodes = nodes.collect::<Result<_>>()?;
         Ok(Self {
             timing,
             lab,
             nodes,
+            sites,
             program: program.to_owned(),
             dir: dir.to_owned(),
             certificate,
@@ -125,19 +136,16 @@ impl Db {
             let set = admin.run(&["settings", "set", key, value])?;
             set.error().map_or(Ok(()), |error| Err(anyhow!("settings set {key}: {error}")))?;
         }
-        if !others.is_empty() {
-            let uses = others.len().to_string();
-            let token = admin.json(&["token", "create", "--uses", &uses])?;
-            let token = text(&token, "token")?;
-            for node in others {
-                node.will_join(first.peers(), token);
-            }
-            // At the same time: a node that joins waits by itself until it can.
-            self.on_each(&(1..self.nodes.len()).collect::<Vec<_>>(), |host| {
-                self.node(host)?.start(&self.lab)
-            })?;
+        for node in others {
+            let witness = node.is_witness().then_some("--witness");
+            let create: Vec<_> = ["token", "create"].into_iter().chain(witness).collect();
+            node.will_join(first.peers(), text(&admin.json(&create)?, "token")?);
         }
-        let voters = self.nodes.len();
+        // At the same time: a node that joins waits by itself until it can.
+        self.on_each(&(1..self.hosts()).collect::<Vec<_>>(), |host| {
+            self.node(host)?.start(&self.lab)
+        })?;
+        let voters = self.hosts();
         wait::until(FORM_TIMEOUT, || self.has_voters(voters)).context("the cluster did not form")
     }
 
@@ -188,8 +196,13 @@ impl Db {
         self.timing
     }
 
-    /// How many nodes there are.
+    /// How many nodes serve clients. They have the first hosts.
     pub fn size(&self) -> usize {
+        self.nodes.iter().filter(|node| !node.is_witness()).count()
+    }
+
+    /// How many nodes there are, a witness included.
+    pub fn hosts(&self) -> usize {
         self.nodes.len()
     }
 
@@ -205,7 +218,7 @@ impl Db {
 
     /// The RADIUS addresses of the nodes, by host.
     pub fn radius(&self) -> Vec<SocketAddr> {
-        self.nodes.iter().map(Node::radius).collect()
+        self.nodes.iter().take(self.size()).map(Node::radius).collect()
     }
 
     /// The LDAP address of the node on `host`.

@@ -18,6 +18,7 @@ use super::Timing;
 use super::certificate::Certificate;
 use crate::client::admin::Admin;
 use crate::lab::{Lab, Process};
+use crate::site::Site;
 use crate::wait;
 
 /// How long a node may take until its socket answers: a debug build replays a log slowly.
@@ -39,6 +40,7 @@ const HTTPS_PORT: u16 = 8443;
 pub(super) struct Node {
     host: usize,
     name: String,
+    site: Option<Site>,
     address: IpAddr,
     /// The directory on the disk that faults can hit.
     disk: PathBuf,
@@ -76,6 +78,7 @@ impl Node {
         program: &Path,
         certificate: &Certificate,
         timing: Timing,
+        site: Option<Site>,
     ) -> Result<Self> {
         let name = lab.name(host)?.to_owned();
         let dir = dir.join(&name);
@@ -84,6 +87,7 @@ impl Node {
         let node = Self {
             host,
             name,
+            site,
             address: lab.address(host)?.into(),
             disk,
             config: dir.join("watchword.toml"),
@@ -105,20 +109,50 @@ impl Node {
             ),
         };
         let (data, key) = (self.data(), self.disk.join("data.key"));
-        format!(
-            "data_dir = {data:?}\n\n[key]\nkey_file = {key:?}\n\n\
-             [peers]\nlisten = \"{address}:{PEERS_PORT}\"\nadvertise = \"{peers}\"\n\n\
+        let address = self.address;
+        let of_full_node = format!(
+            "[key]\nkey_file = {key:?}\n\n\
              [radius]\nlisten = [\"{address}:{RADIUS_PORT}\"]\n\n\
              [ldap]\nlisten = [\"{address}:{LDAP_PORT}\"]\ntls_listen = []\n\n\
              [https]\nlisten = \"{address}:{HTTPS_PORT}\"\n\
-             certificate_file = {certificate:?}\nkey_file = {certificate_key:?}\n\n\
-             [metrics]\nlisten = \"{address}:{METRICS_PORT}\"\n\n\
-             [log]\nformat = \"json\"\n{raft}",
-            address = self.address,
-            peers = self.peers(),
+             certificate_file = {certificate:?}\nkey_file = {certificate_key:?}\n\n",
             certificate = shown.file,
             certificate_key = shown.key,
+        );
+        let of_full_node = if self.is_witness() { "" } else { &of_full_node };
+        format!(
+            "data_dir = {data:?}\n\n{of_full_node}\
+             [peers]\nlisten = \"{address}:{PEERS_PORT}\"\nadvertise = \"{peers}\"\n\n\
+             [metrics]\nlisten = \"{address}:{METRICS_PORT}\"\n\n\
+             [log]\nformat = \"json\"\n{raft}",
+            peers = self.peers(),
         )
+    }
+
+    /// Whether it is a witness.
+    pub(super) fn is_witness(&self) -> bool {
+        self.site.as_ref().is_some_and(|site| site.is_witness)
+    }
+
+    /// The flags of `init` and `join` that say where it stands, and what it is.
+    fn placement(&self) -> Vec<&str> {
+        let site = self.site.iter().flat_map(|site| ["--name", &self.name, "--site", site.name]);
+        site.chain(self.is_witness().then_some("--witness")).collect()
+    }
+
+    /// Counts how often `text` is in the logs of all its starts.
+    pub(super) fn times_logged(&self, text: &str) -> Result<u64> {
+        let starts = self.inner().starts;
+        let count = |start| {
+            let log = fs::read(self.log(start))?;
+            anyhow::Ok(String::from_utf8_lossy(&log).matches(text).count() as u64)
+        };
+        (1..=starts).map(count).sum()
+    }
+
+    /// The log of its start with this number.
+    fn log(&self, start: usize) -> PathBuf {
+        self.logs.join(format!("start-{start:03}.log"))
     }
 
     /// The name of a host, such as `n1` for host 0.
@@ -193,7 +227,8 @@ impl Node {
 
     /// Makes it the first node of a new cluster.
     pub(super) fn init(&self) -> Result<()> {
-        let made = self.admin().without_timeout().run(&["init"])?;
+        let made =
+            self.admin().without_timeout().run(&[vec!["init"], self.placement()].concat())?;
         made.error().map_or(Ok(()), |error| bail!("init: {error}"))
     }
 
@@ -286,10 +321,12 @@ impl Node {
         inner.note_end();
         inner.is_drained = false;
         inner.starts += 1;
-        let log = self.logs.join(format!("start-{:03}.log", inner.starts));
+        let log = self.log(inner.starts);
         let mut command = lab.command(self.host, &self.program)?;
         match &inner.joining {
-            Some((address, token)) => command.args(["join", address, "--token", token]),
+            Some((address, token)) => {
+                command.args(["join", address, "--token", token]).args(self.placement())
+            }
             None => command.arg("serve"),
         };
         command.arg("--config").arg(&self.config).env_remove("WATCHWORD_CONFIG");

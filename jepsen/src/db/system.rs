@@ -9,10 +9,13 @@ use serde_json::Value;
 use super::node::{ORDER_TIMEOUT, SNAPSHOT_AFTER};
 use super::{Db, text};
 use crate::nemesis::System;
+use crate::site::Site;
 use crate::wait;
 
 /// How long a new node may take until it votes.
 const VOTE_TIMEOUT: Duration = Duration::from_secs(45);
+/// Part of the line that a witness logs when it has won an election.
+const WITNESS_LEADS: &str = "the witness leads";
 
 impl System for Db {
     fn leader(&self) -> Option<usize> {
@@ -28,6 +31,14 @@ impl System for Db {
             }
         }
         Err(why)
+    }
+
+    fn sites(&self) -> &[Site] {
+        &self.sites
+    }
+
+    fn times_led_as_witness(&self, host: usize) -> Result<u64> {
+        self.node(host)?.times_logged(WITNESS_LEADS)
     }
 
     fn pid(&self, host: usize) -> Option<u32> {

@@ -7,7 +7,7 @@
 //! * [`system`]: what a nemesis needs of the cluster under test.
 //! * [`field`]: where faults act, which hosts they may hit, and how long they wait for evidence.
 //! * [`schedule`]: many faults, one after the other and at the same time.
-//! * the faults: network, processes, power, clocks, disks, membership.
+//! * the faults: network, processes, power, clocks, disks, membership, sites.
 
 mod churn;
 mod clock;
@@ -23,6 +23,7 @@ mod pause;
 mod power;
 mod rolling;
 pub mod schedule;
+mod sites_in_turn;
 mod snapshot;
 pub mod system;
 mod wrong_day;
@@ -36,6 +37,7 @@ pub use schedule::{Action, Schedule};
 pub use system::System;
 
 use crate::rng::Rng;
+use crate::site;
 use field::Target;
 
 /// The outcome of the start or the stop of a fault.
@@ -106,6 +108,11 @@ pub trait Nemesis: Send {
     /// # Errors
     /// When the laboratory fails, or a node does not come back.
     fn stop(&mut self, field: &Field) -> Result<Outcome>;
+
+    /// Whether it has caused all the faults that it has. Most never have.
+    fn is_finished(&self) -> bool {
+        false
+    }
 }
 
 /// The name of a nemesis, and the function that makes it.
@@ -156,6 +163,7 @@ const ALL: &[Entry] = &[
     ("damage-flip", || Box::new(damage::Damage::new(damage::Kind::Flip))),
     ("damage-truncate", || Box::new(damage::Damage::new(damage::Kind::Truncate))),
     ("rolling-restart", || Box::new(rolling::Rolling)),
+    (site::IN_TURN, || Box::new(sites_in_turn::SitesInTurn::default())),
 ];
 
 /// Returns the names of all nemeses.

@@ -74,7 +74,7 @@ impl Schedule {
 
     /// Runs the schedule, tells `report` the outcome of each step, and returns the faults that are
     /// left. Each nemesis has a thread of its own, so that a fault may begin in the middle of
-    /// another.
+    /// another. The schedule ends early when all nemeses are finished.
     ///
     /// A step that fails is only reported: the workload and the schedule continue.
     ///
@@ -105,7 +105,9 @@ impl Schedule {
             // Wait for all threads, even if the first one has panicked.
             threads.into_iter().map(thread::ScopedJoinHandle::join).collect::<Vec<_>>()
         });
-        wait::pause(self.length.saturating_sub(begun.elapsed()));
+        if cast.is_empty() || cast.iter().any(|(_, player)| !player.nemesis.is_finished()) {
+            wait::pause(self.length.saturating_sub(begun.elapsed()));
+        }
         let players = cast.into_iter().map(|(_, player)| player).collect();
         let has_panicked = ended.iter().any(std::result::Result::is_err);
         Ok(Faults { players, has_panicked, field })
@@ -159,7 +161,7 @@ impl Player<'_> {
     /// be over already, it is left out: it would count without having an effect.
     fn play(&mut self, windows: &[(Duration, Duration)], begun: Instant, length: Duration) {
         for (begin, end) in windows {
-            if begun.elapsed() >= *end {
+            if begun.elapsed() >= *end || self.nemesis.is_finished() {
                 continue;
             }
             wait::pause(begin.saturating_sub(begun.elapsed()));

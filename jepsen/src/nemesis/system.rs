@@ -8,6 +8,8 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 
+use crate::site::Site;
+
 /// What an administrator can ask the cluster, and do to it.
 pub trait System: Sync {
     /// Returns the leader, if there is one.
@@ -18,6 +20,15 @@ pub trait System: Sync {
     /// # Errors
     /// When no node answers.
     fn members(&self) -> Result<Vec<usize>>;
+
+    /// Returns the sites. Empty if the cluster has none.
+    fn sites(&self) -> &[Site];
+
+    /// Returns how often the witness on `host` has won an election.
+    ///
+    /// # Errors
+    /// When its logs cannot be read.
+    fn times_led_as_witness(&self, host: usize) -> Result<u64>;
 
     /// Returns the process id of the node on `host`, if it runs.
     fn pid(&self, host: usize) -> Option<u32>;

@@ -99,10 +99,10 @@ fn applied(db: &Db) -> impl Iterator<Item = u64> {
 /// Checks that all nodes vote and are ready.
 fn is_right(stage: &Stage<'_>) -> Result<()> {
     let db = stage.db;
-    (0..db.size()).try_for_each(|host| db.ready(host))?;
+    (0..db.hosts()).try_for_each(|host| db.ready(host))?;
     let voters = db.members()?.len();
-    if voters != db.size() {
-        bail!("{voters} of {} nodes vote", db.size());
+    if voters != db.hosts() {
+        bail!("{voters} of {} nodes vote", db.hosts());
     }
     Ok(())
 }

@@ -33,6 +33,7 @@ use crate::nemesis::schedule::{Faults, Pace, Report};
 use crate::nemesis::{Action, Field, Outcome, Schedule};
 use crate::report::{self, RunSummary};
 use crate::rng::Rng;
+use crate::site::{self, Site};
 use crate::workload::{self, COLUMNS, Stage, Workload};
 
 /// The fault at the end of a run, after the clients have stopped, if a workload wants it. The
@@ -68,6 +69,9 @@ const WRONG_DAYS: [&str; 2] = ["day-one", "day-all"];
 /// trip.
 const FAILOVER_MS: u64 = 1_200;
 const FAILOVER_TRIPS: u64 = 10;
+/// How long logins may stop when a site fails. The other site may just have been cut off itself: then
+/// its connections must recover first, and the witness must ship a snapshot.
+const SITE_FAILOVER_MS: u64 = 25_000;
 /// How often the run reports its progress.
 const PROGRESS: Duration = Duration::from_secs(1);
 
@@ -78,7 +82,7 @@ const PROGRESS: Duration = Duration::from_secs(1);
 pub fn plan(options: &Options) -> Result<Plan> {
     let mut checks = Vec::new();
     for workload in cast(options)? {
-        checks.extend(workload.checks(options.nodes));
+        checks.extend(workload.checks(options.full_nodes()));
     }
     let mut required: Vec<String> = options.nemeses.clone();
     if has_ending(options) {
@@ -94,7 +98,9 @@ pub fn plan(options: &Options) -> Result<Plan> {
         Excuse::new(&DAMAGES, &DAMAGE_ERRORS),
         Excuse::new(&WRONG_DAYS, &WRONG_DAY_ERRORS),
     ];
-    if let Some(longest) = options.routes.iter().map(|route| route.round_trip_ms).max()
+    if options.nemeses.iter().any(|name| name == site::IN_TURN) {
+        checks.push(Check::new("", Checker::Sites { bound_ms: SITE_FAILOVER_MS }));
+    } else if let Some(longest) = options.routes.iter().map(|route| route.round_trip_ms).max()
         && options.workloads.iter().any(|name| name == "steady")
     {
         let bound_ms = FAILOVER_MS + FAILOVER_TRIPS * longest;
@@ -148,8 +154,10 @@ fn act(
     let rng = Rng::new(options.seed);
     let lab = Arc::new(Lab::build(options.nodes, options.seed, &work.0)?);
     options.routes.iter().for_each(|route| lab.switch().lay(*route));
-    let timing = if options.routes.is_empty() { Timing::Hurried } else { Timing::Default };
-    let db = Db::new(Arc::clone(&lab), &options.watchword, &dir.join(NODES), timing)?;
+    let is_hurried = options.hurried || options.routes.is_empty();
+    let timing = if is_hurried { Timing::Hurried } else { Timing::Default };
+    let sites = Site::all(&options.sites);
+    let db = Db::new(Arc::clone(&lab), &options.watchword, &dir.join(NODES), timing, sites)?;
     let recorder = Recorder::create(history)?;
     let done = go_through(options, &lab, &db, &recorder, &rng, progress, own);
     own.push(liveness::undisturbed(&db));

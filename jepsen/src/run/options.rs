@@ -31,6 +31,9 @@ pub struct Options {
     pub watchword: PathBuf,
     /// Number of nodes.
     pub nodes: usize,
+    /// The numbers of full nodes at two sites. Empty if the run has no sites, and no witness.
+    #[serde(default)]
+    pub sites: Vec<usize>,
     /// Seconds with faults.
     pub seconds: u64,
     /// The workloads, all at the same time.
@@ -44,6 +47,9 @@ pub struct Options {
     /// The distances between the hosts. Empty if the run is not about distance.
     #[serde(default)]
     pub routes: Vec<Route>,
+    /// Whether the nodes take snapshots often although there are routes.
+    #[serde(default)]
+    pub hurried: bool,
     /// The checks of its history.
     pub plan: Plan,
 }
@@ -68,6 +74,11 @@ impl Options {
         let file =
             fs::File::create_new(dir.join(FILE)).with_context(|| dir.display().to_string())?;
         Ok(serde_json::to_writer_pretty(file, self)?)
+    }
+
+    /// Returns the number of nodes that are no witness.
+    pub fn full_nodes(&self) -> usize {
+        self.nodes - usize::from(!self.sites.is_empty())
     }
 
     /// Returns the command that repeats the run.

@@ -31,8 +31,8 @@ fn every_nemesis_acts_and_is_undone(dir: &Path) {
     let toy = Toy::start(&lab);
     let field = Field::new(&lab, &toy);
     let mut rng = Rng::new(7);
-    // The toy cluster cannot change its leader.
-    for name in list().filter(|name| *name != "leader-transfer") {
+    // The toy cluster cannot change its leader, and has no sites.
+    for name in list().filter(|name| !["leader-transfer", "sites-in-turn"].contains(name)) {
         let mut nemesis = by_name(name).expect("it exists");
         let start = nemesis.start(&field, &mut rng).expect("started");
         let stop = nemesis.stop(&field).expect("stopped");

@@ -17,6 +17,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use anyhow::{Context, Result, ensure};
 use watchword_jepsen::lab::{Lab, Process};
 use watchword_jepsen::nemesis::System;
+use watchword_jepsen::site::Site;
 use watchword_jepsen::wait;
 
 /// The argument with which this program is a node. The next ones are: store, beat, whether it
@@ -101,6 +102,14 @@ impl System for Toy<'_> {
 
     fn members(&self) -> Result<Vec<usize>> {
         Ok(self.members.lock().expect("members").iter().copied().collect())
+    }
+
+    fn sites(&self) -> &[Site] {
+        &[]
+    }
+
+    fn times_led_as_witness(&self, _host: usize) -> Result<u64> {
+        Ok(0)
     }
 
     fn pid(&self, host: usize) -> Option<u32> {
