@@ -11,6 +11,7 @@
 //! * `transfer`: how a node gets the snapshot, the log and the archive, also over a slow link
 //! * `member`: who is a member, who leads, and who is fit to serve
 //! * `time`: whether this node may trust its clock
+//! * `witness`: a member that stores and votes, and can read nothing
 //!
 //! `timeouts` says how long any of them waits for another node.
 
@@ -42,6 +43,7 @@ mod tests;
 mod time;
 mod timeouts;
 mod transfer;
+mod witness;
 
 pub use blocking::off_thread;
 pub use history::{HistoryKey, TombstoneKeySource, read_record};
@@ -56,13 +58,16 @@ pub use member::quorum_check::QuorumCheck;
 pub use member::recovery::{SurvivingStore, create_from, create_in_memory_from, recover, remains};
 pub use member::split_brain::{RecoveryStatus, RunningNode, running_nodes};
 pub use open::{NoLeader, ServeError, ShutdownError, SnapshotFailed};
-pub use options::{ClockSyncCheck, KeyStore, Options, SNAPSHOT_AFTER_ENTRIES, Timing};
+pub use options::{
+    ClockSyncCheck, KeyStore, Opener, Options, SNAPSHOT_AFTER_ENTRIES, Sealer, Timing,
+};
 pub use peer::cert_verifier::verify_ignoring_dates;
 pub use peer::key_distribution::KeyDistributionError;
 pub use peer::message::read_as_every_message;
 pub use peer::remote_management::ManagementError;
 pub use peer::transport::{
-    Bearer, Caller, ConnectionMark, Credentials, Transport, TransportError, node_name,
+    Bearer, Caller, ConnectionMark, Credentials, Transport, TransportError, is_witness_certificate,
+    node_name, witness_name,
 };
 pub use propose::{ProposeError, Proposed};
 pub use raft_types::NodeId;
@@ -71,6 +76,7 @@ pub use status::{Member, Role, Status};
 pub use storage::OpenError;
 pub use transfer::progress::{DataKind, DataTransfer};
 pub use watchword_archive::{Defect, DefectKind, Error as HistoryError, Order, Verification};
+pub use witness::kind::NodeKind;
 
 /// A handle to this node's replica. Clones are cheap and share it.
 #[derive(Clone)]

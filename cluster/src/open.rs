@@ -50,6 +50,7 @@ use crate::state_machine::StateMachine;
 use crate::status::is_sole_voter;
 use crate::storage::OpenError;
 use crate::transfer::spool::Spool;
+use crate::witness::allow_list::CheckedRoutes;
 use crate::{
     Cluster, Inner, history, history_signature, history_upkeep, options, storage, transfer,
 };
@@ -163,13 +164,14 @@ impl Cluster {
         let service = PeerServer::new(PeerService(self.clone()))
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
             .max_encoding_message_size(MESSAGE_BYTES_MAX);
+        let routes = routes.add_service(service).prepare();
+        let routes = CheckedRoutes { routes, own_kind: self.inner.network.own_kind() };
         let server = tonic::transport::Server::builder()
             .initial_stream_window_size(STREAM_WINDOW)
             .initial_connection_window_size(CONNECTION_WINDOW)
             .http2_keepalive_interval(Some(PING_AFTER))
             .http2_keepalive_timeout(Some(PING_TIMEOUT))
-            .add_routes(routes.add_service(service))
-            .serve_with_incoming_shutdown(streams, stop);
+            .serve_with_incoming_shutdown(routes, streams, stop);
         self.inner.served.notify_one();
         let served = server.await.map_err(ServeError::Server);
         // The server has dropped the streams, so the port is free when this returns.

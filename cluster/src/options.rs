@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use openraft::{Config, SnapshotPolicy};
+use watchword_core::data_key::DataKeys;
 use watchword_core::mutant::Mutant;
 use watchword_core::time::Timestamp;
 
@@ -30,6 +31,14 @@ const BATCH_ENTRIES_MAX: u64 = 4_096;
 
 /// Stores a key that another member hands to this node. Returns the reason if it cannot. May block.
 pub type KeyStore = Arc<dyn Fn(&[u8]) -> Result<(), String> + Send + Sync>;
+
+/// Encrypts data for a witness, under the current one of the data keys. The result must open only
+/// for the same 16 bytes, which name the data's place in the log. It begins with the key's header
+/// (see `KeyId::split`). Returns the reason if it cannot. Must not block.
+pub type Sealer = Arc<dyn Fn(&DataKeys, [u8; 16], &[u8]) -> Result<Vec<u8>, String> + Send + Sync>;
+
+/// The inverse of a [`Sealer`], under any key that this node has. The data may come from anywhere.
+pub type Opener = Arc<dyn Fn([u8; 16], &[u8]) -> Result<Vec<u8>, String> + Send + Sync>;
 
 /// Says whether a time server sets the system's clock; false if that is not known. May block.
 pub type ClockSyncCheck = Arc<dyn Fn() -> bool + Send + Sync>;
@@ -67,6 +76,14 @@ pub struct Options {
     pub version: &'static str,
     /// Stores a key that another member hands out.
     pub keep_key: KeyStore,
+    /// Whether this node is a witness. Its certificate must have the [`witness_name`] then.
+    ///
+    /// [`witness_name`]: crate::witness_name
+    pub is_witness: bool,
+    /// Seals what this node sends to a witness. A witness needs none.
+    pub seal: Sealer,
+    /// Opens what a witness sends to this node. A witness needs none.
+    pub open: Opener,
     /// Signs the history with the key of this node.
     pub sign: Signer,
     /// Gives the key with which erased records of format 2 are sealed.
@@ -92,6 +109,9 @@ impl Options {
             instance: next_instance(),
             version: env!("CARGO_PKG_VERSION"),
             keep_key: Arc::new(|_| Err("this node has no keyring".to_owned())),
+            is_witness: false,
+            seal: Arc::new(|_, _, _| Err("this node has no keyring".to_owned())),
+            open: Arc::new(|_, _| Err("this node has no keyring".to_owned())),
             sign: Arc::new(|_| None),
             tombstone_key: Arc::new(|_| None),
             is_synchronised: Arc::new(|| false),

@@ -165,7 +165,7 @@ impl Cluster {
         };
         let answer = answer.and_then(|answer| client::open(&answer.into_inner()));
         answer.unwrap_or_else(|status| {
-            self.inner.network.note(&status);
+            self.inner.network.note(leader, &status);
             tracing::debug!(leader, %status, "cannot get a read index from the leader");
             Err(ReadError::NoLeader)
         })

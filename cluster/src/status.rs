@@ -66,6 +66,8 @@ pub struct Status {
     pub configurations: Vec<BTreeSet<NodeId>>,
     /// The members that follow without a vote.
     pub learners: Vec<Member>,
+    /// The witnesses among the voters and the learners, this node included.
+    pub witnesses: BTreeSet<NodeId>,
     /// Members that answer and can be counted on, this node included.
     pub up: BTreeSet<NodeId>,
     /// Whether there was a recent message from the leader. If this node leads: whether a quorum has
@@ -178,9 +180,12 @@ impl Status {
         self.unready().is_none()
     }
 
-    /// Whether the member `id` is ready, as far as this node knows. A member of the first release
-    /// does not say it, and counts as ready while it answers.
+    /// Whether the member `id` is ready for clients, as far as this node knows. A member of the
+    /// first release does not say it, and counts as ready while it answers.
     pub(crate) fn serves(&self, id: NodeId) -> bool {
+        if self.witnesses.contains(&id) {
+            return false;
+        }
         if id == self.node_id {
             return self.is_ready();
         }
@@ -217,6 +222,11 @@ impl Cluster {
             purged: metrics.purged.map(|id| id.index),
             voters: membership.voter_ids().map(member).collect(),
             learners: membership.learner_ids().map(member).collect(),
+            witnesses: membership
+                .nodes()
+                .map(|(id, _)| *id)
+                .filter(|id| self.is_witness(*id))
+                .collect(),
             configurations: membership.get_joint_config().clone(),
             in_contact: self.in_contact(&metrics),
             drained: self.inner.drained.load(Ordering::Relaxed),

@@ -122,6 +122,16 @@ pub enum Mutant {
     KeepTorn,
     FixedTiming,
     TrustFetched,
+    // The witness.
+    SendUnsealed,
+    TrustUnsealed,
+    SealForAnyPlace,
+    AllowWitnessCalls,
+    ObeyWitness,
+    TrustWitnessClock,
+    WitnessNeverLeads,
+    WitnessKeepsLead,
+    WitnessVotesBlindly,
     // The server.
     SkipPassword,
     PassControls,

@@ -1,4 +1,5 @@
-//! Hands a new key to every node, over the connections between members and never through the log.
+//! Hands a new key to every full node, over the connections between members and never through the
+//! log.
 //!
 //! This module does not know what the key is for, or how a node keeps it.
 
@@ -38,8 +39,8 @@ pub enum KeyDistributionError {
 }
 
 impl Cluster {
-    /// Asks every other node whether it is there. No key is handed out before all answer. Otherwise
-    /// a key that is never used could stay in the keyrings of some nodes.
+    /// Asks every other full node whether it is there. No key is handed out before all answer.
+    /// Otherwise a key that is never used could stay in the keyrings of some nodes.
     ///
     /// # Errors
     /// Names the one that does not answer.
@@ -49,8 +50,8 @@ impl Cluster {
         self.call_all(async |mut peer| peer.survey(request.clone()).await).await.map(drop)
     }
 
-    /// Hands `key` to every other node of the record. Returns the ids of all nodes, this one
-    /// included. Each has the key on its disk when this returns.
+    /// Hands `key` to every other full node of the record. Returns their ids and this node's.
+    /// Each has the key on its disk when this returns.
     ///
     /// # Errors
     /// Names a node that has not got the key. Others may have got it.
@@ -70,7 +71,7 @@ impl Cluster {
         let (state, me) = (self.state(), self.inner.node_id);
         let calls: FuturesUnordered<_> = state
             .nodes()
-            .present()
+            .full()
             .filter(|(id, _)| *id != me)
             .map(|(id, node)| self.call_in_time(id, node.address.to_string(), &call))
             .collect();

@@ -22,9 +22,11 @@ use webpki::EndEntityCert;
 use crate::Cluster;
 use crate::peer::cert_verifier::verify_ignoring_dates;
 use crate::peer::idle_timeout::IdleTimeout;
+use crate::peer::member_tls::node_of;
 use crate::peer::socket::{BoxedStream, Stream};
-use crate::peer::transport::{Bearer, Caller, ConnectionMark, Transport, named_node};
+use crate::peer::transport::{Bearer, Caller, ConnectionMark, Transport};
 use crate::raft_types::{Instant, TypeConfig};
+use crate::witness::kind::NodeKind;
 
 /// Handshakes under way at once: for one more, the oldest has to make room.
 const HANDSHAKES_MAX: usize = 64;
@@ -101,7 +103,7 @@ async fn shake(
         .and_then(|shown| doorman.caller(shown, mark, source))
         .ok_or_else(|| io::Error::other("the certificate is neither a node's nor a token's"))?;
     let peer = match caller {
-        Caller::Node(node) => Some(node),
+        Caller::Node(node) | Caller::Witness(node) => Some(node),
         Caller::Token(_) => None,
     };
     Ok(PeerStream { stream: IdleTimeout::new(stream, peer, cluster.timeouts().clone()), caller })
@@ -132,9 +134,10 @@ impl Doorman {
         let now = UnixTime::since_unix_epoch(Duration::from_millis((self.cluster.inner.clock)().0));
         // The names in a certificate count only if our authority has signed it.
         if self.is_by_authority(certificate, &[], now).is_ok() {
-            let certificate = EndEntityCert::try_from(certificate).ok()?;
-            let node = certificate.valid_dns_names().find_map(|name| named_node(self.id, name))?;
-            return Some(Caller::Node(node));
+            return Some(match node_of(self.id, certificate)? {
+                (node, NodeKind::Full) => Caller::Node(node),
+                (node, NodeKind::Witness) => Caller::Witness(node),
+            });
         }
         let token = self.token(certificate)?;
         Some(Caller::Token(Bearer { token, connection, source }))

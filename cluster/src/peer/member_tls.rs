@@ -1,6 +1,7 @@
-//! TLS with any member of the cluster, to find out which one answers at an address.
+//! Verifies the member at the other end of a connection that this node makes.
 //!
-//! Everywhere else a connection names the node that it is for.
+//! A connection names the node that it is for, but not its kind: only the certificate tells that.
+//! A connection that names no node finds out which member answers at an address.
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
@@ -9,10 +10,11 @@ use watchword_core::id::ClusterId;
 use webpki::EndEntityCert;
 
 use crate::peer::cert_verifier::PeerCertVerifier;
-use crate::peer::transport::{named_node, node_name};
+use crate::peer::transport::{name_of, named_node};
 use crate::raft_types::NodeId;
+use crate::witness::kind::NodeKind;
 
-/// Accepts the certificate of any member of one cluster.
+/// Accepts the certificates of the members of one cluster.
 #[derive(Debug)]
 pub(crate) struct MemberTls {
     cluster: ClusterId,
@@ -27,7 +29,10 @@ impl MemberTls {
 }
 
 /// Returns the node of `cluster` that `certificate` names. Other code checks who signed it.
-pub(crate) fn node_of(cluster: ClusterId, certificate: &CertificateDer<'_>) -> Option<NodeId> {
+pub(crate) fn node_of(
+    cluster: ClusterId,
+    certificate: &CertificateDer<'_>,
+) -> Option<(NodeId, NodeKind)> {
     let certificate = EndEntityCert::try_from(certificate).ok()?;
     certificate.valid_dns_names().find_map(|name| named_node(cluster, name))
 }
@@ -37,13 +42,16 @@ impl ServerCertVerifier for MemberTls {
         &self,
         end_entity: &CertificateDer<'_>,
         intermediates: &[CertificateDer<'_>],
-        _: &ServerName<'_>,
+        wanted: &ServerName<'_>,
         ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let node = node_of(self.cluster, end_entity)
-            .ok_or(Error::InvalidCertificate(CertificateError::NotValidForName))?;
-        let name = ServerName::try_from(node_name(self.cluster, node))
+        let shown = node_of(self.cluster, end_entity);
+        let node = match named_node(self.cluster, &wanted.to_str()) {
+            Some(wanted) => shown.filter(|(node, _)| *node == wanted.0).unwrap_or(wanted),
+            None => shown.ok_or(Error::InvalidCertificate(CertificateError::NotValidForName))?,
+        };
+        let name = ServerName::try_from(name_of(self.cluster, node))
             .map_err(|error| Error::General(error.to_string()))?;
         self.verifier.verify_server_cert(end_entity, intermediates, &name, ocsp_response, now)
     }

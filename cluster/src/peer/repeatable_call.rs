@@ -58,7 +58,7 @@ impl Cluster {
                 Ok(Err(status)) => status,
                 Err(_) => return Err(silent("timed out")),
             };
-            self.inner.network.note(&status);
+            self.inner.network.note(node, &status);
             // Only a failure of the connection has a source; the node's own refusal has none.
             if status.source().is_none() && status.code() != Code::Unavailable {
                 return Err(CallError::Refused(status));

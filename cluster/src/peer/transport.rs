@@ -1,9 +1,9 @@
 //! Connections between nodes: TLS 1.3, and who is at the other end.
 //!
 //! Both sides prove who they are with certificates of the cluster's own authority, which name the
-//! cluster and the node. So a connection to the wrong node, or to another cluster, fails. The one
-//! exception is a node that wants to join: it has no certificate yet and proves that it holds a
-//! join token. That gives it access to the admission, and to nothing else.
+//! cluster, the node and its kind. So a connection to the wrong node, or to another cluster, fails.
+//! The one exception is a node that wants to join: it has no certificate yet and proves that it
+//! holds a join token. That gives it access to the admission, and to nothing else.
 
 use std::fmt;
 use std::io;
@@ -12,7 +12,6 @@ use std::sync::Arc;
 
 use arc_swap::ArcSwap;
 use rustls::client::WebPkiServerVerifier;
-use rustls::client::danger::ServerCertVerifier;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::WebPkiClientVerifier;
 use rustls::server::danger::ClientCertVerifier;
@@ -20,14 +19,18 @@ use rustls::{ClientConfig, ConnectionCommon, RootCertStore, ServerConfig};
 use tokio_rustls::{TlsConnector, client};
 use watchword_base::compiled_here;
 use watchword_core::id::{ClusterId, TokenId};
+use webpki::EndEntityCert;
 
 use crate::peer::cert_verifier::PeerCertVerifier;
 use crate::peer::member_tls::{MemberTls, node_of};
 use crate::peer::socket::{BoxedStream, Net, Tcp};
 use crate::raft_types::NodeId;
+use crate::witness::kind::{NodeKind, ProvedKinds};
 
 /// Every name in the cluster's certificates ends so. It is never looked up.
 const DOMAIN: &str = "watchword";
+/// The name of a witness begins so.
+const WITNESS: &str = "witness-";
 const ALPN: &[u8] = b"h2";
 /// The label under which the mark of a connection is exported (RFC 8446 section 7.5).
 const MARK_LABEL: &[u8] = b"EXPORTER-watchword-connection";
@@ -40,7 +43,7 @@ pub struct Credentials {
     pub node: NodeId,
     /// The certificate of the cluster's authority.
     pub authority: CertificateDer<'static>,
-    /// The node's certificate; its name is [`node_name`].
+    /// The node's certificate; its name is [`node_name`] or [`witness_name`].
     pub certificate: CertificateDer<'static>,
     /// Its private key.
     pub key: PrivateKeyDer<'static>,
@@ -57,19 +60,45 @@ pub fn node_name(cluster: ClusterId, node: NodeId) -> String {
     format!("node-{node}.{cluster}.{DOMAIN}")
 }
 
-/// Returns the node whose certificate has this `name`, if it belongs to `cluster`.
-pub(crate) fn named_node(cluster: ClusterId, name: &str) -> Option<NodeId> {
-    let rest = name.strip_suffix(DOMAIN)?.strip_suffix('.')?;
-    let (node, of) = rest.strip_prefix("node-")?.split_once('.')?;
+/// Returns the only name in the certificate of the witness `node` of `cluster`. Code that expects a
+/// [`node_name`] refuses it, also in earlier releases.
+pub fn witness_name(cluster: ClusterId, node: NodeId) -> String {
+    format!("{WITNESS}{node}.{cluster}.{DOMAIN}")
+}
+
+/// Whether `certificate` is that of a witness. Code that trusts the cluster's authority outside the
+/// peer port must refuse it: the authority has signed it, but its holder is not trusted.
+pub fn is_witness_certificate(certificate: &CertificateDer<'_>) -> bool {
+    EndEntityCert::try_from(certificate).is_ok_and(|certificate| {
+        certificate
+            .valid_dns_names()
+            .any(|name| name.starts_with(WITNESS) && name.ends_with(DOMAIN))
+    })
+}
+
+/// Returns the name in the certificate of a node of either kind.
+pub(crate) fn name_of(cluster: ClusterId, (node, kind): (NodeId, NodeKind)) -> String {
+    match kind {
+        NodeKind::Full => node_name(cluster, node),
+        NodeKind::Witness => witness_name(cluster, node),
+    }
+}
+
+/// The inverse of [`name_of`].
+pub(crate) fn named_node(cluster: ClusterId, name: &str) -> Option<(NodeId, NodeKind)> {
+    let (_, node) = name.split_once('.')?.0.split_once('-')?;
     let node = node.parse().ok()?;
-    (of.parse() == Ok(cluster) && node_name(cluster, node) == name).then_some(node)
+    let candidates = [(node, NodeKind::Full), (node, NodeKind::Witness)];
+    candidates.into_iter().find(|candidate| name_of(cluster, *candidate) == name)
 }
 
 /// The caller of a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Caller {
-    /// A node with a certificate of this cluster.
+    /// A full node with a certificate of this cluster.
     Node(NodeId),
+    /// A witness with a certificate of this cluster.
+    Witness(NodeId),
     /// A host with a join token.
     Token(Bearer),
 }
@@ -124,13 +153,11 @@ pub struct Transport {
     cluster: ClusterId,
     members: Arc<dyn ClientCertVerifier>,
     tls: Arc<ArcSwap<Tls>>,
+    kinds: ProvedKinds,
 }
 
 struct Tls {
-    /// For connections to one node.
     client: Arc<ClientConfig>,
-    /// For connections to any member.
-    any_member: Arc<ClientConfig>,
     certificate: Vec<CertificateDer<'static>>,
     key: PrivateKeyDer<'static>,
 }
@@ -166,7 +193,7 @@ impl Transport {
             .map_err(TransportError::Authority)?;
         let cluster = credentials.cluster;
         let tls = Arc::new(ArcSwap::from_pointee(Tls::new(peers, credentials)?));
-        Ok(Self { net, cluster, members, tls })
+        Ok(Self { net, cluster, members, tls, kinds: ProvedKinds::default() })
     }
 
     /// Shows `credentials` from the next connection on. Existing connections stay.
@@ -190,7 +217,7 @@ impl Transport {
         self.net.connect(address).await
     }
 
-    /// Makes the handshake with `node` on `stream`.
+    /// Makes the handshake with `node` on `stream`, and notes its kind.
     pub(crate) async fn secure(
         &self,
         stream: BoxedStream,
@@ -198,7 +225,9 @@ impl Transport {
     ) -> io::Result<client::TlsStream<BoxedStream>> {
         let name = ServerName::try_from(node_name(self.cluster, node)).map_err(io::Error::other)?;
         let connector = TlsConnector::from(self.tls.load().client.clone());
-        connector.connect(name, stream).await
+        let stream = connector.connect(name, stream).await?;
+        self.kinds.note(node, self.node_behind(&stream)?.1)?;
+        Ok(stream)
     }
 
     /// Returns the member of this cluster that answers at `address`.
@@ -210,8 +239,15 @@ impl Transport {
         // TLS needs a name. `MemberTls` checks the name in the certificate in its place.
         let name = ServerName::try_from(DOMAIN).map_err(io::Error::other)?;
         let stream = self.net.connect(address).await?;
-        let connector = TlsConnector::from(self.tls.load().any_member.clone());
-        let stream = connector.connect(name, stream).await?;
+        let connector = TlsConnector::from(self.tls.load().client.clone());
+        Ok(self.node_behind(&connector.connect(name, stream).await?)?.0)
+    }
+
+    /// Returns the node at the other end of `stream`.
+    fn node_behind(
+        &self,
+        stream: &client::TlsStream<BoxedStream>,
+    ) -> io::Result<(NodeId, NodeKind)> {
         let shown = stream.get_ref().1.peer_certificates().and_then(|chain| chain.first());
         let node = shown.and_then(|shown| node_of(self.cluster, shown));
         node.ok_or_else(|| io::Error::other("no node of this cluster answers there"))
@@ -228,6 +264,11 @@ impl Transport {
         // TLS 1.3: a refusal of our certificate comes after our side of the handshake is done. A
         // server that takes it sends HTTP/2's settings.
         stream.read_u8().await.map(drop)
+    }
+
+    /// The kinds of the nodes that it has reached.
+    pub(crate) fn kinds(&self) -> &ProvedKinds {
+        &self.kinds
     }
 
     /// The cluster whose members it connects.
@@ -263,19 +304,14 @@ impl Tls {
         // The authority's certificate goes along: a node that wants to join knows only its hash.
         let certificate = vec![credentials.certificate, credentials.authority];
         let key = credentials.key;
-        let config = |verifier: Arc<dyn ServerCertVerifier>| {
-            let mut config = ClientConfig::builder_with_provider(provider())
-                .with_protocol_versions(&[&rustls::version::TLS13])?
-                .dangerous()
-                .with_custom_certificate_verifier(verifier)
-                .with_client_auth_cert(certificate.clone(), key.clone_key())?;
-            config.alpn_protocols = vec![ALPN.to_vec()];
-            Ok::<_, rustls::Error>(Arc::new(config))
-        };
-        let client = config(Arc::new(PeerCertVerifier(peers.clone())))?;
-        let any_member =
-            config(Arc::new(MemberTls::new(credentials.cluster, PeerCertVerifier(peers))))?;
-        Ok(Self { client, any_member, certificate, key })
+        let verifier = MemberTls::new(credentials.cluster, PeerCertVerifier(peers));
+        let mut client = ClientConfig::builder_with_provider(provider())
+            .with_protocol_versions(&[&rustls::version::TLS13])?
+            .dangerous()
+            .with_custom_certificate_verifier(Arc::new(verifier))
+            .with_client_auth_cert(certificate.clone(), key.clone_key())?;
+        client.alpn_protocols = vec![ALPN.to_vec()];
+        Ok(Self { client: Arc::new(client), certificate, key })
     }
 }
 

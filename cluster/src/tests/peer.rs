@@ -113,11 +113,11 @@ async fn a_node_that_is_told_of_a_later_epoch_knows_that_it_was_left_behind() {
     let network = &cluster.inner.network;
     let mut refusal = Status::permission_denied("no");
     refusal.metadata_mut().insert("watchword-epoch", MetadataValue::from(1_u64));
-    network.note(&refusal);
+    network.note(2, &refusal);
     assert!(!network.is_removed(), "another refusal says nothing");
     let mut refusal = network.refusal();
     refusal.metadata_mut().insert("watchword-epoch", MetadataValue::from(1_u64));
-    network.note(&refusal);
+    network.note(2, &refusal);
     assert!(network.is_removed() && network.is_fenced());
     cluster.shutdown().await.expect("closed");
 }

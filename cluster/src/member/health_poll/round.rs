@@ -80,7 +80,9 @@ async fn ask(cluster: &Cluster, id: NodeId, address: String) {
     let answered = survey.time.elapsed_ms();
     let answer = match answer {
         Ok(answer) => answer,
-        Err(status) if id != cluster.inner.node_id => return cluster.inner.network.note(&status),
+        Err(status) if id != cluster.inner.node_id => {
+            return cluster.inner.network.note(id, &status);
+        }
         Err(_) => return,
     };
     if id != cluster.inner.node_id

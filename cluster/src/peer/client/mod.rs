@@ -21,6 +21,7 @@ use tonic::service::interceptor::InterceptedService;
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Code, Request, Status};
 use watchword_core::format::codec;
+use watchword_core::mutant::Mutant;
 use watchword_proto::Frame;
 use watchword_proto::management_client::ManagementClient;
 use watchword_proto::peer_client::PeerClient;
@@ -37,6 +38,8 @@ use crate::raft_types::{NodeId, TypeConfig};
 use crate::storage;
 use crate::timeouts::Timeouts;
 use crate::transfer::progress::Transfers;
+use crate::witness::allow_list::CheckedChannel;
+use crate::witness::kind::{NodeKind, ProvedKinds};
 use connector::{ConnectionErrors, Connector};
 
 /// Flow control: what may be on its way in one stream and one connection.
@@ -74,6 +77,8 @@ pub(crate) struct Network {
     transport: Option<Transport>,
     /// This node.
     me: NodeId,
+    own_kind: NodeKind,
+    kinds: ProvedKinds,
     peers: Arc<Mutex<BTreeMap<(NodeId, Lane), KnownPeer>>>,
     /// The addresses of the members, from the latest membership.
     addresses: Arc<Mutex<BTreeMap<NodeId, String>>>,
@@ -105,10 +110,11 @@ pub(crate) struct Network {
 }
 
 /// A handle to what a peer serves.
-pub(crate) type PeerHandle = PeerClient<InterceptedService<Channel, CallInterceptor>>;
+pub(crate) type PeerHandle = PeerClient<InterceptedService<CheckedChannel, CallInterceptor>>;
 
 /// A handle to the management of a peer.
-pub(crate) type ManagementHandle = ManagementClient<InterceptedService<Channel, CallInterceptor>>;
+pub(crate) type ManagementHandle =
+    ManagementClient<InterceptedService<CheckedChannel, CallInterceptor>>;
 
 /// Adds this node's epoch to every call, and what it remembers of the other node.
 #[derive(Clone)]
@@ -151,6 +157,8 @@ impl Network {
         Self {
             transport: options.transport.clone(),
             me: options.node_id,
+            own_kind: if options.is_witness { NodeKind::Witness } else { NodeKind::Full },
+            kinds: options.transport.as_ref().map(Transport::kinds).cloned().unwrap_or_default(),
             peers: Arc::default(),
             addresses: Arc::default(),
             found: DiscoveredAddresses::default(),
@@ -167,6 +175,22 @@ impl Network {
             promises,
             transfers: Transfers::default(),
         }
+    }
+
+    /// Returns the kind of this node.
+    pub(crate) fn own_kind(&self) -> NodeKind {
+        self.own_kind
+    }
+
+    /// Returns the kinds that the other nodes have proved.
+    pub(crate) fn kinds(&self) -> &ProvedKinds {
+        &self.kinds
+    }
+
+    /// Whether `node` may end this node for good, by saying that it was removed, was left behind or
+    /// has forgotten a promise. A witness may not.
+    pub(crate) fn obeys(&self, node: NodeId) -> bool {
+        !self.kinds.is_witness(node) || Mutant::ObeyWitness.is_active()
     }
 
     /// Returns the transfers of data to and from this node.
@@ -272,9 +296,12 @@ impl Network {
         status
     }
 
-    /// Checks whether a refusal says that this node was removed.
-    pub(crate) fn note(&self, status: &Status) {
-        if status.code() == Code::PermissionDenied && status.message() == REMOVED {
+    /// Checks whether a refusal of `node` says that this node was removed.
+    pub(crate) fn note(&self, node: NodeId, status: &Status) {
+        if status.code() == Code::PermissionDenied
+            && status.message() == REMOVED
+            && self.obeys(node)
+        {
             self.note_epoch(epoch_of(status.metadata()).unwrap_or(0));
             self.note_removed();
         }
@@ -315,7 +342,7 @@ impl Network {
         node: NodeId,
         address: &str,
         lane: Lane,
-    ) -> Option<(Channel, CallInterceptor)> {
+    ) -> Option<(CheckedChannel, CallInterceptor)> {
         let transport = self.transport.clone()?;
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         let known = peers.get(&(node, lane)).filter(|known| known.address == address);
@@ -329,7 +356,7 @@ impl Network {
             }
         };
         Some((
-            channel,
+            self.checked(node, channel),
             CallInterceptor { epoch: self.epoch, reminder: self.promises.reminder(node) },
         ))
     }
@@ -338,12 +365,16 @@ impl Network {
     pub(crate) fn visit(&self, node: NodeId, address: &str) -> Option<PeerHandle> {
         let connector = Connector::new(self, self.transport.clone()?, node, address).isolated();
         let stamp = CallInterceptor { epoch: self.epoch, reminder: self.promises.reminder(node) };
-        Some(client(channel(connector), stamp))
+        Some(client(self.checked(node, channel(connector)), stamp))
+    }
+
+    fn checked(&self, peer: NodeId, channel: Channel) -> CheckedChannel {
+        CheckedChannel { channel, own_kind: self.own_kind, peer, kinds: self.kinds.clone() }
     }
 }
 
 /// A handle to what is served behind `channel`. It adds `stamp` to each call.
-fn client(channel: Channel, stamp: CallInterceptor) -> PeerHandle {
+fn client(channel: CheckedChannel, stamp: CallInterceptor) -> PeerHandle {
     PeerClient::with_interceptor(channel, stamp)
         .max_decoding_message_size(MESSAGE_BYTES_MAX)
         .max_encoding_message_size(MESSAGE_BYTES_MAX)

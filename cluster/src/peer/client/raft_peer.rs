@@ -142,7 +142,9 @@ impl RaftPeer {
         let answers = answers.scan(false, move |is_over, answer| {
             answered.note();
             let answer = (!*is_over).then(|| {
-                answer.and_then(|frame| open(&frame)).map_err(|status| failed(&network, status))
+                answer
+                    .and_then(|frame| open(&frame))
+                    .map_err(|status| failed(&network, target, status))
             });
             if let (Some(Ok(Ok(last))), Some(vote)) = (&answer, vote.get()) {
                 network.promises.note(target, *vote, *last);
@@ -164,7 +166,7 @@ impl RaftPeer {
     }
 
     fn failed(&self, status: Status) -> RPCError<TypeConfig> {
-        failed(&self.network, status)
+        failed(&self.network, self.target, status)
     }
 
     /// The message as a request with openraft's own deadline.
@@ -179,8 +181,8 @@ impl RaftPeer {
     }
 }
 
-fn failed(network: &Network, status: Status) -> RPCError<TypeConfig> {
-    network.note(&status);
+fn failed(network: &Network, target: NodeId, status: Status) -> RPCError<TypeConfig> {
+    network.note(target, &status);
     match status.code() {
         Code::Unavailable
         | Code::PermissionDenied
