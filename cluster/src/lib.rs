@@ -10,6 +10,7 @@
 //! * `peer`: connections and calls between nodes
 //! * `transfer`: how a node gets the snapshot, the log and the archive, also over a slow link
 //! * `member`: who is a member, who leads, and who is fit to serve
+//! * `site`: who should vote and lead, and which losses the cluster survives
 //! * `time`: whether this node may trust its clock
 //! * `witness`: a member that stores and votes, and can read nothing
 //!
@@ -35,6 +36,7 @@ pub mod peer;
 mod propose;
 mod raft_types;
 mod read;
+mod site;
 mod state_machine;
 mod status;
 mod storage;
@@ -72,6 +74,8 @@ pub use peer::transport::{
 pub use propose::{ProposeError, Proposed};
 pub use raft_types::NodeId;
 pub use read::ReadError;
+pub use site::distance::Distances;
+pub use site::survival::{Advice, SiteSurvival, Survival};
 pub use status::{Member, Role, Status};
 pub use storage::OpenError;
 pub use transfer::progress::{DataKind, DataTransfer};

@@ -4,6 +4,7 @@
 //! does not take over. So this leader only asks the successor to stand for election, as that protocol
 //! does, and stays leader until the successor is elected. Meanwhile proposals wait, but only for a moment.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,6 +20,7 @@ use crate::member::health_poll;
 use crate::member::leader_quorum;
 use crate::peer::client;
 use crate::raft_types::{NodeId, TypeConfig};
+use crate::site::{NodeFacts, leader};
 use crate::status::{Role, is_sole_voter};
 use watchword_base::compiled_here;
 
@@ -38,6 +40,9 @@ pub enum TransferError {
     /// The other node has no vote.
     #[error("node {0} is not a voter")]
     NotVoter(NodeId),
+    /// The other node can read nothing.
+    #[error("node {0} is a witness and cannot lead; choose a full node")]
+    Witness(NodeId),
     /// The other node would not lead.
     #[error("node {0} is not ready to lead; `members` shows why")]
     NotReady(NodeId),
@@ -180,7 +185,7 @@ impl Cluster {
     async fn check_disk_of(&self, successor: NodeId) -> Result<(), TransferError> {
         let raft = &self.inner.raft;
         let nobody = ChangeMembers::AddVoterIds(BTreeSet::new());
-        let written = raft.change_membership(nobody, false);
+        let written = raft.change_membership(nobody, true);
         let written = TypeConfig::timeout(self.hand_over_timeout(), written).await;
         let last = match written {
             Ok(Ok(written)) => Some(written.log_id.index),
@@ -206,6 +211,9 @@ impl Cluster {
         if successor == self.inner.node_id || !membership.voter_ids().any(|id| id == successor) {
             return Err(TransferError::NotVoter(successor));
         }
+        if self.look(|state| state.nodes().is_witness(successor)) {
+            return Err(TransferError::Witness(successor));
+        }
         if self.would_lead(successor).await {
             Ok(successor)
         } else {
@@ -230,10 +238,11 @@ impl Cluster {
             // since.
             let asked = TypeConfig::now();
             health_poll::ask_all(self, metrics.membership_config.membership()).await;
-            let mut successors =
-                successors(self, &metrics).into_iter().map(|(_, successor)| successor);
-            let stands = |id: &NodeId| self.inner.survey.stands_since(*id, asked);
-            if let Some(successor) = successors.find(|id| !tried.contains(id) && stands(id)) {
+            let nodes = self.node_facts(&self.state(), &self.status());
+            let successors = successors(self, &metrics, &nodes);
+            let is_next =
+                |id: &NodeId| !tried.contains(id) && self.inner.survey.stands_since(*id, asked);
+            if let Some(successor) = successors.iter().map(|node| node.id).find(is_next) {
                 return Ok(successor);
             }
             let is_alone =
@@ -260,22 +269,16 @@ impl Cluster {
     }
 }
 
-/// The other voters that would lead, each with its priority, the best first: by priority, then by
-/// how much of the log they have.
-pub(crate) fn successors(
+/// The other voters that would lead, the best first. Of equal ones, the first has most of the log.
+pub(crate) fn successors<'a>(
     cluster: &Cluster,
     metrics: &RaftMetrics<TypeConfig>,
-) -> Vec<(u8, NodeId)> {
-    let state = cluster.state();
-    let matched = |id: &NodeId| metrics.replication.as_ref().and_then(|all| all.get(id).cloned());
-    let priority = |id: NodeId| {
-        let node = state.nodes().get(id).filter(|node| node.may_lead())?;
-        Some((node.priority, id))
-    };
-    let voters = metrics.membership_config.membership().voter_ids();
-    let others = voters.filter(|id| *id != cluster.inner.node_id);
-    let standing = others.filter(|id| cluster.inner.survey.stands(*id));
-    let mut successors: Vec<_> = standing.filter_map(priority).collect();
-    successors.sort_by_key(|(priority, id)| std::cmp::Reverse((*priority, matched(id), *id)));
+    nodes: &'a [NodeFacts],
+) -> Vec<&'a NodeFacts> {
+    let matched = |id: NodeId| metrics.replication.as_ref().and_then(|all| all.get(&id).cloned());
+    let stands = |id: NodeId| id != cluster.inner.node_id && cluster.inner.survey.stands(id);
+    let mut successors: Vec<_> =
+        nodes.iter().filter(|node| leader::may_lead(node) && stands(node.id)).collect();
+    successors.sort_by_key(|node| Reverse((leader::merit(node), matched(node.id), node.id)));
     successors
 }

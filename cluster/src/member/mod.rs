@@ -3,6 +3,7 @@
 pub(crate) mod address_check;
 pub(crate) mod discovery;
 pub(crate) mod election;
+mod followers;
 pub(crate) mod health_poll;
 pub(crate) mod leader_contact;
 pub(crate) mod leader_quorum;

@@ -8,13 +8,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use openraft::async_runtime::watch::WatchReceiver;
 use openraft::type_config::TypeConfigExt;
 use watchword_base::compiled_here;
 
 use crate::Cluster;
 use crate::raft_types::{Instant, NodeId, TypeConfig};
-use crate::status::spare;
+use crate::status::{Status, spare};
 
 /// How often the members are asked, and the pause between two rounds. A member that is busy may
 /// miss a question, and after an election nobody is ready for a moment.
@@ -61,10 +60,9 @@ impl Cluster {
 
     /// The same, by the answers that have come at `since` or later.
     fn quorum_check_since(&self, node: NodeId, since: Instant) -> QuorumCheck {
-        let (status, me) = (self.status(), self.inner.node_id);
-        let answers = |id: &NodeId| *id == me || self.inner.survey.hears_since(*id, since);
-        let others: BTreeSet<_> =
-            status.up.iter().copied().filter(|id| *id != node && answers(id)).collect();
+        let status = self.status();
+        let mut others = self.answering_since(&status, since);
+        others.remove(&node);
         QuorumCheck {
             can_stop: can_stop(&status.configurations, &others, node),
             can_leave: can_leave(&status.configurations, &others, node),
@@ -73,14 +71,18 @@ impl Cluster {
         }
     }
 
-    /// Whether the voters that have answered recently could decide something if `node` left. This
-    /// asks nobody.
-    pub(crate) fn has_quorum_without(&self, node: NodeId) -> bool {
-        let metrics = self.inner.raft.metrics().borrow_watched().clone();
-        let configurations = metrics.membership_config.membership().get_joint_config();
-        let (mut others, me) = (self.status().up, self.inner.node_id);
-        others.retain(|id| *id != node && (*id == me || self.inner.survey.hears(*id)));
-        can_leave(configurations, &others, node)
+    /// Asks all members how they are, and returns whether a majority of `voters` has answered.
+    pub(crate) async fn answers_as_quorum(&self, voters: &BTreeSet<NodeId>) -> bool {
+        let begun = TypeConfig::now();
+        self.ask_members().await;
+        spare(voters, &self.answering_since(&self.status(), begun)).is_some()
+    }
+
+    /// This node, and the members that are up and have answered at `since` or later.
+    fn answering_since(&self, status: &Status, since: Instant) -> BTreeSet<NodeId> {
+        let answers =
+            |id: &NodeId| *id == status.node_id || self.inner.survey.hears_since(*id, since);
+        status.up.iter().copied().filter(answers).collect()
     }
 }
 

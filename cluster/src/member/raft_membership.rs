@@ -2,9 +2,9 @@
 //!
 //! When an administrator admits or removes a node, that is a log entry like any other. Now and then
 //! the leader compares the record with the membership and takes one step towards it: an admitted
-//! node becomes a learner, a learner that has kept up for a while becomes a voter, and a removed
-//! node leaves. A leader that dies between two steps leaves nothing half done; the next one goes
-//! on.
+//! node becomes a learner, the votes go to the nodes that [`crate::site`] chooses, a removed node
+//! leaves, and a better node takes over the lead. A leader that dies between two steps leaves nothing
+//! half done; the next one goes on.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
@@ -17,17 +17,20 @@ use openraft::{BasicNode, ChangeMembers, RaftMetrics};
 use watchword_core::State;
 use watchword_core::command::Checkpoint;
 use watchword_core::mutant::Mutant;
+use watchword_core::node::VotePolicy;
 
 use crate::Cluster;
+use crate::member::followers::Followers;
 use crate::member::leader_transfer::successors;
-use crate::raft_types::{Instant, NodeId, TypeConfig};
+use crate::raft_types::{Instant, Membership, NodeId, TypeConfig};
+use crate::site::NodeFacts;
+use crate::site::leader::LeaderPlacement;
+use crate::site::settling::Settling;
+use crate::site::voters::{self, Tenure};
+use crate::status::spare;
 
 /// Pause between two looks.
 const PERIOD: Duration = Duration::from_millis(250);
-/// Entries by which a learner that has kept up may be behind.
-const LAG_MAX: u64 = 1_000;
-/// More voters make every decision slower, and nothing safer.
-const VOTERS_MAX: usize = 7;
 
 /// One step.
 #[derive(Debug, PartialEq, Eq)]
@@ -36,16 +39,15 @@ enum MembershipStep {
     Finish,
     /// The node may follow now.
     AddLearner(NodeId, String),
-    /// The node may vote now.
-    Promote(NodeId),
-    /// The node does not belong to the cluster any more.
-    Remove(NodeId),
+    /// These nodes vote from now on. Raft's joint consensus moves all votes at once, so that no set
+    /// of voters lies between the two in which one site has a majority.
+    SetVoters(BTreeSet<NodeId>),
+    /// The learner does not belong to the cluster any more.
+    RemoveLearner(NodeId),
     /// The peers of the node reach it at another address now.
     Readdress(NodeId, String),
     /// Another node should lead.
     HandOver(NodeId),
-    /// The node should leave, but the voters that stay could not decide anything now.
-    Wait(NodeId),
 }
 
 /// How fast the membership follows the record.
@@ -57,13 +59,14 @@ pub(crate) struct MembershipTiming {
     pub(crate) checkpoint: Duration,
 }
 
-/// Pause between two hand-overs to a node that is preferred: the first may not have worked out.
-const PREFERENCE_PAUSE: Duration = Duration::from_secs(10);
-
 /// How long a node is skipped after it did not take over, and after it could not get a vote.
 /// Meanwhile the leader tries another node, or does something else.
 const HAND_OVER_PAUSE: Duration = Duration::from_secs(10);
 const PROMOTION_PAUSE: Duration = Duration::from_secs(1);
+
+/// How long nodes must have been nearer before they get the votes of others. A leader at the edge
+/// hands over sooner, and so does not gather the votes around itself.
+const NEARER_WAIT: Duration = Duration::from_secs(120);
 
 /// How long to wait until a removed node has left, and the pause between two looks.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -71,10 +74,8 @@ const LEAVE_PAUSE: Duration = Duration::from_millis(50);
 
 /// Takes steps for as long as the replica runs.
 pub(crate) async fn keep(cluster: Cluster, pace: MembershipTiming) {
-    let mut followers = Followers::new(pace.settle);
+    let mut planner = Planner::new(pace.settle, LeaderPlacement::default());
     let mut checkpoint = CheckpointSchedule { due: TypeConfig::now() + pace.checkpoint, index: 0 };
-    let mut preferred_from = TypeConfig::now();
-    let mut waited = None;
     loop {
         TypeConfig::sleep(PERIOD).await;
         let metrics = cluster.inner.raft.metrics().borrow_watched().clone();
@@ -86,32 +87,14 @@ pub(crate) async fn keep(cluster: Cluster, pace: MembershipTiming) {
             return;
         }
         if metrics.current_leader != Some(cluster.inner.node_id) {
-            followers = Followers::new(pace.settle);
+            planner = Planner::new(pace.settle, planner.placement);
             continue;
         }
-        followers.note_progress(&metrics);
-        let mut step = next_step(&cluster, &metrics, &followers);
-        // One of the others may have died a moment ago. Then this change could never be finished,
-        // and nothing else decided.
-        if let Some(MembershipStep::Remove(id)) = step
-            && !cluster.without(id).await.can_leave
-        {
-            step = Some(MembershipStep::Wait(id));
-        }
-        if let Some(MembershipStep::Wait(id)) = step {
-            if waited.replace(id) != Some(id) {
-                tracing::warn!(
-                    node = id,
-                    "a removed node stays a voter for now because the quorum needs it"
-                );
+        if let Some(step) = planner.next_step(&cluster, &metrics) {
+            tracing::info!(?step, "membership");
+            if let Err(error) = planner.take(&cluster, step).await {
+                tracing::warn!(error, "the membership could not be changed; trying again");
             }
-        } else if let Some(step) = step {
-            followers.take(&cluster, step).await;
-        } else if preferred_from <= TypeConfig::now()
-            && let Some(successor) = preferred(&cluster, &metrics, &followers)
-        {
-            preferred_from = TypeConfig::now() + PREFERENCE_PAUSE;
-            followers.take(&cluster, MembershipStep::HandOver(successor)).await;
         }
         // Not while this node must decide nothing: the proposal would wait, and the hand-over
         // behind it.
@@ -160,180 +143,187 @@ impl CheckpointSchedule {
     }
 }
 
-/// The facts that a leader remembers about its followers.
-struct Followers {
-    /// How long a follower must have kept up.
-    settle: Duration,
-    /// Since when each follower has kept up.
-    kept_up: BTreeMap<NodeId, Instant>,
-    /// Nodes whose step has failed, and until when they are skipped.
-    backed_off: BTreeMap<NodeId, Instant>,
+/// Finds and takes the steps of one leader.
+struct Planner {
+    followers: Followers,
+    placement: LeaderPlacement,
+    /// The voters that would be nearer than the present ones.
+    nearer: Settling<BTreeSet<NodeId>>,
+    /// Whether the log says already that a node must keep its vote for now.
+    is_waiting: bool,
 }
 
-impl Followers {
-    fn new(settle: Duration) -> Self {
-        Self { settle, kept_up: BTreeMap::new(), backed_off: BTreeMap::new() }
+impl Planner {
+    fn new(settle: Duration, mut placement: LeaderPlacement) -> Self {
+        placement.reset();
+        let followers = Followers::new(settle);
+        Self { followers, placement, nearer: Settling::default(), is_waiting: false }
     }
 
-    fn note_progress(&mut self, metrics: &RaftMetrics<TypeConfig>) {
-        let now = TypeConfig::now();
-        self.backed_off.retain(|_, until| *until > now);
-        let Some(replication) = &metrics.replication else { return self.kept_up.clear() };
-        let behind = metrics.last_log_index.unwrap_or(0).saturating_sub(LAG_MAX);
-        for (&id, matched) in replication {
-            if matched.as_ref().is_some_and(|matched| matched.index >= behind) {
-                self.kept_up.entry(id).or_insert(now);
-            } else {
-                self.kept_up.remove(&id);
-            }
+    fn next_step(
+        &mut self,
+        cluster: &Cluster,
+        metrics: &RaftMetrics<TypeConfig>,
+    ) -> Option<MembershipStep> {
+        let (state, status) = (cluster.state(), cluster.status());
+        self.followers.note(metrics, &status);
+        let membership = metrics.membership_config.membership();
+        if membership.get_joint_config().len() > 1 {
+            return Some(MembershipStep::Finish);
         }
-    }
-
-    /// Whether `id` has kept up for long enough, and is not skipped.
-    fn is_ready(&self, id: NodeId) -> bool {
-        let has_kept_up = |since: &Instant| *since + self.settle <= TypeConfig::now();
-        !self.is_backed_off(id)
-            && (self.kept_up.get(&id).is_some_and(has_kept_up) || Mutant::PromoteAtOnce.is_active())
-    }
-
-    fn is_backed_off(&self, id: NodeId) -> bool {
-        self.backed_off.contains_key(&id)
-    }
-
-    /// Takes a step. If it fails, its node is skipped for a while: it must not keep others
-    /// waiting.
-    async fn take(&mut self, cluster: &Cluster, step: MembershipStep) {
-        let with = match step {
-            MembershipStep::HandOver(id) => Some((id, HAND_OVER_PAUSE)),
-            MembershipStep::Promote(id) => Some((id, PROMOTION_PAUSE)),
-            _ => None,
-        };
-        tracing::info!(?step, "membership");
-        if let Err(error) = take(cluster, step).await {
-            tracing::warn!(error, "the membership could not be changed; trying again");
-            let until = |pause| TypeConfig::now() + pause;
-            self.backed_off.extend(with.map(|(id, pause)| (id, until(pause))));
+        let nodes = cluster.node_facts(&state, &status);
+        let mut successors = successors(cluster, metrics, &nodes);
+        if status.unfit.is_some() {
+            // Hand over at once: until then this node judges by a wrong clock.
+            let successor = successors.iter().find(|node| !self.followers.is_backed_off(node.id));
+            return successor.or(successors.first()).map(|node| MembershipStep::HandOver(node.id));
         }
-    }
-}
-
-fn next_step(
-    cluster: &Cluster,
-    metrics: &RaftMetrics<TypeConfig>,
-    followers: &Followers,
-) -> Option<MembershipStep> {
-    let state = cluster.state();
-    let membership = metrics.membership_config.membership();
-    if membership.get_joint_config().len() > 1 {
-        return Some(MembershipStep::Finish);
-    }
-    let voters: BTreeSet<NodeId> = membership.voter_ids().collect();
-    let learners: BTreeSet<NodeId> = membership.learner_ids().collect();
-    let me = cluster.inner.node_id;
-    let successors: Vec<_> = successors(cluster, metrics).into_iter().map(|(_, id)| id).collect();
-    if cluster.unfit().is_some() {
-        // Hand over at once: until then this node judges by a wrong clock.
-        let successor = successors.iter().find(|id| !followers.is_backed_off(**id));
-        return successor
-            .or(successors.first())
-            .map(|successor| MembershipStep::HandOver(*successor));
-    }
-    let successor = successors.into_iter().find(|id| followers.is_ready(*id));
-    if let Some(successor) = successor.filter(|_| cluster.inner.drained.load(Ordering::Relaxed)) {
-        return Some(MembershipStep::HandOver(successor));
-    }
-    let mut waiting = None;
-    for (id, node) in state.nodes().iter() {
-        let is_voter = voters.contains(&id);
-        let is_member = is_voter || learners.contains(&id);
-        let step = match node.removed {
-            None if !is_member => MembershipStep::AddLearner(id, node.address.to_string()),
-            None if node.vote != watchword_core::node::VotePolicy::Never
-                && !is_voter
-                && voters.len() < VOTERS_MAX
-                && followers.is_ready(id) =>
-            {
-                MembershipStep::Promote(id)
-            }
-            None => match membership.get_node(&id) {
-                Some(known) if *known.addr != *node.address => {
-                    MembershipStep::Readdress(id, node.address.to_string())
-                }
-                _ => continue,
-            },
-            // A cluster without voters would decide nothing ever again.
-            Some(_) if !is_member || voters.iter().eq([&id]) => continue,
-            Some(_) if id == me => match successor {
-                Some(successor) => MembershipStep::HandOver(successor),
-                None => continue,
-            },
-            Some(_) if is_voter && !cluster.has_quorum_without(id) => {
-                waiting = Some(MembershipStep::Wait(id));
-                continue;
-            }
-            Some(_) => MembershipStep::Remove(id),
-        };
-        return Some(step);
-    }
-    waiting
-}
-
-/// A voter that should lead instead of this node.
-fn preferred(
-    cluster: &Cluster,
-    metrics: &RaftMetrics<TypeConfig>,
-    followers: &Followers,
-) -> Option<NodeId> {
-    let own = cluster.look(|state| Some(state.nodes().get(cluster.inner.node_id)?.priority))?;
-    let successors = successors(cluster, metrics).into_iter();
-    let is_better = |(priority, id): &(u8, NodeId)| *priority > own && followers.is_ready(*id);
-    successors.filter(is_better).map(|(_, id)| id).next()
-}
-
-async fn take(cluster: &Cluster, step: MembershipStep) -> Result<(), String> {
-    let raft = &cluster.inner.raft;
-    let change = |change: ChangeMembers<NodeId, BasicNode>| async move {
-        // openraft would append the change, and not answer until this node has a quorum again.
-        let has_quorum = cluster.in_contact(&raft.metrics().borrow_watched());
-        if !has_quorum {
-            return Err("the other voters do not answer".to_owned());
-        }
-        raft.change_membership(change, false).await.map(drop).map_err(|error| error.to_string())
-    };
-    match step {
-        // Adds nobody, which finishes the change that was begun.
-        MembershipStep::Finish => change(ChangeMembers::AddVoterIds(BTreeSet::new())).await,
-        MembershipStep::AddLearner(id, address) => {
-            let node = BTreeMap::from([(id, BasicNode::new(address))]);
-            change(ChangeMembers::AddNodes(node)).await
-        }
-        MembershipStep::Readdress(id, address) => {
-            let node = BTreeMap::from([(id, BasicNode::new(address))]);
-            change(ChangeMembers::SetNodes(node)).await
-        }
-        // If half of the voters had a wrong clock, nobody would know the time.
-        MembershipStep::Promote(id)
-            if !Mutant::PromoteAtOnce.is_active() && !cluster.would_lead(id).await =>
+        successors.retain(|node| self.followers.is_ready(node.id));
+        if cluster.inner.drained.load(Ordering::Relaxed)
+            && let Some(successor) = successors.first()
         {
-            Err(format!("node {id} is not ready to vote; `members` shows why"))
+            return Some(MembershipStep::HandOver(successor.id));
         }
-        MembershipStep::Promote(id) => {
-            change(ChangeMembers::AddVoterIds(BTreeSet::from([id]))).await
+        if let Some(step) = member_step(&state, membership) {
+            return Some(step);
         }
-        MembershipStep::Remove(id) => {
-            let membership = raft.metrics().borrow_watched().membership_config.clone();
-            let ids = BTreeSet::from([id]);
-            if membership.membership().voter_ids().any(|voter| voter == id) {
-                change(ChangeMembers::RemoveVoters(ids)).await
-            } else {
-                change(ChangeMembers::RemoveNodes(ids)).await
+        let me = nodes.iter().find(|node| node.id == status.node_id)?;
+        let mut wanted = self.wanted_voters(&state, &nodes)?;
+        // A leader does not take its own vote: its successor does.
+        if wanted.insert(me.id)
+            && let Some(successor) = successors.iter().find(|node| wanted.contains(&node.id))
+        {
+            return Some(MembershipStep::HandOver(successor.id));
+        }
+        let voters: BTreeSet<_> = membership.voter_ids().collect();
+        let must_wait = !wanted.is_superset(&voters)
+            && spare(&wanted, &status.up).is_none()
+            && !Mutant::DemoteWithoutQuorum.is_active();
+        if must_wait && !self.is_waiting {
+            let nodes: Vec<_> = voters.difference(&wanted).collect();
+            tracing::warn!(?nodes, "these nodes keep their votes for now: the quorum needs them");
+        }
+        self.is_waiting = must_wait;
+        if wanted != voters && !must_wait {
+            return Some(MembershipStep::SetVoters(wanted));
+        }
+        self.placement.due(me, &successors).map(MembershipStep::HandOver)
+    }
+
+    /// The nodes that should vote, of the voters and of the learners that are ready.
+    fn wanted_voters(&mut self, state: &State, nodes: &[NodeFacts]) -> Option<BTreeSet<NodeId>> {
+        let as_candidate = |node: &NodeFacts| NodeFacts {
+            is_up: if node.is_voter { node.is_up } else { self.followers.is_ready(node.id) },
+            ..node.clone()
+        };
+        let candidates: Vec<_> = nodes.iter().map(as_candidate).collect();
+        let timeout = Duration::from_secs(state.settings().dead_voter_seconds());
+        let may_return = |node: &NodeFacts| {
+            let is_dead = !timeout.is_zero() && self.followers.down_for(node.id) >= timeout;
+            node.is_voter && node.vote != VotePolicy::Never && !node.is_up && !is_dead
+        };
+        // The nodes of a lost site count as dead one after the other. No vote is taken until all do.
+        // And a leader of an earlier release would give the vote back.
+        if nodes.iter().any(may_return) || !state.rules().has_sites {
+            self.nearer.reset();
+            return voters::choose(&candidates, Tenure::Fixed);
+        }
+        let firm = voters::choose(&candidates, Tenure::Firm)?;
+        let nearer = voters::choose(&candidates, Tenure::Loose)?;
+        Some(if self.nearer.note(nearer.clone()) >= NEARER_WAIT { nearer } else { firm })
+    }
+
+    async fn take(&mut self, cluster: &Cluster, step: MembershipStep) -> Result<(), String> {
+        let one = |id, address: String| BTreeMap::from([(id, BasicNode::new(address))]);
+        match step {
+            // Adds nobody, which finishes the change that was begun.
+            MembershipStep::Finish => {
+                change(cluster, ChangeMembers::AddVoterIds(BTreeSet::new()), true).await
+            }
+            MembershipStep::AddLearner(id, address) => {
+                change(cluster, ChangeMembers::AddNodes(one(id, address)), true).await
+            }
+            MembershipStep::Readdress(id, address) => {
+                change(cluster, ChangeMembers::SetNodes(one(id, address)), true).await
+            }
+            MembershipStep::SetVoters(wanted) => self.set_voters(cluster, wanted).await,
+            MembershipStep::RemoveLearner(id) => {
+                change(cluster, ChangeMembers::RemoveNodes(BTreeSet::from([id])), true).await
+            }
+            MembershipStep::HandOver(successor) => {
+                let taken = cluster.transfer(Some(successor)).await;
+                if taken.is_err() {
+                    self.followers.back_off(successor, HAND_OVER_PAUSE);
+                }
+                taken.map(drop).map_err(|error| error.to_string())
             }
         }
-        MembershipStep::Wait(_) => Ok(()),
-        MembershipStep::HandOver(successor) => {
-            cluster.transfer(Some(successor)).await.map(drop).map_err(|error| error.to_string())
-        }
     }
+
+    /// Gives the votes to `wanted`, if they can decide something at this very moment.
+    async fn set_voters(
+        &mut self,
+        cluster: &Cluster,
+        wanted: BTreeSet<NodeId>,
+    ) -> Result<(), String> {
+        let voters: BTreeSet<_> = cluster.status().voters.iter().map(|voter| voter.id).collect();
+        for &id in wanted.difference(&voters) {
+            if !Mutant::PromoteAtOnce.is_active() && !can_vote(cluster, id).await {
+                self.followers.back_off(id, PROMOTION_PAUSE);
+                return Err(format!("node {id} is not ready to vote; `members` shows why"));
+            }
+        }
+        // One of them may have died a moment ago. Then this change could never be finished, and
+        // nothing else decided.
+        if !wanted.is_superset(&voters)
+            && !Mutant::DemoteWithoutQuorum.is_active()
+            && !cluster.answers_as_quorum(&wanted).await
+        {
+            return Err("too few of the voters that would stay answer".to_owned());
+        }
+        let stays = |state: &State, id: NodeId| !state.nodes().is_removed(id);
+        let retain = cluster.look(|state| voters.difference(&wanted).any(|id| stays(state, *id)));
+        change(cluster, ChangeMembers::ReplaceAllVoters(wanted), retain).await
+    }
+}
+
+/// The next step that concerns no vote.
+fn member_step(state: &State, membership: &Membership) -> Option<MembershipStep> {
+    state.nodes().iter().find_map(|(id, node)| match (node.removed, membership.get_node(&id)) {
+        (None, None) => Some(MembershipStep::AddLearner(id, node.address.to_string())),
+        (None, Some(known)) if *known.addr != *node.address => {
+            Some(MembershipStep::Readdress(id, node.address.to_string()))
+        }
+        (Some(_), Some(_)) if membership.voter_ids().all(|voter| voter != id) => {
+            Some(MembershipStep::RemoveLearner(id))
+        }
+        _ => None,
+    })
+}
+
+/// Whether the learner `id` says now that it is fit to vote. A full node must be fit to lead: if half
+/// of the voters had a wrong clock, nobody would know the time. A witness only has to answer.
+async fn can_vote(cluster: &Cluster, id: NodeId) -> bool {
+    let asked = TypeConfig::now();
+    cluster.would_lead(id).await
+        || (cluster.look(|state| state.nodes().is_witness(id))
+            && cluster.inner.survey.hears_since(id, asked)
+            && cluster.status().up.contains(&id))
+}
+
+/// Changes the membership. With `retain`, a node that loses its vote stays as a learner.
+async fn change(
+    cluster: &Cluster,
+    change: ChangeMembers<NodeId, BasicNode>,
+    retain: bool,
+) -> Result<(), String> {
+    let raft = &cluster.inner.raft;
+    // openraft would append the change, and not answer until this node has a quorum again.
+    let has_quorum = cluster.in_contact(&raft.metrics().borrow_watched());
+    if !has_quorum {
+        return Err("the other voters do not answer".to_owned());
+    }
+    raft.change_membership(change, retain).await.map(drop).map_err(|error| error.to_string())
 }
 
 impl Cluster {

@@ -19,6 +19,10 @@ pub(crate) const ROUND_TRIP_MAX: Duration = Duration::from_secs(2);
 /// The round trip is the median of this many measurements. So it follows a link that has changed
 /// within seconds, but not a single stall.
 const SAMPLES: usize = 5;
+/// The distance is the shortest of this many. Load only ever lengthens a measurement, and a busy
+/// leader must not seem to be a far one.
+const DISTANCE_SAMPLES: usize = 20;
+const JITTER: Duration = Duration::from_millis(1);
 
 /// The round trips by member. Clones share them.
 #[derive(Clone, Default)]
@@ -29,6 +33,7 @@ pub(crate) struct RoundTrips(Arc<Mutex<BTreeMap<NodeId, Samples>>>);
 struct Samples {
     latest: VecDeque<Duration>,
     median: Option<Duration>,
+    distance: Option<Duration>,
     /// When the last one ended.
     answered: Option<Instant>,
     /// When the last connection was made.
@@ -51,15 +56,19 @@ impl RoundTrips {
             return;
         }
         samples.answered = Some(TypeConfig::now());
-        if samples.latest.len() == SAMPLES {
+        if samples.latest.len() == DISTANCE_SAMPLES {
             samples.latest.pop_front();
         }
         let sent = samples.connected.map_or(asked, |connected| connected.max(asked));
         samples.latest.push_back(sent.elapsed().min(ROUND_TRIP_MAX));
-        let mut sorted = Vec::from(samples.latest.clone());
+        let mut sorted = Vec::from_iter(samples.latest.iter().rev().take(SAMPLES).copied());
         sorted.sort_unstable();
         // Of two the shorter one: a stall can only lengthen a measurement.
         samples.median = sorted.get((sorted.len() - 1) / 2).copied();
+        // Members tell each other about a new distance, so jitter must not make one.
+        let shortest = samples.latest.iter().min().copied().unwrap_or_default();
+        let is_same = |known: &Duration| known.abs_diff(shortest) <= *known / 10 + JITTER;
+        samples.distance = Some(samples.distance.filter(is_same).unwrap_or(shortest));
     }
 
     /// Forgets the nodes that are no members any more.
@@ -70,6 +79,11 @@ impl RoundTrips {
     /// The round trip to `node`. `None` if it has never answered.
     pub(crate) fn to(&self, node: NodeId) -> Option<Duration> {
         self.all().get(&node)?.median
+    }
+
+    /// The round trip to `node` when neither it nor the link is busy.
+    pub(crate) fn distance(&self, node: NodeId) -> Option<Duration> {
+        self.all().get(&node)?.distance
     }
 
     /// The round trip to the farthest member. Zero if none has answered.
@@ -110,6 +124,19 @@ mod tests {
         assert_eq!(round_trips.longest(), ROUND_TRIP_MAX);
         round_trips.retain(|node| node == 2);
         assert_eq!(round_trips.longest(), Duration::from_millis(600));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_distance_follows_the_link_and_neither_load_nor_jitter() {
+        let round_trips = RoundTrips::default();
+        for ms in [20, 300, 250, 19, 400, 300, 280] {
+            round_trips.measure(2, ms).await;
+            assert_eq!(round_trips.distance(2), Some(Duration::from_millis(20)));
+        }
+        for _ in 0..DISTANCE_SAMPLES {
+            round_trips.measure(2, 80).await;
+        }
+        assert_eq!(round_trips.distance(2), Some(Duration::from_millis(80)));
     }
 
     #[tokio::test(start_paused = true)]

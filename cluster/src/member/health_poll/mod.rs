@@ -34,6 +34,7 @@ use crate::member::leader_contact::LAG_MAX;
 use crate::options::Clock;
 use crate::propose::ProposeError;
 use crate::raft_types::{Instant, NodeId, TypeConfig};
+use crate::site::distance::Distances;
 use crate::status::Role;
 use crate::time::clock_sync::ClockSync;
 use crate::timeouts::Timeouts;
@@ -87,6 +88,8 @@ pub struct PeerHealth {
     pub not_ready: Option<String>,
     /// Whether an administrator has taken it out of service.
     pub drained: bool,
+    /// How far it is from the leader and from a majority, as it has said.
+    pub distances: Distances,
 }
 
 impl PeerHealth {
@@ -186,6 +189,7 @@ impl HealthPoll {
                 feature_level: addition.feature_level,
                 not_ready: addition.not_ready.clone(),
                 drained: addition.drained,
+                distances: addition.distances,
             }
         };
         heard.iter().map(peer).collect()

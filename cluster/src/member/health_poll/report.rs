@@ -9,6 +9,7 @@ use super::checkpoints::Digest;
 use crate::Cluster;
 use crate::peer::client;
 use crate::raft_types::NodeId;
+use crate::site::distance::Distances;
 use crate::status::Role;
 
 /// The report of a member about itself.
@@ -39,12 +40,14 @@ pub(super) struct ReportExtension {
     pub(super) drained: bool,
     /// Why it does not reach this node; empty if it does.
     pub(super) unreached: String,
+    pub(super) distances: Distances,
 }
 
 impl ReportExtension {
     /// Takes the extension out of a member's answer.
     pub(super) fn read(answer: Frame) -> Self {
         Self {
+            distances: Distances::read(&answer),
             // The first release does not send its feature level.
             feature_level: answer.feature_level.max(Format::OLDEST.level()),
             not_ready: answer.not_ready,
@@ -74,7 +77,7 @@ impl Cluster {
             not_ready: Some(status.unready().unwrap_or_default()),
             drained: status.drained,
             unreached: self.inner.network.connection_error(asker).unwrap_or_default(),
-            ..client::frame(&report)?
+            ..self.own_distances(&status).write(client::frame(&report)?)
         })
     }
 }
