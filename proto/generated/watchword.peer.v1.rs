@@ -49,9 +49,6 @@ pub struct JoinRequest {
     /// The node's site. Empty: none.
     #[prost(string, tag = "7")]
     pub site: ::prost::alloc::string::String,
-    /// True for a node that only stores and votes, and gets no key.
-    #[prost(bool, tag = "8")]
-    pub witness: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct JoinAnswer {
@@ -66,7 +63,7 @@ pub struct JoinAnswer {
     #[prost(bytes = "bytes", tag = "4")]
     pub certificate: ::prost::bytes::Bytes,
     /// The cluster's data keys: the id of the current one (4 bytes), and each with its generation before
-    /// it (8 and 32 bytes).
+    /// it (8 and 32 bytes). Empty for a witness.
     #[prost(bytes = "bytes", tag = "5")]
     pub data_keys: ::prost::bytes::Bytes,
     /// How often the cluster went on without a majority that was lost.
@@ -1940,6 +1937,29 @@ pub mod admission_client {
                 .insert(GrpcMethod::new("watchword.peer.v1.Admission", "Join"));
             self.inner.unary(req, path, codec).await
         }
+        /// Asks for a place as a witness. The answer has no data key. This is no field of the request, because 06e0438
+        /// would ignore that, and send the keys.
+        pub async fn join_as_witness(
+            &mut self,
+            request: impl tonic::IntoRequest<super::JoinRequest>,
+        ) -> std::result::Result<tonic::Response<super::JoinAnswer>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/watchword.peer.v1.Admission/JoinAsWitness",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("watchword.peer.v1.Admission", "JoinAsWitness"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -1957,6 +1977,12 @@ pub mod admission_server {
     pub trait Admission: std::marker::Send + std::marker::Sync + 'static {
         /// Asks for a place in the cluster.
         async fn join(
+            &self,
+            request: tonic::Request<super::JoinRequest>,
+        ) -> std::result::Result<tonic::Response<super::JoinAnswer>, tonic::Status>;
+        /// Asks for a place as a witness. The answer has no data key. This is no field of the request, because 06e0438
+        /// would ignore that, and send the keys.
+        async fn join_as_witness(
             &self,
             request: tonic::Request<super::JoinRequest>,
         ) -> std::result::Result<tonic::Response<super::JoinAnswer>, tonic::Status>;
@@ -2066,6 +2092,49 @@ pub mod admission_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = JoinSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/watchword.peer.v1.Admission/JoinAsWitness" => {
+                    #[allow(non_camel_case_types)]
+                    struct JoinAsWitnessSvc<T: Admission>(pub Arc<T>);
+                    impl<T: Admission> tonic::server::UnaryService<super::JoinRequest>
+                    for JoinAsWitnessSvc<T> {
+                        type Response = super::JoinAnswer;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::JoinRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Admission>::join_as_witness(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = JoinAsWitnessSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -35,8 +35,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 pub use access::actor_context::ActorContext;
 pub use certificate::{changed_trust, parse_authorities};
+pub use cluster::keyring::with_keyring;
 pub use cluster::ldap_ports::LdapPorts;
 pub use cluster::member::{JoinSpec, NodeAdmission};
+pub use cluster::witness::WitnessAdmin;
 pub use directory::host_and_port;
 pub use record_version::Precondition;
 pub use repetition::Repetition;

@@ -338,7 +338,8 @@ impl Admin {
         self.cluster.ask_members().await;
         let status = self.cluster.status();
         let own = status.clock_error_ms.unwrap_or(0);
-        let peers = status.peers.iter().filter(|peer| peer.is_up());
+        let peers =
+            status.peers.iter().filter(|peer| peer.is_up() && !status.witnesses.contains(&peer.id));
         let errors = peers.map(|peer| (peer.id, own.saturating_add(peer.clock_offset_ms)));
         for (node, error_ms) in errors.chain([(status.node_id, own)]) {
             let seconds = error_ms.unsigned_abs().div_ceil(1000);

@@ -35,6 +35,14 @@ impl KeyConfig {
         }
     }
 
+    /// Whether it names no source at all.
+    pub fn is_empty(&self) -> bool {
+        matches!(
+            self,
+            Self { key_file: None, passphrase_file: None, systemd_credential: None, pkcs11: None }
+        )
+    }
+
     /// Returns the configured source; `None` if there is none, or more than one.
     pub fn source(&self) -> Option<KeySource> {
         let Self { key_file, passphrase_file, systemd_credential, pkcs11 } = self.clone();

@@ -1,6 +1,7 @@
 //! The identity of this node: its id, its cluster and its certificate, in the data directory.
 //!
-//! Private keys in it are sealed under the cluster's data key.
+//! Private keys in it are sealed under the cluster's data key. A witness has no data key, so only the
+//! file's mode protects its private key. That key opens nothing: it only lets its holder be this witness.
 
 use std::path::{Path, PathBuf};
 
@@ -11,6 +12,7 @@ use watchword_core::id::ClusterId;
 use watchword_core::node::NodeId;
 use watchword_core::sealed::Sealed;
 use watchword_core::time::Timestamp;
+use zeroize::Zeroizing;
 
 use crate::pki::PrivateKey;
 use crate::{KeyError, Keyring, Owner, read_private, replace_private};
@@ -54,7 +56,11 @@ struct IdentityFile {
     cluster: String,
     authority: String,
     certificate: String,
-    sealed_key: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sealed_key: Option<String>,
+    /// A witness has this in place of `sealed_key`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    witness_key: Option<String>,
     certified_ms: u64,
     epoch: u64,
     sealed_authority_key: Option<String>,
@@ -103,17 +109,60 @@ impl Identity {
         }
     }
 
-    /// Reads the identity in `data_dir`.
+    /// Whether `data_dir` holds the identity of a witness. `false` if it holds none that can be read.
+    pub fn is_witness_in(data_dir: &Path) -> bool {
+        read(&data_dir.join(IDENTITY_FILE)).is_ok_and(|file| file.witness_key.is_some())
+    }
+
+    /// Reads the identity of the full node in `data_dir`.
     ///
     /// # Errors
     /// When it is missing, exposed, malformed, or sealed under another key.
     pub fn load(data_dir: &Path, keys: &Keyring) -> Result<Self, IdentityError> {
+        Self::load_with(data_dir, Some(keys))
+    }
+
+    /// Reads the identity of the witness in `data_dir`.
+    ///
+    /// # Errors
+    /// When it is missing, exposed or malformed.
+    pub fn load_witness(data_dir: &Path) -> Result<Self, IdentityError> {
+        Self::load_with(data_dir, None)
+    }
+
+    /// Writes the identity of a full node durably, in place of the earlier one.
+    ///
+    /// # Errors
+    /// When the file cannot be written.
+    pub fn save(&self, data_dir: &Path, keys: &Keyring) -> Result<(), IdentityError> {
+        let sealed = keys.seal(Owner::NodeKey(self.cluster), self.key.pkcs8())?;
+        let sealed_key = Some(BASE64.encode(sealed.as_bytes()));
+        write(data_dir, &IdentityFile { sealed_key, ..self.file_without_key() })
+    }
+
+    /// Writes the identity of a witness durably.
+    ///
+    /// # Errors
+    /// When the file cannot be written.
+    pub fn save_witness(&self, data_dir: &Path) -> Result<(), IdentityError> {
+        let witness_key = Some(BASE64.encode(self.key.pkcs8()));
+        write(data_dir, &IdentityFile { witness_key, ..self.file_without_key() })
+    }
+
+    /// `keys` is `None` for a witness.
+    fn load_with(data_dir: &Path, keys: Option<&Keyring>) -> Result<Self, IdentityError> {
         let path = data_dir.join(IDENTITY_FILE);
         let file = read(&path)?;
         let malformed = || IdentityError::Malformed(path.clone());
         let decode = |text: &str| BASE64.decode(text.as_bytes()).map_err(|_| malformed());
         let cluster = file.cluster.parse().map_err(|_| malformed())?;
-        let key = keys.open_bytes(Owner::NodeKey(cluster), &decode(&file.sealed_key)?)?;
+        let key = match (keys, &file.sealed_key, &file.witness_key) {
+            (Some(keys), Some(key), None) => {
+                keys.open_bytes(Owner::NodeKey(cluster), &decode(key)?)?
+            }
+            (None, None, Some(key)) => Zeroizing::new(decode(key)?),
+            _ => return Err(malformed()),
+        };
         let authority_key = file.sealed_authority_key.as_deref().map(decode).transpose()?;
         Ok(Self {
             node: file.node,
@@ -127,29 +176,28 @@ impl Identity {
         })
     }
 
-    /// Writes it durably, in place of the earlier one.
-    ///
-    /// # Errors
-    /// When the file cannot be written.
-    pub fn save(&self, data_dir: &Path, keys: &Keyring) -> Result<(), IdentityError> {
-        let sealed = keys.seal(Owner::NodeKey(self.cluster), self.key.pkcs8())?;
-        let file = IdentityFile {
+    fn file_without_key(&self) -> IdentityFile {
+        IdentityFile {
             format: 1,
             node: self.node,
             cluster: self.cluster.to_string(),
             authority: BASE64.encode(&self.authority),
             certificate: BASE64.encode(&self.certificate),
-            sealed_key: BASE64.encode(sealed.as_bytes()),
+            sealed_key: None,
+            witness_key: None,
             certified_ms: self.certified.0,
             epoch: self.epoch,
             sealed_authority_key: self
                 .authority_key
                 .as_ref()
                 .map(|key| BASE64.encode(key.as_bytes())),
-        };
-        let text = serde_json::to_string_pretty(&file).map_err(|_| KeyError::Seal)? + "\n";
-        Ok(replace_private(&data_dir.join(IDENTITY_FILE), text.as_bytes())?)
+        }
     }
+}
+
+fn write(data_dir: &Path, file: &IdentityFile) -> Result<(), IdentityError> {
+    let text = serde_json::to_string_pretty(file).map_err(|_| KeyError::Seal)? + "\n";
+    Ok(replace_private(&data_dir.join(IDENTITY_FILE), text.as_bytes())?)
 }
 
 fn read(path: &Path) -> Result<IdentityFile, IdentityError> {

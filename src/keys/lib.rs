@@ -79,6 +79,8 @@ pub enum Owner {
     Call(ChallengeId),
     /// A transaction of a plug-in.
     Transaction(ClientId),
+    /// An entry, or a piece of a snapshot, that a witness stores; by its place in the log.
+    Witnessed([u8; 16]),
 }
 
 impl Owner {
@@ -100,6 +102,7 @@ impl Owner {
             Self::ProviderPassword(ProviderId(id)) => (13, id),
             Self::Call(ChallengeId(id)) => (14, id),
             Self::Transaction(ClientId(id)) => (21, id),
+            Self::Witnessed(place) => (22, place),
         };
         let mut data = [kind; 17];
         if let Some((_, rest)) = data.split_first_mut() {
@@ -242,6 +245,27 @@ impl Keyring {
     /// When no random bytes can be drawn.
     pub fn seal(&self, owner: Owner, secret: &[u8]) -> Result<Sealed, KeyError> {
         self.held.load().keys.current.sealing.seal(owner, secret)
+    }
+
+    /// Seals under the key that is `in_force`, even if this keyring has not followed it yet. An old
+    /// state does not bring an earlier key back. This never waits for the file.
+    ///
+    /// # Errors
+    /// [`KeyError::NotHeld`], or as [`Keyring::seal`].
+    pub fn seal_under(
+        &self,
+        in_force: &InForce,
+        owner: Owner,
+        secret: &[u8],
+    ) -> Result<Sealed, KeyError> {
+        let held = self.held.load();
+        let key = match in_force.current {
+            Some(id) if in_force.generation >= held.keys.current.generation() => {
+                held.get(id).ok_or(KeyError::NotHeld(id))?
+            }
+            Some(_) | None => &held.keys.current,
+        };
+        key.sealing.seal(owner, secret)
     }
 
     /// Opens what was sealed for `owner`.
@@ -475,6 +499,23 @@ mod tests {
         assert_eq!((restarted.current().id(), restarted.ids()), (second, vec![second]));
         assert!(restarted.open(Owner::DataKey, &old).is_err());
         assert_eq!(**restarted.open(Owner::DataKey, &new).expect("opens"), *b"new");
+    }
+
+    #[test]
+    fn the_later_of_the_states_key_and_the_keyrings_seals_for_a_witness() {
+        let (keys, _dir, _) = keyring();
+        let next = DataKey::generate(1).expect("a key");
+        let (old, new) = (in_force(keys.current().id(), 0, true), in_force(next.id(), 1, false));
+        let under = |state| keys.seal_under(state, Owner::Witnessed([1; 16]), b"entry");
+        assert!(matches!(under(&new), Err(KeyError::NotHeld(_))));
+        keys.hold(next).expect("written");
+        assert_eq!(under(&old).expect("seals").key(), old.current);
+        let sealed = under(&new).expect("seals");
+        assert_eq!(sealed.key(), new.current);
+        assert!(keys.open(Owner::Witnessed([1; 16]), &sealed).is_ok());
+        assert!(keys.open(Owner::Witnessed([2; 16]), &sealed).is_err());
+        keys.follow(&new).expect("held");
+        assert_eq!(under(&old).expect("seals").key(), new.current);
     }
 
     #[test]

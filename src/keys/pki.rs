@@ -198,10 +198,31 @@ impl Authority {
         public_key: &[u8],
         now: Timestamp,
     ) -> Result<CertificateDer<'static>, PkiError> {
+        self.certify_until(name, public_key, now.plus_ms(NODE_DAYS * DAY_MS))
+    }
+
+    /// The same without an end, for a witness: it has no authority to renew its certificate with.
+    ///
+    /// # Errors
+    /// As [`Authority::certify`].
+    pub fn certify_without_end(
+        &self,
+        name: &str,
+        public_key: &[u8],
+    ) -> Result<CertificateDer<'static>, PkiError> {
+        self.certify_until(name, public_key, NO_END)
+    }
+
+    fn certify_until(
+        &self,
+        name: &str,
+        public_key: &[u8],
+        end: Timestamp,
+    ) -> Result<CertificateDer<'static>, PkiError> {
         let key = Ed25519PublicKey(ed25519_key(public_key)?);
         let mut params = CertificateParams::new([name.to_owned()])?;
         params.distinguished_name = DistinguishedName::new();
-        (params.not_before, params.not_after) = valid_until(now.plus_ms(NODE_DAYS * DAY_MS))?;
+        (params.not_before, params.not_after) = valid_until(end)?;
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages =
             vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];

@@ -26,6 +26,7 @@ pub struct Config {
     /// Watchword may have access.
     pub data_dir: PathBuf,
     /// What encrypts the cluster's data key on this node: exactly one of the ways in [`KeyConfig`].
+    /// A witness needs none.
     #[serde(default)]
     pub key: KeyConfig,
     /// The port for the cluster's other nodes.
@@ -50,6 +51,9 @@ pub struct Config {
     /// Timing of the consensus.
     #[serde(default)]
     pub raft: RaftConfig,
+    /// Whether the file has a section `[radius]`. A full node answers RADIUS also without it.
+    #[serde(skip)]
+    pub names_radius: bool,
 }
 
 /// `[peers]`
@@ -397,11 +401,15 @@ impl Config {
 
     fn parse(path: &Path, text: &str) -> Result<Self, ConfigError> {
         let mut config: Self = read_toml(path, text)?;
-        let Some(source) = config.key.source() else {
+        let sections: toml::Table = read_toml(path, text)?;
+        config.names_radius = sections.contains_key("radius");
+        // Only the data directory tells whether the node is a witness, which needs no key.
+        let source = config.key.source();
+        if source.is_none() && !config.key.is_empty() {
             return Err(ConfigError::KeySource(path.to_owned()));
-        };
+        }
         let out_of_range = |reason| ConfigError::OutOfRange { path: path.to_owned(), reason };
-        if let KeySource::SystemdCredential(name) = source
+        if let Some(KeySource::SystemdCredential(name)) = source
             && (name.contains('/') || matches!(&*name, "" | "." | ".."))
         {
             return Err(out_of_range(
@@ -468,6 +476,17 @@ impl Config {
         self.key.source()
     }
 
+    /// The sections of the file that are about clients, which a witness does not serve.
+    pub fn fronts(&self) -> Vec<&'static str> {
+        let sections = [
+            ("[radius]", self.names_radius),
+            ("[radsec]", self.radsec.is_some()),
+            ("[ldap]", self.ldap.is_some()),
+            ("[https]", self.https.is_some()),
+        ];
+        sections.into_iter().filter_map(|(name, is_there)| is_there.then_some(name)).collect()
+    }
+
     /// The socket through which the command line talks to the node.
     pub fn admin_socket(&self) -> PathBuf {
         self.data_dir.join("admin.sock")
@@ -518,8 +537,7 @@ mod tests {
             ),
         ];
         let with = |key: &str| parse(&format!("data_dir = 'd'\n[key]\n{key}\n"));
-        assert!(matches!(with(""), Err(ConfigError::KeySource(_))));
-        assert!(matches!(parse("data_dir = 'd'\n"), Err(ConfigError::KeySource(_))));
+        assert_eq!(with("").expect("the file of a witness").key_source(), None);
         for (number, (way, source)) in ways.iter().enumerate() {
             let config = with(way).expect("one way");
             assert_eq!(config.key_source().as_ref(), Some(source));
@@ -528,6 +546,14 @@ mod tests {
                 assert!(matches!(error, Err(ConfigError::KeySource(_))), "{way} {other}");
             }
         }
+    }
+
+    #[test]
+    fn the_sections_about_clients_are_known_even_if_they_are_empty() {
+        let fronts =
+            |rest: &str| parse(&format!("data_dir = 'd'\n{rest}")).expect("a file").fronts();
+        assert!(fronts("[peers]\n[metrics]\n").is_empty());
+        assert_eq!(fronts("[radius]\n[ldap]\n"), ["[radius]", "[ldap]"]);
     }
 
     #[test]

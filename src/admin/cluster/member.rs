@@ -11,12 +11,14 @@ use watchword_api::{
 };
 use watchword_base::clock::rfc3339;
 use watchword_cluster::{
-    AddressError, Bearer, Caller, Member, QuorumCheck, Status, TransferError, node_name,
+    AddressError, Bearer, Caller, Cluster, Member, QuorumCheck, Status, TransferError, node_name,
+    witness_name,
 };
 use watchword_core::command::{
     AdmitNode, CreateToken, EditNode, Found, NodeChange, RemoveNode, RevokeToken,
 };
 use watchword_core::id::TokenId;
+use watchword_core::mutant::Mutant;
 use watchword_core::node::{Authority, FOUNDER, Node, NodeId, VotePolicy};
 use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command, Refusal};
@@ -59,7 +61,7 @@ pub struct NodeAdmission {
     pub certificate: Vec<u8>,
     /// The cluster's epoch.
     pub epoch: u64,
-    /// The cluster's data keys.
+    /// The cluster's data keys; empty for a witness.
     pub data_keys: zeroize::Zeroizing<Vec<u8>>,
 }
 
@@ -216,24 +218,7 @@ impl Handler<api::TransferOwnLeadership> for Admin {
 #[async_trait]
 impl Handler<api::DrainThisNode> for Admin {
     async fn handle(&self, op: api::DrainThisNode) -> Result<DrainView, AdminError> {
-        if self.cluster.is_removed() {
-            return Err(AdminError::Removed);
-        }
-        // Ask before another node takes over the lead: for a moment after that, none is ready.
-        let without = self.cluster.without(self.cluster.status().node_id).await;
-        let handed_over = self.cluster.drain(op.body).await;
-        // All nodes may have been taken out of service at the same time.
-        self.cluster.ask_members().await;
-        let status = self.cluster.status();
-        let is_left = status.peers.iter().any(|peer| peer.is_up() && !peer.drained);
-        let QuorumCheck { can_stop, others_serve, .. } = without;
-        let others_serve = others_serve && is_left;
-        let view = DrainView { leader: status.leader, can_stop, others_serve };
-        handed_over.map(|()| view).map_err(|error| {
-            let leads = format!("it is out of service, but is still the leader: {error}");
-            let told: Vec<_> = iter::once(&*leads).chain(view.warnings()).collect();
-            AdminError::Conflict(told.join("; "))
-        })
+        drain(&self.cluster, op.body).await
     }
 
     fn repetition(_: &api::DrainThisNode) -> Repetition {
@@ -378,12 +363,23 @@ impl Admin {
             _ => return Err(AdminError::UnexpectedResult),
         };
         tracing::info!(node, "a node was admitted");
-        let name = node_name(authority.0.cluster, node);
-        let certificate = authority.1.certify(&name, &public_key, self.cluster.time()?)?.to_vec();
         // The state after the admission: no other data key comes into force before the new node
         // holds it.
         let state = self.cluster.state();
-        let data_keys = self.keys.export(state.data_keys())?;
+        // The record decides what the node gets, not its request.
+        let is_witness = state.nodes().get(node).ok_or(AdminError::UnexpectedResult)?.is_witness;
+        let cluster = authority.0.cluster;
+        let certificate = match is_witness {
+            true => authority.1.certify_without_end(&witness_name(cluster, node), &public_key)?,
+            false => {
+                authority.1.certify(&node_name(cluster, node), &public_key, self.cluster.time()?)?
+            }
+        };
+        let data_keys = match is_witness && !Mutant::GiveWitnessKeys.is_active() {
+            true => Vec::new().into(),
+            false => self.keys.export(state.data_keys())?,
+        };
+        let certificate = certificate.to_vec();
         let epoch = state.nodes().epoch();
         Ok(NodeAdmission { node, authority: authority.0, certificate, epoch, data_keys })
     }
@@ -431,6 +427,29 @@ impl Admin {
     pub fn recorded_address(&self, node: NodeId) -> Option<String> {
         self.cluster.state().nodes().get(node).map(|node| node.address.to_string())
     }
+}
+
+/// Takes the node of `cluster` out of service, or puts it back.
+pub(super) async fn drain(cluster: &Cluster, is_drained: bool) -> Result<DrainView, AdminError> {
+    if cluster.is_removed() {
+        return Err(AdminError::Removed);
+    }
+    // Ask before another node takes over the lead: for a moment after that, none is ready.
+    let without = cluster.without(cluster.status().node_id).await;
+    let handed_over = cluster.drain(is_drained).await;
+    // All nodes may have been taken out of service at the same time.
+    cluster.ask_members().await;
+    let status = cluster.status();
+    let mut full = status.peers.iter().filter(|peer| !status.witnesses.contains(&peer.id));
+    let is_left = full.any(|peer| peer.is_up() && !peer.drained);
+    let QuorumCheck { can_stop, others_serve, .. } = without;
+    let others_serve = others_serve && is_left;
+    let view = DrainView { leader: status.leader, can_stop, others_serve };
+    handed_over.map(|()| view).map_err(|error| {
+        let leads = format!("it is out of service, but is still the leader: {error}");
+        let told: Vec<_> = iter::once(&*leads).chain(view.warnings()).collect();
+        AdminError::Conflict(told.join("; "))
+    })
 }
 
 /// How a node is that answers, and why it is not ready.

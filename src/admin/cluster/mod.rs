@@ -3,6 +3,7 @@
 mod api_port;
 pub(crate) mod backup;
 pub(crate) mod clock;
+pub(crate) mod keyring;
 pub(crate) mod ldap_ports;
 mod left_behind;
 pub(crate) mod member;
@@ -11,3 +12,4 @@ pub(crate) mod reachability;
 pub(crate) mod rekey;
 pub(crate) mod status;
 pub(crate) mod upgrade;
+pub(crate) mod witness;

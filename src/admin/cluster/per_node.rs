@@ -1,7 +1,7 @@
 //! Operations that concern one node, whichever node is asked.
 //!
-//! The node that is asked checks what the caller may do, and passes the request on. Members trust each
-//! other: each has the data key.
+//! The node that is asked checks what the caller may do, and passes the request on. Full nodes trust
+//! each other: each has the data key. A witness neither sends nor takes such requests.
 
 use std::time::Duration;
 
@@ -29,6 +29,20 @@ enum NodeTask {
     Status,
     Drain { drained: bool },
     Transfer { to: Option<NodeId> },
+}
+
+impl NodeTask {
+    /// Says what to do instead, if `node` is a witness.
+    fn refusal_of_witness(&self, node: NodeId) -> AdminError {
+        let instead = match self {
+            Self::Status => "see `watchword members`, or run on its host: watchword status",
+            Self::Drain { .. } => "it serves no logins, so you need not drain it",
+            Self::Transfer { .. } => "it hands the lead over by itself, so try again in a moment",
+        };
+        AdminError::Conflict(format!(
+            "node {node} is a witness and takes no requests from other nodes; {instead}"
+        ))
+    }
 }
 
 /// A task, and the name of the administrator who wants it done.
@@ -94,12 +108,12 @@ impl Handler<api::TransferLeadership> for Admin {
 }
 
 impl Admin {
-    /// The status of each node that answers. One that says nothing now counts as down in a moment.
+    /// The status of each full node that answers. One that says nothing now counts as down in a moment.
     pub(crate) async fn statuses(&self, state: &State) -> Vec<StatusView> {
         let (down, node) = (self.cluster.status().down(), self.as_node());
         let timeout = self.cluster.timeout(STATUS_TIMEOUT, 4);
         let up: Vec<_> =
-            state.nodes().present().map(|(id, _)| id).filter(|id| !down.contains(id)).collect();
+            state.nodes().full().map(|(id, _)| id).filter(|id| !down.contains(id)).collect();
         let asked =
             up.iter().map(|id| tokio::time::timeout(timeout, node.call(api::ShowNode { id: *id })));
         join_all(asked).await.into_iter().flatten().flatten().collect()
@@ -110,6 +124,12 @@ impl Admin {
         node: NodeId,
         task: NodeTask,
     ) -> Result<T, AdminError> {
+        if self
+            .cluster
+            .look(|state| state.nodes().is_witness(node) && !state.nodes().is_removed(node))
+        {
+            return Err(task.refusal_of_witness(node));
+        }
         let by = self.cluster.look(|state| self.caller_name(state)).to_string();
         let request = serde_json::to_vec(&NodeRequest { task, by });
         let request = request.map_err(|_| AdminError::UnexpectedResult)?;
@@ -130,10 +150,9 @@ impl Admin {
         }
     }
 
-    /// Whether this node belongs to the cluster.
-    pub fn is_member(&self, node: NodeId) -> bool {
-        self.cluster
-            .look(|state| state.nodes().get(node).is_some_and(|node| node.removed.is_none()))
+    /// Whether `node` is a full node of the cluster.
+    pub fn is_full_member(&self, node: NodeId) -> bool {
+        self.cluster.look(|state| state.nodes().full().any(|(id, _)| id == node))
     }
 
     /// Does what the member `caller` asks for. Returns the answer for it.

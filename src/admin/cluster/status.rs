@@ -46,6 +46,7 @@ pub(super) fn replica_status(cluster: &Cluster, data_dir: Option<&Path>) -> Stat
     StatusView {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         node: status.node_id,
+        is_witness: cluster.runs_as_witness(),
         role: match status.role {
             Role::Leader => NodeRole::Leader,
             Role::Follower => NodeRole::Follower,

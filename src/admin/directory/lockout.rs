@@ -41,7 +41,7 @@ pub(super) fn advice(state: &State, name: &str, rules: &[Lockout]) -> Vec<String
             ("lockout.minutes", settings.lockout_minutes()),
             ("lockout.reset_minutes", settings.lockout_reset_minutes()),
         ],
-        nodes: state.nodes().present().count() as u64,
+        nodes: state.nodes().full().count() as u64,
     };
     let mut advice: Vec<_> = rules.iter().flat_map(|rule| ours.advice(name, *rule)).collect();
     // Several policies may lead to the same advice.

@@ -71,7 +71,7 @@ impl Admin {
             return once.refresh(operation, kept).await;
         }
         let answer = once.carry_out(operation).await?;
-        if repetition == Repetition::Removal && !self.is_member(self.node()) {
+        if repetition == Repetition::Removal && !self.is_full_member(self.node()) {
             return Ok(answer);
         }
         let is_decision = <Self as Handler<O>>::is_decision(&answer);

@@ -46,6 +46,10 @@ pub struct StatusView {
     pub version: String,
     /// This node's id.
     pub node: u64,
+    /// Whether it is a witness. A witness knows nothing of users, keys and settings, so those fields
+    /// are empty.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_witness: bool,
     /// `leader`, `follower`, `learner`, `candidate` or `stopped`.
     pub role: NodeRole,
     /// The leader's id.

@@ -52,7 +52,7 @@ impl Logins {
     pub(crate) async fn wait_for_guesses(&self, request: &Request) {
         let may_lock = |state: &State| {
             // Each other node examines one guess at a time.
-            let elsewhere = state.nodes().present().count().saturating_sub(1);
+            let elsewhere = state.nodes().full().count().saturating_sub(1);
             let Some((_, user)) = state.named(&request.username) else { return false };
             let (now, settings) = (clock::now().max(state.time()), state.settings());
             user.password_lockout.would_lock(elsewhere, now, settings.password_limits())

@@ -17,7 +17,7 @@ use metrics_exporter_prometheus::PrometheusHandle;
 use super::browser::for_browsers;
 use super::route::BodyLimits;
 use metrics_exporter_prometheus::formatting::sanitize_label_value;
-use watchword_admin::Admin;
+use watchword_admin::{Admin, WitnessAdmin};
 use watchword_api::{StatusView, TransferredData};
 
 /// Largest request body, in bytes. No handler reads one.
@@ -25,14 +25,32 @@ const BODY_BYTES_MAX: usize = 4_096;
 /// How long a body may take to arrive.
 const BODY_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// The node whose health and metrics are served.
+#[derive(Clone)]
+pub enum Monitored {
+    /// A full node.
+    Full(Box<Admin>),
+    /// A witness. It is ready while it is in contact with the leader.
+    Witness(WitnessAdmin),
+}
+
+impl Monitored {
+    fn status(&self) -> StatusView {
+        match self {
+            Self::Full(admin) => admin.status(),
+            Self::Witness(witness) => witness.status(),
+        }
+    }
+}
+
 #[derive(Clone)]
 struct HealthState {
-    admin: Admin,
+    node: Monitored,
     recorder: PrometheusHandle,
 }
 
 /// The routes `/metrics`, `/health/live` and `/health/ready`.
-pub fn router(admin: Admin, recorder: PrometheusHandle) -> Router {
+pub fn router(node: Monitored, recorder: PrometheusHandle) -> Router {
     // These routes accept any query, because monitoring systems add their own. No route changes
     // anything.
     let routes = Router::new()
@@ -40,7 +58,7 @@ pub fn router(admin: Admin, recorder: PrometheusHandle) -> Router {
         // HAProxy's `option httpchk` sends OPTIONS.
         .route("/health/live", get(live).options(live))
         .route("/health/ready", get(ready).options(ready))
-        .with_state(HealthState { admin, recorder });
+        .with_state(HealthState { node, recorder });
     for_browsers(
         BodyLimits { bytes_max: BODY_BYTES_MAX, timeout: Some(BODY_TIMEOUT) }.of(routes),
         &[],
@@ -48,8 +66,11 @@ pub fn router(admin: Admin, recorder: PrometheusHandle) -> Router {
 }
 
 async fn render(State(state): State<HealthState>) -> impl IntoResponse {
-    record_status(&state.admin.status());
-    let text = state.recorder.render() + &round_trips(&state.admin) + &sources(&state.admin);
+    record_status(&state.node.status());
+    let mut text = state.recorder.render();
+    if let Monitored::Full(admin) = &state.node {
+        text.extend([round_trips(admin), sources(admin)]);
+    }
     ([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], text)
 }
 
@@ -82,7 +103,7 @@ async fn live() -> &'static str {
 }
 
 async fn ready(State(state): State<HealthState>) -> (StatusCode, String) {
-    let status = state.admin.status();
+    let status = state.node.status();
     match status.not_ready {
         None => (StatusCode::OK, "ready\n".to_owned()),
         Some(reason) => (StatusCode::SERVICE_UNAVAILABLE, format!("not ready: {reason}\n")),
@@ -96,8 +117,6 @@ fn record_status(status: &StatusView) {
     gauge!("watchword_is_leader").set(f64::from(u8::from(status.leader == Some(status.node))));
     gauge!("watchword_failure_tolerance").set(number(status.failure_tolerance as u64));
     gauge!("watchword_members_down").set(number(status.down.len() as u64));
-    gauge!("watchword_states_differ").set(f64::from(u8::from(status.states_differ_at.is_some())));
-    gauge!("watchword_states_equal_index").set(number(status.states_equal_at.unwrap_or(0)));
     if let Some(error) = status.clock_error_ms {
         gauge!("watchword_clock_error_seconds").set(error as f64 / 1000.0);
     }
@@ -118,6 +137,13 @@ fn record_status(status: &StatusView) {
     gauge!("watchword_raft_last_log_index").set(number(status.last_log));
     gauge!("watchword_raft_applied_index").set(number(status.applied));
     gauge!("watchword_raft_snapshot_index").set(number(status.snapshot));
+    gauge!("watchword_is_witness").set(f64::from(u8::from(status.is_witness)));
+    // A witness has no state, and a zero would be wrong.
+    if status.is_witness {
+        return;
+    }
+    gauge!("watchword_states_differ").set(f64::from(u8::from(status.states_differ_at.is_some())));
+    gauge!("watchword_states_equal_index").set(number(status.states_equal_at.unwrap_or(0)));
     gauge!("watchword_users").set(number(status.users as u64));
     gauge!("watchword_devices").set(number(status.devices as u64));
     gauge!("watchword_clients").set(number(status.clients as u64));

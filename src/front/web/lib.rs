@@ -20,6 +20,7 @@ mod sdk;
 mod server;
 mod slow_answer;
 mod socket;
+mod witness;
 
 pub use app::{
     APP_PATH, Activated, Activation, AnswerRequest, AppRequest, LoginsRequest, PushRequest,
@@ -28,9 +29,10 @@ pub use app::{
 pub use app::{router as app_router, with_pages, with_sdk};
 pub use browser::for_browsers;
 pub use config::{HttpsConfig, MetricsConfig};
-pub use health::router as health_router;
+pub use health::{Monitored, router as health_router};
 pub use sdk::{
     ForwardingApi, InProcessApi, for_programs, forwarding_api, in_process_api, with_programs,
 };
 pub use server::{AlpnHandoff, HttpListener, HttpStream, Server, tls};
 pub use socket::router as admin_router;
+pub use witness::router as witness_router;

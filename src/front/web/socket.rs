@@ -22,7 +22,7 @@ use super::route::BodyLimits;
 use super::sdk;
 
 /// A batch of imported rows is the largest body.
-const BODIES: BodyLimits = BodyLimits { bytes_max: 8 * 1024 * 1024, timeout: None };
+pub(super) const BODIES: BodyLimits = BodyLimits { bytes_max: 8 * 1024 * 1024, timeout: None };
 /// Tokens that `/v1/stock` lists without a `limit`.
 const STOCK_LIMIT: usize = 100;
 

@@ -14,9 +14,9 @@ use rustls::{CertificateError, ClientConfig, RootCertStore};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
-use tonic::Status;
 use tonic::transport::{Channel, Endpoint, Uri};
-use watchword_cluster::{ConnectionMark, verify_ignoring_dates};
+use tonic::{Code, Status};
+use watchword_cluster::{ConnectionMark, is_witness_certificate, verify_ignoring_dates};
 use watchword_proto::admission_client::AdmissionClient;
 use watchword_proto::{JoinAnswer, JoinRequest};
 
@@ -44,6 +44,9 @@ pub enum ConnectError {
         "no node of the token's cluster listens for other nodes there; [peers] listen in a node's file names the port"
     )]
     Foreign,
+    /// A witness answers. Nothing that it says about an admission may be believed.
+    #[error("that node is a witness, which admits nobody; name the address of a full node")]
+    Witness,
     /// HTTP/2 does not begin.
     #[error(transparent)]
     Begin(#[from] tonic::transport::Error),
@@ -68,6 +71,10 @@ impl AdmissionChannel {
         let config = Arc::new(client(token)?);
         let connecting = tokio::time::timeout(TIMEOUT, connect(address, config));
         let stream = connecting.await.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))??;
+        let shown = stream.get_ref().1.peer_certificates().and_then(|chain| chain.first());
+        if shown.is_some_and(is_witness_certificate) {
+            return Err(ConnectError::Witness);
+        }
         let connection = ConnectionMark::of(stream.get_ref().1)?;
         let channel = Endpoint::from_static("http://peer")
             .timeout(TIMEOUT)
@@ -93,6 +100,22 @@ impl AdmissionChannel {
     /// When the cluster refuses.
     pub async fn ask(mut self, request: JoinRequest) -> Result<JoinAnswer, Status> {
         Ok(self.client.join(request).await?.into_inner())
+    }
+
+    /// Asks for a place as a witness.
+    ///
+    /// # Errors
+    /// When the cluster refuses.
+    pub async fn ask_as_witness(mut self, request: JoinRequest) -> Result<JoinAnswer, Status> {
+        match self.client.join_as_witness(request).await {
+            Err(status) if status.code() == Code::Unimplemented => {
+                Err(Status::failed_precondition(
+                    "that node runs a release without witnesses; upgrade all nodes, and run: watchword \
+                 upgrade --finish",
+                ))
+            }
+            answer => Ok(answer?.into_inner()),
+        }
     }
 }
 

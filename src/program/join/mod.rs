@@ -1,9 +1,9 @@
 //! Joins a cluster with a token.
 //!
 //! The token holds the hash of the cluster's authority. So the node can tell the cluster from an
-//! impostor before it shows anything. The cluster answers with an id, a certificate and the data
-//! key. The node writes these down before it creates the store. If a join is interrupted, the same
-//! command with the same token continues it, and the node gets the same id.
+//! impostor before it shows anything. The cluster answers with an id, a certificate and, unless the
+//! node is a witness, the data key. The node writes these down before it creates the store. If a join
+//! is interrupted, the same command with the same token continues it, and the node gets the same id.
 //!
 //! The key with which the node asks is removed when the store is there. That tells an interrupted
 //! join from a node that has lost its store (`setup_stage.rs`).
@@ -17,9 +17,10 @@ use watchword_proto::{JoinAnswer, JoinRequest};
 
 use crate::config::{Config, host_name};
 use crate::node::setup_stage::{self, SetupCommand, Stage, StageError};
-use crate::node::{self, Naming, NodeError};
+use crate::node::{self, Naming, NodeError, Witness};
 use watchword_base::clock;
 use watchword_base::connect::is_address;
+use watchword_keys::config::KeySource;
 use watchword_keys::identity::{Identity, IdentityError};
 use watchword_keys::pki::{PkiError, PrivateKey, Token};
 use watchword_keys::{KeyError, Keyring};
@@ -70,6 +71,17 @@ pub enum JoinError {
     /// An attempt that was cut off has left keys that the cluster no longer uses.
     #[error("{0} holds the data key of another cluster, or an old one; empty it and join again")]
     OtherKeys(PathBuf),
+    /// An attempt that was cut off was for the other kind of node.
+    #[error(
+        "the join in {} was begun {flag} --witness; run that command again, or empty the directory",
+        .data_dir.display()
+    )]
+    OtherRole {
+        /// The directory.
+        data_dir: PathBuf,
+        /// `with` or `without`.
+        flag: &'static str,
+    },
     /// The cluster refused.
     #[error("not admitted: {0}")]
     Refused(String),
@@ -106,41 +118,71 @@ pub async fn join(
     }
     node::prepare_data_dir(config)?;
     let data_dir = &config.data_dir;
-    let source = config.key_source().ok_or(NodeError::KeySource)?;
     let stage =
         Stage::begin(data_dir, SetupCommand::Join).map_err(|error| told_apart(error, token))?;
+    let is_witness = options.is_witness;
+    if Identity::exists(data_dir) && Identity::is_witness_in(data_dir) != is_witness {
+        let flag = if is_witness { "without" } else { "with" };
+        return Err(JoinError::OtherRole { data_dir: data_dir.clone(), flag });
+    }
     if let Stage::Made(_) = stage {
         // Nothing else was left to do.
         return Ok(Stage::finish(data_dir)?);
     }
+    let source = match is_witness {
+        true => Witness::check_config(config).map(|()| None).map_err(NodeError::from)?,
+        false => Some(node::key_source(config)?),
+    };
     // The identity is the last that is written before the store.
     if !Identity::exists(data_dir) {
         let key = join_key(data_dir)?;
         let answer = ask(address, token, &key, config.peers.advertised(), options).await?;
-        let keys = match Keyring::adopt(data_dir, &source, &answer.data_keys) {
-            Err(KeyError::Exists(_)) => Keyring::load(data_dir, &source)?,
-            keys => keys?,
-        };
-        // The data key may have been replaced since an attempt that was cut off.
-        if !keys.holds(&answer.data_keys)? {
-            return Err(JoinError::OtherKeys(data_dir.clone()));
+        let identity = identity(&answer, key)?;
+        match &source {
+            Some(source) => identity.save(data_dir, &adopt_keys(data_dir, source, &answer)?)?,
+            None => identity.save_witness(data_dir)?,
         }
-        let cluster = <[u8; 16]>::try_from(&answer.cluster[..]).map_err(|_| JoinError::Answer)?;
-        let identity = Identity {
-            node: answer.node,
-            cluster: ClusterId(cluster),
-            authority: answer.authority.to_vec().into(),
-            certificate: answer.certificate.to_vec().into(),
-            key,
-            certified: clock::now(),
-            epoch: answer.epoch,
-            authority_key: None,
-        };
-        identity.save(data_dir, &keys)?;
     }
-    let identity = Identity::load(data_dir, &Keyring::load(data_dir, &source)?)?;
-    Cluster::create_empty(&node::options(config, &identity)?).await.map_err(NodeError::from)?;
+    let replica = match &source {
+        Some(source) => {
+            node::options(config, &Identity::load(data_dir, &Keyring::load(data_dir, source)?)?)?
+        }
+        None => node::witness::options(config, &Identity::load_witness(data_dir)?)?,
+    };
+    Cluster::create_empty(&replica).await.map_err(NodeError::from)?;
     Ok(Stage::finish(data_dir)?)
+}
+
+/// The identity that `answer` gives to the holder of `key`.
+fn identity(answer: &JoinAnswer, key: PrivateKey) -> Result<Identity, JoinError> {
+    let cluster = <[u8; 16]>::try_from(&answer.cluster[..]).map_err(|_| JoinError::Answer)?;
+    Ok(Identity {
+        node: answer.node,
+        cluster: ClusterId(cluster),
+        authority: answer.authority.to_vec().into(),
+        certificate: answer.certificate.to_vec().into(),
+        key,
+        certified: clock::now(),
+        epoch: answer.epoch,
+        authority_key: None,
+    })
+}
+
+/// Writes the data keys of `answer` into a keyring, unless an earlier attempt has.
+fn adopt_keys(
+    data_dir: &Path,
+    source: &KeySource,
+    answer: &JoinAnswer,
+) -> Result<Keyring, JoinError> {
+    let keys = match Keyring::adopt(data_dir, source, &answer.data_keys) {
+        Err(KeyError::Exists(_)) => Keyring::load(data_dir, source)?,
+        keys => keys?,
+    };
+    // The data key may have been replaced since an attempt that was cut off.
+    match keys.holds(&answer.data_keys)? {
+        true => Ok(keys),
+        false => Err(JoinError::OtherKeys(data_dir.to_owned())),
+    }
 }
 
 /// Returns the error for a directory that has a node already. If that node belongs to the cluster
@@ -189,9 +231,11 @@ async fn ask(
         name: name.clone().unwrap_or_default(),
         host_name: host_name(),
         site: site.clone().unwrap_or_default(),
-        witness: options.is_witness,
     };
-    let answer = door.ask(request).await;
+    let answer = match options.is_witness {
+        true => door.ask_as_witness(request).await,
+        false => door.ask(request).await,
+    };
     let answer = answer.map_err(|status| JoinError::Refused(status.message().to_owned()))?;
     if !answer.knows_sites && (name.is_some() || site.is_some()) {
         tracing::warn!(

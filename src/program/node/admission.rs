@@ -25,6 +25,23 @@ pub fn routes(admin: Admin) -> tonic::service::Routes {
 #[tonic::async_trait]
 impl Admission for AdmissionService {
     async fn join(&self, request: Request<JoinRequest>) -> Result<Response<JoinAnswer>, Status> {
+        self.admit(request, false).await
+    }
+
+    async fn join_as_witness(
+        &self,
+        request: Request<JoinRequest>,
+    ) -> Result<Response<JoinAnswer>, Status> {
+        self.admit(request, true).await
+    }
+}
+
+impl AdmissionService {
+    async fn admit(
+        &self,
+        request: Request<JoinRequest>,
+        is_witness: bool,
+    ) -> Result<Response<JoinAnswer>, Status> {
         let caller = request.extensions().get::<Caller>().copied();
         let caller = caller
             .ok_or_else(|| Status::unauthenticated("no certificate or join token was shown"))?;
@@ -38,7 +55,7 @@ impl Admission for AdmissionService {
             name: given(request.name),
             host_name: given(request.host_name),
             site: given(request.site),
-            is_witness: request.witness,
+            is_witness,
         };
         let admitted = self.0.admit(caller, spec).await.map_err(|error| {
             tracing::warn!(error = chain(&error), "a node was not admitted");

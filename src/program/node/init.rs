@@ -15,7 +15,7 @@ use watchword_core::id::ClusterId;
 use watchword_core::node::{self as replicated, FOUNDER};
 
 use super::recover::still_running;
-use super::{Naming, NodeError, open_keys, options, prepare_data_dir};
+use super::{Naming, NodeError, key_source, open_keys, options, prepare_data_dir};
 use crate::config::{Config, host_name};
 use crate::node::setup_stage::{SetupCommand, Stage, StageError};
 use watchword_admin::backup_file::Backup;
@@ -40,7 +40,7 @@ const FIRST_TOKEN: TokenSpec = TokenSpec { seconds: 3600, uses: 2, witness: fals
 pub async fn init(config: &Config, naming: &Naming) -> Result<NewToken, NodeError> {
     naming.check().map_err(AdminError::from)?;
     prepare_data_dir(config)?;
-    let source = config.key_source().ok_or(NodeError::KeySource)?;
+    let source = key_source(config)?;
     let stage = Stage::begin(&config.data_dir, SetupCommand::Init)?;
     let keys = match Keyring::create(&config.data_dir, &source) {
         Err(KeyError::Exists(_)) => open_keys(config, &source).await?,
@@ -87,7 +87,7 @@ async fn first_token(
 /// it was interrupted.
 pub async fn restore(config: &Config, backup: Backup) -> Result<(State, Vec<String>), NodeError> {
     prepare_data_dir(config)?;
-    let source = config.key_source().ok_or(NodeError::KeySource)?;
+    let source = key_source(config)?;
     let stage = Stage::begin(&config.data_dir, SetupCommand::Restore)?;
     if let Stage::Made(_) = stage {
         return Err(StageError::Made(config.data_dir.clone()).into());

@@ -25,7 +25,7 @@ use watchword_core::node::{Authority, NodeId};
 use crate::config::Config;
 use crate::node::renewal::Renewal;
 use crate::node::setup_stage::{Stage, StageError};
-use watchword_admin::{Admin, AdminError, LdapPorts};
+use watchword_admin::{Admin, AdminError, LdapPorts, with_keyring};
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_base::random;
@@ -33,7 +33,7 @@ use watchword_keys::certificate::CertificateError;
 use watchword_keys::config::KeySource;
 use watchword_keys::identity::{Identity, IdentityError};
 use watchword_keys::pki::{PkiError, PrivateKey};
-use watchword_keys::{DataKey, KeyError, Keyring, Owner};
+use watchword_keys::{KeyError, Keyring, Owner};
 
 pub mod admission;
 mod init;
@@ -43,8 +43,10 @@ mod recover;
 mod reload;
 pub(crate) mod remote_management;
 pub(crate) mod renewal;
+mod running;
 mod services;
 pub mod setup_stage;
+pub(crate) mod witness;
 
 use init::found;
 pub use init::{init, restore};
@@ -52,8 +54,10 @@ pub use naming::Naming;
 pub use recover::{RecoverRefusal, Remains, recover, remains};
 pub use reload::ReloadError;
 use reload::RestartKeys;
+pub(crate) use running::Running;
 pub use services::RadiusAddresses;
 use services::{Services, Sockets};
+pub use witness::{Witness, WitnessFronts};
 
 /// How long a start waits for a leader. After that it reports the node as started anyway.
 const LEADER_WAIT: Duration = Duration::from_secs(5);
@@ -62,8 +66,19 @@ const LEADER_WAIT: Duration = Duration::from_secs(5);
 #[derive(Debug, thiserror::Error)]
 pub enum NodeError {
     /// The configuration lacks a way to wrap the data key.
-    #[error("[key] does not name one way to wrap the data key")]
+    #[error(
+        "[key] in the node's file needs exactly one of key_file, passphrase_file, systemd_credential and \
+         pkcs11; only a witness needs none"
+    )]
     KeySource,
+    /// The command needs a node's data or keys.
+    #[error(
+        "the node in {0} is a witness: it has no keys, and can read no data; run the command on a full node"
+    )]
+    IsWitness(PathBuf),
+    /// The file is not that of a witness.
+    #[error(transparent)]
+    WitnessFronts(#[from] WitnessFronts),
     /// The data directory cannot be used.
     #[error("cannot use data directory {path}")]
     DataDir {
@@ -169,13 +184,34 @@ pub struct Node {
 
 /// Reads the identity of this node, and the data key.
 async fn identity(config: &Config) -> Result<(Identity, Keyring), NodeError> {
-    check_private(&config.data_dir)?;
-    let source = config.key_source().ok_or(NodeError::KeySource)?;
-    if let Stage::Begun(maker) = Stage::of(&config.data_dir)? {
-        return Err(StageError::CutOff { maker, data_dir: config.data_dir.clone() }.into());
-    }
-    let keys = open_keys(config, &source).await?;
+    check_made(config)?;
+    let keys = open_keys(config, &key_source(config)?).await?;
     Ok((Identity::load(&config.data_dir, &keys)?, keys))
+}
+
+/// Refuses a data directory that others may enter, or in which a node is only half made.
+fn check_made(config: &Config) -> Result<(), NodeError> {
+    check_private(&config.data_dir)?;
+    match Stage::of(&config.data_dir)? {
+        Stage::Begun(maker) => {
+            Err(StageError::CutOff { maker, data_dir: config.data_dir.clone() }.into())
+        }
+        Stage::Empty | Stage::Made(_) => Ok(()),
+    }
+}
+
+/// What wraps the data key of this node, which must not be a witness.
+pub(crate) fn key_source(config: &Config) -> Result<KeySource, NodeError> {
+    refuse_witness(config)?;
+    config.key_source().ok_or(NodeError::KeySource)
+}
+
+/// Refuses the directory of a witness, for a command that needs data or keys.
+pub(crate) fn refuse_witness(config: &Config) -> Result<(), NodeError> {
+    match Identity::is_witness_in(&config.data_dir) {
+        true => Err(NodeError::IsWitness(config.data_dir.clone())),
+        false => Ok(()),
+    }
 }
 
 /// Makes the data directory, if it is missing, and checks that nobody else may enter it.
@@ -201,19 +237,14 @@ impl Node {
         let (identity, keys) = identity(config).await?;
         let keys = Arc::new(keys);
         let held = keys.clone();
-        let keep_key = move |key: &[u8]| {
-            DataKey::decode(key).and_then(|key| held.hold(key)).map_err(|error| chain(&error))
-        };
-        let held = keys.clone();
         let tombstone_key = move |authority: &Authority| {
             let key = held.open(Owner::AuthorityKey(authority.cluster), &authority.key).ok()?;
             Some(TombstoneKey::of_authority(&key))
         };
         let options = Options {
-            keep_key: Arc::new(keep_key),
             tombstone_key: Arc::new(tombstone_key),
             read_only: mode == Mode::ReadOnly,
-            ..options(config, &identity)?
+            ..with_keyring(options(config, &identity)?, &keys)
         };
         let cluster = Cluster::open(options).await?;
         cluster.search(config.peers.search.clone());

@@ -10,7 +10,7 @@ use watchword_front_radius::{RadiusConfig, RadsecConfig};
 use watchword_front_web::{HttpsConfig, MetricsConfig};
 use watchword_keys::certificate::{CertificateError, CertificateFiles, ServerCertificate};
 
-use super::Node;
+use super::{Node, WitnessFronts};
 use crate::config::{Config, ConfigError, LogConfig, PeersConfig};
 use crate::logging::{Level, LevelError};
 
@@ -26,6 +26,9 @@ pub enum ReloadError {
     /// The certificate cannot be shown.
     #[error("a certificate that the node's file names cannot be used")]
     Certificate(#[from] CertificateError),
+    /// The file is not that of a witness.
+    #[error(transparent)]
+    Witness(#[from] WitnessFronts),
 }
 
 /// The keys of the node's file that need a restart, with their values.
@@ -34,8 +37,19 @@ pub(super) struct RestartKeys(Vec<(&'static str, String)>);
 impl RestartKeys {
     /// Each new key belongs here, or is taken over in [`Node::reload`].
     pub(super) fn of(config: &Config) -> Self {
-        let Config { data_dir, key, peers, radius, radsec, ldap, https, metrics, log, raft } =
-            config;
+        let Config {
+            data_dir,
+            key,
+            peers,
+            radius,
+            radsec,
+            ldap,
+            https,
+            metrics,
+            log,
+            raft,
+            names_radius: _,
+        } = config;
         let PeersConfig { listen: peers, advertise, search: _ } = peers;
         let RadiusConfig { listen: logins, accounting, in_flight_max: _, duplicate_window } =
             radius;
@@ -97,6 +111,18 @@ impl RestartKeys {
         ])
     }
 
+    /// Logs that `config` was taken over, and which of its keys need a restart.
+    pub(super) fn report_reload(&self, config: &Config) {
+        let fixed = self.changed(&Self::of(config));
+        if !fixed.is_empty() {
+            tracing::warn!(
+                keys = fixed.join(", "),
+                "these keys need a restart and were not applied"
+            );
+        }
+        tracing::info!("configuration reloaded");
+    }
+
     /// The keys that have another value in `new`.
     fn changed(&self, new: &Self) -> Vec<&'static str> {
         let pairs = self.0.iter().zip(&new.0);
@@ -123,14 +149,7 @@ impl Node {
         self.services.show([radsec, https, ldap]);
         self.services.set_in_flight_max(config.radius.in_flight_max);
         self.cluster.search(config.peers.search.clone());
-        let fixed = self.fixed.changed(&RestartKeys::of(&config));
-        if !fixed.is_empty() {
-            tracing::warn!(
-                keys = fixed.join(", "),
-                "these keys need a restart and were not applied"
-            );
-        }
-        tracing::info!("configuration reloaded");
+        self.fixed.report_reload(&config);
         Ok(())
     }
 }

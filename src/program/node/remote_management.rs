@@ -17,7 +17,7 @@ pub(crate) fn beside(routes: tonic::service::Routes, admin: Admin) -> tonic::ser
 impl Management for ManagementService {
     async fn ask(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         let caller = match request.extensions().get::<Caller>() {
-            Some(&Caller::Node(node)) if self.0.is_member(node) => node,
+            Some(&Caller::Node(node)) if self.0.is_full_member(node) => node,
             _ => return Err(Status::permission_denied("for members only")),
         };
         let answer = self.0.serve_peer(caller, &request.into_inner().data).await;

@@ -43,19 +43,19 @@ use watchword_keys::Keyring;
 use watchword_keys::certificate::{ServerCertificate, mutual_tls};
 
 /// How long requests under way may take to finish when the node stops.
-const GRACE: Duration = Duration::from_secs(5);
+pub(super) const GRACE: Duration = Duration::from_secs(5);
 /// How long calls may take to finish. A user who has just answered hears the greeting before he
 /// presses a key.
 const CALL_GRACE: Duration = Duration::from_secs(20);
 /// How long the peers' connections may take to end after that.
 const PEERS_GRACE: Duration = Duration::from_millis(500);
 /// Connections at once for metrics and health.
-const METRICS_CONNECTIONS_MAX: usize = 64;
+pub(super) const METRICS_CONNECTIONS_MAX: usize = 64;
 /// Connections at once for apps. Each phone that waits for logins holds one. If the system lets the
 /// process open few files, apps get half of them, because the rest of the node needs some, too.
 const APP_CONNECTIONS_MAX: usize = 4_096;
 /// Connections at once for administrators' programs.
-const ADMIN_CONNECTIONS_MAX: usize = 256;
+pub(super) const ADMIN_CONNECTIONS_MAX: usize = 256;
 /// Hosts that deliver for the node and wait to be accepted.
 const RELAYS_MAX: usize = 16;
 /// Pause between two turns of the metrics' upkeep.
@@ -118,7 +118,7 @@ pub(super) struct Services {
 
 /// The service for the peers. It stops last: the last requests depend on the other nodes, which
 /// must reach this one until the replica has stopped.
-struct Peers {
+pub(super) struct Peers {
     stop: CancellationToken,
     served: JoinHandle<()>,
 }
@@ -297,7 +297,7 @@ impl Sockets {
         // A client that reads a long file, or waits for an answer, keeps its connection meanwhile.
         let server = Server::new(web::admin_router(admin.clone()), ADMIN_CONNECTIONS_MAX);
         tasks.spawn(server.without_timeouts().serve(HttpListener::Unix(self.admin), stop.clone()));
-        let health = web::health_router(admin.clone(), recorder);
+        let health = web::health_router(web::Monitored::Full(Box::new(admin.clone())), recorder);
         let server = Server::new(health, METRICS_CONNECTIONS_MAX);
         tasks.spawn(server.serve(HttpListener::Tcp(self.metrics), stop.clone()));
         let Self { addresses, metrics_address, .. } = self;
@@ -424,10 +424,7 @@ impl Services {
     /// Stops serving the peers. Their streams end with the replica. This does not wait for a peer
     /// that keeps one open.
     pub(super) async fn stop_peers(&mut self) {
-        self.peers.stop.cancel();
-        if tokio::time::timeout(PEERS_GRACE, &mut self.peers.served).await.is_err() {
-            self.peers.served.abort();
-        }
+        self.peers.stop().await;
     }
 }
 
@@ -438,7 +435,11 @@ impl Drop for Services {
 }
 
 impl Peers {
-    fn serve(cluster: Cluster, listener: TcpListener, routes: tonic::service::Routes) -> Self {
+    pub(super) fn serve(
+        cluster: Cluster,
+        listener: TcpListener,
+        routes: tonic::service::Routes,
+    ) -> Self {
         let stop = CancellationToken::new();
         let stopped = stop.clone().cancelled_owned();
         let served = tokio::spawn(async move {
@@ -447,6 +448,13 @@ impl Peers {
             }
         });
         Self { stop, served }
+    }
+
+    pub(super) async fn stop(&mut self) {
+        self.stop.cancel();
+        if tokio::time::timeout(PEERS_GRACE, &mut self.served).await.is_err() {
+            self.served.abort();
+        }
     }
 }
 
@@ -476,7 +484,7 @@ pub(super) fn files_max() -> usize {
 }
 
 /// Summarises the samples of the histograms. Otherwise they pile up while nobody reads the metrics.
-async fn upkeep(recorder: PrometheusHandle, stop: CancellationToken) {
+pub(super) async fn upkeep(recorder: PrometheusHandle, stop: CancellationToken) {
     let mut turn = tokio::time::interval(UPKEEP);
     loop {
         tokio::select! {
@@ -489,7 +497,7 @@ async fn upkeep(recorder: PrometheusHandle, stop: CancellationToken) {
 /// Binds a Unix socket that only its owner may connect to. The socket gets its name when its mode
 /// is right. It replaces a socket that a killed node left there, which is safe because the open log
 /// proves that no other node runs here.
-fn bind_private(path: &Path) -> io::Result<UnixListener> {
+pub(super) fn bind_private(path: &Path) -> io::Result<UnixListener> {
     let directory = path.parent().unwrap_or(Path::new("."));
     // No longer than the socket's own name: the system takes a hundred letters or so for the whole
     // path.

@@ -70,7 +70,7 @@ pub(super) fn setup(state: &State, nodes: &[StatusView]) -> ClientSetup {
     let urls = adapter::urls(state, nodes);
     let note = "The zip file has it. Each AD FS server must reach it.";
     let values = urls.iter().map(|url| value("Node", url, note)).collect();
-    let absent = state.nodes().present().filter(|(id, _)| nodes.iter().all(|it| it.node != *id));
+    let absent = state.nodes().full().filter(|(id, _)| nodes.iter().all(|it| it.node != *id));
     let mut warnings: Vec<_> = absent
         .map(|(id, _)| format!("node {id} does not answer, so a new adapter will not know it"))
         .collect();

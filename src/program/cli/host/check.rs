@@ -17,8 +17,8 @@ use crate::cli::terminal::output::print_line;
 use crate::cli::{Done, Failure, NodeArgs};
 use crate::config::{Config, ConfigError};
 use crate::logging;
-use crate::node::check_private;
 use crate::node::setup_stage::Stage;
+use crate::node::{Witness, check_private, key_source};
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_front_radius::{RadiusConfig, RadsecConfig};
@@ -49,7 +49,32 @@ pub(crate) fn run(args: &CheckArgs) -> Done {
     let mut report = Report { failures: 0, node_groups: node_groups(&config.data_dir) };
     report.add("file", Ok(args.node.config.display().to_string()))?;
     report.add("data_dir", check_data_dir(&config))?;
-    report.add("key", check_key(&config))?;
+    let is_witness = Identity::is_witness_in(&config.data_dir);
+    match is_witness {
+        true => report.add("witness", check_witness(&config))?,
+        false => check_key_and_fronts(&config, is_running, &mut report)?,
+    }
+    let bound = TcpListener::bind(config.peers.listen).map(drop);
+    report.add("peers.listen", in_use(is_running, &config.peers.listen, bound))?;
+    report.add("peers.advertise", check_address(&config.peers.advertised()))?;
+    for address in &config.peers.search {
+        report.add("peers.search", check_address(address))?;
+    }
+    report.add_identity(&config)?;
+    let bound = TcpListener::bind(config.metrics.listen).map(drop);
+    report.add("metrics.listen", in_use(is_running, &config.metrics.listen, bound))?;
+    if is_running && !is_witness {
+        report.add_advice(&config)?;
+    }
+    match report.failures {
+        0 => Ok(()),
+        failures => Err(Failure::new(format!("{failures} of the checks failed"))),
+    }
+}
+
+/// Checks what only a full node has.
+fn check_key_and_fronts(config: &Config, is_running: bool, report: &mut Report) -> Done {
+    report.add("key", check_key(config))?;
     let RadiusConfig { listen, accounting, .. } = &config.radius;
     for (name, addresses) in [("radius.listen", listen), ("radius.accounting", accounting)] {
         for address in addresses {
@@ -91,22 +116,13 @@ pub(crate) fn run(args: &CheckArgs) -> Done {
             }
         }
     }
-    let bound = TcpListener::bind(config.peers.listen).map(drop);
-    report.add("peers.listen", in_use(is_running, &config.peers.listen, bound))?;
-    report.add("peers.advertise", check_address(&config.peers.advertised()))?;
-    for address in &config.peers.search {
-        report.add("peers.search", check_address(address))?;
-    }
-    report.add_identity(&config)?;
-    let bound = TcpListener::bind(config.metrics.listen).map(drop);
-    report.add("metrics.listen", in_use(is_running, &config.metrics.listen, bound))?;
-    if is_running {
-        report.add_advice(&config)?;
-    }
-    match report.failures {
-        0 => Ok(()),
-        failures => Err(Failure::new(format!("{failures} of the checks failed"))),
-    }
+    Ok(())
+}
+
+fn check_witness(config: &Config) -> Result<String, String> {
+    Witness::check_config(config).map_err(|error| error.to_string())?;
+    let identity = Identity::load_witness(&config.data_dir).map_err(|error| chain(&error))?;
+    Ok(format!("node {} is a witness; it uses no [key]", identity.node))
 }
 
 /// Prints the results line by line, and counts the failures.
@@ -243,7 +259,7 @@ fn check_data_dir(config: &Config) -> Result<String, String> {
 /// Tests the key as the node uses it. If there is no keyring yet, the test encrypts a temporary
 /// key.
 fn check_key(config: &Config) -> Result<String, String> {
-    let source = config.key_source().ok_or("no key")?;
+    let source = key_source(config).map_err(|error| error.to_string())?;
     if Keyring::exists(&config.data_dir) {
         Keyring::load(&config.data_dir, &source).map_err(|error| chain(&error))?;
         return Ok(format!("{source} decrypts the data key"));

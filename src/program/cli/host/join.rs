@@ -17,10 +17,11 @@ use crate::node::Mode;
 use crate::node::setup_stage::StageError;
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword join node1.example.org:7400 --token wwjoin-…\n\n\
+#[command(after_help = "Examples:\n  watchword join node1.example.org:7400 --token wwjoin-…\n  \
+                  watchword join node1.example.org:7400 --witness --token wwjoin-…\n\n\
                   This joins the cluster and runs the node. From the next start on, run it with `watchword serve`.")]
 pub(crate) struct JoinArgs {
-    /// Address of any node of the cluster: host and port
+    /// Address of any full node of the cluster: host and port
     address: String,
     /// The token, as `init` or `token create` has shown it
     ///
@@ -38,6 +39,12 @@ pub(crate) struct JoinArgs {
     /// Only follow: answer clients, but never vote
     #[arg(long)]
     learner: bool,
+    /// Join as a witness: a node that only stores and votes, and can read nothing
+    ///
+    /// With a witness at a third place, two sites survive the loss of either. Make its token with `watchword
+    /// token create --witness`. Any other token is used up by this join.
+    #[arg(long, conflicts_with = "learner")]
+    witness: bool,
     /// Join, and end without running the node
     #[arg(long)]
     no_serve: bool,
@@ -52,7 +59,11 @@ pub(crate) fn run(args: &JoinArgs) -> Done {
         (None, Some(file)) => std::str::from_utf8(&read_private(file)?)?.parse()?,
         (None, None) => return Err(Failure::new("a token is needed")),
     };
-    let options = JoinOptions { is_learner: args.learner, ..JoinOptions::default() };
+    let options = JoinOptions {
+        is_learner: args.learner,
+        is_witness: args.witness,
+        ..JoinOptions::default()
+    };
     logging::start(&config.log)?;
     // Give the files to the node's user before the node runs. If the node were killed, nothing
     // would do it later.

@@ -9,6 +9,7 @@ use crate::cli::host::ownership::keeping;
 use crate::cli::terminal::output::{Format, FormatArgs, counted, print_json_line, print_line};
 use crate::cli::{Done, Failure, NodeArgs};
 use crate::config::Config;
+use crate::node::refuse_witness;
 use watchword_base::clock::rfc3339;
 use watchword_core::Command;
 use watchword_core::history::secret::without_secret;
@@ -39,6 +40,7 @@ pub(crate) fn run(command: LogCommand) -> Done {
 
 fn print(args: &DumpArgs) -> Done {
     let config = Config::read(&args.node.config)?;
+    refuse_witness(&config)?;
     let mut dump = dump(&config.data_dir)?;
     for entry in &mut dump.entries {
         if let EntryContent::Command(entry) = &mut entry.content {

@@ -15,7 +15,7 @@ use crate::config::Config;
 use crate::logging;
 use crate::metrics;
 use crate::node::setup_stage::{Stage, StageError};
-use crate::node::{self, Mode, Node, NodeError, RadiusAddresses};
+use crate::node::{self, Mode, NodeError, Running};
 use watchword_base::error_chain::chain;
 
 /// How long a node that has stopped waits for work that hangs, such as a question to another service. What matters has ended by then.
@@ -135,12 +135,7 @@ pub(crate) fn run(config: &Config, file: &Path, mode: Mode, while_stdin_open: bo
         // reports that. Without a handler, the signal would end the process first.
         let _no_room = signal(SignalKind::from_raw(rustix::process::Signal::XFSZ.as_raw()))?;
         let Some(node) = start(config, &recorder, mode, &mut stop).await? else { return Ok(()) };
-        let RadiusAddresses { logins, accounting, radsec } = node.radius_addresses();
-        let metrics = node.metrics_address();
-        let https = node.https_address().map(tracing::field::display);
-        let [ldap, ldaps] = [&node.ldap_ports().plain, &node.ldap_ports().tls]
-            .map(|addresses| (!addresses.is_empty()).then(|| tracing::field::debug(addresses)));
-        tracing::info!(radius = ?logins, ?accounting, ?radsec, ldap, ldaps, https, %metrics, "node started");
+        node.announce();
         notify(&[sd_notify::NotifyState::Ready]);
         let mut stdin_closed = std::pin::pin!(async {
             match while_stdin_open {
@@ -178,9 +173,9 @@ async fn start(
     recorder: &PrometheusHandle,
     mode: Mode,
     stop: &mut StopSignal,
-) -> Result<Option<Node>, Failure> {
+) -> Result<Option<Running>, Failure> {
     loop {
-        match Node::start(config, recorder.clone(), mode).await {
+        match Running::start(config, recorder.clone(), mode).await {
             Err(error) if error.is_disk_full() => {
                 let (error, again) = (chain(&error), ROOM_PAUSE);
                 tracing::error!(
@@ -200,7 +195,7 @@ async fn start(
 
 /// Applies the present content of `file` to `node`. If it is not valid, logs the reason and changes
 /// nothing.
-fn reload(node: &Node, file: &Path) {
+fn reload(node: &Running, file: &Path) {
     // systemd needs both values; one without the other counts as a failure.
     if let Ok(begun) = sd_notify::NotifyState::monotonic_usec_now() {
         notify(&[sd_notify::NotifyState::Reloading, begun]);

@@ -91,6 +91,7 @@ pub(crate) fn backup(args: &BackupArgs) -> Done {
     if let Some(folder) = folder.filter(|folder| !folder.is_dir()) {
         return Err(Failure::new(format!("there is no directory {}", folder.display())));
     }
+    Config::read(&args.node.config).map_or(Ok(()), |config| node::refuse_witness(&config))?;
     let passphrase = args.passphrase.read(true)?;
     let spec = BackupSpec { passphrase: passphrase.clone() };
     let bytes = args.node.call(TakeBackup { body: spec })?;

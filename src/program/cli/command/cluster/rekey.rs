@@ -7,7 +7,6 @@ use clap::{ArgGroup, Args};
 use watchword_api::{RekeySpec, RekeyView, ReplaceDataKey};
 use watchword_base::error_chain::chain;
 use watchword_keys::Keyring;
-use watchword_keys::config::KeySource;
 
 use crate::cli::client::connection::Connection;
 use crate::cli::host::ownership::sealing;
@@ -16,7 +15,7 @@ use crate::cli::terminal::output::{print_line, print_lines, progress_bar};
 use crate::cli::{Done, Failure, NodeArgs};
 use crate::config::Config;
 use crate::logging;
-use crate::node::check_private;
+use crate::node::{check_private, key_source};
 
 #[derive(Args)]
 #[command(
@@ -84,7 +83,7 @@ fn replaced(at: &RekeyView) -> String {
 fn wrap(node: &NodeArgs, old_config: &Path) -> Done {
     let config = Config::read(&node.config)?;
     logging::start(&config.log)?;
-    let (new, old) = (source(&config, &node.config)?, Config::read_key_source(old_config)?);
+    let (new, old) = (key_source(&config)?, Config::read_key_source(old_config)?);
     if new == old {
         let (file, old_config) = (node.config.display(), old_config.display());
         let reason = format!("[key] in {file} and {old_config} is the same; edit {file} first");
@@ -108,11 +107,6 @@ fn wrap(node: &NodeArgs, old_config: &Path) -> Done {
         "the data key is wrapped by {new}; run the node: {run}\n\
          {old} still opens copies of keyring.json that were made before"
     ))
-}
-
-fn source(config: &Config, file: &Path) -> Result<KeySource, Failure> {
-    let none = || Failure::new(format!("{}: [key] names no key source", file.display()));
-    config.key_source().ok_or_else(none)
 }
 
 #[cfg(test)]

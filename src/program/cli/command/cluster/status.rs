@@ -23,7 +23,7 @@ pub(crate) fn run(args: &StatusArgs) -> Done {
     args.format.print(&status, |status| {
         let leader = status.leader.map_or("none".to_owned(), |leader| leader.to_string());
         let list = |ids: &[u64]| ids.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
-        properties([
+        let rows = [
             ("node", format!("{} ({})", status.node, status.role)),
             (
                 "ready",
@@ -86,12 +86,39 @@ pub(crate) fn run(args: &StatusArgs) -> Done {
             ),
             ("LDAP", ldap(status)),
             ("version", status.version.clone()),
-        ])
+        ];
+        match status.is_witness {
+            true => properties(of_witness(status, rows)),
+            false => properties(rows),
+        }
     })?;
     match &status.not_ready {
         Some(reason) if args.ready => Err(Failure::new(format!("the node is not ready: {reason}"))),
         _ => Ok(()),
     }
+}
+
+/// Keeps the rows that a witness can fill.
+fn of_witness<'a>(
+    status: &StatusView,
+    rows: impl IntoIterator<Item = (&'a str, String)>,
+) -> impl Iterator<Item = (&'a str, String)> {
+    const KNOWN: [&str; 9] = [
+        "node",
+        "ready",
+        "fault",
+        "leader",
+        "voters",
+        "down",
+        "failure tolerance",
+        "transfers",
+        "version",
+    ];
+    let own = [
+        ("log", format!("last {}, snapshot {}", status.last_log, status.snapshot)),
+        ("content", "encrypted: this node is a witness, and has no key".to_owned()),
+    ];
+    rows.into_iter().filter(|(name, _)| KNOWN.contains(name)).chain(own)
 }
 
 fn transfers(status: &StatusView) -> String {
