@@ -49,3 +49,4 @@ mod sync;
 mod tokens;
 mod user_names;
 mod users;
+mod witness;

@@ -30,3 +30,4 @@ mod released;
 mod scim;
 mod sdk;
 mod soap;
+mod witness;

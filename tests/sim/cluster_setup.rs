@@ -16,10 +16,10 @@ use sha2::{Digest, Sha256};
 use tokio::time::sleep;
 use watchword_base::clock;
 use watchword_cluster::create_in_memory_from;
-use watchword_core::command::{AdmitNode, CreateToken, EnableFeature, Found};
+use watchword_core::command::{AdmitNode, CreateToken, EditNode, EnableFeature, Found, NodeChange};
 use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::id::TokenId;
-use watchword_core::node::{Authority as Replicated, FOUNDER, NodeId};
+use watchword_core::node::{Authority as Replicated, FOUNDER, NodeId, VotePolicy};
 use watchword_core::{Applied, State};
 use watchword_keys::config::KeySource;
 use watchword_keys::pki::{Authority, PrivateKey};
@@ -28,8 +28,33 @@ use watchword_keys::{Keyring, Owner};
 use crate::host::{CLUSTER, Host, Identity};
 use crate::maintenance::Backup;
 
-/// The join token for all nodes.
+/// The join token for all full nodes.
 const TOKEN: TokenId = TokenId([1; 16]);
+/// The join token for witnesses.
+const WITNESS_TOKEN: TokenId = TokenId([2; 16]);
+
+/// Where a node stands, and what it is there.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Placement {
+    /// Its site.
+    pub site: Option<&'static str>,
+    /// Whether it votes.
+    pub vote: VotePolicy,
+    /// Whether it is a witness.
+    pub is_witness: bool,
+}
+
+impl Placement {
+    /// A full node at `site`.
+    pub const fn at(site: &'static str) -> Self {
+        Self { site: Some(site), vote: VotePolicy::Automatic, is_witness: false }
+    }
+
+    /// A witness at `site`.
+    pub const fn witness(site: &'static str) -> Self {
+        Self { is_witness: true, ..Self::at(site) }
+    }
+}
 
 /// The authority that certifies nodes, and the data keys that the nodes get.
 pub struct ClusterSetup {
@@ -74,6 +99,17 @@ impl ClusterSetup {
     /// When the node's files cannot be written.
     pub fn appoint(&self, host: &Host, node: NodeId) -> anyhow::Result<()> {
         host.identity.replace(Some(Rc::new(self.identity(node, &self.data_keys)?)));
+        Ok(())
+    }
+
+    /// Makes the node on `host` the witness `node` of the cluster.
+    ///
+    /// # Errors
+    /// When it cannot be certified.
+    pub fn appoint_witness(&self, host: &Host, node: NodeId) -> anyhow::Result<()> {
+        let dir = self.dir.join(format!("witness-{node}"));
+        let identity = Identity::witness(node, PrivateKey::generate()?, &self.authority, dir)?;
+        host.identity.replace(Some(Rc::new(identity)));
         Ok(())
     }
 
@@ -139,19 +175,31 @@ impl ClusterSetup {
         let made = founder.run(async move |node| {
             node.admin.found(found).await?;
             ensure!(node.cluster.propose(EnableFeature { level }.into()).await? == Applied::Done);
-            let token = CreateToken {
-                token: TOKEN,
-                public_key: [100].into(),
-                for_ms: 24 * 60 * 60 * 1000,
-                uses: 60,
-                for_witness: false,
-            }
-            .into();
-            ensure!(node.cluster.propose(token).await? == Applied::Done);
+            ensure!(node.cluster.propose(join_token(TOKEN).into()).await? == Applied::Done);
             Ok(())
         });
         made.await.context("the founder runs")?
     }
+}
+
+/// Makes the command that creates one of the two join tokens.
+fn join_token(token: TokenId) -> CreateToken {
+    let for_witness = token == WITNESS_TOKEN;
+    let public_key = [100 + u8::from(for_witness)].into();
+    CreateToken { token, public_key, for_ms: 24 * 60 * 60 * 1000, uses: 60, for_witness }
+}
+
+/// Gives the node on `founder` the site and the vote of `placement`.
+///
+/// # Errors
+/// When it does not run, or refuses.
+pub async fn place_founder(founder: &Host, placement: Placement) -> anyhow::Result<()> {
+    let (site, vote) = (placement.site.map(Into::into), Some(placement.vote));
+    let edit =
+        EditNode { node: FOUNDER, change: NodeChange { site, vote, ..NodeChange::default() } };
+    let edited = founder.run(async move |node| node.cluster.propose(edit.into()).await);
+    ensure!(edited.await.context("the founder runs")?? == Applied::Done);
+    Ok(())
 }
 
 /// Admits the node that will run on `host`; returns its id. `None`: the outcome is unknown, so ask
@@ -160,13 +208,32 @@ impl ClusterSetup {
 /// # Errors
 /// When it is refused.
 pub async fn admit(at: &Host, host: &Host, start: u64) -> anyhow::Result<Option<NodeId>> {
+    admit_as(at, host, start, Placement::default()).await
+}
+
+/// The same for a node that has a site or a fixed vote, or is a witness.
+///
+/// # Errors
+/// When it is refused.
+pub async fn admit_as(
+    at: &Host,
+    host: &Host,
+    start: u64,
+    placement: Placement,
+) -> anyhow::Result<Option<NodeId>> {
+    let Placement { site, vote, is_witness } = placement;
     let address = host.address();
     // This key is the same in every try, so that a repeated request gets the id that the first one
     // got.
     let public_key: Arc<[u8]> =
         format!("key of {} after {start} starts", host.name).as_bytes().into();
     let admitted = at.run(async move |node| {
-        let admit = AdmitNode::new(TOKEN, address.into(), public_key);
+        if is_witness && node.cluster.look(|state| state.nodes().token(WITNESS_TOKEN).is_none()) {
+            node.cluster.propose(join_token(WITNESS_TOKEN).into()).await?;
+        }
+        let token = if is_witness { WITNESS_TOKEN } else { TOKEN };
+        let admit = AdmitNode::new(token, address.into(), public_key);
+        let admit = AdmitNode { site: site.map(Into::into), vote, is_witness, ..admit };
         node.cluster.propose(admit.into()).await
     });
     match admitted.await {

@@ -2,7 +2,7 @@
 //!
 //! The node consists of the product's parts, assembled as `watchword serve` assembles them, but
 //! without real sockets and files: the replica on a disk in memory, peers over TLS, RADIUS
-//! exchanges, the LDAP front, administration.
+//! exchanges, the LDAP front, administration. A witness has only the replica and its peers.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -20,19 +20,21 @@ use tokio::task::spawn_local;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use turmoil::net::{TcpListener, UdpSocket};
-use watchword_admin::{Admin, PeopleReader};
+use watchword_admin::{Admin, PeopleReader, with_keyring};
 use watchword_auth::{Backends, Logins, PasswordVerifierPool};
 use watchword_base::clock;
-use watchword_cluster::{Cluster, Credentials, MemoryDisk, NodeId, Options, Transport, node_name};
+use watchword_cluster::{
+    Cluster, Credentials, MemoryDisk, NodeId, Options, Transport, node_name, witness_name,
+};
 use watchword_core::id::ClusterId;
 use watchword_delivery::Deliveries;
 use watchword_directory::Directories;
 use watchword_front_ldap::{LdapFront, Port};
 use watchword_front_radius::RadiusConfig;
 use watchword_front_radius::handler::{Disposition, Endpoint, RadiusHandler, Service};
+use watchword_keys::Keyring;
 use watchword_keys::config::KeySource;
 use watchword_keys::pki::{Authority, PrivateKey};
-use watchword_keys::{DataKey, Keyring};
 
 use crate::cluster_setup::cheap_hash;
 use crate::entropy;
@@ -49,6 +51,8 @@ pub const ACCOUNTING: u16 = 1813;
 /// Port of LDAP.
 pub const LDAP: u16 = 389;
 const LDAP_CONNECTIONS_MAX: usize = 1_024;
+/// How often a host notes whether its node is ready.
+const READINESS_INTERVAL: Duration = Duration::from_millis(20);
 /// Which service answers at which port.
 const ENDPOINTS: [(u16, Endpoint); 2] = [
     (RADIUS, Endpoint { number: 0, service: Service::Authentication }),
@@ -82,6 +86,7 @@ pub struct Identity {
     key: PrivateKey,
     /// The directory of the keyring.
     dir: PathBuf,
+    is_witness: bool,
 }
 
 impl Identity {
@@ -100,7 +105,24 @@ impl Identity {
         Keyring::adopt(&dir, &KeySource::File(dir.join("data.key")), data_keys)?;
         let name = node_name(CLUSTER, node);
         let certificate = authority.certify(&name, &key.public_key(), clock::now())?;
-        Ok(Self { node, certificate, authority: authority.certificate().clone(), key, dir })
+        let authority = authority.certificate().clone();
+        Ok(Self { node, certificate, authority, key, dir, is_witness: false })
+    }
+
+    /// Certifies `node` as a witness. It has no files in `dir`.
+    ///
+    /// # Errors
+    /// When the key cannot be certified.
+    pub fn witness(
+        node: NodeId,
+        key: PrivateKey,
+        authority: &Authority,
+        dir: PathBuf,
+    ) -> anyhow::Result<Self> {
+        let name = witness_name(CLUSTER, node);
+        let certificate = authority.certify_without_end(&name, &key.public_key())?;
+        let authority = authority.certificate().clone();
+        Ok(Self { node, certificate, authority, key, dir, is_witness: true })
     }
 
     pub(crate) fn keyring(&self) -> anyhow::Result<Keyring> {
@@ -128,8 +150,10 @@ pub struct Host {
     pub identity: RefCell<Option<Rc<Identity>>>,
     /// Its disk.
     pub disk: RefCell<MemoryDisk>,
-    /// The running node.
+    /// The running node, unless it is a witness.
     pub running: RefCell<Option<Handles>>,
+    /// The replica of the running node, also of a witness.
+    replica: RefCell<Option<Cluster>>,
     /// Whether the node says that it is ready.
     pub is_ready: Cell<bool>,
     /// How often a node has started here.
@@ -151,6 +175,7 @@ impl Host {
             identity: RefCell::default(),
             disk: RefCell::new(MemoryDisk::new(sync)),
             running: RefCell::default(),
+            replica: RefCell::default(),
             is_ready: Cell::new(false),
             starts: Cell::new(0),
             people_reader: RefCell::default(),
@@ -165,10 +190,20 @@ impl Host {
         self.identity.borrow().as_ref().map(|identity| identity.node)
     }
 
+    /// Whether the node that belongs here is a witness.
+    pub fn is_witness(&self) -> bool {
+        self.identity.borrow().as_ref().is_some_and(|identity| identity.is_witness)
+    }
+
+    /// Returns the replica of the node that runs here, a full node or a witness.
+    pub fn cluster(&self) -> Option<Cluster> {
+        self.replica.borrow().clone()
+    }
+
     /// Returns the sets of voters, as the node here knows them. A decision needs a majority of each
     /// set.
     pub fn configurations(&self) -> Option<Vec<BTreeSet<NodeId>>> {
-        Some(self.running.borrow().as_ref()?.cluster.status().configurations)
+        Some(self.cluster()?.status().configurations)
     }
 
     /// Returns the address for its peers.
@@ -185,6 +220,7 @@ impl Host {
         };
         self.disk.replace(left);
         self.running.replace(None);
+        self.replica.replace(None);
         self.jobs.replace(None);
         self.is_ready.set(false);
     }
@@ -237,22 +273,18 @@ pub async fn software(host: Rc<Host>) -> turmoil::Result {
     entropy::enter_host(host.number);
     let identity = host.identity.borrow().clone();
     match identity {
+        Some(identity) if identity.is_witness => Ok(serve_witness(&host, &identity).await?),
         Some(identity) => Ok(serve(host, &identity).await?),
         None => std::future::pending().await,
     }
 }
 
-/// Runs the node.
-async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
+/// Counts a start of the node, and returns the options that each kind of node has.
+fn begin(host: &Host, identity: &Identity) -> anyhow::Result<Options> {
     let start = host.starts.get() + 1;
     host.starts.set(start);
     let key = PrivateKey::from_pkcs8(identity.key.pkcs8())?;
-    let keys = Arc::new(identity.keyring()?);
-    let held = keys.clone();
-    let options = Options {
-        keep_key: Arc::new(move |key: &[u8]| {
-            DataKey::decode(key).and_then(|key| held.hold(key)).map_err(|error| error.to_string())
-        }),
+    Ok(Options {
         transport: Some(Transport::over(Arc::new(SimulatedNet), identity.credentials())?),
         settle: Duration::from_millis(300),
         checkpoint: Duration::from_secs(1),
@@ -260,9 +292,40 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
         instance: start << 8 | host.number as u64,
         sign: Arc::new(move |message| key.sign(message).ok()),
         ..Options::new(&identity.dir, identity.node, Arc::new(clock::now))
-    };
+    })
+}
+
+/// Serves the peers of `cluster` in the background.
+async fn serve_peers(cluster: Cluster) -> anyhow::Result<()> {
+    let peers = TcpListener::bind(("0.0.0.0", PEERS)).await?;
+    spawn_local(async move {
+        let routes = tonic::service::Routes::default();
+        cluster.serve_peers(SimulatedListener(peers), routes, std::future::pending()).await
+    });
+    Ok(())
+}
+
+/// Runs the witness.
+async fn serve_witness(host: &Host, identity: &Identity) -> anyhow::Result<()> {
+    let options = Options { is_witness: true, ..begin(host, identity)? };
     let disk = host.disk.borrow().clone();
-    let is_founder = host.number == 0 && disk.bounds() == (0, 0) && start == 1;
+    let cluster = Cluster::open_in_memory(options, &disk).await?;
+    serve_peers(cluster.clone()).await?;
+    host.replica.replace(Some(cluster.clone()));
+    let mut readiness = tokio::time::interval(READINESS_INTERVAL);
+    loop {
+        readiness.tick().await;
+        host.is_ready.set(cluster.status().is_ready());
+    }
+}
+
+/// Runs the full node.
+async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
+    let options = begin(&host, identity)?;
+    let keys = Arc::new(identity.keyring()?);
+    let options = with_keyring(options, &keys);
+    let disk = host.disk.borrow().clone();
+    let is_founder = host.number == 0 && disk.bounds() == (0, 0) && host.starts.get() == 1;
     let cluster = if is_founder {
         Cluster::create_in_memory(options, host.address(), &disk).await?
     } else {
@@ -284,15 +347,7 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
     let handles =
         Handles { cluster: cluster.clone(), admin, logins: logins.clone(), keys: keys.clone() };
 
-    let peers = TcpListener::bind(("0.0.0.0", PEERS)).await?;
-    let serving = {
-        let cluster = cluster.clone();
-        async move {
-            let routes = tonic::service::Routes::default();
-            cluster.serve_peers(SimulatedListener(peers), routes, std::future::pending()).await
-        }
-    };
-    spawn_local(serving);
+    serve_peers(cluster.clone()).await?;
     let applications = SimulatedListener(TcpListener::bind(("0.0.0.0", LDAP)).await?);
     let front = LdapFront::new(logins.clone(), None, LDAP_CONNECTIONS_MAX);
     spawn_local(front.serve(
@@ -310,7 +365,8 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
     let (jobs, mut waiting) = mpsc::unbounded_channel::<Job>();
     host.jobs.replace(Some(jobs));
     host.running.replace(Some(handles.clone()));
-    let mut readiness = tokio::time::interval(Duration::from_millis(20));
+    host.replica.replace(Some(cluster.clone()));
+    let mut readiness = tokio::time::interval(READINESS_INTERVAL);
     loop {
         tokio::select! {
             biased;

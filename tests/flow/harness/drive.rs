@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use tracing_subscriber::EnvFilter;
 use watchword_core::format::FEATURE_LEVEL;
+use watchword_sim::cluster_setup::Placement;
 use watchword_sim::net::network;
 use watchword_sim::{entropy, panics};
 
@@ -27,7 +28,7 @@ type Test = Box<dyn FnOnce(Scene) -> Pin<Box<dyn Future<Output = ()>>> + Send>;
 
 /// Runs a test with one node.
 pub(crate) fn flow(test: impl AsyncFnOnce(Scene) + Send + 'static) {
-    run(1, FEATURE_LEVEL, Box::new(|scene| Box::pin(test(scene))));
+    run(1, Vec::new(), FEATURE_LEVEL, Box::new(|scene| Box::pin(test(scene))));
 }
 
 /// Runs a test with one node twice: before an upgrade from feature level 2 is finished, and after it.
@@ -35,13 +36,19 @@ pub(crate) fn flow_at_both_levels(test: impl AsyncFn(Scene) + Clone + Send + 'st
     for level in [2, FEATURE_LEVEL] {
         println!("feature level {level}");
         let test = test.clone();
-        run(1, level, Box::new(|scene| Box::pin(async move { test(scene).await })));
+        run(1, Vec::new(), level, Box::new(|scene| Box::pin(async move { test(scene).await })));
     }
 }
 
 /// Runs a test with three nodes, all of which vote.
 pub(crate) fn flow_of_three(test: impl AsyncFnOnce(Scene) + Send + 'static) {
-    run(3, FEATURE_LEVEL, Box::new(|scene| Box::pin(test(scene))));
+    run(3, Vec::new(), FEATURE_LEVEL, Box::new(|scene| Box::pin(test(scene))));
+}
+
+/// Runs a test with one node for each of `placements`. The first must be a full node that may vote.
+pub(crate) fn flow_of(placements: &[Placement], test: impl AsyncFnOnce(Scene) + Send + 'static) {
+    let test: Test = Box::new(|scene| Box::pin(test(scene)));
+    run(placements.len(), placements.to_vec(), FEATURE_LEVEL, test);
 }
 
 /// Returns a duration of `count` minutes.
@@ -54,7 +61,7 @@ pub(crate) fn days(count: u64) -> Duration {
     minutes(24 * 60 * count)
 }
 
-fn run(nodes: usize, level: u32, test: Test) {
+fn run(nodes: usize, placements: Vec<Placement>, level: u32, test: Test) {
     let filter = EnvFilter::try_from_env(LOG).unwrap_or_else(|_| EnvFilter::new("off"));
     // Another test of this process may have set the subscriber already.
     drop(tracing_subscriber::fmt().with_env_filter(filter).with_test_writer().try_init());
@@ -62,14 +69,16 @@ fn run(nodes: usize, level: u32, test: Test) {
     // A new thread: this one may have drawn the keys of its hash maps already.
     let run = thread::spawn(move || {
         let counters = Counters::default();
-        metrics::with_local_recorder(&counters, || simulate(nodes, level, &counters, test));
+        metrics::with_local_recorder(&counters, || {
+            simulate(nodes, placements, level, &counters, test)
+        });
     });
     if let Err(panic) = run.join() {
         resume_unwind(panic);
     }
 }
 
-fn simulate(nodes: usize, level: u32, counters: &Counters, test: Test) {
+fn simulate(nodes: usize, placements: Vec<Placement>, level: u32, counters: &Counters, test: Test) {
     // This comes before the simulation: the name of the directory depends on other processes.
     let dir = tempfile::tempdir().expect("a directory");
     entropy::simulate(SEED);
@@ -79,7 +88,7 @@ fn simulate(nodes: usize, level: u32, counters: &Counters, test: Test) {
     let world = Rc::new(world);
     let scene = Scene::of(world.clone());
     sim.client("test", async move {
-        scene.set_up().await;
+        scene.set_up(&placements).await;
         test(scene).await;
         Ok(())
     });

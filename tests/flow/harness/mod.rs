@@ -27,7 +27,7 @@ mod user;
 pub(crate) use administration::{text, texts};
 pub(crate) use app::approval;
 pub(crate) use company::ReadFault;
-pub(crate) use drive::{days, flow, flow_at_both_levels, flow_of_three, minutes};
+pub(crate) use drive::{days, flow, flow_at_both_levels, flow_of, flow_of_three, minutes};
 pub(crate) use ldap_application::{BindAnswer, LdapApplication};
 pub(crate) use ldap_connection::LdapConnection;
 pub(crate) use nas::Nas;
@@ -40,3 +40,4 @@ pub(crate) use user::User;
 pub(crate) use watchword_radius::packet::Code::{
     AccessAccept as Accepted, AccessChallenge as Asked, AccessReject as Rejected,
 };
+pub(crate) use watchword_sim::cluster_setup::Placement;

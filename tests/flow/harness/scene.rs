@@ -12,10 +12,10 @@ use tokio::task::spawn_local;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use turmoil::Sim;
-use watchword_cluster::{ReadError, Role};
+use watchword_cluster::{ReadError, Role, Status};
 use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::node::FOUNDER;
-use watchword_sim::cluster_setup::{ClusterSetup, admit, wait_until};
+use watchword_sim::cluster_setup::{ClusterSetup, Placement, admit_as, place_founder, wait_until};
 use watchword_sim::entropy;
 use watchword_sim::host::{self, Handles, Host, all_vote};
 use watchword_sim::maintenance::Backup;
@@ -31,6 +31,8 @@ const SNAPSHOT_AFTER: u64 = 10_000;
 /// clocks jump at once. A node distrusts a jump of more than a day.
 const AGREEING: Duration = Duration::from_millis(2_500);
 const LEAP_MAX: Duration = Duration::from_secs(23 * 60 * 60);
+/// The voters of a new cluster count as chosen when they have not changed for this long.
+const STEADY: Duration = Duration::from_secs(2);
 
 /// Something that only the code that drives the simulation can do, between two ticks.
 type DriverAction = Box<dyn FnOnce(&mut Sim<'static>)>;
@@ -106,24 +108,54 @@ impl Scene {
         self.world.setup.feature_level == FEATURE_LEVEL
     }
 
-    /// Creates the cluster.
-    pub(super) async fn set_up(&self) {
+    /// Creates the cluster. Without `placements`, no node has a site, and all vote.
+    pub(super) async fn set_up(&self, placements: &[Placement]) {
         let World { hosts, setup, .. } = &*self.world;
         setup.appoint(&hosts[0], FOUNDER).expect("appointed");
         self.start(&hosts[0]).await;
         setup.found(&hosts[0]).await.expect("a cluster");
+        if let Some(&placement) = placements.first() {
+            place_founder(&hosts[0], placement).await.expect("it has its place");
+        }
         for host in &hosts[1..] {
+            let placement = placements.get(host.number).copied().unwrap_or_default();
             let node = loop {
-                match admit(&hosts[0], host, 0).await.expect("it is admitted") {
+                match admit_as(&hosts[0], host, 0, placement).await.expect("it is admitted") {
                     Some(node) => break node,
                     None => sleep(TICK).await,
                 }
             };
-            setup.appoint(host, node).expect("appointed");
+            match placement.is_witness {
+                true => setup.appoint_witness(host, node).expect("appointed"),
+                false => setup.appoint(host, node).expect("appointed"),
+            }
             self.start(host).await;
-            wait_until(|| all_vote(hosts)).await.expect("it votes");
+            if placements.is_empty() {
+                wait_until(|| all_vote(hosts)).await.expect("it votes");
+            }
+        }
+        if !placements.is_empty() {
+            wait_until(|| hosts.iter().all(|host| host.is_ready.get())).await.expect("all join");
+            self.wait_for_steady_voters().await;
         }
         self.settle().await;
+    }
+
+    /// Waits until the voters, as this node knows them, have not changed for a while.
+    async fn wait_for_steady_voters(&self) {
+        for _ in 0..20 {
+            let before = self.host().configurations();
+            sleep(STEADY).await;
+            if self.host().configurations() == before {
+                return;
+            }
+        }
+        panic!("the voters keep changing: {:?}", self.host().configurations());
+    }
+
+    /// Returns the status of this node's replica, also of a witness.
+    pub(crate) fn replica_status(&self) -> Status {
+        self.host().cluster().expect("the node runs").status()
     }
 
     async fn start(&self, host: &Rc<Host>) {
@@ -145,10 +177,15 @@ impl Scene {
     /// Cuts the power of this node, and starts it again.
     pub(crate) async fn restart(&self) {
         self.kill().await;
+        self.power_on().await;
+        self.settle().await;
+    }
+
+    /// Starts this node after [`kill`](Self::kill). It need not become ready.
+    pub(crate) async fn power_on(&self) {
         let name = self.host().name.clone();
         self.drive(move |sim| sim.bounce(name)).await;
-        wait_until(|| self.host().running.borrow().is_some()).await.expect("it starts");
-        self.settle().await;
+        wait_until(|| self.host().cluster().is_some()).await.expect("it starts");
     }
 
     /// Replaces the data key. Then each running node starts again, without the earlier key.
@@ -172,9 +209,7 @@ impl Scene {
             node.host().wipe();
         }
         self.world.setup.restore(self.host(), backup).await.expect("it is restored");
-        let name = self.host().name.clone();
-        self.drive(move |sim| sim.bounce(name)).await;
-        wait_until(|| self.host().running.borrow().is_some()).await.expect("it starts");
+        self.power_on().await;
         self.settle().await;
     }
 
@@ -208,7 +243,7 @@ impl Scene {
     }
 
     /// Waits until all running nodes are ready and have applied the same entries.
-    pub(super) async fn settle(&self) {
+    pub(crate) async fn settle(&self) {
         let is_settled = || {
             let running = self.world.hosts.iter().filter(|host| host.running.borrow().is_some());
             let mut applied = running.map(|host| {
@@ -225,7 +260,7 @@ impl Scene {
     }
 
     /// Does something at the node, and waits until the other nodes know the result.
-    pub(super) async fn run<T: 'static, F: Future<Output = T> + 'static>(
+    pub(crate) async fn run<T: 'static, F: Future<Output = T> + 'static>(
         &self,
         work: impl FnOnce(Handles) -> F + 'static,
     ) -> T {
@@ -300,6 +335,9 @@ impl Scene {
 
 /// Runs a node, together with the background work that the product does besides answering.
 async fn software(host: Rc<Host>) -> turmoil::Result {
+    if host.is_witness() {
+        return host::software(host).await;
+    }
     let one = host.clone();
     spawn_local(async move {
         let (logins, admin) = loop {

@@ -7,7 +7,7 @@ mod chaos;
 mod durability;
 pub(crate) mod faults;
 mod history;
-mod init;
+pub(crate) mod init;
 mod join;
 mod membership;
 mod recovery;

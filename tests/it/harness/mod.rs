@@ -25,6 +25,7 @@ mod slapd;
 mod smsc;
 mod tcp_relay;
 mod voice_service;
+mod witness;
 
 pub(crate) use browser::{Browser, PushService, curl, script};
 pub(crate) use callee::{Baresip, CalleeBehaviour, Sipp, hum, silence};
@@ -50,3 +51,4 @@ pub(crate) use slapd::{GROUPS, PEOPLE, READER, SYNCREPL, Slapd};
 pub(crate) use smsc::{Kannel, Smsc};
 pub(crate) use tcp_relay::{RelayFault, TcpRelay};
 pub(crate) use voice_service::VoiceService;
+pub(crate) use witness::Witness;
