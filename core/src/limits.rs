@@ -59,6 +59,8 @@ pub const SEEN_SMS_MAX: usize = 16_384;
 pub const CLIENTS_MAX: usize = 10_000;
 /// Address ranges of one client.
 pub const CLIENT_ADDRESSES_MAX: usize = 64;
+/// NAS-Identifiers of one RADIUS client.
+pub const NAS_IDENTIFIERS_MAX: usize = 64;
 /// How long after its accept a login can be redeemed, in milliseconds.
 pub const REDEEM_MS: u64 = 5 * 60 * 1000;
 /// How long after its accept a login is known to be redeemed, in milliseconds. The forms of a

@@ -27,6 +27,10 @@ pub enum RecentError {
     Unsigned(IpAddr),
     /// A gateway at this address is no client.
     UnknownClient(IpAddr),
+    /// A gateway at this address sends a NAS-Identifier that its client does not have.
+    UnknownNasIdentifier(IpAddr, Arc<str>),
+    /// A gateway at this address sends requests that fit several clients.
+    AmbiguousClient(IpAddr),
     /// An LDAP application at this address is no client.
     UnknownLdapClient(IpAddr),
     /// A plug-in at this address has no valid key in its path.

@@ -19,6 +19,7 @@ mod harness;
 
 mod accounting;
 mod adfs;
+mod balancer;
 mod challenge;
 mod client_policy;
 mod combined_features;

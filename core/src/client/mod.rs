@@ -371,9 +371,18 @@ pub struct RadiusClient {
     pub capabilities: RadiusCapabilities,
     /// What an accept carries.
     pub reply: ReplyPolicy,
+    /// Whether other clients may send from its addresses, with other secrets.
+    pub shared_address: bool,
+    /// Its requests carry one of these as NAS-Identifier. Empty: any, or none.
+    pub nas_identifiers: Arc<[Arc<str>]>,
 }
 
 impl RadiusClient {
+    /// Whether its addresses alone do not identify it, as behind a load balancer.
+    pub fn shares_addresses(&self) -> bool {
+        self.shared_address || !self.nas_identifiers.is_empty()
+    }
+
     /// Returns the shared secrets that are valid at `now`.
     pub fn secrets(&self, now: Timestamp) -> impl Iterator<Item = &Sealed> {
         let previous = self.previous_secret.as_ref().filter(|previous| previous.until > now);

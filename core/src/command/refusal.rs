@@ -56,7 +56,10 @@ pub enum Refusal {
     #[error("there is no such client")]
     ClientUnknown,
     /// Another client has the very same address range.
-    #[error("{address} belongs to client {client:?} already")]
+    #[error(
+        "{address} belongs to client {client:?} already; if RADIUS gateways share it, as behind a \
+         load balancer, mark it as shared (--shared-address yes)"
+    )]
     AddressTaken {
         /// The range.
         address: Arc<str>,
@@ -426,6 +429,8 @@ pub enum Text {
     Application,
     /// The address of a node or server.
     Address,
+    /// The name that a RADIUS gateway gives itself.
+    NasIdentifier,
     /// The name of a directory.
     DirectoryName,
     /// A name to bind by, or to search below.
@@ -462,6 +467,7 @@ impl fmt::Display for Text {
             Self::ClientName => "the client's name",
             Self::Application => "the application's name",
             Self::Address => "the address",
+            Self::NasIdentifier => "a NAS-Identifier",
             Self::DirectoryName => "the directory's name",
             Self::BindName => "a name in the directory",
             Self::Filter => "the filter",
@@ -543,6 +549,8 @@ pub enum Countable {
     ScimGroups,
     /// Lookup accounts of one LDAP client.
     LookupAccounts,
+    /// NAS-Identifiers of one RADIUS client.
+    NasIdentifiers,
 }
 
 impl fmt::Display for Countable {
@@ -579,6 +587,7 @@ impl fmt::Display for Countable {
             Self::BatchPeople => "people in one batch",
             Self::ScimGroups => "groups of one SCIM client",
             Self::LookupAccounts => "lookup accounts of one client",
+            Self::NasIdentifiers => "NAS-Identifiers of one client",
         })
     }
 }

@@ -136,9 +136,13 @@ additions! { V3:
     }
     struct RadiusClient {
         #[moved] reply: ReplyPolicy,
+        shared_address: bool,
+        nas_identifiers: Arc<[Arc<str>]>,
     }
     struct RadiusFields {
         #[moved] reply: ReplyPolicy,
+        shared_address: bool,
+        nas_identifiers: Arc<[Arc<str>]>,
     }
     struct RadsecClient {
         #[moved] reply: ReplyPolicy,
@@ -192,6 +196,7 @@ additions! { V3:
     }
     enum Text {
         18 => SourceName,
+        19 => NasIdentifier,
     }
     enum Countable {
         26 => SyncSources,
@@ -199,6 +204,7 @@ additions! { V3:
         28 => BatchPeople,
         29 => ScimGroups,
         30 => LookupAccounts,
+        31 => NasIdentifiers,
     }
     enum Applied {
         8 => Synchronised(Vec<PersonOutcome>),

@@ -134,6 +134,26 @@ fn groups_are_sorted_and_single() {
 }
 
 #[test]
+fn radius_clients_share_an_address_if_all_but_one_say_so() {
+    let mut replica = Replica::default();
+    let put = |n, name, shared_address, names: &[&str]| {
+        let mut put = put_client(n, name, "10.0.0.5/32", policy(FirstFactor::local(), true));
+        let radius = radius_fields(&mut put);
+        radius.shared_address = shared_address;
+        radius.nas_identifiers = names.iter().copied().map(Into::into).collect();
+        put
+    };
+    for new in [put(1, "a", false, &[]), put(2, "b", true, &[]), put(3, "c", false, &["gw-c"])] {
+        assert_eq!(replica.apply(AddClient(new).into()), Applied::Done);
+    }
+    let taken = Refusal::AddressTaken { address: "10.0.0.5/32".into(), client: "a".into() };
+    refuses(&mut replica, AddClient(put(4, "d", false, &[])).into(), taken.clone());
+    refuses(&mut replica, EditClient(put(3, "c", false, &[])).into(), taken);
+    let blank = replica.apply(EditClient(put(3, "c", false, &[" "])).into());
+    assert!(matches!(blank, Applied::Refused(_)), "{blank:?}");
+}
+
+#[test]
 fn two_clients_cannot_share_a_name_or_a_range() {
     let mut replica = Replica::default();
     let put = |n, name, address| put_client(n, name, address, policy(FirstFactor::local(), true));

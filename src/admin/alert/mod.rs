@@ -108,6 +108,9 @@ impl Admin {
             RecentError::WrongSecret(from) => dropped(from, "the gateway has another shared secret, perhaps an old one."),
             RecentError::Unsigned(from) => dropped(from, "the gateway does not send Message-Authenticator."),
             RecentError::UnknownClient(from) => dropped(from, "no application has this address."),
+            RecentError::UnknownNasIdentifier(from, name) if name.is_empty() => dropped(from, "the gateway sends no NAS-Identifier, but its application needs one."),
+            RecentError::UnknownNasIdentifier(from, name) => dropped(from, &format!("the gateway sends the NAS-Identifier {name:?}, which its application does not have.")),
+            RecentError::AmbiguousClient(from) => dropped(from, "several applications share this address, and the requests do not show whose they are. Have the gateway send Message-Authenticator, or enter its NAS-Identifier."),
             RecentError::WrongPlugInKey(from) => dropped(from, "the path of the plug-in has no valid key."),
             RecentError::MisplacedPlugIn(from) => dropped(from, "the plug-in has the key of an application that does not have this address."),
             RecentError::UnknownLdapClient(from) => {

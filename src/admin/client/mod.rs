@@ -8,6 +8,7 @@ pub(crate) mod privacyidea;
 mod protocol;
 pub(crate) mod reply_rule;
 mod setup;
+mod shared_address;
 mod timeout_advice;
 
 use std::sync::Arc;
@@ -43,6 +44,7 @@ impl Handler<api::AddApplication> for Admin {
             pace,
             fields: policy::with_changed_reply(&spec.policy, &state, None, fields)?,
         };
+        self.check_shared_address(&state, &put)?;
         let name = put.name.to_string();
         self.propose(AddClient(put).into()).await?;
         Ok(self.call(api::ShowApplication { name }).await?.record)
@@ -75,6 +77,7 @@ impl Handler<api::EditApplication> for Admin {
                     fields,
                 )?,
             };
+            self.check_shared_address(state, &put)?;
             Ok((RecordVersion::client(state, id), EditClient(put).into()))
         })
         .await?;
@@ -106,7 +109,10 @@ impl Handler<api::ShowApplication> for Admin {
     async fn handle(&self, op: api::ShowApplication) -> Result<Versioned<ClientView>, AdminError> {
         let state = self.state_for(api::ShowApplication::NEEDS).await?;
         let (id, client) = find_client(&state, &op.name)?;
-        Ok(versioned(&RecordVersion::client(&state, id), view(&state, &names(&state), id, client)))
+        let mut shown = view(&state, &names(&state), id, client);
+        let advice = shown.advice.take().into_iter().chain(self.secret_advice(&state, id, client));
+        shown.advice = advice.reduce(|first, second| format!("{first}; also, {second}"));
+        Ok(versioned(&RecordVersion::client(&state, id), shown))
     }
 }
 

@@ -36,7 +36,7 @@ impl Admin {
                 let secret = change.secret.as_deref().unwrap_or_default();
                 let addresses = parse_addresses(change.addresses.as_deref().unwrap_or_default())?;
                 let fields = RadiusFields::new(addresses, self.sealed_secret(id, secret)?);
-                ClientFields::Radius(demanding(change, fields))
+                ClientFields::Radius(with_options(change, fields))
             }
             ClientProtocol::Radsec(change) => {
                 ClientFields::Radsec(RadsecClient::new(changed_certificate(change, None)?))
@@ -117,7 +117,7 @@ impl Admin {
                 until: now.plus_ms(seconds.saturating_mul(1000)),
             }),
         };
-        Ok(ClientFields::Radius(demanding(
+        Ok(ClientFields::Radius(with_options(
             change,
             RadiusFields {
                 addresses: match &change.addresses {
@@ -132,6 +132,8 @@ impl Admin {
                 require_message_authenticator: old.require_message_authenticator,
                 limit_proxy_state: old.limit_proxy_state,
                 reply: old.reply.clone(),
+                shared_address: old.shared_address,
+                nas_identifiers: old.nas_identifiers.clone(),
             },
         )))
     }
@@ -145,12 +147,20 @@ impl Admin {
     }
 }
 
-fn demanding(change: &RadiusChange, fields: RadiusFields) -> RadiusFields {
+fn with_options(change: &RadiusChange, fields: RadiusFields) -> RadiusFields {
     RadiusFields {
         require_message_authenticator: change
             .require_message_authenticator
             .unwrap_or(fields.require_message_authenticator),
         limit_proxy_state: change.limit_proxy_state.unwrap_or(fields.limit_proxy_state),
+        shared_address: change.shared_address.unwrap_or(fields.shared_address),
+        nas_identifiers: match &change.nas_identifiers {
+            Some(names) => {
+                let names = names.iter().map(|name| name.trim());
+                names.filter(|name| !name.is_empty()).map(Into::into).collect()
+            }
+            None => fields.nas_identifiers.clone(),
+        },
         ..fields
     }
 }
@@ -226,6 +236,8 @@ pub(super) fn radius_view(
         seen_signing_from: seen_from(|capabilities| capabilities.signs),
         seen_without_proxy: radius.capabilities.is_no_proxy,
         seen_without_proxy_from: seen_from(|capabilities| capabilities.is_no_proxy),
+        shared_address: radius.shared_address,
+        nas_identifiers: radius.nas_identifiers.iter().map(ToString::to_string).collect(),
         old_secret_until: previous.map(|previous| rfc3339(previous.until)),
         ..shown
     }

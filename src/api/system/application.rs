@@ -162,6 +162,15 @@ pub struct ClientView {
     pub seen_without_proxy_from: Vec<String>,
     /// Until when the earlier shared secret is still valid.
     pub old_secret_until: Option<String>,
+    /// Whether other RADIUS clients may send from its addresses, with other secrets.
+    #[serde(default)]
+    // A node of an earlier release leaves these out, so the document must not promise them.
+    #[schemars(skip_serializing_if = "std::ops::Not::not")]
+    pub shared_address: bool,
+    /// Its RADIUS requests carry one of these as NAS-Identifier. Empty: any, or none.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "Vec::is_empty")]
+    pub nas_identifiers: Vec<String>,
     /// The application to which users log in. If it is empty, users see the client's name.
     pub application: String,
     /// The second factor that the client demands.
@@ -372,6 +381,12 @@ pub struct RadiusChange {
     /// Whether Proxy-State without Message-Authenticator is refused.
     #[schemars(with = "Option<schema::Requirement>")]
     pub limit_proxy_state: Option<Requirement>,
+    /// Whether other clients may send from its addresses, as behind a load balancer. The shared
+    /// secret then tells them apart.
+    pub shared_address: Option<bool>,
+    /// Its requests must carry one of these as NAS-Identifier, and other clients may send from its
+    /// addresses. These replace all earlier ones.
+    pub nas_identifiers: Option<Vec<String>>,
 }
 
 /// A client that shows a certificate: one with a known digest, or one for a known name from a known

@@ -73,7 +73,7 @@ impl RadsecSession {
 /// request, this shows that the client does not know the secret. It must not count as a failure of
 /// the user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Plausibility {
+pub(super) enum Plausibility {
     /// These are random bytes.
     Random,
     /// This looks typed. So does one of a thousand random passwords.
@@ -83,6 +83,12 @@ enum Plausibility {
 }
 
 impl Plausibility {
+    /// Judges the password `hidden` of `packet`, if it was hidden under `secret`.
+    pub(super) fn under(secret: &Secret, hidden: &[u8], packet: &Packet<'_>) -> Self {
+        let clear = password::reveal(hidden, secret, &packet.authenticator);
+        clear.map_or(Self::Random, |clear| Self::of(clear.as_bytes(), hidden))
+    }
+
     /// Judges the password `clear`, which was revealed from `hidden`.
     fn of(clear: &[u8], hidden: &[u8]) -> Self {
         // Zeros fill up the last block. They come out only under the right secret.
@@ -151,11 +157,8 @@ fn check_unsigned(
     if hidden.is_empty() {
         return Ok(SenderProof::of_datagram(&client.secret, false));
     }
-    let plausibility = |secret: &Secret| {
-        let clear = password::reveal(hidden, secret, &packet.authenticator);
-        clear.map_or(Plausibility::Random, |clear| Plausibility::of(clear.as_bytes(), hidden))
-    };
-    let secrets = client.secrets(now).map(|secret| (plausibility(secret), secret));
+    let secrets =
+        client.secrets(now).map(|secret| (Plausibility::under(secret, hidden, packet), secret));
     // Among equals, the newest secret wins.
     match secrets.min_by_key(|(plausibility, _)| Reverse(*plausibility)) {
         Some((Plausibility::Typed | Plausibility::Unicode, secret)) => {

@@ -50,6 +50,10 @@ pub struct KnownClient {
     pub rate: Option<Arc<ClientRate>>,
     /// What its requests must show; `None` where TLS protects them.
     pub requirements: Option<SignatureRequirements>,
+    /// Whether other clients may send from its addresses.
+    pub shares_addresses: bool,
+    /// Its requests carry one of these as NAS-Identifier. Empty: any, or none.
+    pub nas_identifiers: Arc<[Arc<str>]>,
 }
 
 /// What requests must show if an attacker on the path could change them (CVE-2024-3596).
@@ -80,6 +84,8 @@ impl KnownClient {
             timeout: Duration::from_millis(client.pace.timeout_ms),
             rate,
             requirements: None,
+            shares_addresses: false,
+            nas_identifiers: [].into(),
         }
     }
 
@@ -96,6 +102,8 @@ impl KnownClient {
                 message_authenticator: radius.require_message_authenticator,
                 limit_proxy_state: radius.limit_proxy_state,
             }),
+            shares_addresses: radius.shares_addresses(),
+            nas_identifiers: radius.nas_identifiers.clone(),
             ..Self::new(id, client, secrets.current, rate)
         }
     }
@@ -126,6 +134,14 @@ impl Secrets {
         };
         Some(Self { current: open(&radius.secret)?, previous })
     }
+}
+
+/// A client that may have sent a datagram, by its address.
+pub struct Candidate {
+    /// The client.
+    pub client: Arc<KnownClient>,
+    /// The prefix length of its smallest range that contains the address.
+    pub prefix_len: u8,
 }
 
 /// Why a certificate does not say which client has shown it.
@@ -160,7 +176,7 @@ struct ClientIndex {
     /// be old, and its secrets may be sealed under a data key that was replaced since. So the table
     /// is made again when the data keys change.
     retry_from: Option<u64>,
-    clients: HashMap<IpNet, Arc<KnownClient>>,
+    clients: HashMap<IpNet, Vec<Arc<KnownClient>>>,
     by_certificate: Vec<(ClientVerifier, Arc<KnownClient>)>,
     /// The prefix lengths of all ranges, longest first.
     ipv4_lengths: Vec<u8>,
@@ -173,8 +189,9 @@ impl ClientTable {
         Self { keys, current: ArcSwap::default(), rebuilding: Mutex::new(()) }
     }
 
-    /// The client that `address` belongs to. If several ranges contain it, the smallest one counts.
-    pub fn find(&self, address: IpAddr) -> Option<Arc<KnownClient>> {
+    /// The clients that may send from `address`. If several ranges contain it, the smallest one
+    /// hides the others, unless all its clients share their addresses.
+    pub fn find(&self, address: IpAddr) -> Vec<Candidate> {
         self.current.load().find(address.to_canonical())
     }
 
@@ -243,6 +260,7 @@ impl ClientIndex {
         let rates: HashMap<_, _> = before
             .clients
             .values()
+            .flatten()
             .chain(before.by_certificate.iter().map(|(_, client)| client))
             .filter_map(|client| Some((client.id, client.rate.clone()?)))
             .collect();
@@ -302,18 +320,31 @@ impl ClientIndex {
             lengths.push(range.prefix_len());
             lengths.sort_unstable_by(|one, other| other.cmp(one));
         }
-        self.clients.insert(range.trunc(), client);
+        self.clients.entry(range.trunc()).or_default().push(client);
     }
 
-    fn find(&self, address: IpAddr) -> Option<Arc<KnownClient>> {
+    fn find(&self, address: IpAddr) -> Vec<Candidate> {
         let lengths = match address {
             IpAddr::V4(_) => &self.ipv4_lengths,
             IpAddr::V6(_) => &self.ipv6_lengths,
         };
-        lengths.iter().find_map(|&length| {
-            let range = IpNet::new(address, length).ok()?.trunc();
-            self.clients.get(&range).cloned()
-        })
+        let mut found = Vec::<Candidate>::new();
+        for &prefix_len in lengths {
+            let range = IpNet::new(address, prefix_len).ok();
+            let Some(clients) = range.and_then(|range| self.clients.get(&range.trunc())) else {
+                continue;
+            };
+            for client in clients {
+                // A client may list an address twice.
+                if !found.iter().any(|known| Arc::ptr_eq(&known.client, client)) {
+                    found.push(Candidate { client: client.clone(), prefix_len });
+                }
+            }
+            if clients.iter().any(|client| !client.shares_addresses) {
+                break;
+            }
+        }
+        found
     }
 }
 
@@ -343,6 +374,8 @@ mod tests {
             rate: None,
             timeout: Duration::from_secs(1),
             requirements: None,
+            shares_addresses: false,
+            nas_identifiers: [].into(),
         };
         (addresses, Arc::new(known))
     }
@@ -379,9 +412,9 @@ mod tests {
             assert_eq!(applied, Applied::Done);
             assert!(!table.is_of(&state));
             table.rebuild(&state);
-            found.push(table.find("10.1.2.3".parse().expect("address")).is_some());
+            found.push(table.find("10.1.2.3".parse().expect("address")).len());
         }
-        assert_eq!(found, [false, true]);
+        assert_eq!(found, [0, 1]);
     }
 
     #[test]
@@ -391,7 +424,7 @@ mod tests {
             ("all", &["0.0.0.0/0"][..]),
             ("ten", &["10.0.0.0/8", "2001:db8::/32"]),
             ("site", &["10.1.0.0/16"]),
-            ("host", &["10.1.2.3/32", "2001:db8::1/128"]),
+            ("host", &["10.1.2.3/32", "10.1.2.3/32", "2001:db8::1/128"]),
         ] {
             let (ranges, known) = client(name, ranges);
             ranges.into_iter().for_each(|range| table.insert(range, known.clone()));
@@ -406,7 +439,8 @@ mod tests {
             ("2001:db9::1", None),
         ] {
             let found = table.find(address.parse().expect("address"));
-            assert_eq!(found.as_ref().map(|known| &*known.name), expected, "{address}");
+            let names: Vec<_> = found.iter().map(|found| &*found.client.name).collect();
+            assert_eq!(names, expected.as_slice(), "{address}");
         }
     }
 }

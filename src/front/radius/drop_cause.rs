@@ -16,6 +16,10 @@ pub enum DropCause {
     Malformed(PacketError),
     /// No client sends from this address.
     UnknownClient,
+    /// Its client has other NAS-Identifiers.
+    UnknownNasIdentifier,
+    /// Several clients send from this address, and it could be from more than one of them.
+    AmbiguousClient,
     /// It is an Accounting-Request, and its authenticator was not made with the client's secret.
     BadRequestAuthenticator,
     /// Its Message-Authenticator was not made with the client's secret.
@@ -51,6 +55,8 @@ impl DropCause {
         match self {
             Self::Malformed(error) => error.name(),
             Self::UnknownClient => "unknown_client",
+            Self::UnknownNasIdentifier => "unknown_nas_identifier",
+            Self::AmbiguousClient => "ambiguous_client",
             Self::BadRequestAuthenticator => "bad_request_authenticator",
             Self::BadMessageAuthenticator => "bad_message_authenticator",
             Self::NoMessageAuthenticator => "no_message_authenticator",
@@ -74,6 +80,9 @@ impl DropCause {
         let from = from.to_canonical();
         match self {
             Self::UnknownClient => Some(RecentError::UnknownClient(from)),
+            Self::AmbiguousClient => Some(RecentError::AmbiguousClient(from)),
+            // The handler records this one, with the name.
+            Self::UnknownNasIdentifier => None,
             Self::BadRequestAuthenticator
             | Self::BadMessageAuthenticator
             | Self::SecretMismatch => Some(RecentError::WrongSecret(from)),

@@ -19,10 +19,11 @@
 //! If a copy reaches another node, the replicated state recognises it.
 
 use std::collections::{HashMap, VecDeque};
-use std::hash::{BuildHasher, RandomState};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, RandomState};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use watchword_core::id::ClientId;
 use watchword_radius::packet::{Authenticator, Code, Packet};
 
 #[cfg(test)]
@@ -67,7 +68,15 @@ impl RequestKey {
     /// `listener`.
     pub fn new(listener: u16, source: SocketAddr, request: &Packet<'_>) -> Self {
         let Packet { code, identifier, authenticator, .. } = *request;
-        Self { slot: RequestSlot { listener, source, code, identifier }, authenticator }
+        Self { slot: RequestSlot { listener, source, gateway: 0, code, identifier }, authenticator }
+    }
+
+    /// The same, for the gateway at `address` that belongs to `client`. A load balancer may pass on
+    /// the requests of several gateways from one port, and each gateway has its own identifiers.
+    #[must_use]
+    pub fn of_gateway(self, client: ClientId, address: SocketAddr) -> Self {
+        let gateway = BuildHasherDefault::<DefaultHasher>::new().hash_one((client, address));
+        Self { slot: RequestSlot { gateway, ..self.slot }, ..self }
     }
 }
 
@@ -76,6 +85,8 @@ impl RequestKey {
 struct RequestSlot {
     listener: u16,
     source: SocketAddr,
+    /// A hash, which keeps the cache small. The authenticator must match, too.
+    gateway: u64,
     code: Code,
     identifier: u8,
 }

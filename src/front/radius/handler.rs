@@ -27,10 +27,11 @@ use super::client::{ClientTable, KnownClient};
 use super::drop_cause::DropCause;
 use super::duplicate::{CacheLimits, CacheLookup, DuplicateCache, InFlight, RequestKey};
 use super::reject_cause::RejectCause;
+use super::shared_address;
 use super::translate::{BuildReplyError, build_reply, gateway_mark, read_request, refuse};
 use crate::RadiusConfig;
 use crate::metrics as names;
-use watchword_auth::{AccountingResult, Logins, Outcome, Relayed};
+use watchword_auth::{AccountingResult, Logins, Outcome, RecentError, Relayed};
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_base::log_throttle;
@@ -169,7 +170,7 @@ impl RadiusHandler {
         endpoint: Endpoint,
     ) -> Result<Disposition, DropCause> {
         let packet = Packet::parse(datagram)?;
-        let client = self.clients().find(source.ip()).ok_or(DropCause::UnknownClient)?;
+        let client = self.find_client(&packet, source)?;
         let capabilities = || self.capabilities(&client, source, &packet);
         let proof = check_authentic(&packet, &client, capabilities)?;
         if packet.code == Code::StatusServer {
@@ -182,6 +183,20 @@ impl RadiusHandler {
             return Err(DropCause::ProxyLoop);
         }
         self.admit(packet, client, source, proof, Some(endpoint.number))
+    }
+
+    fn find_client(
+        &self,
+        packet: &Packet<'_>,
+        source: SocketAddr,
+    ) -> Result<Arc<KnownClient>, DropCause> {
+        let address = source.ip().to_canonical();
+        let found = shared_address::choose(packet, &self.clients().find(address));
+        if matches!(found, Err(DropCause::UnknownNasIdentifier)) {
+            let name = shared_address::nas_identifier(packet).into();
+            self.logins.recent_errors.record(RecentError::UnknownNasIdentifier(address, name));
+        }
+        found
     }
 
     /// Takes in one packet that arrived from `source` by a connection.
@@ -235,6 +250,7 @@ impl RadiusHandler {
         let service = Service::of_code(packet.code).ok_or(DropCause::UnsupportedCode)?;
         let received = clock::monotonic();
         let key = listener.map(|listener| RequestKey::new(listener, source, &packet));
+        let key = key.map(|key| key.of_gateway(client.id, source));
         let token = match key.map(|key| self.duplicates.begin(&key, clock::in_ms(received))) {
             None => None,
             Some(CacheLookup::New(token)) => Some(token),

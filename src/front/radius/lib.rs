@@ -19,6 +19,7 @@ pub mod metrics;
 pub mod radsec;
 pub mod rate_limit;
 mod reject_cause;
+mod shared_address;
 mod translate;
 pub mod udp;
 

@@ -66,8 +66,8 @@ impl Audited for EditClient {
     }
 }
 
-/// Whether requests that a client sent as `old` still count for `new`: its secrets and addresses
-/// are still valid, and the rules for signing are the same.
+/// Whether requests that a client sent as `old` still count for `new`: its secrets, addresses and
+/// NAS-Identifiers are still valid, and the rules for signing are the same.
 fn still_sends(old: &ClientKind, new: &ClientKind, now: Timestamp) -> bool {
     match (old, new) {
         (ClientKind::Radius(old), ClientKind::Radius(new)) => {
@@ -75,6 +75,7 @@ fn still_sends(old: &ClientKind, new: &ClientKind, now: Timestamp) -> bool {
             let covers = |address: &IpNet| new.addresses.iter().any(|one| one.contains(address));
             old.secrets(now).all(counts)
                 && old.addresses.iter().all(covers)
+                && (new.nas_identifiers.is_empty() || old.nas_identifiers == new.nas_identifiers)
                 && old.require_message_authenticator == new.require_message_authenticator
                 && old.limit_proxy_state == new.limit_proxy_state
         }

@@ -20,9 +20,9 @@ use crate::factor::Factor;
 use crate::id::ClientId;
 use crate::limits::{
     BURST_MS_MAX, CLIENT_ADDRESSES_MAX, CLIENT_SOURCES_MAX, CLIENT_TIMEOUT_MS, FACTOR_GROUPS_MAX,
-    KEY_BYTES_MAX, LOOKUP_ACCOUNTS_MAX, LOOKUP_DN_BYTES_MAX, PREVIOUS_SECRET_MS_MAX,
-    REMEMBERING_MS, REPLY_FILTER_MAX, REPLY_RULES_BYTES_MAX, REPLY_RULES_MAX, SEALED_BYTES_MAX,
-    TRUSTED_MAX, TRUSTED_NETWORKS_MAX,
+    KEY_BYTES_MAX, LOOKUP_ACCOUNTS_MAX, LOOKUP_DN_BYTES_MAX, NAS_IDENTIFIERS_MAX,
+    PREVIOUS_SECRET_MS_MAX, REMEMBERING_MS, REPLY_FILTER_MAX, REPLY_RULES_BYTES_MAX,
+    REPLY_RULES_MAX, SEALED_BYTES_MAX, TRUSTED_MAX, TRUSTED_NETWORKS_MAX,
 };
 use crate::sealed::Sealed;
 use crate::state::State;
@@ -107,6 +107,10 @@ pub struct RadiusFields {
     pub limit_proxy_state: Requirement,
     /// What an accept carries.
     pub reply: ReplyPolicy,
+    /// Whether other clients may send from its addresses, with other secrets.
+    pub shared_address: bool,
+    /// Its requests carry one of these as NAS-Identifier. Empty: any, or none.
+    pub nas_identifiers: Arc<[Arc<str>]>,
 }
 
 impl RadiusFields {
@@ -119,6 +123,8 @@ impl RadiusFields {
             require_message_authenticator: Requirement::Auto,
             limit_proxy_state: Requirement::Auto,
             reply: ReplyPolicy::default(),
+            shared_address: false,
+            nas_identifiers: [].into(),
         }
     }
 }
@@ -237,6 +243,9 @@ fn radius_client(
     capabilities: RadiusCapabilities,
 ) -> Result<RadiusClient, Refusal> {
     check_count(radius.addresses.len(), CLIENT_ADDRESSES_MAX, Countable::Addresses)?;
+    let names = &radius.nas_identifiers;
+    check_count(names.len(), NAS_IDENTIFIERS_MAX, Countable::NasIdentifiers)?;
+    names.iter().try_for_each(|name| check_text(name, true, Text::NasIdentifier))?;
     if radius.addresses.is_empty() || radius.secret.as_bytes().len() > SEALED_BYTES_MAX {
         return Err(Refusal::ClientMalformed);
     }
@@ -258,6 +267,8 @@ fn radius_client(
         limit_proxy_state: radius.limit_proxy_state,
         reply: radius.reply.clone(),
         capabilities,
+        shared_address: radius.shared_address,
+        nas_identifiers: names.clone(),
     })
 }
 
@@ -344,6 +355,12 @@ fn check_certificate(certificate: &ClientCertificate) -> Result<(), Refusal> {
 fn check_distinct(kind: &ClientKind, other: &Client) -> Result<(), Refusal> {
     let client = || other.name.clone();
     match (kind, &other.kind) {
+        // The secrets are sealed, so the proposer checks that they differ.
+        (ClientKind::Radius(new), ClientKind::Radius(held))
+            if new.shares_addresses() || held.shares_addresses() =>
+        {
+            Ok(())
+        }
         (
             ClientKind::Radius(RadiusClient { addresses: new, .. }),
             ClientKind::Radius(RadiusClient { addresses: held, .. }),

@@ -12,7 +12,13 @@ const LIMITS: CacheLimits = CacheLimits { entries_max: 6, bytes_max: 40, keep_ms
 fn key(port: u16, identifier: u8, authenticator: u8) -> RequestKey {
     let source = SocketAddr::from(([127, 0, 0, 1], port));
     RequestKey {
-        slot: RequestSlot { listener: 0, source, code: Code::AccessRequest, identifier },
+        slot: RequestSlot {
+            listener: 0,
+            source,
+            gateway: 0,
+            code: Code::AccessRequest,
+            identifier,
+        },
         authenticator: [authenticator; 16],
     }
 }

@@ -38,7 +38,13 @@ fn fields(now: Option<&ClientView>) -> KindFields {
         Some(_) => Field::secret("secret", "New shared secret")
             .hint("Leave it empty to keep it. The old one counts for another day."),
     };
-    KindFields { usual: vec![addresses(now), secret], rare: Vec::new() }
+    let is_shared = now.is_some_and(|client| client.shared_address);
+    let shared = Field::switch("shared_address", "The address is shared", is_shared)
+        .hint("For gateways behind one load balancer. Their secrets tell them apart.");
+    let names = Field::lines("nas_identifiers", "NAS-Identifiers")
+        .hint("One on each line. If you enter any, the gateway must send one of them.")
+        .value(now.map(|client| client.nas_identifiers.join("\n")).unwrap_or_default());
+    KindFields { usual: vec![addresses(now), secret, shared], rare: vec![names] }
 }
 
 fn read(changes: &Changes<'_>, is_new: bool) -> Result<Option<ClientProtocol>, Mistake> {
@@ -47,6 +53,8 @@ fn read(changes: &Changes<'_>, is_new: bool) -> Result<Option<ClientProtocol>, M
         addresses: changes.read("addresses", FormData::list),
         keep_old_secret_seconds: if secret.is_some() && !is_new { OLD_SECRET_SECONDS } else { 0 },
         secret,
+        shared_address: changes.read("shared_address", FormData::has),
+        nas_identifiers: changes.read("nas_identifiers", FormData::lines),
         ..RadiusChange::default()
     };
     Ok((change != RadiusChange::default()).then_some(ClientProtocol::Radius(change)))
@@ -62,5 +70,13 @@ fn cards(_: &ConsoleRequest, client: &ClientView) -> Vec<Card> {
         ("Signs its requests", seen(client.seen_signing, &client.seen_signing_from)),
         ("Asks without a proxy", seen(client.seen_without_proxy, &client.seen_without_proxy_from)),
     ]);
-    vec![Card::new("What it was seen to do").with(facts)]
+    let mut cards = vec![Card::new("What it was seen to do").with(facts)];
+    if client.shared_address || !client.nas_identifiers.is_empty() {
+        let by = match client.nas_identifiers.as_slice() {
+            [] => "its shared secret".to_owned(),
+            names => format!("its shared secret and the NAS-Identifier {}", names.join(" or ")),
+        };
+        cards.push(Card::new("Shared address").with(Facts::new([("Recognised by", by)])));
+    }
+    cards
 }

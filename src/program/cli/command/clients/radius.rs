@@ -7,10 +7,10 @@ use clap::Args;
 use watchword_api::{ClientProtocol, ClientView, RadiusChange};
 use watchword_core::client::Requirement;
 
-use super::view::{Row, word};
+use super::view::{Row, word, yes_or_no_text};
 use crate::cli::Failure;
 use crate::cli::terminal::input::read_secret;
-use crate::cli::terminal::value_parser::words;
+use crate::cli::terminal::value_parser::{words, yes_or_no};
 
 /// How many learnt addresses the table shows. `--format json` shows all of them.
 const PLACES_MAX: usize = 20;
@@ -18,7 +18,8 @@ const PLACES_MAX: usize = 20;
 pub(super) const EXAMPLES: &str = "Examples:\n  \
     watchword client add radius vpn --address 192.0.2.0/28 --secret-file vpn.secret\n  \
     watchword client add radius wifi --address 192.0.2.32/28 --secret-file wifi.secret \\\n    \
-    --first-factor nps --second-factor none";
+    --first-factor nps --second-factor none\n  \
+    watchword client add radius vpn2 --address 192.0.2.0/28 --secret-file vpn2.secret --shared-address yes";
 
 #[derive(Args)]
 pub(crate) struct NewRadiusArgs {
@@ -29,7 +30,7 @@ pub(crate) struct NewRadiusArgs {
     #[arg(long, value_name = "FILE")]
     secret_file: PathBuf,
     #[command(flatten)]
-    signature: SignatureArgs,
+    requests: RequestArgs,
 }
 
 impl NewRadiusArgs {
@@ -37,7 +38,7 @@ impl NewRadiusArgs {
         Ok(ClientProtocol::Radius(RadiusChange {
             addresses: Some(self.addresses),
             secret: Some(read_secret(&self.secret_file)?),
-            ..self.signature.change()
+            ..self.requests.change()
         }))
     }
 }
@@ -51,7 +52,7 @@ pub(super) struct EditRadiusArgs {
     #[arg(long, value_name = "TIME", requires = "secret_file", value_parser = humantime::parse_duration)]
     keep_old_secret: Option<Duration>,
     #[command(flatten)]
-    signature: SignatureArgs,
+    requests: RequestArgs,
 }
 
 impl EditRadiusArgs {
@@ -60,7 +61,7 @@ impl EditRadiusArgs {
         let change = RadiusChange {
             secret: self.secret_file.as_deref().map(read_secret).transpose()?,
             keep_old_secret_seconds: self.keep_old_secret.map_or(0, |time| time.as_secs()),
-            ..self.signature.change()
+            ..self.requests.change()
         };
         Ok((change != RadiusChange::default()).then_some(ClientProtocol::Radius(change)))
     }
@@ -68,7 +69,7 @@ impl EditRadiusArgs {
 
 /// What a client that shares a secret must show; what is absent keeps its value.
 #[derive(Args)]
-struct SignatureArgs {
+struct RequestArgs {
     /// Whether requests must be signed; auto: from an address that has signed an accepted login [default: auto]
     #[arg(long, value_parser = words::<Requirement>(&["yes", "no", "auto"]))]
     require_message_authenticator: Option<Requirement>,
@@ -76,17 +77,32 @@ struct SignatureArgs {
     /// without Proxy-State [default: auto]
     #[arg(long, value_parser = words::<Requirement>(&["yes", "no", "auto"]))]
     limit_proxy_state: Option<Requirement>,
+    /// Whether other RADIUS clients may send from the same addresses, as behind a load balancer; their secrets tell them apart
+    /// [default: no]
+    #[arg(long, value_parser = yes_or_no())]
+    shared_address: Option<bool>,
+    /// NAS-Identifier that the client's requests must carry; other clients may then send from the same addresses. May be
+    /// repeated. Replaces all earlier ones; an empty value removes them
+    #[arg(long = "nas-identifier", value_name = "NAME")]
+    nas_identifiers: Option<Vec<String>>,
 }
 
-impl SignatureArgs {
+impl RequestArgs {
     fn change(self) -> RadiusChange {
-        let Self { require_message_authenticator, limit_proxy_state } = self;
-        RadiusChange { require_message_authenticator, limit_proxy_state, ..RadiusChange::default() }
+        RadiusChange {
+            require_message_authenticator: self.require_message_authenticator,
+            limit_proxy_state: self.limit_proxy_state,
+            shared_address: self.shared_address,
+            nas_identifiers: self.nas_identifiers,
+            ..RadiusChange::default()
+        }
     }
 }
 
 pub(super) fn rows(client: &ClientView) -> Vec<Row> {
     let mut rows = vec![
+        ("shared address", yes_or_no_text(client.shared_address)),
+        ("NAS-Identifiers", client.nas_identifiers.join("\n")),
         ("old secret counts until", client.old_secret_until.clone().unwrap_or_default()),
         ("Message-Authenticator demanded", word(client.require_message_authenticator)),
         ("seen signing", places(&client.seen_signing_from)),

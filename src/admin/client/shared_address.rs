@@ -1,0 +1,90 @@
+//! Checks that nodes can tell RADIUS clients apart that share an address.
+//!
+//! `apply` cannot do this, because it cannot open the secrets. If two changes pass this check at
+//! the same moment, the RADIUS front drops the requests that fit both clients.
+
+use ipnet::IpNet;
+use watchword_base::clock;
+use watchword_core::client::{Client, RadiusClient};
+use watchword_core::command::{ClientFields, PutClient};
+use watchword_core::id::ClientId;
+use watchword_core::sealed::Sealed;
+use watchword_core::state::State;
+use watchword_keys::Owner;
+
+use super::invalid;
+use crate::{Admin, AdminError};
+
+impl Admin {
+    /// Refuses a client whose requests could also be those of another one.
+    pub(super) fn check_shared_address(
+        &self,
+        state: &State,
+        put: &PutClient,
+    ) -> Result<(), AdminError> {
+        let ClientFields::Radius(new) = &put.fields else { return Ok(()) };
+        let previous = new.previous_secret.iter().map(|previous| &previous.secret);
+        let secrets = previous.chain([&new.secret]);
+        let others = self.with_same_secret(state, put.id, &new.addresses, secrets);
+        // If the client is added a second time, `apply` says that its name is taken.
+        for (name, other) in others.into_iter().filter(|(name, _)| **name != *put.name) {
+            let (ours, theirs) = (&new.nas_identifiers, &other.nas_identifiers);
+            let is_theirs = |name: &str| theirs.iter().any(|one| one.eq_ignore_ascii_case(name));
+            if let Some(both) = ours.iter().find(|name| is_theirs(name)) {
+                return invalid(format!(
+                    "client {name} has the same address, shared secret and NAS-Identifier \
+                     ({both}); give each gateway a secret of its own"
+                ));
+            }
+            // If neither address is shared, `apply` refuses the client.
+            let is_shared = new.shared_address || other.shared_address;
+            if is_shared && ours.is_empty() && theirs.is_empty() {
+                return invalid(format!(
+                    "client {name} has the same address and shared secret; give each gateway a \
+                     secret of its own, or name its NAS-Identifier (--nas-identifier)"
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Warns if only the NAS-Identifier tells `client` from another one.
+    pub(super) fn secret_advice(
+        &self,
+        state: &State,
+        id: ClientId,
+        client: &Client,
+    ) -> Option<String> {
+        let radius = client.radius()?;
+        let secrets = radius.secrets(clock::now());
+        let (other, _) = *self.with_same_secret(state, id, &radius.addresses, secrets).first()?;
+        Some(format!(
+            "clients {} and {other} have the same shared secret, so each gateway can get the other's \
+             policy by sending its NAS-Identifier: give each a secret of its own",
+            client.name
+        ))
+    }
+
+    /// The other clients that have one of the `addresses` and one of the `secrets` of client `id`.
+    fn with_same_secret<'a, 'b>(
+        &self,
+        state: &'a State,
+        id: ClientId,
+        addresses: &[IpNet],
+        secrets: impl Iterator<Item = &'b Sealed>,
+    ) -> Vec<(&'a str, &'a RadiusClient)> {
+        // A secret that does not open matches no request.
+        let open = |id, sealed: &Sealed| self.keys.open(Owner::ClientSecret(id), sealed).ok();
+        let own: Vec<_> = secrets.filter_map(|sealed| open(id, sealed)).collect();
+        let now = clock::now();
+        let others = state.clients().filter(|(other, _)| *other != id);
+        let found = others.filter_map(|(other, client)| {
+            let radius = client.radius()?;
+            let is_beside = addresses.iter().any(|range| radius.addresses.contains(&range.trunc()));
+            let mut theirs = radius.secrets(now).filter_map(|sealed| open(other, sealed));
+            (is_beside && theirs.any(|secret| own.contains(&secret)))
+                .then_some((&*client.name, radius))
+        });
+        found.collect()
+    }
+}
