@@ -37,6 +37,7 @@ mod owner;
 mod passkey;
 mod phone;
 mod pin;
+mod placement;
 mod portal;
 mod privacyidea;
 mod radius_reply;

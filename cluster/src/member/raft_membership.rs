@@ -268,7 +268,8 @@ impl Planner {
     ) -> Result<(), String> {
         let voters: BTreeSet<_> = cluster.status().voters.iter().map(|voter| voter.id).collect();
         for &id in wanted.difference(&voters) {
-            if !Mutant::PromoteAtOnce.is_active() && !can_vote(cluster, id).await {
+            // If half of the voters had a wrong clock, nobody would know the time.
+            if !Mutant::PromoteAtOnce.is_active() && !cluster.would_lead(id).await {
                 self.followers.back_off(id, PROMOTION_PAUSE);
                 return Err(format!("node {id} is not ready to vote; `members` shows why"));
             }
@@ -299,16 +300,6 @@ fn member_step(state: &State, membership: &Membership) -> Option<MembershipStep>
         }
         _ => None,
     })
-}
-
-/// Whether the learner `id` says now that it is fit to vote. A full node must be fit to lead: if half
-/// of the voters had a wrong clock, nobody would know the time. A witness only has to answer.
-async fn can_vote(cluster: &Cluster, id: NodeId) -> bool {
-    let asked = TypeConfig::now();
-    cluster.would_lead(id).await
-        || (cluster.look(|state| state.nodes().is_witness(id))
-            && cluster.inner.survey.hears_since(id, asked)
-            && cluster.status().up.contains(&id))
 }
 
 /// Changes the membership. With `retain`, a node that loses its vote stays as a learner.
