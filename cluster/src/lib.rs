@@ -118,6 +118,9 @@ struct Inner {
     /// Further addresses at which this node looks for silent members.
     searched: ArcSwap<Vec<String>>,
     transport: Option<Transport>,
+    /// Whether this node offers connections, and who holds them.
+    offering: Option<peer::reverse::Offering>,
+    holders: peer::reverse::Holders,
     survey: Arc<member::health_poll::HealthPoll>,
     read_rounds: read::ReadRounds,
     version: &'static str,

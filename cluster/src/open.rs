@@ -40,6 +40,7 @@ use crate::options::Options;
 use crate::peer::client::{CONNECTION_WINDOW, MESSAGE_BYTES_MAX, Network, STREAM_WINDOW};
 use crate::peer::idle_timeout::{PING_AFTER, PING_TIMEOUT};
 use crate::peer::listener;
+use crate::peer::reverse::{Holders, Offering};
 use crate::peer::service::PeerService;
 use crate::peer::socket::Stream;
 use crate::peer::transport::{Credentials, Transport, TransportError};
@@ -238,6 +239,7 @@ impl Cluster {
         let failed = failed(&options.data_dir);
         let config = Arc::new(options::config(&options)?);
         let node_id = options.node_id;
+        let offering = Offering::load(&options).map_err(&failed)?;
         let sole_voter = recovered
             .effective_membership()
             .is_some_and(|stored| is_sole_voter(stored.membership(), node_id));
@@ -312,6 +314,8 @@ impl Cluster {
                 served: tokio::sync::Notify::new(),
                 searched: ArcSwap::default(),
                 transport: options.transport,
+                offering,
+                holders: Holders::default(),
                 survey,
                 read_rounds: ReadRounds::new(),
                 version: options.version,

@@ -61,6 +61,8 @@ pub struct Options {
     pub snapshot_after_entries: u64,
     /// How peers are reached. Without it the node is alone.
     pub transport: Option<Transport>,
+    /// Whether this node offers connections for good, because the others cannot connect to it.
+    pub outbound_only: bool,
     /// How long a learner must have kept up before it votes.
     pub settle: Duration,
     /// Time between two comparisons of the members' states.
@@ -102,6 +104,7 @@ impl Options {
             timing: Timing::default(),
             snapshot_after_entries: SNAPSHOT_AFTER_ENTRIES,
             transport: None,
+            outbound_only: false,
             settle: Duration::from_secs(2),
             checkpoint: Duration::from_secs(60),
             epoch: 0,

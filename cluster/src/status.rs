@@ -91,6 +91,8 @@ pub struct Status {
     pub transfers: Vec<DataTransfer>,
     /// A member that answers this node but does not reach it, and the reason.
     pub unreached: Option<(NodeId, String)>,
+    /// Whether some voter reaches it only over connections that it makes itself.
+    pub outbound_only: bool,
     /// Why this node has stopped: its store failed.
     pub fault: Option<String>,
 }
@@ -161,6 +163,15 @@ impl Status {
         }
         let has_quorum = self.configurations.iter().all(|voters| spare(voters, &self.up).is_some());
         (!has_quorum).then(|| "it reaches too few of the voters".to_owned())
+    }
+
+    /// Whether `node` is known to be reached only over connections that it makes itself. `node` may
+    /// be this node.
+    pub fn is_outbound_only(&self, node: NodeId) -> bool {
+        if node == self.node_id {
+            return self.outbound_only;
+        }
+        self.peers.iter().any(|peer| peer.id == node && peer.outbound_only)
     }
 
     /// Members that do not answer, or cannot be counted on.
@@ -239,6 +250,7 @@ impl Cluster {
             lagging: self.lagging(),
             transfers: self.inner.network.transfers().list(self.inner.node_id),
             unreached: self.inner.survey.unreached(),
+            outbound_only: self.inner.holders.exist(),
             fault,
         }
     }
@@ -264,11 +276,16 @@ impl Cluster {
         self.inner.network.connection_error(node)
     }
 
-    /// Whether `node` votes or follows, by the latest membership that this node knows.
-    pub(crate) fn is_member(&self, node: NodeId) -> bool {
+    /// The address of `node`, by the latest membership that this node knows.
+    pub(crate) fn address_of(&self, node: NodeId) -> Option<String> {
         let metrics = self.inner.raft.server_metrics();
         let known = metrics.borrow_watched().membership_config.clone();
-        known.membership().get_node(&node).is_some()
+        known.membership().get_node(&node).map(|node| node.addr.clone())
+    }
+
+    /// Whether `node` votes or follows, by the latest membership that this node knows.
+    pub(crate) fn is_member(&self, node: NodeId) -> bool {
+        self.address_of(node).is_some()
     }
 
     /// Waits until this replica has stopped by itself, and says why: its store has failed or is too

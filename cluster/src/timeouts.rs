@@ -13,6 +13,9 @@ use crate::raft_types::NodeId;
 
 /// The round trip that is assumed where none was measured: a little more than over a satellite.
 pub(crate) const UNMEASURED: Duration = Duration::from_millis(700);
+/// How long connecting may take, besides two round trips. It is short, because after a partition a
+/// new attempt gets through sooner than one whose packets TCP repeats ever more seldom.
+pub(crate) const CONNECT: Duration = Duration::from_secs(1);
 /// How long a byte takes on the slowest link, of 2 Mbit/s, if it has half of the link.
 const BYTE: Duration = Duration::from_micros(8);
 /// Round trips from a leader's silence to the answer of the next leader: two for the election, one
@@ -52,6 +55,11 @@ impl Timeouts {
     /// new address, or between two other nodes.
     pub(crate) fn for_unmeasured(&self, work: Duration, trips: u32) -> Duration {
         work + self.round_trips.longest().max(UNMEASURED) * trips
+    }
+
+    /// Time for making a connection on a way that this node has not measured.
+    pub(crate) fn to_connect(&self) -> Duration {
+        self.for_unmeasured(CONNECT, 2)
     }
 
     /// Time for `work` that needs the leader, even if a new one must be elected first.

@@ -116,6 +116,7 @@ pub enum Mutant {
     AnswerOldStateUnasked,
     TrustConsoleCode,
     TrustAnyAddress,
+    TrustAnyOffer,
     AcceptRolledBack,
     MarkUnwritten,
     TrustDates,

@@ -19,6 +19,9 @@ pub struct Frame {
     /// In the transfer of a snapshot: one chunk of it, as it is.
     #[prost(bytes = "bytes", tag = "10")]
     pub chunk: ::prost::bytes::Bytes,
+    /// In the answer to a survey: whether the member is reached only over connections that it makes itself.
+    #[prost(bool, tag = "50")]
+    pub outbound_only: bool,
     /// In the answer to a survey: milliseconds in which a voter reaches a majority of the voters. Absent: not known.
     #[prost(uint32, optional, tag = "40")]
     pub majority_distance_ms: ::core::option::Option<u32>,
@@ -41,6 +44,9 @@ pub struct JoinRequest {
     /// the cluster's authority, the connection and the key.
     #[prost(bytes = "bytes", tag = "4")]
     pub proof: ::prost::bytes::Bytes,
+    /// True if its operator says that the others cannot connect to it. Then its address need not exist.
+    #[prost(bool, tag = "50")]
+    pub outbound_only: bool,
     /// The node's name. Empty: the cluster names it after its host.
     #[prost(string, tag = "5")]
     pub name: ::prost::alloc::string::String,
@@ -51,6 +57,13 @@ pub struct JoinRequest {
     pub site: ::prost::alloc::string::String,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Contact {
+    #[prost(uint64, tag = "1")]
+    pub node: u64,
+    #[prost(string, tag = "2")]
+    pub address: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct JoinAnswer {
     #[prost(uint64, tag = "1")]
     pub node: u64,
@@ -69,6 +82,9 @@ pub struct JoinAnswer {
     /// How often the cluster went on without a majority that was lost.
     #[prost(uint64, tag = "6")]
     pub epoch: u64,
+    /// The voters. The node offers them connections, in case they cannot connect to it.
+    #[prost(message, repeated, tag = "50")]
+    pub voters: ::prost::alloc::vec::Vec<Contact>,
     /// False if the node that answers runs 06e0438, which ignores the name and the site in the request.
     #[prost(bool, tag = "40")]
     pub knows_sites: bool,

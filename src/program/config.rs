@@ -68,11 +68,18 @@ pub struct PeersConfig {
     /// More addresses, each with host and port. This node searches them for nodes that do not
     /// answer at their recorded addresses: for a cluster that has moved as a whole.
     pub search: Vec<String>,
+    /// The other nodes cannot connect to this one, so it makes all connections itself.
+    pub outbound_only: bool,
 }
 
 impl Default for PeersConfig {
     fn default() -> Self {
-        Self { listen: SocketAddr::from(([0, 0, 0, 0], 7400)), advertise: None, search: Vec::new() }
+        Self {
+            listen: SocketAddr::from(([0, 0, 0, 0], 7400)),
+            advertise: None,
+            search: Vec::new(),
+            outbound_only: false,
+        }
     }
 }
 
@@ -430,7 +437,7 @@ impl Config {
         if !(1..=86_400).contains(&config.raft.compare_every.as_secs()) {
             return Err(out_of_range("[raft] compare_every must be between 1s and 1day"));
         }
-        let PeersConfig { listen, advertise, search } = &mut config.peers;
+        let PeersConfig { listen, advertise, search, outbound_only: _ } = &mut config.peers;
         if let Some(address) = advertise {
             *address = with_port(address, listen.port()).ok_or_else(|| {
                 out_of_range(

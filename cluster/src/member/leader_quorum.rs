@@ -34,6 +34,11 @@ impl Quorum {
         Self { metrics, timeouts, elected: Mutex::default() }
     }
 
+    /// Shows openraft's metrics.
+    pub(crate) fn look<T>(&self, look: impl FnOnce(&RaftMetrics<TypeConfig>) -> T) -> T {
+        look(&self.metrics.borrow_watched())
+    }
+
     /// Whether the followers may count on this leader: a quorum has answered recently, or has only
     /// just elected it.
     pub(crate) fn stands(&self) -> bool {

@@ -1,6 +1,6 @@
 //! The peer port: lets in nodes of the cluster, and callers with a join token.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use std::{fmt, io};
@@ -13,6 +13,7 @@ use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::{DigitallySignedStruct, DistinguishedName, SignatureScheme};
 use tokio::sync::mpsc;
 use tokio_rustls::TlsAcceptor;
+use tokio_rustls::server::TlsStream;
 use tonic::transport::server::Connected;
 use watchword_base::accept_loop::{AcceptError, IncomingConnection, Listener, accept_loop};
 use watchword_base::connection_limit::ConnectionLimit;
@@ -23,6 +24,7 @@ use crate::Cluster;
 use crate::peer::cert_verifier::verify_ignoring_dates;
 use crate::peer::idle_timeout::IdleTimeout;
 use crate::peer::member_tls::node_of;
+use crate::peer::reverse::{self, Link};
 use crate::peer::socket::{BoxedStream, Stream};
 use crate::peer::transport::{Bearer, Caller, ConnectionMark, Transport};
 use crate::raft_types::{Instant, TypeConfig};
@@ -43,28 +45,19 @@ pub(crate) fn receive(
     listener: impl Listener<Stream: Stream + 'static>,
 ) -> (mpsc::Receiver<io::Result<PeerStream>>, JoinHandleOf<TypeConfig, ()>) {
     let (accepted, streams) = mpsc::channel(ACCEPTED_MAX);
-    (streams, TypeConfig::spawn(accept(transport, cluster, listener, accepted)))
+    (streams, TypeConfig::spawn(accept(Door { transport, cluster, accepted }, listener)))
 }
 
-async fn accept(
-    transport: Transport,
-    cluster: Cluster,
-    listener: impl Listener<Stream: Stream + 'static>,
-    accepted: mpsc::Sender<io::Result<PeerStream>>,
-) {
+async fn accept(door: Door, listener: impl Listener<Stream: Stream + 'static>) {
     let strangers = Arc::new(Strangers::default());
     let serve = |IncomingConnection { stream, source, slot }| {
-        let (transport, cluster, accepted) = (transport.clone(), cluster.clone(), accepted.clone());
-        let (strangers, stream) = (strangers.clone(), Box::new(stream) as BoxedStream);
+        let (door, strangers) = (door.clone(), strangers.clone());
+        let stream = Box::new(stream) as BoxedStream;
         drop(TypeConfig::spawn(async move {
-            let handshake = shake(&transport, &cluster, stream, source.ip());
-            let shaken = match slot.until_evicted(TypeConfig::timeout(HANDSHAKE, handshake)).await {
-                Some(shaken) => shaken.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())),
-                None => Err(too_many()),
-            };
+            let shaken = slot.until_evicted(door.shake(stream, source.ip())).await;
             drop(slot);
-            match shaken {
-                Ok(stream) => drop(accepted.send(Ok(stream)).await),
+            match shaken.unwrap_or_else(|| Err(too_many())) {
+                Ok((stream, caller)) => door.serve(stream, caller).await,
                 Err(error) => strangers.report(source, &error),
             }
         }));
@@ -76,37 +69,88 @@ async fn accept(
         AcceptError::Full(source) => strangers.report(source, &too_many()),
     };
     let limit = ConnectionLimit::new(HANDSHAKES_MAX);
-    accept_loop(listener, limit, accepted.closed(), serve, report).await;
+    let offering = door.cluster.inner.offering.clone();
+    let offers = async {
+        if let Some(offering) = offering {
+            offering.keep(&door).await;
+        }
+        std::future::pending().await
+    };
+    let stop = async {
+        tokio::select! {
+            biased;
+            () = door.accepted.closed() => {}
+            () = offers => {}
+        }
+    };
+    accept_loop(listener, limit, stop, serve, report).await;
 }
 
 fn too_many() -> io::Error {
     io::Error::other("too many handshakes at once")
 }
 
-async fn shake(
-    transport: &Transport,
-    cluster: &Cluster,
-    stream: BoxedStream,
-    source: IpAddr,
-) -> io::Result<PeerStream> {
-    let doorman = Arc::new(Doorman {
-        members: transport.members(),
-        cluster: cluster.clone(),
-        id: transport.cluster(),
-    });
-    let config = transport.server(doorman.clone()).map_err(io::Error::other)?;
-    let stream = TlsAcceptor::from(Arc::new(config)).accept(stream).await?;
-    let tls = stream.get_ref().1;
-    let mark = ConnectionMark::of(tls).map_err(io::Error::other)?;
-    let shown = tls.peer_certificates().and_then(|chain| chain.first());
-    let caller = shown
-        .and_then(|shown| doorman.caller(shown, mark, source))
-        .ok_or_else(|| io::Error::other("the certificate is neither a node's nor a token's"))?;
-    let peer = match caller {
-        Caller::Node(node) | Caller::Witness(node) => Some(node),
-        Caller::Token(_) => None,
-    };
-    Ok(PeerStream { stream: IdleTimeout::new(stream, peer, cluster.timeouts().clone()), caller })
+/// The way of a connection to this node's services.
+#[derive(Clone)]
+pub(crate) struct Door {
+    pub(crate) transport: Transport,
+    pub(crate) cluster: Cluster,
+    accepted: mpsc::Sender<io::Result<PeerStream>>,
+}
+
+impl Door {
+    /// Serves a connection that this node has made itself, as if the other node had made it.
+    pub(crate) fn admit_offered(&self, stream: BoxedStream) {
+        let door = self.clone();
+        drop(TypeConfig::spawn(async move {
+            match door.shake(stream, Ipv4Addr::UNSPECIFIED.into()).await {
+                Ok((stream, caller)) => door.serve(stream, caller).await,
+                Err(error) => tracing::debug!(%error, "an offered connection was not used"),
+            }
+        }));
+    }
+
+    /// Makes the handshake, and finds out who calls.
+    async fn shake(
+        &self,
+        stream: BoxedStream,
+        source: IpAddr,
+    ) -> io::Result<(TlsStream<BoxedStream>, Caller)> {
+        let doorman = Arc::new(Doorman {
+            members: self.transport.members(),
+            cluster: self.cluster.clone(),
+            id: self.transport.cluster(),
+        });
+        let config = self.transport.server(doorman.clone()).map_err(io::Error::other)?;
+        let handshake = TlsAcceptor::from(Arc::new(config)).accept(stream);
+        let stream = TypeConfig::timeout(HANDSHAKE, handshake).await;
+        let stream = stream.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))?;
+        let tls = stream.get_ref().1;
+        let mark = ConnectionMark::of(tls).map_err(io::Error::other)?;
+        let shown = tls.peer_certificates().and_then(|chain| chain.first());
+        let caller = shown
+            .and_then(|shown| doorman.caller(shown, mark, source))
+            .ok_or_else(|| io::Error::other("the certificate is neither a node's nor a token's"))?;
+        Ok((stream, caller))
+    }
+
+    /// Passes a connection for calls on to the server. Serves an offer or a relay itself.
+    async fn serve(self, stream: TlsStream<BoxedStream>, caller: Caller) {
+        let Self { transport, cluster, accepted } = self;
+        if stream.get_ref().1.alpn_protocol() == Some(reverse::ALPN) {
+            return tokio::select! {
+                biased;
+                () = accepted.closed() => {}
+                () = reverse::serve(cluster, transport, caller, Link::new(stream)) => {}
+            };
+        }
+        let peer = match caller {
+            Caller::Node(node) | Caller::Witness(node) => Some(node),
+            Caller::Token(_) => None,
+        };
+        let stream = IdleTimeout::new(stream, peer, cluster.timeouts().clone());
+        drop(accepted.send(Ok(PeerStream { stream, caller })).await);
+    }
 }
 
 /// Lets in callers that have a certificate of the cluster, or hold a join token. The admission says

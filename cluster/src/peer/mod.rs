@@ -11,6 +11,7 @@ pub(crate) mod member_tls;
 pub(crate) mod message;
 pub(crate) mod remote_management;
 pub(crate) mod repeatable_call;
+pub(crate) mod reverse;
 pub(crate) mod round_trip;
 pub(crate) mod service;
 pub mod socket;

@@ -23,6 +23,7 @@ use webpki::EndEntityCert;
 
 use crate::peer::cert_verifier::PeerCertVerifier;
 use crate::peer::member_tls::{MemberTls, node_of};
+use crate::peer::reverse::{self, Link};
 use crate::peer::socket::{BoxedStream, Net, Tcp};
 use crate::raft_types::NodeId;
 use crate::witness::kind::{NodeKind, ProvedKinds};
@@ -157,7 +158,10 @@ pub struct Transport {
 }
 
 struct Tls {
+    /// For calls.
     client: Arc<ClientConfig>,
+    /// For offers and relays.
+    link: Arc<ClientConfig>,
     certificate: Vec<CertificateDer<'static>>,
     key: PrivateKeyDer<'static>,
 }
@@ -223,9 +227,24 @@ impl Transport {
         stream: BoxedStream,
         node: NodeId,
     ) -> io::Result<client::TlsStream<BoxedStream>> {
+        let config = self.tls.load().client.clone();
+        self.shake(config, stream, node).await
+    }
+
+    /// The same, for a connection that this node offers to `node`, or wants it to relay.
+    pub(crate) async fn secure_link(&self, stream: BoxedStream, node: NodeId) -> io::Result<Link> {
+        let config = self.tls.load().link.clone();
+        self.shake(config, stream, node).await.map(Link::new)
+    }
+
+    async fn shake(
+        &self,
+        config: Arc<ClientConfig>,
+        stream: BoxedStream,
+        node: NodeId,
+    ) -> io::Result<client::TlsStream<BoxedStream>> {
         let name = ServerName::try_from(node_name(self.cluster, node)).map_err(io::Error::other)?;
-        let connector = TlsConnector::from(self.tls.load().client.clone());
-        let stream = connector.connect(name, stream).await?;
+        let stream = TlsConnector::from(config).connect(name, stream).await?;
         self.kinds.note(node, self.node_behind(&stream)?.1)?;
         Ok(stream)
     }
@@ -291,7 +310,7 @@ impl Transport {
             .with_protocol_versions(&[&rustls::version::TLS13])?
             .with_client_cert_verifier(doorman)
             .with_single_cert(tls.certificate.clone(), tls.key.clone_key())?;
-        config.alpn_protocols = vec![ALPN.to_vec()];
+        config.alpn_protocols = vec![ALPN.to_vec(), reverse::ALPN.to_vec()];
         Ok(config)
     }
 }
@@ -310,8 +329,10 @@ impl Tls {
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(verifier))
             .with_client_auth_cert(certificate.clone(), key.clone_key())?;
+        let mut link = client.clone();
         client.alpn_protocols = vec![ALPN.to_vec()];
-        Ok(Self { client: Arc::new(client), certificate, key })
+        link.alpn_protocols = vec![reverse::ALPN.to_vec()];
+        Ok(Self { client: Arc::new(client), link: Arc::new(link), certificate, key })
     }
 }
 

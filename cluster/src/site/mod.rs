@@ -72,7 +72,7 @@ impl Cluster {
                 },
                 is_preferred: preferred.is_some() && node.site.as_ref() == preferred,
                 is_witness: node.is_witness,
-                is_outbound_only: false,
+                is_outbound_only: status.is_outbound_only(id),
                 priority: node.priority,
                 vote: if node.removed.is_none() { node.vote } else { VotePolicy::Never },
                 is_voter: voters.contains(&id),

@@ -13,6 +13,7 @@ mod full;
 mod members;
 mod membership;
 mod openraft_suite;
+mod outbound_only;
 mod peer;
 #[path = "../../tests/common/pki.rs"]
 mod pki;

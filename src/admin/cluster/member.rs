@@ -49,6 +49,8 @@ pub struct JoinSpec {
     pub site: Option<String>,
     /// Whether it wants to be a witness.
     pub is_witness: bool,
+    /// Whether its operator says that the others cannot connect to it.
+    pub outbound_only: bool,
 }
 
 /// The data for an admitted node.
@@ -63,6 +65,8 @@ pub struct NodeAdmission {
     pub epoch: u64,
     /// The cluster's data keys; empty for a witness.
     pub data_keys: zeroize::Zeroizing<Vec<u8>>,
+    /// The voters, with their addresses.
+    pub voters: Vec<(NodeId, String)>,
 }
 
 impl std::fmt::Debug for NodeAdmission {
@@ -338,7 +342,9 @@ impl Admin {
             return Err(AdminError::Invalid("only a token admits a node".to_owned()));
         };
         self.check_proof(bearer, &spec)?;
-        reachability::check(&spec.address, bearer.source).await?;
+        if !spec.outbound_only {
+            reachability::check(&spec.address, bearer.source).await?;
+        }
         // Nobody has asked for a default name, so an earlier feature level does without it.
         let has_sites = self.cluster.look(|state| state.rules().has_sites);
         let admit = AdmitNode {
@@ -381,7 +387,9 @@ impl Admin {
         };
         let certificate = certificate.to_vec();
         let epoch = state.nodes().epoch();
-        Ok(NodeAdmission { node, authority: authority.0, certificate, epoch, data_keys })
+        let voters = self.cluster.status().voters.into_iter();
+        let voters = voters.map(|voter| (voter.id, voter.address)).collect();
+        Ok(NodeAdmission { node, authority: authority.0, certificate, epoch, data_keys, voters })
     }
 
     /// Checks that the caller holds the key that it wants certified. The answer is meant for the

@@ -1,6 +1,6 @@
 //! Checks that this node can find a node that wants to join, at the address that the new node
 //! gives. The new node cannot check this itself: its own name often works only on its own host.
-//! After it has joined, the others could not reach it to report the problem.
+//! Such a node would work as one that can only connect outwards, but at most one of those votes.
 
 use std::io;
 use std::net::{IpAddr, UdpSocket};
@@ -23,7 +23,7 @@ pub(crate) async fn check(address: &str, source: IpAddr) -> Result<(), AdminErro
     flaw(found, is_own(source)).map_or(Ok(()), |flaw| {
         Err(AdminError::Invalid(format!(
             "the other nodes cannot find this one at {address} ({flaw}); name a host and port at which they reach it \
-             as [peers] advertise in its file, and join again"
+             as [peers] advertise in its file, and join again; if they cannot connect to it at all, set [peers] outbound_only = true there"
         )))
     })
 }

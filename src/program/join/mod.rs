@@ -15,7 +15,7 @@ use watchword_core::Refusal;
 use watchword_core::id::ClusterId;
 use watchword_proto::{JoinAnswer, JoinRequest};
 
-use crate::config::{Config, host_name};
+use crate::config::{Config, PeersConfig, host_name};
 use crate::node::setup_stage::{self, SetupCommand, Stage, StageError};
 use crate::node::{self, Naming, NodeError, Witness};
 use watchword_base::clock;
@@ -136,7 +136,9 @@ pub async fn join(
     // The identity is the last that is written before the store.
     if !Identity::exists(data_dir) {
         let key = join_key(data_dir)?;
-        let answer = ask(address, token, &key, config.peers.advertised(), options).await?;
+        let answer = ask(address, token, &key, &config.peers, options).await?;
+        let voters = answer.voters.iter().map(|voter| (voter.node, voter.address.clone()));
+        Cluster::save_contacts(data_dir, voters).map_err(NodeError::from)?;
         let identity = identity(&answer, key)?;
         match &source {
             Some(source) => identity.save(data_dir, &adopt_keys(data_dir, source, &answer)?)?,
@@ -213,7 +215,7 @@ async fn ask(
     address: &str,
     token: &Token,
     key: &PrivateKey,
-    advertised: String,
+    peers: &PeersConfig,
     options: &JoinOptions,
 ) -> Result<JoinAnswer, JoinError> {
     let door = AdmissionChannel::knock(address, token).await.map_err(|source| match source {
@@ -224,7 +226,8 @@ async fn ask(
     let proof = door.claim(&public_key).prove(key)?;
     let Naming { name, site } = &options.naming;
     let request = JoinRequest {
-        address: advertised,
+        address: peers.advertised(),
+        outbound_only: peers.outbound_only,
         public_key: public_key.into(),
         votes: !options.is_learner,
         proof: proof.into(),

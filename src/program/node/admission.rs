@@ -5,7 +5,7 @@
 
 use tonic::{Request, Response, Status};
 use watchword_proto::admission_server::{Admission, AdmissionServer};
-use watchword_proto::{JoinAnswer, JoinRequest};
+use watchword_proto::{Contact, JoinAnswer, JoinRequest};
 
 use watchword_admin::{Admin, AdminError, Caller, JoinSpec};
 use watchword_base::error_chain::chain;
@@ -56,11 +56,13 @@ impl AdmissionService {
             host_name: given(request.host_name),
             site: given(request.site),
             is_witness,
+            outbound_only: request.outbound_only,
         };
         let admitted = self.0.admit(caller, spec).await.map_err(|error| {
             tracing::warn!(error = chain(&error), "a node was not admitted");
             refused(&error)
         })?;
+        let contact = |(node, address)| Contact { node, address };
         Ok(Response::new(JoinAnswer {
             node: admitted.node,
             cluster: admitted.authority.cluster.0.to_vec().into(),
@@ -69,6 +71,7 @@ impl AdmissionService {
             data_keys: admitted.data_keys.to_vec().into(),
             epoch: admitted.epoch,
             knows_sites: true,
+            voters: admitted.voters.into_iter().map(contact).collect(),
         }))
     }
 }

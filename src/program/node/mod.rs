@@ -356,6 +356,7 @@ pub fn options(config: &Config, identity: &Identity) -> Result<Options, NodeErro
     let key = PrivateKey::from_pkcs8(identity.key.pkcs8())?;
     Ok(Options {
         transport: Some(Transport::new(credentials(identity))?),
+        outbound_only: config.peers.outbound_only,
         settle: config.raft.promote_after,
         checkpoint: config.raft.compare_every,
         snapshot_after_entries: config

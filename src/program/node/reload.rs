@@ -50,7 +50,7 @@ impl RestartKeys {
             raft,
             names_radius: _,
         } = config;
-        let PeersConfig { listen: peers, advertise, search: _ } = peers;
+        let PeersConfig { listen: peers, advertise, search: _, outbound_only } = peers;
         let RadiusConfig { listen: logins, accounting, in_flight_max: _, duplicate_window } =
             radius;
         let radsec = radsec.as_ref().map(|radsec| {
@@ -91,6 +91,7 @@ impl RestartKeys {
             ("[key]", format!("{key:?}")),
             ("[peers] listen", format!("{peers:?}")),
             ("[peers] advertise", format!("{advertise:?}")),
+            ("[peers] outbound_only", format!("{outbound_only:?}")),
             ("[radius] listen", format!("{logins:?}")),
             ("[radius] accounting", format!("{accounting:?}")),
             ("[radius] duplicate_window", format!("{duplicate_window:?}")),

@@ -5,6 +5,7 @@ use std::fs;
 use tokio::runtime::{Builder, Runtime};
 use tonic::Code;
 use watchword::join::AdmissionChannel;
+use watchword_base::port_reservation::ReservedPort;
 use watchword_keys::pki::{PrivateKey, Token};
 use watchword_proto::{JoinAnswer, JoinRequest};
 
@@ -167,6 +168,22 @@ fn a_node_that_the_others_cannot_find_is_not_admitted() {
     // The token still works.
     joiner.write_file("watchword.toml", &file);
     joiner.cli(&join).done();
+}
+
+#[test]
+fn a_node_that_nobody_can_connect_to_joins_and_works() {
+    let first = founder();
+    let token = first.token(&["--uses", "1"]);
+    let branch = Directory::for_peers();
+    let file = fs::read_to_string(branch.config()).expect("its file");
+    // Nothing listens there, and no key says so.
+    let closed = ReservedPort::any().expect("a port");
+    let advertise = format!("[peers]\nadvertise = \"{}\"\n", closed.address());
+    branch.write_file("watchword.toml", &file.replacen("[peers]\n", &advertise, 1));
+    branch.cli(&["join", &first.directory().peers(), "--token", &token, "--no-serve"]).done();
+    let branch = branch.serve();
+    branch.cli(&["user", "add", "alice"]).done();
+    assert!(first.cli(&["user", "list"]).done().contains("alice"));
 }
 
 #[test]

@@ -88,6 +88,8 @@ pub struct PeerHealth {
     pub not_ready: Option<String>,
     /// Whether an administrator has taken it out of service.
     pub drained: bool,
+    /// Whether some voter reaches it only over connections that it makes itself.
+    pub outbound_only: bool,
     /// How far it is from the leader and from a majority, as it has said.
     pub distances: Distances,
 }
@@ -189,6 +191,7 @@ impl HealthPoll {
                 feature_level: addition.feature_level,
                 not_ready: addition.not_ready.clone(),
                 drained: addition.drained,
+                outbound_only: addition.outbound_only,
                 distances: addition.distances,
             }
         };

@@ -40,6 +40,8 @@ pub(super) struct ReportExtension {
     pub(super) drained: bool,
     /// Why it does not reach this node; empty if it does.
     pub(super) unreached: String,
+    /// Whether it can only connect outwards.
+    pub(super) outbound_only: bool,
     pub(super) distances: Distances,
 }
 
@@ -53,6 +55,7 @@ impl ReportExtension {
             not_ready: answer.not_ready,
             drained: answer.drained,
             unreached: answer.unreached,
+            outbound_only: answer.outbound_only,
         }
     }
 }
@@ -76,6 +79,7 @@ impl Cluster {
             feature_level: FEATURE_LEVEL,
             not_ready: Some(status.unready().unwrap_or_default()),
             drained: status.drained,
+            outbound_only: status.outbound_only,
             unreached: self.inner.network.connection_error(asker).unwrap_or_default(),
             ..self.own_distances(&status).write(client::frame(&report)?)
         })

@@ -4,25 +4,27 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
 use hyper_util::rt::TokioIo;
 use openraft::type_config::TypeConfigExt;
+use tokio_rustls::client::TlsStream;
 use tonic::transport::Uri;
 
 use super::Network;
 use crate::member::discovery::DiscoveredAddresses;
+use crate::member::leader_quorum::Quorum;
 use crate::peer::idle_timeout::IdleTimeout;
 use crate::peer::listener::HANDSHAKE;
+use crate::peer::reverse::ParkedConnections;
+use crate::peer::reverse::relay::{self, Relay};
+use crate::peer::socket::BoxedStream;
 use crate::peer::transport::Transport;
 use crate::raft_types::{Instant, NodeId, TypeConfig};
-use crate::timeouts::{Timeouts, UNMEASURED};
+use crate::timeouts::{CONNECT, Timeouts, UNMEASURED};
 
-/// How long connecting may take, besides two round trips. It is short, because after a partition a
-/// new attempt gets through sooner than one whose packets TCP repeats ever more seldom.
-const CONNECT: Duration = Duration::from_secs(1);
 /// Failures in a row after which the measured round trip is not trusted: the link may have changed.
 const FAILURES_TRUSTED: u32 = 8;
 /// Pause after the first failure to connect; it doubles up to the longest.
@@ -40,6 +42,9 @@ pub(super) struct Connector {
     is_me: bool,
     address: Arc<str>,
     found: DiscoveredAddresses,
+    parked: ParkedConnections,
+    /// Knows the leader, which can relay.
+    quorum: Arc<OnceLock<Quorum>>,
     connection_errors: ConnectionErrors,
     timeouts: Timeouts,
     failed: Arc<Mutex<ConnectFailures>>,
@@ -70,17 +75,23 @@ impl Connector {
             is_me: node == network.me,
             address: address.into(),
             found: network.found.clone(),
+            parked: network.parked.clone(),
+            quorum: network.quorum.clone(),
             connection_errors: network.connection_errors.clone(),
             timeouts: network.timeouts.clone(),
             failed: Arc::default(),
         }
     }
 
-    /// The same, but it tries no other address and keeps its errors to itself.
+    /// The same, but it tries no other address or way, and keeps its errors to itself.
     pub(super) fn isolated(self) -> Self {
-        let (found, connection_errors) =
-            (DiscoveredAddresses::default(), ConnectionErrors::default());
-        Self { found, connection_errors, ..self }
+        Self {
+            found: DiscoveredAddresses::default(),
+            parked: ParkedConnections::default(),
+            quorum: Arc::default(),
+            connection_errors: ConnectionErrors::default(),
+            ..self
+        }
     }
 
     fn failed(&self) -> MutexGuard<'_, ConnectFailures> {
@@ -103,12 +114,31 @@ impl Connector {
         let is_trusted = self.failed().count < FAILURES_TRUSTED;
         let measured = self.timeouts.round_trips().to(self.node).filter(|_| is_trusted);
         let timeout = CONNECT + measured.unwrap_or(UNMEASURED) * 2;
-        let timed_out = |_| io::Error::from(io::ErrorKind::TimedOut);
-        let stream = TypeConfig::timeout(timeout, self.transport.dial(address)).await;
-        let handshake = self.transport.secure(stream.map_err(timed_out)??, self.node);
-        let stream = TypeConfig::timeout(HANDSHAKE, handshake).await.map_err(timed_out)??;
+        let direct = self.secure(self.parked.dial(&self.transport, self.node, address), timeout);
+        let relay = self.quorum.get().and_then(|quorum| quorum.look(|it| Relay::to(self.node, it)));
+        let stream = match relay {
+            None => direct.await?,
+            // It connects twice: from here to the relay, and from there to the node.
+            Some(relay) => {
+                let timeout = self.timeouts.to_connect() * 2;
+                let relayed = self.secure(relay.dial(&self.transport, self.node), timeout);
+                relay::race(direct, relayed).await?
+            }
+        };
         self.timeouts.round_trips().note_connected(self.node);
         Ok(IdleTimeout::new(stream, Some(self.node), self.timeouts.clone()))
+    }
+
+    /// Waits up to `timeout` for a connection, and makes the handshake on it.
+    async fn secure(
+        &self,
+        dial: impl Future<Output = io::Result<BoxedStream>> + Send,
+        timeout: Duration,
+    ) -> io::Result<TlsStream<BoxedStream>> {
+        let timed_out = |_| io::Error::from(io::ErrorKind::TimedOut);
+        let stream = TypeConfig::timeout(timeout, dial).await.map_err(timed_out)??;
+        let handshake = self.transport.secure(stream, self.node);
+        TypeConfig::timeout(HANDSHAKE, handshake).await.map_err(timed_out)?
     }
 
     async fn connect(self) -> io::Result<TokioIo<IdleTimeout>> {

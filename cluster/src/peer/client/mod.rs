@@ -32,6 +32,7 @@ use crate::member::leader_quorum::Quorum;
 use crate::member::rollback_guard::{PeerPromises, remind};
 use crate::options::Options;
 use crate::peer::idle_timeout::{PING_AFTER, PING_TIMEOUT};
+use crate::peer::reverse::ParkedConnections;
 use crate::peer::service::{LEFT_BEHIND, REMOVED, REMOVED_FOR_GOOD};
 use crate::peer::transport::Transport;
 use crate::raft_types::{NodeId, TypeConfig};
@@ -84,6 +85,8 @@ pub(crate) struct Network {
     addresses: Arc<Mutex<BTreeMap<NodeId, String>>>,
     /// New addresses of members that do not answer at the recorded ones.
     found: DiscoveredAddresses,
+    /// The connections that members offer which this node does not reach.
+    parked: ParkedConnections,
     connection_errors: ConnectionErrors,
     /// Whether this node knows that it was removed.
     removed: Arc<AtomicBool>,
@@ -162,6 +165,7 @@ impl Network {
             peers: Arc::default(),
             addresses: Arc::default(),
             found: DiscoveredAddresses::default(),
+            parked: ParkedConnections::default(),
             connection_errors: ConnectionErrors::default(),
             removed: Arc::new(AtomicBool::new(options.read_only)),
             read_only: options.read_only,
@@ -219,6 +223,11 @@ impl Network {
     /// Returns the new addresses of members that do not answer at the recorded ones.
     pub(crate) fn found(&self) -> &DiscoveredAddresses {
         &self.found
+    }
+
+    /// Returns the connections that members offer.
+    pub(crate) fn parked(&self) -> &ParkedConnections {
+        &self.parked
     }
 
     /// Returns the address at which `node` was not reached at the last attempt, and the reason.
