@@ -44,6 +44,7 @@ use crate::newcomer::Newcomers;
 use crate::out_of_band::call::Calls;
 use crate::out_of_band::sms_reply::SeenReplies;
 use crate::out_of_band::waiting::WaitingRequests;
+use crate::out_of_band::waiting_phones::WaitingPhones;
 use crate::retry::failure_cache::FailureCache;
 
 pub use accounting::AccountingResult;
@@ -93,6 +94,7 @@ pub struct LoginParts {
     backends: Backends,
     user_locks: UserLocks,
     waiting: Arc<WaitingRequests>,
+    waiting_phones: Arc<WaitingPhones>,
     refusals: RefusalBatch,
     failure_cache: FailureCache,
     seen_replies: SeenReplies,
@@ -126,6 +128,7 @@ impl Logins {
             backends,
             user_locks: UserLocks::default(),
             waiting: Arc::default(),
+            waiting_phones: Arc::default(),
             refusals: RefusalBatch::default(),
             failure_cache: FailureCache::default(),
             seen_replies: SeenReplies::default(),

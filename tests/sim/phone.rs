@@ -120,13 +120,17 @@ impl Phone {
 
     /// Returns the logins that wait for this phone, as `host` knows them.
     pub async fn ask(self: Rc<Self>, host: &Host) -> Vec<ApprovalRequest> {
+        self.wait(host, Duration::ZERO).await
+    }
+
+    /// The same, but if there is none, the node waits so long for one.
+    pub async fn wait(self: Rc<Self>, host: &Host, at_most: Duration) -> Vec<ApprovalRequest> {
         let asked = host.run(async move |node| {
             let (device, time) = (self.app.device, clock::now());
             let signature = self.sign(&question_text(device, time));
-            let asked = node.logins.approval_requests(device, time, &signature, Duration::ZERO);
-            asked.await
+            node.logins.approval_requests(device, time, &signature, at_most).await
         });
-        timeout(patience(TIMEOUT), asked)
+        timeout(at_most + patience(TIMEOUT), asked)
             .await
             .ok()
             .flatten()

@@ -35,10 +35,6 @@ use crate::{Error, Logins};
 
 /// Where nodes serve the app for phones.
 pub const APP_PAGE: &str = "/MultiFactorAuthMobile/";
-/// Pause between two looks for a login, while a user's app waits for one. Thousands of apps may
-/// wait while thousands of entries a second are applied. If each app looked at each entry, the cost
-/// would be the product of both.
-const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Longest address at which an app is woken, in bytes.
 const ENDPOINT_BYTES_MAX: usize = 700;
 /// How far an app's clock may be off when it asks, in milliseconds.
@@ -302,16 +298,12 @@ impl Logins {
         check_time(time)?;
         let user =
             self.verify_app_signature(device, signature, &question_text(device, time)).await?;
-        let found = async {
-            loop {
-                // This comes first, so that an app that does not wait sees what is there already.
-                let questions = self.cluster.look(|state| questions(state, user, device));
-                if !questions.is_empty() {
-                    return questions;
-                }
-                tokio::time::sleep(POLL_INTERVAL).await;
-            }
-        };
+        if timeout.is_zero() {
+            return Ok(self.cluster.look(|state| questions(state, user, device)));
+        }
+        let found = self.waiting_phones.find(&self.cluster, user, |state| {
+            Some(questions(state, user, device)).filter(|questions| !questions.is_empty())
+        });
         Ok(tokio::time::timeout(timeout, found).await.unwrap_or_default())
     }
 

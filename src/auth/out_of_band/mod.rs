@@ -15,6 +15,7 @@ pub(crate) mod push;
 pub(crate) mod sms_reply;
 pub(crate) mod voice_webhook;
 pub(crate) mod waiting;
+pub(crate) mod waiting_phones;
 
 use std::sync::Arc;
 use std::time::Duration;

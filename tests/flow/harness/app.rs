@@ -1,6 +1,7 @@
 //! The app on a user's phone.
 
 use std::rc::Rc;
+use std::time::Duration;
 
 use tokio::time::sleep;
 use watchword_auth::{AppAnswer, AppError, ApprovalRequest, Subscription};
@@ -36,6 +37,11 @@ impl App {
     /// Returns the logins that wait for an answer of its user.
     pub(crate) async fn logins(&self) -> Vec<ApprovalRequest> {
         self.phone.clone().ask(self.scene.host()).await
+    }
+
+    /// Asks once, and lets the node wait so long for a login.
+    pub(crate) async fn listen(&self, at_most: Duration) -> Vec<ApprovalRequest> {
+        self.phone.clone().wait(self.scene.host(), at_most).await
     }
 
     /// Waits until `count` logins wait for an answer, and returns them.
