@@ -25,6 +25,7 @@ use tokio::sync::watch;
 use watchword_core::State;
 
 mod blocking;
+mod cut_off;
 mod history;
 mod history_signature;
 mod history_upkeep;
@@ -123,6 +124,7 @@ struct Inner {
     holders: peer::reverse::Holders,
     survey: Arc<member::health_poll::HealthPoll>,
     read_rounds: read::ReadRounds,
+    last_contact: cut_off::LastContact,
     version: &'static str,
     instance: u64,
     keep_key: KeyStore,

@@ -21,6 +21,7 @@ use watchword_base::compiled_here;
 use watchword_proto::peer_server::PeerServer;
 
 use crate::blocking::off_thread;
+use crate::cut_off;
 use crate::log::block::log_id;
 use crate::log::group_commit;
 use crate::log::medium::{Medium, RecoveredStore, StoreRequest};
@@ -318,6 +319,7 @@ impl Cluster {
                 holders: Holders::default(),
                 survey,
                 read_rounds: ReadRounds::new(),
+                last_contact: cut_off::LastContact::new(),
                 version: options.version,
                 instance: options.instance,
                 keep_key: options.keep_key,
@@ -331,6 +333,7 @@ impl Cluster {
             return stopped.map(|()| cluster).map_err(|error| OpenError::Raft(error.to_string()));
         }
         drop(TypeConfig::spawn(election::keep(cluster.clone())));
+        drop(TypeConfig::spawn(cut_off::keep(cluster.clone())));
         drop(TypeConfig::spawn(health_poll::keep(cluster.clone())));
         drop(TypeConfig::spawn(history_upkeep::keep(cluster.clone())));
         drop(TypeConfig::spawn(transfer::watch::keep(cluster.clone(), hold)));

@@ -24,7 +24,7 @@ use crate::status;
 
 /// How long a fresh read waits for a leader, for its answer, and until this node has caught up with
 /// it.
-const TIMEOUT: Duration = Duration::from_secs(3);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(3);
 /// Pause before this node looks for the leader again.
 const RETRY: Duration = Duration::from_millis(20);
 

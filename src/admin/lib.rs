@@ -12,6 +12,7 @@ mod client;
 mod cluster;
 mod directory;
 mod entry_size;
+mod freshness;
 mod history;
 mod login;
 mod provider;
@@ -40,6 +41,7 @@ pub use cluster::ldap_ports::LdapPorts;
 pub use cluster::member::{JoinSpec, NodeAdmission};
 pub use cluster::witness::WitnessAdmin;
 pub use directory::host_and_port;
+pub use freshness::Freshness;
 pub use record_version::Precondition;
 pub use repetition::Repetition;
 use search::SearchIndex;
@@ -74,6 +76,7 @@ const PROPOSALS_MAX: usize = 4;
 pub struct Admin {
     parts: Arc<AdminParts>,
     context: ActorContext,
+    freshness: Freshness,
 }
 
 impl Deref for Admin {
@@ -103,6 +106,8 @@ pub struct AdminParts {
     /// Keys whose use is being recorded.
     uses: Arc<PendingKeyUses>,
     account_rate: Arc<repetition::AccountRate>,
+    pages: Arc<freshness::RecentPages>,
+    console_codes: Arc<freshness::ConsoleCodes>,
     /// By what users are found.
     index: SearchIndex,
     /// What the archive says, in numbers.
@@ -249,18 +254,20 @@ impl Admin {
             api_address: None,
             uses,
             account_rate: Arc::default(),
+            pages: Arc::default(),
+            console_codes: Arc::default(),
             index,
             shared_statistics,
             syslog,
             data_dir,
         };
-        Self { parts: Arc::new(parts), context }
+        Self { parts: Arc::new(parts), context, freshness: Freshness::default() }
     }
 
     /// The same, acting for the sender of a request.
     #[must_use]
     pub fn with_context(&self, context: ActorContext) -> Self {
-        Self { context, parts: self.parts.clone() }
+        Self { context, parts: self.parts.clone(), freshness: self.freshness.clone() }
     }
 
     /// Adds the certificates that the node shows. Each has the name of the section in the node's
@@ -455,7 +462,7 @@ impl Admin {
     async fn state(&self) -> Result<State, AdminError> {
         let state = match self.reads_last_state() {
             true => self.cluster.last_state().await?,
-            false => self.cluster.read().await.map_err(|error| self.unless_removed(error))?,
+            false => self.read().await.map_err(|error| self.unless_removed(error))?,
         };
         // The state machine would refuse a secret that is sealed under an earlier key.
         self.keys.follow(state.data_keys())?;

@@ -7,6 +7,7 @@
 mod client;
 mod cluster;
 mod common;
+mod freshness;
 mod history;
 mod login;
 mod openapi;
@@ -21,6 +22,7 @@ pub mod wire;
 
 pub use client::{CallError, Client, Transport};
 pub use common::{DryRun, NoFields, Versioned, WAIT_SECONDS_MAX, Wait};
+pub use freshness::{LAST_STATE, LAST_STATE_ALLOWED, PAGE, STATE_AGE, state_age};
 use http::HeaderName;
 pub use openapi::{OpenApiVersion, openapi};
 pub use operation::{Audience, Declaration, Operation, Visit};

@@ -55,9 +55,28 @@ pub fn rfc3339(time: Timestamp) -> String {
     humantime::format_rfc3339_seconds(time).to_string()
 }
 
+/// A duration for people, in its largest whole unit: `5 minutes`. That unit is used from two on.
+pub fn in_words(time: Duration) -> String {
+    let seconds = time.as_secs();
+    let units = [(86_400, "days"), (3_600, "hours"), (60, "minutes")];
+    match units.into_iter().find(|(length, _)| seconds >= 2 * length) {
+        Some((length, unit)) => format!("{} {unit}", seconds / length),
+        None if seconds == 1 => "1 second".to_owned(),
+        None => format!("{seconds} seconds"),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_duration_is_told_in_one_unit() {
+        let told = [1, 119, 120, 7_199, 90_000, 200_000].map(Duration::from_secs).map(in_words);
+        let expected =
+            ["1 second", "119 seconds", "2 minutes", "119 minutes", "25 hours", "2 days"];
+        assert_eq!(told, expected);
+    }
 
     #[test]
     fn a_clock_is_vouched_for_by_a_system_that_shows_the_same_time() {

@@ -6,7 +6,10 @@ use axum::body::{Body, Bytes, to_bytes};
 use axum::http::{Request, Response};
 use data_encoding::HEXLOWER;
 use futures::future::BoxFuture;
-use watchword_api::{CallError, Client, IDEMPOTENCY_KEY, Operation, ProblemKind, Transport};
+use watchword_api::{
+    CallError, Client, IDEMPOTENCY_KEY, LAST_STATE, LAST_STATE_ALLOWED, Operation, PAGE,
+    ProblemKind, Transport,
+};
 use watchword_base::random;
 use watchword_base::sender::Sender;
 
@@ -41,16 +44,20 @@ impl NodeApi {
 }
 
 /// Carries the requests of one visitor.
-struct VisitorTransport {
-    nodes: NodeApi,
-    from: Sender,
-}
+struct VisitorTransport<'a>(&'a Visitor);
 
-impl Transport for VisitorTransport {
+impl Transport for VisitorTransport<'_> {
     type Error = PageError;
 
-    async fn send(&self, request: Request<Bytes>) -> Result<Response<Bytes>, PageError> {
-        let (head, body) = (self.nodes.0)(request.map(Body::from), self.from).await.into_parts();
+    async fn send(&self, mut request: Request<Bytes>) -> Result<Response<Bytes>, PageError> {
+        let Visitor { site, calls, from, .. } = self.0;
+        request.headers_mut().insert(PAGE, calls.id()?);
+        if site.profile.shows_last_state() {
+            request.headers_mut().insert(LAST_STATE, LAST_STATE_ALLOWED);
+        }
+        let is_change = !request.method().is_safe();
+        let (head, body) = (site.nodes.0)(request.map(Body::from), *from).await.into_parts();
+        calls.note(&head.headers, is_change);
         if head.status.is_server_error() {
             return Err(PageError::Unavailable);
         }
@@ -91,9 +98,8 @@ impl Visitor {
         Ok(self.client().call(operation).await?)
     }
 
-    fn client(&self) -> Client<VisitorTransport> {
-        let client =
-            Client::new(VisitorTransport { nodes: self.site.nodes.clone(), from: self.from });
+    fn client(&self) -> Client<VisitorTransport<'_>> {
+        let client = Client::new(VisitorTransport(self));
         match &self.secret {
             Some(secret) => client.with_secret(secret),
             None => client,
@@ -101,7 +107,7 @@ impl Visitor {
     }
 
     /// A client for one change, which is made once however many nodes get it.
-    fn idempotent_client(&self) -> Result<Client<VisitorTransport>, PageError> {
+    fn idempotent_client(&self) -> Result<Client<VisitorTransport<'_>>, PageError> {
         let key = random::bytes::<16>().map_err(PageError::internal)?;
         Ok(self.client().with_idempotency_key(&HEXLOWER.encode(&key)))
     }

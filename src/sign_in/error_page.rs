@@ -3,6 +3,8 @@
 //! Handlers only return a [`PageError`]. Requests that reach no handler end here, too: a form that
 //! is cut off, an address that is misspelt, a bookmark of a step.
 
+use std::time::Duration;
+
 use axum::Extension;
 use axum::extract::{Path, Request};
 use axum::http::header::{CONTENT_SECURITY_POLICY, REFERER};
@@ -50,6 +52,8 @@ pub struct FailedRequest {
     pub referrer: String,
     /// Whether a form was sent.
     pub is_form: bool,
+    /// The age of the state, if the node is cut off.
+    pub state_age: Option<Duration>,
 }
 
 impl PageError {
@@ -93,6 +97,7 @@ impl FailedRequest {
             page: page.trim_start_matches('/').to_owned(),
             referrer: referrer.map_or("", |(_, page)| page).to_owned(),
             is_form: request.method() == Method::POST,
+            state_age: None,
         }
     }
 }
@@ -111,6 +116,7 @@ pub(crate) async fn explain(visitor: Visitor, request: Request, next: Next) -> R
     if !status.is_client_error() || response.headers().contains_key(CONTENT_SECURITY_POLICY) {
         return response;
     }
+    let failed = FailedRequest { state_age: visitor.state_age(), ..failed };
     match error {
         Some(error) => explain_error(&visitor, &failed, error, status).await,
         None => explain_status(&visitor, &failed, status).await,

@@ -13,6 +13,7 @@ mod colour;
 mod csrf;
 mod error_page;
 mod page;
+mod page_calls;
 mod second_factor;
 mod session;
 mod site;

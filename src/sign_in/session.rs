@@ -2,8 +2,9 @@
 
 use axum::Form;
 use axum::extract::Query;
+use axum::response::Response;
 use serde::Deserialize;
-use watchword_api::{CreateSession, LoginState, LoginStep, SignIn, SignOut, SignedIn};
+use watchword_api::{CreateSession, LoginState, LoginStep, ShowCaller, SignIn, SignOut, SignedIn};
 
 use crate::error_page::PageError;
 use crate::page::PageResult;
@@ -80,10 +81,7 @@ async fn next_page(
     answer: &PromptAnswer,
 ) -> PageResult {
     match signed_in {
-        Some(SignedIn { secret: Some(secret), .. }) => {
-            let wanted = visitor.redirect(visitor.return_to.as_deref().unwrap_or_default());
-            Ok(visitor.set_session(visitor.set_return_to(wanted, None), &secret))
-        }
+        Some(SignedIn { secret: Some(secret), .. }) => Ok(visitor.enter(&secret)),
         Some(SignedIn { login, .. }) if login.status == LoginState::Open => {
             Ok(visitor.set_pending_login(visitor.redirect(NEXT), &login))
         }
@@ -93,6 +91,24 @@ async fn next_page(
             let page = visitor.page().await.with_error(answer.refusal());
             Ok(visitor.clear_pending_login(visitor.site.profile.sign_in_form(page, "")?))
         }
+    }
+}
+
+impl Visitor {
+    /// Signs in with a secret that the visitor has got in another way.
+    ///
+    /// # Errors
+    /// [`PageError::SignedOut`] if the node does not accept it.
+    pub async fn sign_in_with(&mut self, secret: &str) -> PageResult {
+        self.secret = Some(secret.to_owned());
+        self.call(ShowCaller {}).await?;
+        Ok(self.enter(secret))
+    }
+
+    /// Keeps the secret, and leads to the page that the visitor has asked for.
+    fn enter(&self, secret: &str) -> Response {
+        let wanted = self.redirect(self.return_to.as_deref().unwrap_or_default());
+        self.set_session(self.set_return_to(wanted, None), secret)
     }
 }
 

@@ -37,6 +37,12 @@ pub trait SiteProfile: Sync {
         self.ask_to_sign_in(visitor, request)
     }
 
+    /// Whether a node that is cut off may show its last state. Then each page must say so: see
+    /// [`Visitor::state_age`].
+    fn shows_last_state(&self) -> bool {
+        false
+    }
+
     /// The two letters of the site's only language. `None`: the visitor chooses.
     fn fixed_language(&self) -> Option<&'static str> {
         None

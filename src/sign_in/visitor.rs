@@ -2,6 +2,7 @@
 //! language.
 
 use std::net::Ipv4Addr;
+use std::sync::Arc;
 
 use axum::extract::FromRequestParts;
 use axum::http::header::{ACCEPT_LANGUAGE, COOKIE, SET_COOKIE};
@@ -12,6 +13,7 @@ use data_encoding::BASE64URL_NOPAD;
 use watchword_api::{LoginView, SESSION_MARK};
 use watchword_base::sender::{PlainHttp, Sender};
 
+use crate::page_calls::PageCalls;
 use crate::site::Site;
 use crate::translation::Translation;
 
@@ -40,6 +42,7 @@ const YEAR_SECONDS: u32 = 365 * 24 * 3_600;
 /// Somebody who opens a page.
 pub struct Visitor {
     pub(crate) site: Site,
+    pub(crate) calls: Arc<PageCalls>,
     /// The secret of the session.
     pub(crate) secret: Option<String>,
     /// The name of a login that waits.
@@ -66,11 +69,13 @@ impl FromRequestParts<Site> for Visitor {
     type Rejection = std::convert::Infallible;
 
     async fn from_request_parts(parts: &mut Parts, site: &Site) -> Result<Self, Self::Rejection> {
+        let calls = parts.extensions.get_or_insert_default::<Arc<PageCalls>>().clone();
         let headers = &parts.headers;
         let from = parts.extensions.get::<Sender>().copied();
         let chosen = cookie(headers, LANGUAGE).and_then(|code| Translation::of(&code));
         Ok(Self {
             site: site.clone(),
+            calls,
             secret: cookies(headers, SESSION)
                 .find(|secret| secret.starts_with(SESSION_MARK))
                 .map(str::to_owned),

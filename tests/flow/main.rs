@@ -41,6 +41,7 @@ mod placement;
 mod portal;
 mod privacyidea;
 mod radius_reply;
+mod reads;
 mod repetition;
 mod retry;
 mod rights;

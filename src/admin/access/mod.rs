@@ -37,7 +37,7 @@ pub(crate) const KEY_MARK: &str = "wwk";
 /// Octets of a secret.
 const SECRET_BYTES: usize = 24;
 /// How long an administrator's session lasts, in milliseconds: a working day.
-const SESSION_MS: u64 = 12 * 60 * 60 * 1000;
+pub(crate) const SESSION_MS: u64 = 12 * 60 * 60 * 1000;
 /// How often the use of a key is recorded, in milliseconds.
 const USE_MS: u64 = 24 * 60 * 60 * 1000;
 
@@ -189,11 +189,19 @@ impl Handler<api::CreateSession> for Admin {
         let LoginStatus::Accepted { attempt, .. } = standing else {
             return Ok(SignedIn { login: shown, secret: None, expires: None });
         };
-        let state = self.state().await?;
-        let attempt_record = state.attempts().get(attempt).and_then(|attempt| attempt.user);
-        let user = attempt_record.ok_or(AdminError::UnexpectedResult)?;
+        // This node has applied the decision, and `apply` checks the user again for the session.
+        let user = self.cluster.look(|state| state.attempts().get(attempt)?.user);
+        let user = user.ok_or(AdminError::UnexpectedResult)?;
         let (secret, expires) = self.open_session(user, attempt, client).await?;
         Ok(SignedIn { login: shown, secret: Some(secret), expires: Some(rfc3339(expires)) })
+    }
+
+    /// A look at a login that waits for something typed changes nothing, so it needs no receipt.
+    /// Only a login that waits for an answer elsewhere is named by its request.
+    fn repetition(op: &api::CreateSession) -> Repetition {
+        let api::SignIn { login, passcode, passkey, .. } = &op.body;
+        let waits_for_typing = login.as_ref().is_some_and(|id| id.parse::<RequestId>().is_err());
+        Repetition::unless(waits_for_typing && passcode.is_none() && passkey.is_none())
     }
 }
 
@@ -275,6 +283,7 @@ impl Admin {
         });
         let session = OpenSession { id, digest, user, attempt, from, for_ms, client };
         self.propose(Command::OpenSession(session)).await?;
+        self.expect_first_page(id);
         Ok((secret, clock::now().plus_ms(for_ms)))
     }
 
@@ -283,6 +292,9 @@ impl Admin {
     /// # Errors
     /// When no fresh state can be read.
     pub async fn holder(&self, secret: &str) -> Result<Option<Actor>, AdminError> {
+        if let Some(code) = secret.strip_prefix(api::CONSOLE_CODE_MARK) {
+            return Ok(self.holder_of_console_code(code));
+        }
         match PresentedSecret::parse(secret) {
             Some(shown) => self.holder_of(shown, SecretScope::Api).await,
             None => Ok(None),

@@ -35,9 +35,13 @@ const DISK_BYTES_MIN: u64 = 512 * 1024 * 1024;
 #[async_trait]
 impl Handler<api::ListAlerts> for Admin {
     async fn handle(&self, _: api::ListAlerts) -> Result<Vec<AlertView>, AdminError> {
-        let state = self.state_for(api::ListAlerts::NEEDS).await?;
+        // Both wait for other nodes, so they wait together.
+        let known = self.cluster.state();
+        let (state, statuses) =
+            tokio::join!(self.state_for(api::ListAlerts::NEEDS), self.statuses(&known));
+        let state = state?;
         let sees_nodes = state.check_some(&self.context.actor, Permission::SeeNodes).is_ok();
-        let mut alerts = self.alerts_of_nodes(&state).await;
+        let mut alerts = self.alerts_of_nodes(&state, statuses);
         alerts.retain(|alert| sees_nodes || alert.kind.stops_logins());
         let reach = state.reach(&self.context.actor, api::ListAlerts::NEEDS)?;
         let now = clock::now().max(state.time());
@@ -75,7 +79,7 @@ impl Handler<api::ListAlerts> for Admin {
 }
 
 impl Admin {
-    async fn alerts_of_nodes(&self, state: &State) -> Vec<AlertView> {
+    fn alerts_of_nodes(&self, state: &State, statuses: Vec<StatusView>) -> Vec<AlertView> {
         let own = self.status();
         let down = state.nodes().present().filter(|(id, _)| own.down.contains(id));
         let mut alerts: Vec<_> = down
@@ -87,7 +91,7 @@ impl Admin {
             let text = "The cluster can lose no other node: if one more fails, nobody can sign in.";
             alerts.push(AlertKind::Tolerance.about("", text.to_owned()));
         }
-        alerts.extend(self.statuses(state).await.into_iter().flat_map(of_status));
+        alerts.extend(statuses.into_iter().flat_map(of_status));
         alerts
     }
 

@@ -69,7 +69,11 @@ impl Handler<api::ShowNode> for Admin {
         if node == self.node() {
             return Ok(self.status());
         }
-        self.ask(node, NodeTask::Status).await
+        let asked_already = self.page().and_then(|page| page.statuses.get());
+        match asked_already.into_iter().flatten().find(|status| status.node == node) {
+            Some(status) => Ok(status.clone()),
+            None => self.ask(node, NodeTask::Status).await,
+        }
     }
 }
 
@@ -108,8 +112,16 @@ impl Handler<api::TransferLeadership> for Admin {
 }
 
 impl Admin {
-    /// The status of each full node that answers. One that says nothing now counts as down in a moment.
+    /// The status of each full node that answers. A page asks the nodes once.
     pub(crate) async fn statuses(&self, state: &State) -> Vec<StatusView> {
+        match self.page() {
+            Some(page) => page.statuses.get_or_init(|| self.ask_statuses(state)).await.clone(),
+            None => self.ask_statuses(state).await,
+        }
+    }
+
+    /// Asks each full node for its status. One that says nothing now counts as down in a moment.
+    async fn ask_statuses(&self, state: &State) -> Vec<StatusView> {
         let (down, node) = (self.cluster.status().down(), self.as_node());
         let timeout = self.cluster.timeout(STATUS_TIMEOUT, 4);
         let up: Vec<_> =

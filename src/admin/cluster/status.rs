@@ -11,6 +11,7 @@ use watchword_base::clock::rfc3339;
 use watchword_cluster::{Cluster, DataKind, DataTransfer, Role};
 use watchword_core::format::FEATURE_LEVEL;
 
+use crate::freshness::age_of;
 use crate::{Admin, AdminError, Handler};
 use watchword_base::clock;
 use watchword_keys::certificate::{ExpiryWarning, end};
@@ -58,6 +59,7 @@ pub(super) fn replica_status(cluster: &Cluster, data_dir: Option<&Path>) -> Stat
         term: status.term,
         ready: status.is_ready(),
         not_ready: status.unready(),
+        state_age_seconds: cluster.cut_off_since().map(|time| age_of(time).as_secs()),
         clock_error_ms: status.clock_error_ms,
         states_equal_at: status.equal_at,
         states_differ_at: status.differs_at,

@@ -52,11 +52,11 @@ pub(crate) struct SessionHolder {
     pub(crate) client: ClientId,
 }
 
-/// How the portal looks. An answer also shows that this node reaches the others.
+/// How the portal looks. Unless a page asks, an answer also shows that this node reaches the others.
 #[async_trait]
 impl Handler<api::ShowPortal> for Admin {
     async fn handle(&self, _: api::ShowPortal) -> Result<PortalView, AdminError> {
-        let state = self.state().await?;
+        let state = self.state_unless_cached().await?;
         let settings = state.settings();
         Ok(PortalView {
             name: settings.portal_name().to_string(),

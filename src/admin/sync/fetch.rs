@@ -28,8 +28,8 @@ impl Admin {
         // The parts own the logins, which own the function.
         let (parts, node) = (Arc::downgrade(&self.parts), self.node());
         self.logins.fetch_users_with(Arc::new(move |typed: SmolStr| {
-            let admin =
-                parts.upgrade().map(|parts| Self { parts, context: ActorContext::node(node) });
+            let (context, freshness) = (ActorContext::node(node), Default::default());
+            let admin = parts.upgrade().map(|parts| Self { parts, context, freshness });
             async move {
                 if let Some(admin) = admin {
                     admin.fetch_person(typed).await;

@@ -67,6 +67,9 @@ pub struct StatusView {
     pub ready: bool,
     /// Why it cannot.
     pub not_ready: Option<String>,
+    /// How old its state is, in seconds, if it is cut off from the majority.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub state_age_seconds: Option<u64>,
     /// Milliseconds by which its clock is ahead of the voters' median, once that is known.
     pub clock_error_ms: Option<i64>,
     /// Index of the latest checkpoint at which all voters that answer held the same state.

@@ -10,6 +10,8 @@ use crate::{LoginView, Operation, PasskeySignature};
 
 /// How the secret of a session begins.
 pub const SESSION_MARK: &str = "wws";
+/// What stands before a console code, so that a browser can show it in place of a session's secret.
+pub const CONSOLE_CODE_MARK: &str = "wws_code_";
 
 operations! {
     tag: "Sessions";
@@ -46,6 +48,21 @@ operations! {
         path: { id: String },
         answer: NoContent,
     }
+
+    /// Make a code that opens the console of this node for reading, while the node is cut off.
+    AddConsoleCode: POST "/console-code" {
+        audience: Local(SeeNodes),
+        answer: Json<ConsoleCode>,
+    }
+}
+
+/// A code that opens the console of a node that is cut off.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+pub struct ConsoleCode {
+    /// The code. Shown once.
+    pub code: String,
+    /// When it ends at the latest.
+    pub expires: String,
 }
 
 /// A sign-in to the nodes' own pages and to the command line.

@@ -19,6 +19,7 @@ use watchword_core::id::{RequestId, UserId};
 
 use super::error::{ApiError, ApiResult};
 use super::route::BodyDigest;
+use super::sdk::freshness;
 use super::server::{CertificateDigest, LocalProcess};
 
 /// Longest idempotency key, in bytes.
@@ -34,6 +35,7 @@ pub(super) async fn authenticate(admin: &Admin, request: &mut Request) -> ApiRes
     if request.extensions().get::<Sender>().is_none() {
         return Ok(());
     }
+    let admin = freshness::applied(admin, request.extensions());
     let certificate = request.extensions().get::<CertificateDigest>();
     let holder = match (secret(request.headers()), certificate) {
         (Some(secret), _) => admin.holder(&secret).await?,
@@ -59,19 +61,17 @@ pub(super) async fn authorize(
     operation: &Declaration,
 ) -> ApiResult<Admin> {
     let source = head.extensions.get::<Sender>().map(Sender::to_string).unwrap_or_default();
+    let admin = freshness::applied(admin, &head.extensions);
     if operation.audience == Audience::Anybody {
         // No user has this id, so nothing is permitted.
-        return Ok(admin.with_context(ActorContext::new(
-            Actor::User(UserId([0; 16])),
-            &source,
-            None,
-        )));
+        let nobody = ActorContext::new(Actor::User(UserId([0; 16])), &source, None);
+        return Ok(admin.with_context(nobody).for_operation(operation));
     }
-    let actor = actor(admin, head).await?;
+    let actor = actor(&admin, head).await?;
     let request = request_id(head, &actor)?;
     let admin = admin.with_context(ActorContext::new(actor, &source, request));
     admin.authorize(operation)?;
-    Ok(admin)
+    Ok(admin.for_operation(operation))
 }
 
 async fn actor(admin: &Admin, head: &Parts) -> ApiResult<Actor> {

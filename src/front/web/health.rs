@@ -114,6 +114,7 @@ async fn ready(State(state): State<HealthState>) -> (StatusCode, String) {
 fn record_status(status: &StatusView) {
     let number = |value: u64| value as f64;
     gauge!("watchword_ready").set(f64::from(u8::from(status.ready)));
+    gauge!("watchword_state_age_seconds").set(number(status.state_age_seconds.unwrap_or(0)));
     gauge!("watchword_is_leader").set(f64::from(u8::from(status.leader == Some(status.node))));
     gauge!("watchword_failure_tolerance").set(number(status.failure_tolerance as u64));
     gauge!("watchword_members_down").set(number(status.down.len() as u64));

@@ -208,7 +208,8 @@ mod tests {
             path.split('/').filter(|part| part.starts_with('{')).map(str::to_owned).collect()
         };
         let mut known = BTreeSet::new();
-        for route in v1_routes().into_iter().chain(dispatch::routes(Declaration::is_local)) {
+        let local = dispatch::routes(|one| one.is_local() && one.path.starts_with("/v1/"));
+        for route in v1_routes().into_iter().chain(local) {
             assert_eq!(
                 parameters(&route.path),
                 parameters(route.declaration.path),

@@ -13,7 +13,7 @@ mod terminal;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use clap::{Args, Parser, Subcommand};
+use clap::{Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use watchword_base::error_chain::chain;
 
@@ -119,6 +119,8 @@ enum Command {
     Login(client::sign_in::LoginArgs),
     /// End that sign-in
     Logout(client::sign_in::LogoutArgs),
+    /// Print a code that opens this node's console for reading, while the node is cut off
+    ConsoleCode(command::cluster::console_code::ConsoleCodeArgs),
     /// Show the latest logins, accepted and refused
     Attempts(command::attempts::AttemptsArgs),
     /// Alerts: what needs attention
@@ -160,6 +162,9 @@ struct NodeArgs {
     /// Idempotency key, 32 hexadecimal digits: the change is made once, however often the command is run
     #[arg(long = "request", value_name = "ID", global = true)]
     request: Option<String>,
+    /// If the node is cut off from the majority, accept its last state, which may be old
+    #[arg(long, global = true)]
+    last_state: bool,
 }
 
 // The options of a command that only lists something.
@@ -191,11 +196,10 @@ type Done = Result<(), Failure>;
 
 /// Runs the command in the process's arguments.
 pub fn main() -> ExitCode {
-    let arguments = match Arguments::try_parse() {
-        Ok(arguments) => arguments,
-        Err(error) => error.exit(),
-    };
-    match run(arguments.command) {
+    let matches = Arguments::command().get_matches();
+    let arguments = Arguments::from_arg_matches(&matches)
+        .unwrap_or_else(|error| error.format(&mut Arguments::command()).exit());
+    match client::last_state::around(&matches, || run(arguments.command)) {
         Ok(()) => ExitCode::SUCCESS,
         Err(Failure(reason)) => {
             let reason = terminal::local_time::localised(&reason.replace('\n', " "));
@@ -251,6 +255,7 @@ fn run(command: Command) -> Done {
         Command::Key(command) => command::api_keys::run(command),
         Command::Login(args) => client::sign_in::login(&args),
         Command::Logout(args) => client::sign_in::logout(&args),
+        Command::ConsoleCode(args) => command::cluster::console_code::run(&args),
         Command::Attempts(args) => command::attempts::run(&args),
         Command::Alert(command) => command::alerts::run(command),
         Command::Audit(args) => command::audit::run(&args),

@@ -2,6 +2,7 @@
 
 mod administration;
 mod app;
+mod browser;
 #[path = "../../it/harness/chap.rs"]
 pub(crate) mod chap;
 mod company;
@@ -26,6 +27,7 @@ mod user;
 
 pub(crate) use administration::{text, texts};
 pub(crate) use app::approval;
+pub(crate) use browser::{Browser, Loaded, Pages};
 pub(crate) use company::ReadFault;
 pub(crate) use drive::{days, flow, flow_at_both_levels, flow_of, flow_of_three, minutes};
 pub(crate) use ldap_application::{BindAnswer, LdapApplication};

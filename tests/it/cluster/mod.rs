@@ -4,6 +4,7 @@ mod address;
 pub(crate) mod backup;
 pub(crate) mod certificate_dates;
 mod chaos;
+mod cut_off;
 mod durability;
 pub(crate) mod faults;
 mod history;

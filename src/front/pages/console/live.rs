@@ -18,6 +18,7 @@ use watchword_api::{ListAttempts, ListMembers, ShowSource, ShowVerification, WAI
 use watchword_base::output;
 use watchword_sign_in::PageError;
 
+use crate::console::component::Text;
 use crate::console::people::person;
 use crate::console::request::ConsoleRequest;
 use crate::console::route::Route;
@@ -83,6 +84,16 @@ async fn verification(Extension(stop): Stop, cx: ConsoleRequest) -> Response {
     })
 }
 
+/// Says that the part is old, if it is. The page around it may have been made before the outage.
+fn with_age(cx: &ConsoleRequest, part: String) -> String {
+    match cx.visitor.state_age() {
+        Some(_) => {
+            format!("{}{part}", Text::quiet("This is the last state of a node that is cut off."))
+        }
+        None => part,
+    }
+}
+
 /// Sends the part whenever it has changed. Ends when the nodes refuse: the session may have ended.
 fn stream(cx: ConsoleRequest, stop: CancellationToken, make: MakePart) -> Response {
     let events = futures::stream::unfold(
@@ -92,7 +103,11 @@ fn stream(cx: ConsoleRequest, stop: CancellationToken, make: MakePart) -> Respon
                 if mark.is_some() {
                     tokio::time::sleep(PAUSE).await;
                 }
-                let (part, next) = make(&cx, mark).await.ok()?;
+                // No entry says that a node is in contact again, so an old part does not wait.
+                let since = mark.filter(|_| cx.visitor.state_age().is_none());
+                cx.visitor.begin_new_page();
+                let (part, next) = make(&cx, since).await.ok()?;
+                let part = with_age(&cx, part);
                 mark = Some(next);
                 if part != shown {
                     return Some((

@@ -8,6 +8,7 @@ mod application;
 mod audit;
 mod component;
 mod csv_export;
+mod cut_off;
 mod directory;
 mod form_data;
 mod live;
@@ -28,18 +29,18 @@ use axum::extract::Request;
 use axum::http::Method;
 use axum::middleware::{Next, from_fn};
 use axum::response::Response;
-use axum::routing::get;
+use axum::routing::{get, post};
 use axum::{Extension, Router};
 use tokio_util::sync::CancellationToken;
 use watchword_api::{
     CountPeople, ListAdministrators, ListApplications, ListAttempts, ListChanges, ListDirectories,
     ListMembers, ListProviders, ListSettings, ListUsers, Permission,
 };
-use watchword_sign_in::{NodeApi, Site, SiteProfile, Visitor, keep_alive};
+use watchword_sign_in::{NodeApi, Site, keep_alive};
 
 use crate::console::people::{account, bulk, help_desk, import, person};
 use crate::console::profile::Console;
-use crate::console::route::Route;
+use crate::console::route::{Route, ShowsAlerts};
 
 /// Where the console is, at each node.
 pub const CONSOLE_PATH: &str = "/admin";
@@ -64,8 +65,10 @@ const SECTIONS: [(&str, &str, Option<Permission>); 11] = [
 
 /// The pages, to be served below [`CONSOLE_PATH`]. Live views end with `stop`.
 pub fn console(nodes: NodeApi, stop: CancellationToken) -> Router {
-    let sign_in = async |visitor: Visitor| Console.sign_in_form(visitor.page().await, "");
-    let pages = Router::new().route("/", get(overview::show)).route("/sign-in", get(sign_in));
+    let pages = Router::new()
+        .route("/", get(overview::show).layer(Extension(ShowsAlerts)))
+        .route("/sign-in", get(cut_off::sign_in_page))
+        .route("/sign-in/code", post(cut_off::take_code));
     let pages = routes().fold(pages, |pages, route| route.add_to(pages));
     Site::new(&Console, nodes).serve(pages.layer(Extension(stop))).layer(from_fn(outlast_proxies))
 }

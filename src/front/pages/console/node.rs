@@ -26,7 +26,7 @@ const TOKEN_SECONDS: u64 = 3_600;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Route::new("/nodes", ListMembers::NEEDS, get(list)),
+        Route::new("/nodes", ListMembers::NEEDS, get(list)).with_alerts(),
         Route::new("/nodes/act", DrainMember::NEEDS, post(act)),
         Route::new("/nodes/remove", RemoveMember::NEEDS, get_or_post(remove)),
     ]

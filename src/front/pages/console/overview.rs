@@ -63,7 +63,10 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
 
 /// What needs attention, as far as the administrator may know it.
 pub(super) async fn alerts(cx: &ConsoleRequest) -> Result<Vec<AlertView>, PageError> {
-    Ok(cx.call_if_allowed(ListAlerts {}).await?.unwrap_or_default())
+    match &cx.alerts {
+        Some(alerts) => Ok(alerts.clone()),
+        None => Ok(cx.call_if_allowed(ListAlerts {}).await?.unwrap_or_default()),
+    }
 }
 
 /// The same, of one kind.

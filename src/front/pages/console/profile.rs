@@ -6,8 +6,8 @@ use watchword_sign_in::{
     FailedRequest, Page, PageResult, SiteProfile, StaticFile, Visitor, render,
 };
 
-use crate::console::CONSOLE_PATH;
 use crate::console::component::sentence;
+use crate::console::{CONSOLE_PATH, cut_off};
 
 const FILES: [StaticFile; 2] = [
     StaticFile::style("/console.css", include_str!("../files/console.css")),
@@ -42,6 +42,10 @@ impl SiteProfile for Console {
         visitor.set_return_to(visitor.redirect("sign-in"), is_link.then_some(&request.page))
     }
 
+    fn shows_last_state(&self) -> bool {
+        true
+    }
+
     fn fixed_language(&self) -> Option<&'static str> {
         Some("en")
     }
@@ -50,7 +54,6 @@ impl SiteProfile for Console {
         &FILES
     }
 
-    /// Without a majority, no node can say who is signed in. So it tells nobody more than this.
     fn unavailable_text(&self) -> &'static str {
         "This node has no answer from a majority of the nodes, or from a server that it has asked. If you have just \
          changed something, look whether it was done. If this lasts, run on a node's host: watchword status"
@@ -59,6 +62,8 @@ impl SiteProfile for Console {
     /// An administrator goes on with the person or the list that was open.
     fn refusal<'a>(&self, reason: &str, request: &'a FailedRequest) -> (String, &'a str) {
         let back = if request.referrer == request.page { "" } else { &request.referrer };
-        (sentence(reason), back)
+        let age = request.state_age.map(cut_off::explanation);
+        let age = age.map(|age| format!(" This node is cut off. {age}")).unwrap_or_default();
+        (format!("{}{age}", sentence(reason)), back)
     }
 }

@@ -31,7 +31,7 @@ const KINDS: [(&str, &str); 8] = [
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Route::new("/providers", ListProviders::NEEDS, get(list)),
+        Route::new("/providers", ListProviders::NEEDS, get(list)).with_alerts(),
         Route::new("/providers/add", PutProvider::NEEDS, get_or_post(add)),
         Route::new("/providers/named/{name}/test", TestProvider::NEEDS, get_or_post(test)),
         Route::new("/providers/named/{name}/remove", RemoveProvider::NEEDS, get_or_post(remove)),

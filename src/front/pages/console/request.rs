@@ -6,21 +6,23 @@ use axum::extract::{FromRequest, FromRequestParts, Request};
 use axum::http::header::CONTENT_TYPE;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use watchword_api::{AddUser, CallerView, ListUsers, Operation, ShowCaller};
+use watchword_api::{AddUser, AlertView, CallerView, ListAlerts, ListUsers, Operation, ShowCaller};
 use watchword_base::sender;
 use watchword_sign_in::{Page, PageError, PageResult, Site, Visitor, render_as};
 
-use crate::console::SECTIONS;
 use crate::console::component::{Card, Form, Prose, Text, View, sentence};
 use crate::console::form_data::FormData;
-use crate::console::route::RequiredPermission;
+use crate::console::route::{RequiredPermission, ShowsAlerts};
 use crate::console::url::address;
+use crate::console::{SECTIONS, cut_off};
 
 /// Somebody who is signed in to the console. A handler that takes one runs for nobody else, and not
 /// for somebody who lacks the permission of its route.
 pub(crate) struct ConsoleRequest {
     pub(super) visitor: Visitor,
     pub(super) caller: CallerView,
+    /// The alerts, if the route has asked for them in advance and has got them.
+    pub(super) alerts: Option<Vec<AlertView>>,
     pub(super) page: Page,
     /// The scheme, host and port at which the browser has reached the console. The API is there, too.
     pub(super) origin: String,
@@ -39,11 +41,17 @@ impl FromRequest<Site> for ConsoleRequest {
     async fn from_request(request: Request, site: &Site) -> Result<Self, Response> {
         let (mut parts, body) = request.into_parts();
         let Ok(visitor) = Visitor::from_request_parts(&mut parts, site).await;
-        let caller = visitor.call(ShowCaller {}).await.map_err(PageError::into_response)?;
+        let shows_alerts =
+            parts.method == Method::GET && parts.extensions.get::<ShowsAlerts>().is_some();
+        let alerts =
+            async { if shows_alerts { visitor.call(ListAlerts {}).await.ok() } else { None } };
+        let (caller, alerts) = futures::join!(visitor.call(ShowCaller {}), alerts);
+        let caller = caller.map_err(PageError::into_response)?;
         let mut cx = Self {
             page: visitor.page().await,
             visitor,
             caller,
+            alerts,
             origin: sender::origin(&parts),
             path: parts.uri.path().trim_start_matches('/').to_owned(),
             query: FormData::read(parts.uri.query().unwrap_or_default().as_bytes()),
@@ -74,6 +82,9 @@ impl FromRequest<Site> for ConsoleRequest {
                     .map_err(|_| StatusCode::BAD_REQUEST.into_response())?,
                 None => FormData::read(&body),
             });
+            if cx.is_read_only() {
+                return Err(PageError::Refused("nothing was changed".to_owned()).into_response());
+            }
         }
         Ok(cx)
     }
@@ -115,9 +126,18 @@ impl ConsoleRequest {
         }
     }
 
-    /// Whether the administrator may call this operation, for some people at least.
+    /// Whether the administrator may call this operation now, for some people at least.
     pub(super) fn may<O: Operation>(&self) -> bool {
-        self.caller.may::<O>()
+        self.caller.may::<O>() && (O::DECLARATION.is_safe() || !self.is_read_only())
+    }
+
+    /// Whether the page shows the last state of a node that is cut off.
+    fn is_read_only(&self) -> bool {
+        self.visitor.state_age().is_some()
+    }
+
+    fn cut_off_notice(&self) -> Option<Text> {
+        self.visitor.state_age().map(cut_off::notice)
     }
 
     /// Whether the administrator may add people and change their groups. A role for some groups may

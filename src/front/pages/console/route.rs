@@ -17,11 +17,21 @@ pub(crate) struct Route {
 #[derive(Clone, Copy)]
 pub(super) struct RequiredPermission(pub(super) Permission);
 
+/// Marks the requests for a page that shows what each node says about itself.
+#[derive(Clone, Copy)]
+pub(super) struct ShowsAlerts;
+
 impl Route {
     /// `needs` comes from the operation that the page is for, such as `BlockUser::NEEDS`. In `path`, a
     /// name stands behind a fixed word, so that nobody can be called like a page.
     pub(super) fn new(path: &'static str, needs: Permission, handler: MethodRouter<Site>) -> Self {
         Self { path, needs, handler }
+    }
+
+    /// For a page that shows alerts or the status of other nodes. These are then asked at the same
+    /// time as the leader, which saves a round trip.
+    pub(super) fn with_alerts(self) -> Self {
+        Self { handler: self.handler.layer(Extension(ShowsAlerts)), ..self }
     }
 
     pub(super) fn add_to(self, router: Router<Site>) -> Router<Site> {

@@ -117,13 +117,13 @@ pub(super) async fn latest(
     cx.call(ListAttempts { query: AttemptQuery { limit, before, ..selection(query)? } }).await
 }
 
-/// Waits until the node has applied another sign-in that the page selects.
+/// Waits until the node has applied another sign-in that the page selects, or is cut off.
 pub(super) async fn wait(cx: &ConsoleRequest, mut from: u64) -> Result<(), PageError> {
     loop {
         let (limit, wait_seconds) = (Some(1), Some(WAIT_SECONDS_MAX));
         let query = AttemptQuery { limit, from: Some(from), wait_seconds, ..selection(&cx.query)? };
         let new = cx.call(ListAttempts { query }).await?;
-        if !new.items.is_empty() {
+        if !new.items.is_empty() || cx.visitor.state_age().is_some() {
             return Ok(());
         }
         from = new.end;

@@ -2,6 +2,7 @@
 //!
 //! The HTTPS ports, the node's own socket and the pages inside a node all use this router.
 
+pub(super) mod freshness;
 mod problem;
 mod reference;
 
@@ -40,13 +41,15 @@ pub(super) fn router(admin: Admin) -> Router {
     let open = OPEN_BODIES.limit(dispatch::router(admin.clone(), open));
     let guarded =
         dispatch::routes(|one| matches!(one.audience, Audience::SignedIn | Audience::Needs(_)));
-    let guarded = dispatch::router(admin.clone(), guarded).layer(from_fn_with_state(admin, admit));
+    let guarded = dispatch::router(admin.clone(), guarded);
+    let guarded = guarded.layer(from_fn_with_state(admin.clone(), admit));
     let documents = Router::new()
         .route("/openapi.json", get(async || Json(openapi(OpenApiVersion::V3_1))))
         .route("/openapi-3.0.json", get(async || Json(openapi(OpenApiVersion::V3_0))))
         .route("/", get(async || page(reference::page())))
         .route("/problems", get(async || page(reference::problems())));
     let all = BodyLimits::otherwise(documents.merge(open).merge(guarded));
+    let all = all.layer(from_fn_with_state(admin, freshness::negotiate));
     all.layer(from_fn(problem::translate)).layer(from_fn(label))
 }
 

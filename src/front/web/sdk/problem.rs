@@ -6,7 +6,7 @@ use axum::http::{HeaderValue, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
-use watchword_api::{ProblemKind, SDK_PATH};
+use watchword_api::{ProblemKind, SDK_PATH, STATE_AGE};
 
 use super::super::error::ErrorDetails;
 
@@ -44,6 +44,9 @@ pub(super) async fn translate(request: Request, next: Next) -> Response {
     let mut answer = (status, problem.to_string()).into_response();
     let headers = answer.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));
+    if let Some(age) = response.headers().get(STATE_AGE) {
+        headers.insert(STATE_AGE, age.clone());
+    }
     let later = match status {
         StatusCode::TOO_MANY_REQUESTS => Some(TOO_MANY_SECONDS),
         StatusCode::SERVICE_UNAVAILABLE => Some(UNAVAILABLE_SECONDS),

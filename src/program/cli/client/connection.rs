@@ -10,6 +10,7 @@ use watchword_base::error_chain::chain;
 use watchword_core::directory::Trust;
 use watchword_front_web::{APP_PATH, AppRequest};
 
+use crate::cli::client::last_state::LastState;
 use crate::cli::client::sign_in::SavedSignIn;
 use crate::cli::client::transport::{Endpoint, HttpTransport, TransportError};
 use crate::cli::{Failure, NODE_FILE, NodeArgs, small_runtime};
@@ -38,6 +39,12 @@ impl NodeArgs {
 impl Connection {
     /// Connects to the node whose file `args` names.
     pub(crate) fn open(args: &NodeArgs) -> Result<Self, Failure> {
+        let mut node = Self::find(args)?;
+        node.transport.last_state = LastState::chosen(args.last_state);
+        Ok(node)
+    }
+
+    fn find(args: &NodeArgs) -> Result<Self, Failure> {
         let idempotency_key = args.request.clone();
         // On a host that runs no node, somebody may have signed in to one.
         if args.config == Path::new(NODE_FILE)
@@ -97,7 +104,11 @@ impl Connection {
 
     /// Has the node carry out an operation.
     pub(crate) fn call<O: Operation>(&self, operation: O) -> Result<O::Answer, Failure> {
-        self.try_call(operation, self.idempotency_key()).map_err(|error| self.explain(&error))
+        let answer = self.try_call(operation, self.idempotency_key());
+        answer.map_err(|error| match O::DECLARATION.is_safe() {
+            true => self.explain_read(&error),
+            false => self.explain(&error),
+        })
     }
 
     /// The same, only if the record still has this version.
@@ -122,7 +133,7 @@ impl Connection {
         at_most: usize,
     ) -> Result<Page<O::Item>, Failure> {
         let page = self.runtime.block_on(self.client(None).list(operation, at_most));
-        page.map_err(|error| self.explain(&error))
+        page.map_err(|error| self.explain_read(&error))
     }
 
     /// Sends a request of the API for apps.
@@ -140,6 +151,17 @@ impl Connection {
         let has_ended = self.secret.is_some() && error.status() == Some(StatusCode::UNAUTHORIZED);
         let advice = if has_ended { "; sign in again: watchword login" } else { "" };
         Failure::new(format!("{}{advice}", chain(error)))
+    }
+
+    /// The same for a call that only reads, and could have had the last state.
+    fn explain_read(&self, error: &CallError<TransportError>) -> Failure {
+        let Failure(reason) = self.explain(error);
+        // A directory that does not answer has the same code, so only the words tell.
+        let lacks_majority = reason.ends_with("of the cluster cannot be reached");
+        match lacks_majority && self.transport.last_state == LastState::Refused {
+            true => Failure(format!("{reason}; to see what this node knew last, add --last-state")),
+            false => Failure(reason),
+        }
     }
 
     fn client(&self, idempotency_key: Option<&str>) -> Client<&HttpTransport> {

@@ -15,7 +15,7 @@ use rustls::ClientConfig;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::UnixStream;
 use tokio::sync::Mutex;
-use watchword_api::Transport;
+use watchword_api::{LAST_STATE, LAST_STATE_ALLOWED, Transport, state_age};
 use watchword_base::connect::over_tcp;
 use watchword_base::error_chain::chain;
 use watchword_core::directory::Trust;
@@ -23,6 +23,7 @@ use watchword_delivery::connect;
 use watchword_keys::tls::tls_client;
 
 use crate::cli::Failure;
+use crate::cli::client::last_state::LastState;
 use crate::config::Config;
 use crate::node::setup_stage::silence;
 
@@ -36,6 +37,8 @@ pub(crate) struct HttpTransport {
     endpoint: Endpoint,
     /// `None` while a request is in flight, so that a cancelled request closes its connection.
     idle: Mutex<Option<Sender>>,
+    /// Whether reads ask for the last state of a node that is cut off.
+    pub(super) last_state: LastState,
 }
 
 /// Why a request has no answer.
@@ -53,7 +56,7 @@ impl HttpTransport {
     /// Connects. Call this in the runtime that will send the requests.
     pub(crate) async fn connect(endpoint: Endpoint) -> Result<Self, TransportError> {
         let idle = Mutex::new(Some(endpoint.connect().await?));
-        Ok(Self { endpoint, idle })
+        Ok(Self { endpoint, idle, last_state: LastState::Refused })
     }
 
     /// Whether this is the node's own socket.
@@ -72,10 +75,16 @@ impl Transport for HttpTransport {
             None => self.endpoint.connect().await?,
         };
         request.headers_mut().insert(HOST, self.endpoint.host());
+        if self.last_state != LastState::Refused && request.method().is_safe() {
+            request.headers_mut().insert(LAST_STATE, LAST_STATE_ALLOWED);
+        }
         sender.ready().await?;
         let (head, body) = sender.send_request(request.map(Full::new)).await?.into_parts();
         let body = body.collect().await?.to_bytes();
         *idle = Some(sender);
+        if let Some(age) = state_age(&head.headers) {
+            self.last_state.note(age);
+        }
         Ok(Response::from_parts(head, body))
     }
 }

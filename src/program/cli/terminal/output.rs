@@ -12,10 +12,12 @@ use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use qrcode::QrCode;
 use qrcode::render::unicode::Dense1x2;
 use serde::Serialize;
+use serde_json::Value;
 use watchword_base::output::csv::{self, Cell, Dialect};
 use watchword_base::output::{escaped, escaped_lines, json};
 
 use crate::cli::Failure;
+use crate::cli::client::last_state;
 use crate::cli::terminal::local_time::localised;
 pub(crate) use crate::cli::terminal::table::{Listing, properties, table};
 
@@ -93,7 +95,7 @@ impl<T: Serialize> Pages<T> {
         }
         match self.format {
             Format::Json => {
-                let text = serde_json::to_string_pretty(page)?;
+                let text = serde_json::to_string_pretty(&Dated::of(page)?)?;
                 let rows = text.trim_start_matches('[').trim_end_matches("\n]");
                 write_out(format!("{}{}", if is_first { "[" } else { "," }, json(rows)))
             }
@@ -120,6 +122,30 @@ impl<T: Serialize> Pages<T> {
     }
 }
 
+/// A value for JSON. If it is from the last state of a node that is cut off, it says how old that
+/// is. A list stays a list, so each of its items says it.
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Dated<T> {
+    Fresh(T),
+    Old(Value),
+}
+
+impl<T: Serialize> Dated<T> {
+    fn of(value: T) -> serde_json::Result<Self> {
+        let Some(age) = last_state::age() else { return Ok(Self::Fresh(value)) };
+        let mut value = serde_json::to_value(value)?;
+        let records = match &mut value {
+            Value::Array(items) => items.as_mut_slice(),
+            record => std::slice::from_mut(record),
+        };
+        for fields in records.iter_mut().filter_map(Value::as_object_mut) {
+            fields.insert("state_age_seconds".to_owned(), age.as_secs().into());
+        }
+        Ok(Self::Old(value))
+    }
+}
+
 /// Prints one line for users, with times in their time zone. A line feed in it is escaped, too.
 pub(crate) fn print_line(line: &str) -> Result<(), Failure> {
     print_lines(&escaped(line.trim_end()))
@@ -137,12 +163,12 @@ pub(crate) fn print_exactly(text: &str) -> Result<(), Failure> {
 
 /// Prints `value` as indented JSON.
 pub(crate) fn print_json(value: &impl Serialize) -> Result<(), Failure> {
-    write_out(format!("{}\n", json(&serde_json::to_string_pretty(value)?))).map(drop)
+    write_out(format!("{}\n", json(&serde_json::to_string_pretty(&Dated::of(value)?)?))).map(drop)
 }
 
 /// Prints `value` as JSON on one line.
 pub(crate) fn print_json_line(value: &impl Serialize) -> Result<(), Failure> {
-    write_out(format!("{}\n", json(&serde_json::to_string(value)?))).map(drop)
+    write_out(format!("{}\n", json(&serde_json::to_string(&Dated::of(value)?)?))).map(drop)
 }
 
 /// Prints a CSV file.

@@ -36,9 +36,9 @@ const BUILT_IN: [&str; 2] = ["console", "portal"];
 pub(super) fn routes() -> Vec<Route> {
     let (test, edit) = (get_or_post(test_login::test), get_or_post(form::edit));
     let common = [
-        Route::new("/applications", ListApplications::NEEDS, get(list)),
+        Route::new("/applications", ListApplications::NEEDS, get(list)).with_alerts(),
         Route::new("/applications/add", AddApplication::NEEDS, get_or_post(form::add)),
-        Route::new("/applications/named/{name}", ShowApplication::NEEDS, get(show)),
+        Route::new("/applications/named/{name}", ShowApplication::NEEDS, get(show)).with_alerts(),
         Route::new("/applications/named/{name}/test", TryLogin::NEEDS, test),
         Route::new("/applications/named/{name}/edit", EditApplication::NEEDS, edit),
         Route::new(

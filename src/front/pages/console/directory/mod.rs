@@ -24,7 +24,7 @@ use crate::console::{overview, source};
 
 pub(super) fn routes() -> Vec<Route> {
     let own = [
-        Route::new("/directories", ListDirectories::NEEDS, get(list)),
+        Route::new("/directories", ListDirectories::NEEDS, get(list)).with_alerts(),
         Route::new("/directories/add", AddDirectory::NEEDS, get_or_post(add)),
         Route::new("/directories/named/{name}", ShowDirectory::NEEDS, get_or_post(show)),
         Route::new("/directories/named/{name}/edit", EditDirectory::NEEDS, get_or_post(edit)),

@@ -19,7 +19,7 @@ use crate::console::url::{address, segment};
 use crate::console::{audit, overview, sign_ins};
 
 pub(crate) fn routes() -> Vec<Route> {
-    vec![Route::new("/people/named/{name}", ShowUser::NEEDS, get(show))]
+    vec![Route::new("/people/named/{name}", ShowUser::NEEDS, get(show)).with_alerts()]
 }
 
 pub(crate) fn page_of(name: &str) -> String {

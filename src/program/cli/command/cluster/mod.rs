@@ -2,6 +2,7 @@
 
 pub(crate) mod backup;
 pub(crate) mod clock;
+pub(crate) mod console_code;
 pub(crate) mod join_tokens;
 pub(crate) mod members;
 pub(crate) mod rekey;

@@ -1,7 +1,10 @@
 //! `status`: shows the state of the node and the cluster.
 
+use std::time::Duration;
+
 use clap::Args;
 use watchword_api::{CertificateView, LdapListenerView, ShowStatus, StatusView};
+use watchword_base::clock::in_words;
 
 use crate::cli::terminal::output::{FormatArgs, counted, properties};
 use crate::cli::{Done, Failure, NodeArgs};
@@ -25,13 +28,7 @@ pub(crate) fn run(args: &StatusArgs) -> Done {
         let list = |ids: &[u64]| ids.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
         let rows = [
             ("node", format!("{} ({})", status.node, status.role)),
-            (
-                "ready",
-                status
-                    .not_ready
-                    .as_ref()
-                    .map_or("yes".to_owned(), |reason| format!("no: {reason}")),
-            ),
+            ("ready", readiness(status)),
             ("fault", status.fault.clone().unwrap_or_else(|| "none".to_owned())),
             (
                 "clock",
@@ -119,6 +116,15 @@ fn of_witness<'a>(
         ("content", "encrypted: this node is a witness, and has no key".to_owned()),
     ];
     rows.into_iter().filter(|(name, _)| KNOWN.contains(name)).chain(own)
+}
+
+fn readiness(status: &StatusView) -> String {
+    let age = status.state_age_seconds.map(|seconds| in_words(Duration::from_secs(seconds)));
+    match (&status.not_ready, age) {
+        (None, _) => "yes".to_owned(),
+        (Some(reason), None) => format!("no: {reason}"),
+        (Some(reason), Some(age)) => format!("no: {reason}; its state is {age} old"),
+    }
 }
 
 fn transfers(status: &StatusView) -> String {

@@ -1,0 +1,63 @@
+//! What the calls for one page have in common: the id by which a node reads a fresh state only
+//! once, and the age of the state if the node is cut off.
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use axum::http::{HeaderMap, HeaderValue};
+use data_encoding::HEXLOWER;
+use watchword_api::state_age;
+use watchword_base::random;
+
+use crate::error_page::PageError;
+use crate::visitor::Visitor;
+
+/// The calls for one request of a browser. It is an extension of that request.
+#[derive(Default)]
+pub(crate) struct PageCalls(Mutex<Shared>);
+
+#[derive(Default)]
+struct Shared {
+    /// `None`: the next call draws a new one.
+    id: Option<HeaderValue>,
+    state_age: Option<Duration>,
+}
+
+impl PageCalls {
+    /// The id of the page.
+    pub(crate) fn id(&self) -> Result<HeaderValue, PageError> {
+        let mut shared = self.lock();
+        if let Some(id) = &shared.id {
+            return Ok(id.clone());
+        }
+        let id = HEXLOWER.encode(&random::bytes::<16>().map_err(PageError::internal)?);
+        let id = HeaderValue::from_str(&id).map_err(PageError::internal)?;
+        Ok(shared.id.insert(id).clone())
+    }
+
+    /// Takes note of an answer. After a change the page gets a new id, because another node may
+    /// answer the next call, and must show that change.
+    pub(crate) fn note(&self, answer: &HeaderMap, was_change: bool) {
+        let mut shared = self.lock();
+        shared.state_age = shared.state_age.max(state_age(answer));
+        if was_change {
+            shared.id = None;
+        }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Shared> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Visitor {
+    /// The age of the state, if an answer for this page came from a node that is cut off.
+    pub fn state_age(&self) -> Option<Duration> {
+        self.calls.lock().state_age
+    }
+
+    /// Lets the next calls count as a new page. It is for requests that last, such as a live view.
+    pub fn begin_new_page(&self) {
+        *self.calls.lock() = Shared::default();
+    }
+}
