@@ -318,7 +318,7 @@ impl Cluster {
                 offering,
                 holders: Holders::default(),
                 survey,
-                read_rounds: ReadRounds::new(),
+                read_rounds: ReadRounds::default(),
                 last_contact: cut_off::LastContact::new(),
                 version: options.version,
                 instance: options.instance,

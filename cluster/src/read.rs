@@ -5,7 +5,7 @@
 //! the leader confirms with a quorum that it still leads (ReadIndex), and the read waits until
 //! everything that was committed before it is applied. No clock is relied on.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use openraft::LinearizerOption;
@@ -13,6 +13,7 @@ use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{LinearizableReadError, RaftError};
 use openraft::type_config::TypeConfigExt;
 use serde::{Deserialize, Serialize};
+use tokio::sync::OnceCell;
 use watchword_base::compiled_here;
 use watchword_core::State;
 use watchword_core::mutant::Mutant;
@@ -27,6 +28,9 @@ use crate::status;
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(3);
 /// Pause before this node looks for the leader again.
 const RETRY: Duration = Duration::from_millis(20);
+/// How long readers gather at most while a round is under way. Otherwise, between distant nodes,
+/// they would wait for the round trips of that round before their own.
+const GATHER_MAX: Duration = Duration::from_millis(20);
 
 /// Why a fresh read is not possible.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
@@ -48,36 +52,44 @@ pub enum ReadError {
     },
 }
 
-/// Lets readers that come while the leader is being asked share the next round. So two rounds serve
-/// any number of readers. The round under way serves none of them, because its result may be older
-/// than their calls.
+/// What a round has learned, for all its readers.
+type Round = OnceCell<Result<u64, ReadError>>;
+
+/// Lets readers that come while the leader is being asked share the next round. The round under way
+/// serves none of them, because its result may be older than their calls.
+#[derive(Default)]
 pub(crate) struct ReadRounds {
-    begun: AtomicU64,
-    /// The latest round that ended, and what it learned.
-    ended: tokio::sync::Mutex<(u64, Result<u64, ReadError>)>,
+    /// The round that has not begun yet, and that new readers join.
+    next: Mutex<Arc<Round>>,
+    under_way: tokio::sync::Mutex<()>,
 }
 
 impl ReadRounds {
-    /// Makes the rounds. None has begun yet.
-    pub(crate) fn new() -> Self {
-        let ended = tokio::sync::Mutex::new((0, Err(ReadError::NoLeader)));
-        Self { begun: AtomicU64::new(0), ended }
-    }
-
     /// Returns the result of a round that begins after this call.
     async fn share(
         &self,
         ask: impl AsyncFnOnce() -> Result<u64, ReadError>,
     ) -> Result<u64, ReadError> {
-        let before = self.begun.load(Ordering::SeqCst);
-        let mut ended = self.ended.lock().await;
-        if ended.0 <= before {
-            let number = self.begun.fetch_add(1, Ordering::SeqCst) + 1;
-            // A reader that gives up here leaves the result of the earlier round in place.
-            let learned = ask().await;
-            *ended = (number, learned);
+        let round = self.next().clone();
+        // If the reader that asks gives up, another reader of the round asks again.
+        let asking = async {
+            let _turn = TypeConfig::timeout(GATHER_MAX, self.under_way.lock()).await;
+            self.close(&round);
+            ask().await
+        };
+        round.get_or_init(|| asking).await.clone()
+    }
+
+    /// Lets no more readers join `round`.
+    fn close(&self, round: &Arc<Round>) {
+        let mut next = self.next();
+        if Arc::ptr_eq(&next, round) {
+            *next = Arc::default();
         }
-        ended.1.clone()
+    }
+
+    fn next(&self) -> MutexGuard<'_, Arc<Round>> {
+        self.next.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -174,45 +186,69 @@ impl Cluster {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
+    use std::cell::Cell;
 
-    use tokio::sync::Notify;
+    use tokio::time::{Instant, sleep, timeout};
 
     use super::*;
 
-    #[tokio::test]
+    const fn ms(ms: u64) -> Duration {
+        Duration::from_millis(ms)
+    }
+
+    /// A leader whose answer is the number of the question.
+    struct Leader {
+        rounds: ReadRounds,
+        asked: Cell<u64>,
+        round_trip: Duration,
+    }
+
+    impl Leader {
+        fn at(round_trip: Duration) -> Self {
+            Self { rounds: ReadRounds::default(), asked: Cell::new(0), round_trip }
+        }
+
+        /// Reads after a pause. Returns the answer, and how long it has taken.
+        async fn read(&self, pause: Duration) -> (u64, Duration) {
+            sleep(pause).await;
+            let (begun, ask) = (Instant::now(), async || {
+                let number = self.asked.get() + 1;
+                self.asked.set(number);
+                sleep(self.round_trip).await;
+                Ok(number)
+            });
+            (self.rounds.share(ask).await.expect("an answer"), begun.elapsed())
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn readers_share_a_round_that_begins_after_them() {
-        let rounds = Arc::new(ReadRounds::new());
-        let (go_on, asked) = (Arc::new(Notify::new()), Arc::new(AtomicU64::new(0)));
-        let read = || {
-            let (rounds, go_on, asked) = (rounds.clone(), go_on.clone(), asked.clone());
-            tokio::spawn(async move {
-                let ask = async || {
-                    let number = asked.fetch_add(1, Ordering::Relaxed) + 1;
-                    go_on.notified().await;
-                    Ok(number)
-                };
-                rounds.share(ask).await
-            })
-        };
-        let first = read();
-        while asked.load(Ordering::Relaxed) == 0 {
-            tokio::task::yield_now().await;
-        }
-        let others = [read(), read(), read()];
-        tokio::task::yield_now().await;
-        go_on.notify_one();
-        assert_eq!(first.await.expect("no panic"), Ok(1));
-        // A reader that gives up in the middle of the round does not end it for the others.
-        while asked.load(Ordering::Relaxed) == 1 {
-            tokio::task::yield_now().await;
-        }
-        others[0].abort();
-        go_on.notify_one();
-        let [_, second, third] = others;
-        go_on.notify_one();
-        let (second, third) = (second.await.expect("no panic"), third.await.expect("no panic"));
-        assert!(second.is_ok() && second == third, "{second:?} {third:?}");
-        assert!(asked.load(Ordering::Relaxed) <= 3);
+        let leader = Leader::at(ms(10));
+        let (first, second, third, fourth) = tokio::join!(
+            leader.read(ms(0)),
+            leader.read(ms(2)),
+            leader.read(ms(8)),
+            leader.read(ms(12))
+        );
+        assert_eq!([first.0, second.0, third.0, fourth.0], [1, 2, 2, 3]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_reader_that_gives_up_does_not_end_the_round_for_the_others() {
+        let leader = Leader::at(ms(10));
+        let (_, impatient, patient) = tokio::join!(
+            leader.read(ms(0)),
+            timeout(ms(15), leader.read(ms(2))),
+            leader.read(ms(4))
+        );
+        assert!(impatient.is_err());
+        assert_eq!(patient.0, 3);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_reader_does_not_wait_for_the_round_trip_of_an_earlier_one() {
+        let leader = Leader::at(ms(400));
+        let (_, (round, took)) = tokio::join!(leader.read(ms(0)), leader.read(ms(2)));
+        assert!(round == 2 && took < ms(450), "round {round} after {took:?}");
     }
 }
