@@ -3,7 +3,7 @@
 //! The state of a node proves that its archive is whole. Somebody who takes over the node could
 //! change both. So once in a while the leader has the members sign the digest of the history, each
 //! with its own key, and the signatures of a majority become a record of their own. Nobody can make
-//! them later without the keys of a majority.
+//! them later without the keys of a majority. A witness has no history, so it does not count.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -94,11 +94,18 @@ impl Cluster {
         if !has_records || records <= signed + 1 {
             return;
         }
+        let voters = status.voters.iter().filter(|voter| !status.witnesses.contains(&voter.id));
+        let voters: Vec<_> = voters.cloned().collect();
+        // One site and a witness are a quorum, but cannot sign. The next signatures cover this time.
+        let up = voters.iter().filter(|voter| status.up.contains(&voter.id)).count();
+        if voters.len() < status.voters.len() && up <= voters.len() / 2 {
+            return;
+        }
         let mut signatures = Vec::new();
         if let Some(signature) = self.sign_history(records, digest).await {
             signatures.push((status.node_id, signature.into()));
         }
-        for member in status.voters.iter().filter(|member| member.id != status.node_id) {
+        for member in voters.iter().filter(|member| member.id != status.node_id) {
             let Some(mut peer) = self.inner.network.peer(member.id, &member.address) else {
                 continue;
             };
@@ -111,7 +118,7 @@ impl Cluster {
                 signatures.push((member.id, signature.into()));
             }
         }
-        if signatures.len() > status.voters.len() / 2 {
+        if signatures.len() > voters.len() / 2 {
             let signed = SignedDigest { records, digest, signatures };
             // If this fails, the next signatures cover these records as well.
             drop(self.propose(SignHistory(signed).into()).await);

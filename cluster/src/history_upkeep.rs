@@ -105,7 +105,7 @@ impl Upkeep {
         if from < state.history().first() {
             return Ok(true);
         }
-        let others = state.nodes().present().filter(|(id, _)| *id != self.cluster.inner.node_id);
+        let others = state.nodes().full().filter(|(id, _)| *id != self.cluster.inner.node_id);
         let others: BTreeSet<_> = others.map(|(id, _)| id).collect();
         let count = usize::try_from(numbers.end - from).unwrap_or(usize::MAX);
         let mut records = std::mem::take(&mut self.fetched.records);

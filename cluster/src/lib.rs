@@ -81,6 +81,7 @@ pub use status::{Member, Role, Status};
 pub use storage::OpenError;
 pub use transfer::progress::{DataKind, DataTransfer};
 pub use watchword_archive::{Defect, DefectKind, Error as HistoryError, Order, Verification};
+pub use witness::keys::KeyStillNeeded;
 pub use witness::kind::NodeKind;
 
 /// A handle to this node's replica. Clones are cheap and share it.
@@ -123,6 +124,10 @@ struct Inner {
     offering: Option<peer::reverse::Offering>,
     holders: peer::reverse::Holders,
     survey: Arc<member::health_poll::HealthPoll>,
+    /// There if this node is a witness.
+    sealed_store: Option<witness::store::SealedStore>,
+    arriving: transfer::sealed::receiver::Arriving,
+    refused: witness::interim::RefusedCandidates,
     read_rounds: read::ReadRounds,
     last_contact: cut_off::LastContact,
     version: &'static str,

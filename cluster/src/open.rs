@@ -13,7 +13,7 @@ use openraft::alias::JoinHandleOf;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::entry::RaftEntry as _;
 use openraft::type_config::TypeConfigExt;
-use openraft::{BasicNode, EntryPayload, RaftLogReader};
+use openraft::{BasicNode, RaftLogReader};
 use rustls::pki_types::CertificateDer;
 use watchword_archive::Archive;
 use watchword_base::accept_loop::Listener;
@@ -26,6 +26,7 @@ use crate::log::block::log_id;
 use crate::log::group_commit;
 use crate::log::medium::{Medium, RecoveredStore, StoreRequest};
 use crate::log::memory_disk::MemoryDisk;
+use crate::log::payload::Payload;
 use crate::log::raft_log::LogStore;
 use crate::log::snapshot::SnapshotSlot;
 use crate::member::health_poll::HealthPoll;
@@ -51,14 +52,21 @@ use crate::read::ReadRounds;
 use crate::state_machine::StateMachine;
 use crate::status::is_sole_voter;
 use crate::storage::OpenError;
+use crate::transfer::sealed::receiver::Arriving;
 use crate::transfer::spool::Spool;
 use crate::witness::allow_list::CheckedRoutes;
+use crate::witness::interim::{self, RefusedCandidates};
+use crate::witness::kind::NodeKind;
+use crate::witness::store::SealedStore;
+use crate::witness::{HAS_NO_STATE, refresh};
 use crate::{
     Cluster, Inner, history, history_signature, history_upkeep, options, storage, transfer,
 };
 
 /// Entries that are replayed at once.
 const REPLAYED_AT_ONCE: u64 = 4_096;
+/// The same on a witness. Its memory must stay small even if all are of the longest kind.
+const REPLAYED_AT_ONCE_BY_WITNESS: u64 = 64;
 
 /// The replica cannot be closed properly.
 #[derive(Debug, thiserror::Error)]
@@ -259,12 +267,20 @@ impl Cluster {
         let has_files = storage::exists(&options.data_dir).map_err(&failed)?;
         let spool = Spool::new(has_files.then_some(options.data_dir.as_path()));
         let mut state_machine = StateMachine::new(
-            snapshot_slot,
+            snapshot_slot.clone(),
             archive.clone(),
             Arc::clone(&checkpoints),
             timeout_entries,
-        );
-        restore_state(&mut state_machine, &log, &medium).await.map_err(failed)?;
+        )
+        .of_kind(options.kind());
+        let (sealed_store, at_once) = match options.kind() {
+            NodeKind::Full => (None, REPLAYED_AT_ONCE),
+            NodeKind::Witness => {
+                let store = SealedStore::open(log.clone(), snapshot_slot.clone()).await;
+                (Some(store.map_err(&failed)?), REPLAYED_AT_ONCE_BY_WITNESS)
+            }
+        };
+        restore_state(&mut state_machine, &log, &medium, at_once).await.map_err(failed)?;
         let (view, left_behind) = (state_machine.view(), LeftBehind::new(state_machine.alive()));
         let apart = view.look(|state| RecoveryRecord::read(&options.data_dir, state));
         let apart =
@@ -272,14 +288,15 @@ impl Cluster {
         // Only `recover` begins an epoch, and it works on a store that no process has open.
         let epoch = options.epoch.max(view.look(|state| state.nodes().epoch()));
         let given = OwnPromises::new(&recovered);
-        let network = Network::new(&options, epoch, PeerPromises::new(recovered.promises));
+        let network =
+            Network::new(&options, epoch, PeerPromises::new(recovered.promises), view.clone());
         let raft = Raft::new(node_id, config, network.clone(), log, state_machine)
             .await
             .map_err(|fatal| OpenError::Raft(fatal.to_string()))?;
         let timeouts = network.timeouts().clone();
         let contact = Arc::new(LeaderContact::new(timeouts.clone()));
-        let survey =
-            Arc::new(HealthPoll::new(options.clock.clone(), checkpoints, timeouts.clone()));
+        let survey = HealthPoll::new(options.clock.clone(), checkpoints, timeouts.clone());
+        let survey = Arc::new(survey.with_kinds(network.own_kind(), network.kinds().clone()));
         network.watch(Quorum::new(raft.metrics(), timeouts.clone()), survey.clone());
         let halt = ProposalGate::default();
         let transport = options.transport.clone();
@@ -318,6 +335,9 @@ impl Cluster {
                 offering,
                 holders: Holders::default(),
                 survey,
+                sealed_store,
+                arriving: Arriving::default(),
+                refused: RefusedCandidates::default(),
                 read_rounds: ReadRounds::default(),
                 last_contact: cut_off::LastContact::new(),
                 version: options.version,
@@ -335,9 +355,7 @@ impl Cluster {
         drop(TypeConfig::spawn(election::keep(cluster.clone())));
         drop(TypeConfig::spawn(cut_off::keep(cluster.clone())));
         drop(TypeConfig::spawn(health_poll::keep(cluster.clone())));
-        drop(TypeConfig::spawn(history_upkeep::keep(cluster.clone())));
         drop(TypeConfig::spawn(transfer::watch::keep(cluster.clone(), hold)));
-        drop(TypeConfig::spawn(history_signature::keep(cluster.clone(), options.checkpoint)));
         if cluster.inner.apart.is_some() {
             drop(TypeConfig::spawn(split_brain::keep(cluster.clone())));
         }
@@ -346,7 +364,14 @@ impl Cluster {
                 .map(|transport| TypeConfig::spawn(discovery::keep(cluster.clone(), transport))),
         );
         let pace = MembershipTiming { settle: options.settle, checkpoint: options.checkpoint };
-        drop(TypeConfig::spawn(raft_membership::keep(cluster.clone(), pace)));
+        if options.is_witness {
+            drop(TypeConfig::spawn(interim::keep(cluster.clone())));
+        } else {
+            drop(TypeConfig::spawn(history_upkeep::keep(cluster.clone())));
+            drop(TypeConfig::spawn(history_signature::keep(cluster.clone(), options.checkpoint)));
+            drop(TypeConfig::spawn(raft_membership::keep(cluster.clone(), pace)));
+            drop(TypeConfig::spawn(refresh::keep(cluster.clone(), snapshot_slot)));
+        }
         // No other node may lead before its clock was compared with others. A sole voter has nobody
         // to compare with. It proposes nothing before it has asked the others whether it still
         // belongs to the cluster.
@@ -382,6 +407,9 @@ impl Cluster {
     /// When this node has stopped or its store fails.
     #[compiled_here]
     pub async fn snapshot(&self) -> Result<u64, SnapshotFailed> {
+        if self.runs_as_witness() {
+            return Err(SnapshotFailed { reason: HAS_NO_STATE.to_owned() });
+        }
         let stopped = || SnapshotFailed {
             reason: self.fault().unwrap_or("the replica has stopped").to_owned(),
         };
@@ -430,7 +458,7 @@ impl Cluster {
 /// The first entry of every log: a membership of this node alone.
 fn first_entry(node_id: NodeId, address: String) -> RaftEntry {
     let membership = Membership::from(BTreeMap::from([(node_id, BasicNode::new(address))]));
-    RaftEntry::new(log_id(0, node_id, 0), EntryPayload::Membership(membership))
+    RaftEntry::new(log_id(0, node_id, 0), Payload::Membership(membership))
 }
 
 /// Loads the snapshot and applies what is known to be committed after it.
@@ -440,19 +468,21 @@ async fn restore_state(
     state_machine: &mut StateMachine,
     log: &LogStore,
     medium: &Medium,
+    at_once: u64,
 ) -> io::Result<()> {
     state_machine.restore().await?;
     let end = medium.progress().committed().map_or(0, |committed| committed.index + 1);
     let mut from = state_machine.applied().map_or(0, |applied| applied.index + 1);
     // The store reads and decodes the next entries while these are applied.
-    let mut reading = (from < end).then(|| read_ahead(log, from, end));
+    let next = |from: u64| (from < end).then(|| read_ahead(log, from, end.min(from + at_once)));
+    let mut reading = next(from);
     while let Some(read) = reading.take() {
         let entries = read.await.map_err(io::Error::other)??;
         if entries.is_empty() {
             return Err(io::Error::other(format!("entry {from} is missing from the log")));
         }
         from += entries.len() as u64;
-        reading = (from < end).then(|| read_ahead(log, from, end));
+        reading = next(from);
         state_machine.replay(&entries)?;
     }
     Ok(())
@@ -461,10 +491,9 @@ async fn restore_state(
 fn read_ahead(
     log: &LogStore,
     from: u64,
-    end: u64,
+    to: u64,
 ) -> JoinHandleOf<TypeConfig, io::Result<Vec<RaftEntry>>> {
     let mut log = log.clone();
-    let to = end.min(from.saturating_add(REPLAYED_AT_ONCE));
     TypeConfig::spawn(async move { log.try_get_log_entries(from..to).await })
 }
 

@@ -17,6 +17,7 @@ use crate::peer::round_trip::ROUND_TRIP_MAX;
 use crate::peer::transport::Transport;
 use crate::raft_types::NodeId;
 use crate::storage::OpenError;
+use crate::witness::kind::NodeKind;
 
 /// Entries between two snapshots. The larger the state, the more CPU a snapshot costs; a restart
 /// replays up to this many entries. See DESIGN.md for the figures.
@@ -120,6 +121,11 @@ impl Options {
             is_synchronised: Arc::new(|| false),
         }
     }
+
+    /// The kind of this node.
+    pub(crate) fn kind(&self) -> NodeKind {
+        if self.is_witness { NodeKind::Witness } else { NodeKind::Full }
+    }
 }
 
 /// Unique within this process only. A caller that has random numbers sets a better one.
@@ -192,7 +198,7 @@ impl Timing {
 pub(crate) fn config(options: &Options) -> Result<Config, OpenError> {
     let ms = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
     let timing = options.timing.for_openraft();
-    let config = Config {
+    let mut config = Config {
         cluster_name: "watchword".to_owned(),
         heartbeat_interval: ms(timing.heartbeat),
         election_timeout_min: ms(timing.election_min),
@@ -214,5 +220,9 @@ pub(crate) fn config(options: &Options) -> Result<Config, OpenError> {
         api_batch_capacity: BATCH_ENTRIES_MAX,
         ..Config::default()
     };
+    if options.is_witness {
+        // It gets its snapshots from the leader. Entries behind one might need an earlier data key.
+        (config.snapshot_policy, config.max_in_snapshot_log_to_keep) = (SnapshotPolicy::Never, 0);
+    }
     config.validate().map_err(|error| OpenError::Timing(error.to_string()))
 }

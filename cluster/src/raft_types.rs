@@ -8,6 +8,7 @@ use openraft::alias::{EntryOf, LogIdOf, SnapshotMetaOf, SnapshotOf, StoredMember
 use watchword_core::Applied;
 
 use crate::log::encoded_command::EncodedCommand;
+use crate::log::payload::Payload;
 use crate::log::snapshot::SnapshotData;
 use crate::state_machine::StateMachine;
 
@@ -23,6 +24,7 @@ openraft::declare_raft_types!(
         R = Applied,
         NodeId = NodeId,
         Node = openraft::BasicNode,
+        Payload = Payload,
         AsyncRuntime = Runtime,
 );
 

@@ -22,6 +22,7 @@ use crate::Cluster;
 use crate::peer::client;
 use crate::raft_types::TypeConfig;
 use crate::status;
+use crate::witness::HAS_NO_STATE;
 
 /// How long a fresh read waits for a leader, for its answer, and until this node has caught up with
 /// it.
@@ -108,6 +109,9 @@ impl Cluster {
     /// When no leader can prove that it leads, or this node cannot catch up with it.
     #[compiled_here]
     pub async fn catch_up(&self) -> Result<(), ReadError> {
+        if self.runs_as_witness() {
+            return Err(ReadError::Stopped { reason: HAS_NO_STATE.to_owned() });
+        }
         if Mutant::ReadLocally.is_active() {
             return Ok(());
         }

@@ -5,6 +5,8 @@
 //! a look should take microseconds. Code that needs longer takes a copy. The copy costs nothing at
 //! first, but makes later changes copy the paths that they touch. A proposer gets its answer after
 //! the lock was released, so it finds its own change.
+//!
+//! The state of a witness stays empty. It only notes how far the log is committed, and the members.
 
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -12,9 +14,9 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 use futures::stream::TryReadyChunksError;
 use futures::{Stream, TryStreamExt};
-use openraft::entry::RaftEntry as _;
+use openraft::entry::{RaftEntry as _, RaftPayload as _};
 use openraft::storage::{EntryResponder, RaftStateMachine};
-use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder};
+use openraft::{OptionalSend, RaftSnapshotBuilder};
 use tokio::sync::watch;
 use watchword_archive::Archive;
 use watchword_core::command::Checkpoint;
@@ -24,14 +26,17 @@ use watchword_core::{Applied, State};
 
 use crate::blocking::off_thread;
 use crate::history;
+use crate::log::payload::Payload;
 use crate::log::snapshot::{SnapshotData, SnapshotSlot};
 use crate::member::health_poll::Checkpoints;
 use crate::raft_types::{LogId, RaftEntry, Snapshot, SnapshotMeta, StoredMembership, TypeConfig};
+use crate::witness::kind::NodeKind;
 
 /// Entries applied while readers wait: some hundreds of microseconds.
 const CHUNK: usize = 256;
 
 /// The state, and the index of the last entry in it.
+#[derive(Default)]
 pub(crate) struct AppliedState {
     state: RwLock<State>,
     applied: watch::Sender<u64>,
@@ -40,10 +45,6 @@ pub(crate) struct AppliedState {
 }
 
 impl AppliedState {
-    fn new() -> Self {
-        Self { state: RwLock::default(), applied: watch::Sender::new(0), index: AtomicU64::new(0) }
-    }
-
     /// Looks at the state. Nothing is applied meanwhile.
     pub(crate) fn look<T>(&self, look: impl FnOnce(&State) -> T) -> T {
         // The lock is poisoned if `apply` has panicked. That ends the replica, so nothing is
@@ -75,7 +76,7 @@ impl AppliedState {
     ) -> io::Result<()> {
         let records = self.change(|state| {
             for entry in entries {
-                if let EntryPayload::Normal(logged) = &entry.payload {
+                if let Payload::Normal(logged) = &entry.payload {
                     state.apply(entry.log_id().index, logged.entry());
                 }
             }
@@ -104,6 +105,7 @@ pub(crate) struct StateMachine {
     /// Entries for which a snapshot waits while peers are being sent the last one.
     timeout: u64,
     alive: watch::Sender<()>,
+    kind: NodeKind,
 }
 
 impl StateMachine {
@@ -116,7 +118,7 @@ impl StateMachine {
         timeout: u64,
     ) -> Self {
         Self {
-            view: Arc::new(AppliedState::new()),
+            view: Arc::default(),
             applied: None,
             membership: StoredMembership::default(),
             snapshot_slot,
@@ -124,7 +126,13 @@ impl StateMachine {
             checkpoints,
             timeout,
             alive: watch::Sender::new(()),
+            kind: NodeKind::Full,
         }
+    }
+
+    /// The same for a node of this kind.
+    pub(crate) fn of_kind(self, kind: NodeKind) -> Self {
+        Self { kind, ..self }
     }
 
     /// Returns a channel that is closed when this is dropped. Nothing is applied after that.
@@ -145,6 +153,10 @@ impl StateMachine {
     /// Loads the current snapshot, if there is one.
     pub(crate) async fn restore(&mut self) -> io::Result<()> {
         match self.snapshot_slot.current() {
+            Some(snapshot) if self.kind == NodeKind::Witness => {
+                self.skip_to(&snapshot.meta);
+                Ok(())
+            }
             Some(snapshot) => self.install(&snapshot.meta, snapshot.snapshot).await,
             None => Ok(()),
         }
@@ -195,19 +207,22 @@ impl StateMachine {
     fn apply_one(&mut self, state: &mut State, entry: &RaftEntry) -> io::Result<Applied> {
         let id = entry.log_id();
         let applied = match &entry.payload {
-            EntryPayload::Blank => Applied::Nothing,
-            EntryPayload::Normal(logged) if Mutant::TimeAtApply.is_active() => {
+            Payload::Blank => Applied::Nothing,
+            Payload::Normal(logged) if Mutant::TimeAtApply.is_active() => {
                 let now = std::time::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis();
                 let time = watchword_core::time::Timestamp(now as u64);
                 let command = logged.entry().command.clone();
                 state.apply(id.index, &watchword_core::Entry { time, command })
             }
-            EntryPayload::Normal(logged) => state.apply(id.index, logged.entry()),
-            EntryPayload::Membership(membership) => {
-                self.membership = StoredMembership::new(Some(id), membership.clone());
-                Applied::Nothing
+            Payload::Normal(logged) => state.apply(id.index, logged.entry()),
+            Payload::Sealed(_) if self.kind == NodeKind::Full => {
+                return Err(io::Error::other("this is the log of a witness, not of a full node"));
             }
+            Payload::Membership(_) | Payload::Sealed(_) => Applied::Nothing,
         };
+        if let Some(membership) = entry.payload.get_membership() {
+            self.membership = StoredMembership::new(Some(id), membership);
+        }
         check_feature_level(state)?;
         self.applied = Some(id);
         Ok(applied)
@@ -225,11 +240,20 @@ impl StateMachine {
         self.snapshot_slot.keep(meta, &data, &bytes).await?;
         // The old state is dropped after the lock is released, because dropping it takes long.
         let old = self.view.change(|current| std::mem::replace(current, state));
+        self.skip_to(meta);
+        drop(old);
+        Ok(())
+    }
+
+    /// Continues behind a snapshot.
+    fn skip_to(&mut self, meta: &SnapshotMeta) {
         self.applied = meta.last_log_id;
         self.membership = meta.last_membership.clone();
         self.view.announce(self.applied);
-        drop(old);
-        Ok(())
+    }
+
+    fn key_generation(&self) -> u64 {
+        self.view.look(|state| state.data_keys().generation)
     }
 }
 
@@ -240,7 +264,7 @@ async fn sync(archive: &Archive) -> io::Result<()> {
 }
 
 fn is_checkpoint(entry: &RaftEntry) -> bool {
-    matches!(&entry.payload, EntryPayload::Normal(logged) if logged.entry().command == Checkpoint.into())
+    matches!(&entry.payload, Payload::Normal(logged) if logged.entry().command == Checkpoint.into())
 }
 
 fn check_feature_level(state: &State) -> io::Result<()> {
@@ -265,14 +289,20 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     where
         S: Stream<Item = Result<EntryResponder<TypeConfig>, io::Error>> + Unpin + OptionalSend,
     {
-        let mut chunks = entries.try_ready_chunks(CHUNK);
+        let (mut chunks, generation) = (entries.try_ready_chunks(CHUNK), self.key_generation());
         loop {
             match chunks.try_next().await {
                 Ok(Some(chunk)) => self.apply_chunk(chunk)?,
-                Ok(None) => return Ok(()),
+                Ok(None) => break,
                 Err(TryReadyChunksError(_, error)) => return Err(error),
             }
         }
+        if self.key_generation() != generation {
+            // An empty group writes the commit mark. So no restart brings the earlier key back;
+            // `witness::keys` relies on that.
+            self.snapshot_slot.medium().append(Vec::new()).await?;
+        }
+        Ok(())
     }
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
@@ -285,6 +315,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             snapshot_slot: self.snapshot_slot.clone(),
             archive: self.archive.clone(),
             view: self.view.clone(),
+            kind: self.kind,
             latest: self.applied.map_or(0, |applied| applied.index).saturating_add(self.timeout),
         }
     }
@@ -294,7 +325,13 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         meta: &SnapshotMeta,
         snapshot: SnapshotData,
     ) -> Result<(), io::Error> {
-        self.install(meta, snapshot).await
+        if self.kind == NodeKind::Full {
+            return self.install(meta, snapshot).await;
+        }
+        let (_, record) = snapshot.stored()?;
+        self.snapshot_slot.make_current(record.clone()).await?;
+        self.skip_to(meta);
+        Ok(())
     }
 
     async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot>, io::Error> {
@@ -309,6 +346,7 @@ pub(crate) struct SnapshotBuilder {
     snapshot_slot: SnapshotSlot,
     archive: Archive,
     view: Arc<AppliedState>,
+    kind: NodeKind,
     /// After this entry, the node writes its snapshot even if it still sends the last one to peers.
     latest: u64,
 }
@@ -330,6 +368,11 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
     type SnapshotData = SnapshotData;
 
     async fn build_snapshot(&mut self) -> Result<Snapshot, io::Error> {
+        // A witness builds none. This is how openraft learns of one that it has received.
+        if self.kind == NodeKind::Witness {
+            let received = self.snapshot_slot.current();
+            return received.ok_or_else(|| io::Error::other("the witness has no snapshot"));
+        }
         self.wait_for_peers().await;
         let state = self.state.clone();
         let bytes = off_thread(move || state.encode()).await?;

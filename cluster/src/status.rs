@@ -113,6 +113,9 @@ impl Status {
             }
             None if self.unfit.is_some() => return self.unfit.clone(),
             None if self.leader.is_none() => return Some(self.with_unreachable_hint("no leader")),
+            None if self.leader.is_some_and(|leader| self.witnesses.contains(&leader)) => {
+                return Some(self.with_progress("the witness leads until a full node has its log"));
+            }
             None if self.in_contact => {
                 let lagging = self.lagging.as_deref().map(|reason| self.with_progress(reason));
                 return lagging.or_else(|| self.leader_out_of_reach());

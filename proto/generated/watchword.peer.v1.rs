@@ -19,6 +19,12 @@ pub struct Frame {
     /// In the transfer of a snapshot: one chunk of it, as it is.
     #[prost(bytes = "bytes", tag = "10")]
     pub chunk: ::prost::bytes::Bytes,
+    /// In a witness's answer to a survey: the index of the last entry in its snapshot, and the ids of the data keys
+    /// under which it holds something.
+    #[prost(uint64, tag = "20")]
+    pub sealed_snapshot: u64,
+    #[prost(fixed32, repeated, tag = "21")]
+    pub sealed_under: ::prost::alloc::vec::Vec<u32>,
     /// In the answer to a survey: whether the member is reached only over connections that it makes itself.
     #[prost(bool, tag = "50")]
     pub outbound_only: bool,
@@ -518,6 +524,31 @@ pub mod peer_client {
                 .insert(GrpcMethod::new("watchword.peer.v1.Peer", "OfferSnapshot"));
             self.inner.streaming(req, path, codec).await
         }
+        /// Sends a snapshot to a witness, or from one, in encrypted pieces. The member answers each message.
+        pub async fn sealed_snapshot(
+            &mut self,
+            request: impl tonic::IntoStreamingRequest<Message = super::Frame>,
+        ) -> std::result::Result<
+            tonic::Response<tonic::codec::Streaming<super::Frame>>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/watchword.peer.v1.Peer/SealedSnapshot",
+            );
+            let mut req = request.into_streaming_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("watchword.peer.v1.Peer", "SealedSnapshot"));
+            self.inner.streaming(req, path, codec).await
+        }
         /// Asks for a range of records of the history. The caller answers each message.
         pub async fn stream_history(
             &mut self,
@@ -669,6 +700,20 @@ pub mod peer_server {
             request: tonic::Request<tonic::Streaming<super::Frame>>,
         ) -> std::result::Result<
             tonic::Response<Self::OfferSnapshotStream>,
+            tonic::Status,
+        >;
+        /// Server streaming response type for the SealedSnapshot method.
+        type SealedSnapshotStream: tonic::codegen::tokio_stream::Stream<
+                Item = std::result::Result<super::Frame, tonic::Status>,
+            >
+            + std::marker::Send
+            + 'static;
+        /// Sends a snapshot to a witness, or from one, in encrypted pieces. The member answers each message.
+        async fn sealed_snapshot(
+            &self,
+            request: tonic::Request<tonic::Streaming<super::Frame>>,
+        ) -> std::result::Result<
+            tonic::Response<Self::SealedSnapshotStream>,
             tonic::Status,
         >;
         /// Server streaming response type for the StreamHistory method.
@@ -1400,6 +1445,50 @@ pub mod peer_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = OfferSnapshotSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.streaming(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/watchword.peer.v1.Peer/SealedSnapshot" => {
+                    #[allow(non_camel_case_types)]
+                    struct SealedSnapshotSvc<T: Peer>(pub Arc<T>);
+                    impl<T: Peer> tonic::server::StreamingService<super::Frame>
+                    for SealedSnapshotSvc<T> {
+                        type Response = super::Frame;
+                        type ResponseStream = T::SealedSnapshotStream;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::ResponseStream>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<tonic::Streaming<super::Frame>>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Peer>::sealed_snapshot(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = SealedSnapshotSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

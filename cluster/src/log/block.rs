@@ -7,16 +7,18 @@
 //!
 //! All numbers are little endian. The checksum covers everything after it. Indexes within a block
 //! are consecutive. The content of a command comes from [`EncodedCommand::bytes`], that of a membership is
-//! its encoding, and a blank entry has none.
+//! its encoding, and a blank entry has none. That of a witness's entry is the encoding of its seal.
 
-use openraft::EntryPayload;
-use openraft::entry::RaftEntry as _;
+use openraft::entry::{RaftEntry as _, RaftPayload as _};
 use openraft::vote::RaftLeaderId;
+use serde::de::DeserializeOwned;
 use watchword_core::format::codec::{self, DecodeError, EncodeError};
+use watchword_core::sealed::KeyId;
 
 use crate::log::checksum;
 use crate::log::encoded_command::EncodedCommand;
-use crate::raft_types::{LogId, Membership, RaftEntry, StoredMembership};
+use crate::log::payload::Payload;
+use crate::raft_types::{LogId, RaftEntry, StoredMembership};
 
 /// The only layout so far.
 const FORMAT: u8 = 1;
@@ -24,12 +26,13 @@ const FORMAT: u8 = 1;
 const HEADER_BYTES: usize = 4 + 1 + 8 + 4;
 /// Bytes before the content of an entry.
 const FRAME_BYTES: usize = 1 + 8 + 8 + 4;
-/// Greatest memory for decoding a membership.
-const MEMBERSHIP_MEMORY_MAX: usize = 1024 * 1024;
+/// Greatest memory for decoding a membership or a seal.
+const CONTENT_MEMORY_MAX: usize = 1024 * 1024;
 
 const BLANK: u8 = 0;
 const COMMAND: u8 = 1;
 const MEMBERSHIP: u8 = 2;
+const SEALED: u8 = 3;
 
 /// A block is closed before it gets longer than this. An entry that is longer has its own block.
 ///
@@ -108,11 +111,12 @@ impl BlockWriter {
     fn push(&mut self, entry: &RaftEntry) -> Result<(), EncodeError> {
         let id = entry.log_id();
         match &entry.payload {
-            EntryPayload::Blank => self.frame(BLANK, id, &[]),
-            EntryPayload::Normal(logged) => self.frame(COMMAND, id, logged.bytes()),
-            EntryPayload::Membership(membership) => {
+            Payload::Blank => self.frame(BLANK, id, &[]),
+            Payload::Normal(logged) => self.frame(COMMAND, id, logged.bytes()),
+            Payload::Membership(membership) => {
                 self.frame(MEMBERSHIP, id, &codec::encode(membership)?);
             }
+            Payload::Sealed(sealed) => self.frame(SEALED, id, &codec::encode(sealed)?),
         }
         self.last = id;
         self.entries += 1;
@@ -153,9 +157,10 @@ impl Frame<'_> {
     pub(crate) fn entry(&self) -> Result<RaftEntry, BlockError> {
         let content = |source| BlockError::Content { index: self.id.index, source };
         let payload = match self.kind {
-            BLANK => EntryPayload::Blank,
-            COMMAND => EntryPayload::Normal(EncodedCommand::decode(self.content).map_err(content)?),
-            MEMBERSHIP => EntryPayload::Membership(self.decode_membership()?),
+            BLANK => Payload::Blank,
+            COMMAND => Payload::Normal(EncodedCommand::decode(self.content).map_err(content)?),
+            MEMBERSHIP => Payload::Membership(self.decode()?),
+            SEALED => Payload::Sealed(self.decode()?),
             kind => return Err(BlockError::UnknownKind { index: self.id.index, kind }),
         };
         Ok(RaftEntry::new(self.id, payload))
@@ -163,15 +168,20 @@ impl Frame<'_> {
 
     /// Returns the membership, if the entry has one.
     pub(crate) fn membership(&self) -> Result<Option<StoredMembership>, BlockError> {
-        if self.kind != MEMBERSHIP {
+        if ![MEMBERSHIP, SEALED].contains(&self.kind) {
             return Ok(None);
         }
-        let membership = self.decode_membership()?;
-        Ok(Some(StoredMembership::new(Some(self.id), membership)))
+        let membership = self.entry()?.payload.get_membership();
+        Ok(membership.map(|membership| StoredMembership::new(Some(self.id), membership)))
     }
 
-    fn decode_membership(&self) -> Result<Membership, BlockError> {
-        codec::decode::<Membership, MEMBERSHIP_MEMORY_MAX>(self.content)
+    /// Returns the data key under which the entry is sealed, if it is.
+    pub(crate) fn sealed_under(&self) -> Result<Option<KeyId>, BlockError> {
+        Ok(if self.kind == SEALED { self.entry()?.payload.sealed_under() } else { None })
+    }
+
+    fn decode<T: DeserializeOwned>(&self) -> Result<T, BlockError> {
+        codec::decode::<T, CONTENT_MEMORY_MAX>(self.content)
             .map_err(|source| BlockError::Content { index: self.id.index, source })
     }
 }
@@ -233,6 +243,7 @@ mod tests {
     use watchword_core::time::Timestamp;
 
     use super::*;
+    use crate::raft_types::Membership;
 
     fn command(index: u64, reason: &str) -> RaftEntry {
         let command = BlockUser {
@@ -244,7 +255,7 @@ mod tests {
         .into();
         let logged = EncodedCommand::new(Entry { time: Timestamp(1), command }, Format::OLDEST)
             .expect("encodes");
-        RaftEntry::new(log_id(3, 1, index), EntryPayload::Normal(logged))
+        RaftEntry::new(log_id(3, 1, index), Payload::Normal(logged))
     }
 
     fn block(entries: &[RaftEntry]) -> Vec<u8> {
@@ -259,8 +270,8 @@ mod tests {
     fn entries_survive_the_way_through_a_block() {
         let membership = Membership::new_with_defaults(vec![[1, 2].into()], []);
         let entries = [
-            RaftEntry::new(log_id(2, 9, 40), EntryPayload::Blank),
-            RaftEntry::new(log_id(3, 1, 41), EntryPayload::Membership(membership.clone())),
+            RaftEntry::new(log_id(2, 9, 40), Payload::Blank),
+            RaftEntry::new(log_id(3, 1, 41), Payload::Membership(membership.clone())),
             command(42, "lost the token"),
         ];
         let block = block(&entries);
@@ -270,8 +281,8 @@ mod tests {
         let found = frames[1].membership().expect("decodes").expect("is one");
         assert_eq!(found.membership(), &membership);
         assert!(frames[2].membership().expect("decodes").is_none());
-        let EntryPayload::Normal(read) = &read[2].payload else { panic!("a command") };
-        let EntryPayload::Normal(written) = &entries[2].payload else { panic!("a command") };
+        let Payload::Normal(read) = &read[2].payload else { panic!("a command") };
+        let Payload::Normal(written) = &entries[2].payload else { panic!("a command") };
         assert_eq!(read.entry(), written.entry());
     }
 

@@ -5,10 +5,10 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use openraft::EntryPayload;
 use openraft::entry::RaftEntry as _;
 use watchword_core::{Entry, State};
 
+use crate::log::payload::Payload;
 use crate::raft_types::{Membership, NodeId, RaftEntry};
 use crate::storage::{self, OpenError};
 
@@ -58,6 +58,8 @@ pub enum EntryContent {
     Command(Box<Entry>),
     /// The members of the cluster.
     Members(Members),
+    /// One of these, which a witness cannot read.
+    Sealed,
 }
 
 /// The members of the cluster.
@@ -123,9 +125,10 @@ fn dumped_entry(entry: RaftEntry) -> DumpedEntry {
         term: id.leader_id.term,
         leader: id.leader_id.node_id,
         content: match entry.payload {
-            EntryPayload::Blank => EntryContent::Nothing,
-            EntryPayload::Normal(logged) => EntryContent::Command(Box::new(logged.entry().clone())),
-            EntryPayload::Membership(membership) => EntryContent::Members(members(&membership)),
+            Payload::Blank => EntryContent::Nothing,
+            Payload::Normal(logged) => EntryContent::Command(Box::new(logged.entry().clone())),
+            Payload::Membership(membership) => EntryContent::Members(members(&membership)),
+            Payload::Sealed(_) => EntryContent::Sealed,
         },
     }
 }

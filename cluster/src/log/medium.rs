@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
+use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -13,6 +14,7 @@ use openraft::type_config::TypeConfigExt;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{SetOnce, mpsc, oneshot};
 use watchword_core::mutant::Mutant;
+use watchword_core::sealed::KeyId;
 
 use crate::blocking::off_thread;
 use crate::log::memory_disk::LogObserver;
@@ -141,6 +143,8 @@ pub(crate) struct RecoveredStore {
     pub(crate) snapshot: Option<SnapshotRecord>,
     /// The promises of the members to this node.
     pub(crate) promises: BTreeMap<NodeId, Marks>,
+    /// The data keys under which a witness's log has entries, each with the index of the last one.
+    pub(crate) sealed_under: BTreeMap<KeyId, u64>,
 }
 
 impl RecoveredStore {
@@ -280,6 +284,16 @@ impl Medium {
     pub(crate) async fn read_snapshot(&self, record: SnapshotRecord) -> io::Result<Vec<u8>> {
         let reader = self.reader.clone();
         off_thread(move || reader.snapshot(&record)).await?
+    }
+
+    /// Reads the pieces of a snapshot that have these `numbers`.
+    pub(crate) async fn read_chunks(
+        &self,
+        generation: u64,
+        numbers: Range<u32>,
+    ) -> io::Result<Vec<Vec<u8>>> {
+        let reader = self.reader.clone();
+        off_thread(move || reader.chunks(generation, numbers)).await?
     }
 
     /// Returns the reports of the writer.

@@ -11,13 +11,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use openraft::EntryPayload;
 use openraft::entry::RaftEntry as _;
 use watchword_core::format::codec;
 
 use crate::history;
 use crate::log::group_commit;
 use crate::log::medium::{Medium, RecoveredStore, StoreRequest};
+use crate::log::payload::Payload;
 use crate::log::write_hook::WriteHook;
 use crate::open::failed;
 use crate::raft_types::{NodeId, RaftEntry};
@@ -44,6 +44,8 @@ pub struct InspectedEntry {
     pub leader: (u64, NodeId),
     /// Its content, encoded.
     pub content: Vec<u8>,
+    /// Whether the content is sealed, as in the log of a witness.
+    pub is_sealed: bool,
 }
 
 impl MemoryDisk {
@@ -89,8 +91,9 @@ impl MemoryDisk {
                 let id = entry.log_id().leader_id;
                 (id.term, id.node_id)
             },
+            is_sealed: matches!(entry.payload, Payload::Sealed(_)),
             content: match &entry.payload {
-                EntryPayload::Normal(logged) => logged.bytes().to_vec(),
+                Payload::Normal(logged) => logged.bytes().to_vec(),
                 other => codec::encode(other).unwrap_or_default(),
             },
         };

@@ -8,6 +8,7 @@ pub(crate) mod encoded_command;
 pub(crate) mod group_commit;
 pub(crate) mod medium;
 pub(crate) mod memory_disk;
+pub(crate) mod payload;
 pub(crate) mod raft_log;
 pub(crate) mod sidecar;
 pub(crate) mod snapshot;

@@ -9,16 +9,17 @@
 //! committed. Any other node applies the entries up to the mark again, and learns the rest from the
 //! leader.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt::Debug;
 use std::io;
 use std::ops::{Bound, RangeBounds};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use watchword_core::mutant::Mutant;
+use watchword_core::sealed::KeyId;
 
 use openraft::entry::RaftEntry as _;
 use openraft::storage::{IOFlushed, RaftLogStorage};
-use openraft::{EntryPayload, LogState, OptionalSend, RaftLogReader};
+use openraft::{LogState, OptionalSend, RaftLogReader};
 
 use crate::log::medium::{Medium, RecoveredStore, StoreRequest};
 use crate::raft_types::{LogId, RaftEntry, TypeConfig, Vote};
@@ -50,6 +51,8 @@ struct LogCache {
     /// The newest entries, consecutive up to `last`.
     entries: VecDeque<RaftEntry>,
     bytes: usize,
+    /// The data keys under which a witness has entries, each with an index behind which it has none.
+    sealed_under: BTreeMap<KeyId, u64>,
 }
 
 impl LogStore {
@@ -64,19 +67,29 @@ impl LogStore {
             kept: start,
             entries: VecDeque::new(),
             bytes: 0,
+            sealed_under: recovered.sealed_under.clone(),
         };
         Self { medium, recent: Arc::new(Mutex::new(recent)) }
+    }
+
+    /// The data keys under which the log may have entries.
+    pub(crate) fn sealed_under(&self) -> BTreeSet<KeyId> {
+        let recent = self.recent();
+        let held = recent.sealed_under.iter().filter(|(_, last)| **last >= recent.start);
+        held.map(|(key, _)| *key).collect()
     }
 
     fn recent(&self) -> MutexGuard<'_, LogCache> {
         self.recent.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The entries of `from..to`, except those before `oldest`.
+    /// The entries of `from..to`, except those before `oldest`. The rest is left out once
+    /// `bytes_max` were read from the medium.
     async fn read(
         &self,
         (from, to): (u64, u64),
         oldest: impl Fn(&LogCache) -> u64,
+        bytes_max: usize,
     ) -> io::Result<Vec<RaftEntry>> {
         let (mut from, in_memory, hot) = {
             let recent = self.recent();
@@ -84,13 +97,17 @@ impl LogStore {
             let in_memory = recent.first().unwrap_or_else(|| recent.end()).min(to);
             (from, in_memory, recent.range(from, to))
         };
-        let mut entries = Vec::new();
+        let (mut entries, mut bytes) = (Vec::new(), 0);
         while from < in_memory {
+            if bytes >= bytes_max {
+                return Ok(entries);
+            }
             let more = self.medium.read(from, in_memory).await?;
             if more.first().map(|entry| entry.index()) != Some(from) {
                 return Err(io::Error::other(format!("entry {from} is missing from the log")));
             }
             from += more.len() as u64;
+            bytes += more.iter().map(size).sum::<usize>();
             entries.extend(more);
         }
         entries.extend(hot);
@@ -126,6 +143,7 @@ impl LogCache {
         }
         self.last = Some(entry.log_id());
         self.bytes += size(&entry);
+        self.sealed_under.extend(entry.payload.sealed_under().map(|key| (key, entry.index())));
         self.entries.push_back(entry);
     }
 
@@ -149,6 +167,8 @@ impl LogCache {
             }
         }
         self.last = self.last.min(after.max(self.purged));
+        let end = after.map_or(0, |after| after.index);
+        self.sealed_under.values_mut().for_each(|last| *last = end.min(*last));
     }
 
     fn purge(&mut self, upto: LogId) {
@@ -164,11 +184,7 @@ impl LogCache {
 }
 
 fn size(entry: &RaftEntry) -> usize {
-    let content = match &entry.payload {
-        EntryPayload::Normal(logged) => logged.bytes().len(),
-        EntryPayload::Blank | EntryPayload::Membership(_) => 0,
-    };
-    content + ENTRY_OVERHEAD
+    entry.payload.length() + ENTRY_OVERHEAD
 }
 
 impl RaftLogReader<TypeConfig> for LogStore {
@@ -186,7 +202,7 @@ impl RaftLogReader<TypeConfig> for LogStore {
             Bound::Excluded(&index) => index,
             Bound::Unbounded => u64::MAX,
         };
-        self.read((from, to), |recent| recent.start).await
+        self.read((from, to), |recent| recent.start, usize::MAX).await
     }
 
     async fn read_vote(&mut self) -> Result<Option<Vote>, io::Error> {
@@ -199,7 +215,7 @@ impl RaftLogReader<TypeConfig> for LogStore {
         end: u64,
     ) -> Result<Vec<RaftEntry>, io::Error> {
         let mut to = end.min(start.saturating_add((PAYLOAD_BYTES_MAX / ENTRY_OVERHEAD) as u64));
-        let mut entries = self.read((start, to), |recent| recent.kept).await?;
+        let mut entries = self.read((start, to), |recent| recent.kept, PAYLOAD_BYTES_MAX).await?;
         let mut bytes = 0;
         to = entries.len() as u64;
         for (position, entry) in (0..).zip(&entries) {

@@ -18,7 +18,7 @@ use crate::storage::CHUNK_BYTES;
 use crate::transfer::snapshot_hold::SnapshotHold;
 
 /// Pieces written in one step. A login may have to wait for one step.
-const CHUNKS_PER_REQUEST: usize = 64;
+pub(crate) const CHUNKS_PER_REQUEST: usize = 64;
 
 /// The content of a snapshot, as openraft hands it from one part of this crate to another.
 #[derive(Clone)]
@@ -35,6 +35,14 @@ impl SnapshotData {
         match self {
             Self::Stored(snapshot_slot, record) => snapshot_slot.read(record).await.map(Arc::from),
             Self::Received(bytes) => Ok(bytes.clone()),
+        }
+    }
+
+    /// Its slot and its record, if it is stored.
+    pub(crate) fn stored(&self) -> io::Result<(&SnapshotSlot, &SnapshotRecord)> {
+        match self {
+            Self::Stored(snapshot_slot, record) => Ok((snapshot_slot, record)),
+            Self::Received(_) => Err(io::Error::other("the snapshot is not in the store")),
         }
     }
 
@@ -90,13 +98,23 @@ impl SnapshotSlot {
         &self.hold
     }
 
-    /// The current snapshot.
-    pub(crate) fn current(&self) -> Option<Snapshot> {
-        let record = self.current.lock().unwrap_or_else(PoisonError::into_inner).clone()?;
-        Some(self.stored(record))
+    /// The medium that it is on.
+    pub(crate) fn medium(&self) -> &Medium {
+        &self.medium
     }
 
-    fn stored(&self, record: SnapshotRecord) -> Snapshot {
+    /// The current snapshot.
+    pub(crate) fn current(&self) -> Option<Snapshot> {
+        self.record().map(|record| self.stored(record))
+    }
+
+    /// The record of the current snapshot.
+    pub(crate) fn record(&self) -> Option<SnapshotRecord> {
+        self.current.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// The snapshot whose pieces are written as `record` says.
+    pub(crate) fn stored(&self, record: SnapshotRecord) -> Snapshot {
         let meta = record.meta.clone();
         Snapshot { meta, snapshot: SnapshotData::Stored(self.clone(), record) }
     }
@@ -146,6 +164,11 @@ impl SnapshotSlot {
             chunks,
             crc: crc32fast::hash(bytes),
         };
+        self.make_current(record).await
+    }
+
+    /// Makes a snapshot the current one, after all of its pieces are durable.
+    pub(crate) async fn make_current(&self, record: SnapshotRecord) -> io::Result<Snapshot> {
         let nobody_reads = self.reading.write().await;
         self.medium.call(|done| StoreRequest::PutSnapshot { record: record.clone(), done }).await?;
         drop(nobody_reads);

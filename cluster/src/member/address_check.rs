@@ -2,7 +2,7 @@
 //!
 //! A wrong address cuts one node off. Wrong addresses of a majority stop the cluster for good,
 //! because then nobody can correct the record. So each member that answers tries the address
-//! itself.
+//! itself. A witness does not: its word must not decide where a node is.
 
 use std::time::Duration;
 
@@ -101,7 +101,9 @@ impl Cluster {
         let me = self.inner.node_id;
         let metrics = self.inner.raft.metrics().borrow_watched().clone();
         let members = metrics.membership_config.membership();
-        let tries = |id: &NodeId| *id != node && (*id == me || self.inner.survey.hears(*id));
+        let tries = |id: &NodeId| {
+            *id != node && !self.is_witness(*id) && (*id == me || self.inner.survey.hears(*id))
+        };
         let tried: FuturesUnordered<_> = members
             .nodes()
             .filter(|(id, _)| tries(id))

@@ -7,7 +7,7 @@
 //!
 //! A node that must decide nothing never stands. A node that was taken out of service leaves
 //! elections to the others, and stands only when none of them leads. Otherwise the cluster would
-//! stop when its last nodes in service fail.
+//! stop when its last nodes in service fail. A witness stands only when no full node can win.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -92,6 +92,9 @@ impl ElectionTimer {
     fn stands(&self, cluster: &Cluster) -> bool {
         let is_last_resort =
             self.led_at.elapsed() >= cluster.timeouts().quorum_silence() * LAST_RESORT;
+        if cluster.runs_as_witness() {
+            return cluster.unfit().is_none() && cluster.witness_stands(is_last_resort);
+        }
         let is_drained = cluster.inner.drained.load(Ordering::Relaxed);
         cluster.unfit().is_none() && (!is_drained || is_last_resort)
     }

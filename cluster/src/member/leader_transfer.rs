@@ -92,7 +92,12 @@ impl Cluster {
     #[compiled_here]
     pub async fn drain(&self, drained: bool) -> Result<(), TransferError> {
         self.inner.drained.store(drained, Ordering::Relaxed);
-        if drained && self.status().role == Role::Leader && self.status().voters.len() > 1 {
+        // A witness that leads hands over by itself.
+        if drained
+            && !self.runs_as_witness()
+            && self.status().role == Role::Leader
+            && self.status().voters.len() > 1
+        {
             match self.transfer(None).await {
                 // Another node was elected meanwhile.
                 Ok(_) | Err(TransferError::NotLeader(_)) => {}

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 
+use openraft::BasicNode;
 use openraft::entry::RaftEntry as _;
-use openraft::{BasicNode, EntryPayload};
 use watchword_base::compiled_here;
 use watchword_core::command::Recover;
 use watchword_core::format::Format;
@@ -19,6 +19,7 @@ use crate::log::block::log_id;
 use crate::log::encoded_command::EncodedCommand;
 use crate::log::medium::{Medium, RecoveredStore, StoreRequest};
 use crate::log::memory_disk::MemoryDisk;
+use crate::log::payload::Payload;
 use crate::log::snapshot::SnapshotSlot;
 use crate::member::split_brain::RecoveryRecord;
 use crate::open::{create_store, failed, open_store};
@@ -102,10 +103,10 @@ async fn recover_alone(
         |offset: u64, payload| RaftEntry::new(log_id(term, node_id, last.index + offset), payload);
     let alone = Membership::from(BTreeMap::from([(node_id, address.clone())]));
     let entries = vec![
-        entry(1, EntryPayload::Membership(alone)),
+        entry(1, Payload::Membership(alone)),
         entry(
             2,
-            EntryPayload::Normal(
+            Payload::Normal(
                 EncodedCommand::new(command, Format::OLDEST).map_err(io::Error::other)?,
             ),
         ),

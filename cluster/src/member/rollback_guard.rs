@@ -128,12 +128,18 @@ impl PeerPromises {
 
 impl Cluster {
     /// Whether this node still remembers what `node` says that it has promised. If not, it says so
-    /// and stops.
+    /// and stops. If `node` is a witness, it only stops working with that one.
     pub(crate) fn keeps(&self, node: NodeId, promised: Option<Marks>) -> bool {
         let Some(promised) = promised.filter(|promised| !self.inner.given.knows(node, *promised))
         else {
             return true;
         };
+        if !self.inner.network.obeys(node) {
+            let problem = "a witness remembers a promise that this node does not know, so this node ignores it; \
+                replace this node if its data is an old copy, or else the witness";
+            drop(self.inner.network.boundary().refusal(node, problem, promised));
+            return false;
+        }
         let (me, found) = (self.inner.node_id, self.inner.given.at_start);
         self.inner.network.note_forgotten(format!(
             "the data of this node is outdated: it has acknowledged {promised} to node {node}, but started with {found}. If node {me} runs \

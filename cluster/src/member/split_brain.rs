@@ -8,13 +8,15 @@
 //! same epoch, the later one. It stops deciding, with all nodes that have joined it since.
 //!
 //! A node trusts only the answers from the addresses in its own record, not the claims of a caller.
-//! Otherwise somebody with the stolen key of a lost node could end the cluster.
+//! Otherwise somebody with the stolen key of a lost node could end the cluster. A witness never
+//! continues alone, whatever it says.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::StreamExt;
@@ -171,7 +173,8 @@ impl Cluster {
         let searched = self.inner.searched.load_full();
         let found = ask_all(network, transport, &others, &searched, false).await;
         found.into_iter().find_map(|RunningNode { node, address, answer }| {
-            let other = answer.ok().filter(|other| other.decides)?;
+            let other =
+                answer.ok().filter(|other| other.decides && !network.kinds().is_witness(node))?;
             let is_rival = other.epoch == network.epoch() && state.nodes().is_removed(node);
             let has_gone_on = is_rival || other.epoch > network.epoch();
             Some((node, network.visit(node, &address).filter(|_| has_gone_on)?))
@@ -247,7 +250,8 @@ pub async fn running_nodes(
     others: &[Member],
     searched: &[String],
 ) -> Vec<RunningNode> {
-    let network = Network::new(options, options.epoch, PeerPromises::new(BTreeMap::new()));
+    let network =
+        Network::new(options, options.epoch, PeerPromises::new(BTreeMap::new()), Arc::default());
     match &options.transport {
         Some(transport) => ask_all(&network, transport, others, searched, false).await,
         None => Vec::new(),
@@ -311,7 +315,11 @@ async fn ask(
         }
         _ => Err(status.message().to_owned()),
     });
-    Some(found(node, answer))
+    let believed = |other: RecoveryStatus| match network.obeys(node) {
+        true => other,
+        false => RecoveryStatus { epoch: network.epoch(), alone_since: None, ..other },
+    };
+    Some(found(node, answer.map(believed)))
 }
 
 #[cfg(test)]

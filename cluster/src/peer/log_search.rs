@@ -55,10 +55,10 @@ impl LogSearch {
 
 #[cfg(test)]
 mod tests {
-    use openraft::EntryPayload;
     use openraft::entry::RaftEntry as _;
 
     use super::*;
+    use crate::log::payload::Payload;
     use crate::raft_types::{RaftEntry, Vote};
 
     /// A probe with one entry behind the entry `before`.
@@ -66,7 +66,7 @@ mod tests {
         AppendEntriesRequest {
             vote: Vote::new_committed(2, 1),
             prev_log_id: Some(log_id(1, 1, before)),
-            entries: vec![RaftEntry::new(log_id(1, 1, before + 1), EntryPayload::Blank)],
+            entries: vec![RaftEntry::new(log_id(1, 1, before + 1), Payload::Blank)],
             leader_commit: None,
         }
     }

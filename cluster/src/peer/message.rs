@@ -20,13 +20,14 @@ use crate::peer::client::{self, AppendRequest};
 use crate::propose::{ProposeError, Proposed};
 use crate::raft_types::{NodeId, SnapshotMeta, TypeConfig, Vote};
 use crate::read::ReadError;
+use crate::transfer::sealed;
 use crate::transfer::snapshot_receiver::Step;
 
 /// Reads a message of one kind and encodes it again.
 type Reencoder = fn(&Frame) -> Option<Vec<u8>>;
 
 /// The kinds of messages between peers.
-const KINDS: [(&str, Reencoder); 24] = [
+const KINDS: [(&str, Reencoder); 26] = [
     ("entries", encoded_again::<AppendRequest>),
     ("answer to entries", encoded_again::<AppendEntriesResponse<TypeConfig>>),
     ("answer to a stream of entries", encoded_again::<StreamAppendResult<TypeConfig>>),
@@ -36,6 +37,8 @@ const KINDS: [(&str, Reencoder); 24] = [
     ("answer to a transfer", encoded_again::<TransferLeaderResponse<TypeConfig>>),
     ("description of a snapshot", encoded_again::<(Vote, SnapshotMeta, u64)>),
     ("step of a snapshot's transfer", encoded_again::<Step>),
+    ("step of a sealed snapshot's transfer", encoded_again::<sealed::Step>),
+    ("first piece that is lacking", encoded_again::<u32>),
     ("chunks that are lacking", encoded_again::<Vec<bool>>),
     ("answer to a snapshot", encoded_again::<SnapshotResponse<TypeConfig>>),
     ("proposals", encoded_again::<Vec<EncodedCommand>>),

@@ -4,26 +4,30 @@
 //! removed, but not before it is out of the membership: until then the cluster may need its vote to
 //! remove it. If a node knows of a later epoch than its own, it serves no other node: two nodes
 //! that were left behind must not continue to decide with each other.
+//!
+//! `witness::allow_list` has refused the calls that are not for witnesses, before they come here.
 
 use std::pin::Pin;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, OnceLock};
 
 use futures::{Stream, StreamExt};
-use openraft::raft::{TransferLeaderRequest, VoteRequest};
+use openraft::raft::{AppendEntriesRequest, TransferLeaderRequest, VoteRequest, VoteResponse};
 use tonic::{Request, Response, Status, Streaming};
 use watchword_core::history::Digest;
+use watchword_core::mutant::Mutant;
 use watchword_proto::Frame;
 use watchword_proto::peer_server::Peer;
 
 use crate::Cluster;
 use crate::blocking::off_thread;
-use crate::member::leader_contact::LeaderContact;
+use crate::log::block::log_id;
 use crate::member::rollback_guard;
 use crate::peer::client::{self, AppendRequest, frame, open};
 use crate::peer::transport::Caller;
-use crate::raft_types::{NodeId, TypeConfig};
-use crate::transfer::{Frames, archive, snapshot_receiver};
+use crate::raft_types::{LogId, NodeId, TypeConfig, Vote};
+use crate::transfer::{Frames, archive, sealed, snapshot_receiver, then_failure};
+use crate::witness::kind::NodeKind;
 
 /// The answers of this node in one call.
 type Answers = Pin<Box<dyn Stream<Item = Result<Frame, Status>> + Send>>;
@@ -49,16 +53,91 @@ const OUTDATED: &str = "the data of this node is outdated";
 impl PeerService {
     /// The member that calls.
     fn member<T>(&self, request: &Request<T>) -> Result<NodeId, Status> {
-        let Some(&Caller::Node(node)) = request.extensions().get::<Caller>() else {
-            return Err(Status::permission_denied("for members only"));
+        let (node, kind) = match request.extensions().get::<Caller>() {
+            Some(&Caller::Node(node)) => (node, NodeKind::Full),
+            Some(&Caller::Witness(node)) => (node, NodeKind::Witness),
+            Some(Caller::Token(_)) | None => {
+                return Err(Status::permission_denied("for members only"));
+            }
         };
         let theirs = client::epoch_of(request.metadata())
             .ok_or_else(|| Status::invalid_argument("the epoch is missing"))?;
+        self.check_epoch(node, kind, theirs)?;
         self.admit(node, theirs)?;
+        // Only now: in an earlier epoch, its id may have been that of another node.
+        let noted = self.0.inner.network.kinds().note(node, kind);
+        noted.map_err(|error| Status::permission_denied(error.to_string()))?;
         if !self.0.keeps(node, rollback_guard::reminded(request.metadata())) {
             return Err(Status::failed_precondition(OUTDATED));
         }
         Ok(node)
+    }
+
+    /// Refuses a later epoch that must not end this node: that of a witness, and on a witness that
+    /// of a stranger. A witness has no record that would tell it who was removed.
+    fn check_epoch(&self, node: NodeId, kind: NodeKind, theirs: u64) -> Result<(), Status> {
+        let network = &self.0.inner.network;
+        if theirs <= network.epoch() || Mutant::ObeyWitness.is_active() {
+            return Ok(());
+        }
+        if kind == NodeKind::Full && (!self.0.runs_as_witness() || self.0.is_member(node)) {
+            return Ok(());
+        }
+        Err(network.boundary().refusal(
+            node,
+            "a later epoch counts only from a full member",
+            theirs,
+        ))
+    }
+
+    /// Reads and checks the entries of `leader`, and notes what the message says of it.
+    fn entries(
+        &self,
+        leader: NodeId,
+        message: &Frame,
+    ) -> Result<AppendEntriesRequest<TypeConfig>, Status> {
+        let (network, contact) = (&self.0.inner.network, &self.0.inner.contact);
+        let AppendRequest { request, has_quorum } = open(message)?;
+        let request = network.boundary().incoming(leader, request)?;
+        if network.kinds().is_witness(leader) {
+            // It decides nothing, so nobody may forward to it, or wait for what it calls committed.
+            contact.note(leader, 0, false);
+        } else {
+            contact.note(leader, request.leader_commit.map_or(0, |id| id.index), has_quorum);
+        }
+        Ok(request)
+    }
+
+    /// Reads the request of the candidate `node`, if this node may consider it now.
+    async fn candidacy(
+        &self,
+        node: NodeId,
+        message: Frame,
+    ) -> Result<VoteRequest<TypeConfig>, Status> {
+        let mut request = open::<VoteRequest<TypeConfig>>(&message)?;
+        let is_own = request.vote == Vote::new(request.vote.leader_id.term, node);
+        if !is_own && self.0.inner.network.kinds().is_witness(node) {
+            return Err(Status::invalid_argument("a witness may stand only for itself"));
+        }
+        if Mutant::WitnessVotesBlindly.is_active() && self.0.runs_as_witness() {
+            request.last_log_id = Some(log_id(u64::MAX, 0, 0));
+        }
+        self.check_may_vote(&request).await?;
+        Ok(request)
+    }
+
+    /// Encodes the answer to the candidate `node`, whose log ends with `last`.
+    fn verdict(
+        &self,
+        node: NodeId,
+        last: Option<LogId>,
+        answer: &VoteResponse<TypeConfig>,
+    ) -> Result<Response<Frame>, Status> {
+        let is_full = !self.0.inner.network.kinds().is_witness(node);
+        if self.0.runs_as_witness() && is_full && answer.last_log_id > last {
+            self.0.note_refused(node);
+        }
+        frame(answer).map(Response::new)
     }
 
     /// The member that calls, and its messages. A transfer may take hours, so the member must be
@@ -114,14 +193,6 @@ impl PeerService {
     }
 }
 
-impl AppendRequest {
-    /// Notes what the message says of its sender.
-    fn note(&self, leader: NodeId, contact: &LeaderContact) {
-        let committed = self.request.leader_commit.map_or(0, |id| id.index);
-        contact.note(leader, committed, self.has_quorum);
-    }
-}
-
 fn stopped(error: impl ToString) -> Status {
     Status::unavailable(error.to_string())
 }
@@ -130,6 +201,7 @@ fn stopped(error: impl ToString) -> Status {
 impl Peer for PeerService {
     type AppendStream = Answers;
     type OfferSnapshotStream = Answers;
+    type SealedSnapshotStream = Answers;
     type StreamHistoryStream = Answers;
 
     async fn append(
@@ -142,18 +214,21 @@ impl Peer for PeerService {
         let epoch = self.0.inner.network.epoch();
         // All requests of a stream are made under one vote.
         let vote = Arc::new(OnceLock::new());
-        let asked = vote.clone();
+        let refusal = Arc::new(OnceLock::new());
+        let (asked, refused) = (vote.clone(), refusal.clone());
         let requests = request.into_inner().scan((), move |(), next| {
             let admitted = service.admit(node, epoch);
-            let append = admitted.and(next).and_then(|frame| open::<AppendRequest>(&frame));
+            let append = admitted.and(next).and_then(|frame| service.entries(node, &frame));
             match &append {
                 Ok(append) => {
-                    asked.get_or_init(|| append.request.vote);
-                    append.note(node, &service.0.inner.contact);
+                    asked.get_or_init(|| append.vote);
                 }
-                Err(error) => tracing::debug!(node, %error, "a stream of entries ended"),
+                Err(error) => {
+                    tracing::debug!(node, %error, "a stream of entries ended");
+                    refused.get_or_init(|| error.clone());
+                }
             }
-            futures::future::ready(append.ok().map(|append| append.request))
+            futures::future::ready(append.ok())
         });
         let answers = self.0.inner.raft.stream_append(Box::pin(requests));
         let cluster = self.0.clone();
@@ -164,40 +239,41 @@ impl Peer for PeerService {
             }
             frame(&answer)
         });
-        Ok(Response::new(Box::pin(answers)))
+        Ok(Response::new(then_failure(answers, refusal)))
     }
 
     async fn append_one(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         let node = self.member(&request)?;
-        let append = open::<AppendRequest>(request.get_ref())?;
-        append.note(node, &self.0.inner.contact);
-        let answer = self.0.inner.raft.append_entries(append.request).await.map_err(stopped)?;
+        let append = self.entries(node, request.get_ref())?;
+        let answer = self.0.inner.raft.append_entries(append).await.map_err(stopped)?;
         frame(&answer).map(Response::new)
     }
 
     async fn vote(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         let node = self.member(&request)?;
-        let request = open::<VoteRequest<TypeConfig>>(request.get_ref())?;
-        self.check_may_vote(&request).await?;
-        let vote = request.vote;
+        let request = self.candidacy(node, request.into_inner()).await?;
+        let (vote, last) = (request.vote, request.last_log_id);
         let answer = self.0.inner.raft.vote(request).await.map_err(stopped)?;
         if answer.vote_granted {
             self.0.inner.given.note(node, vote, None);
         }
-        frame(&answer).map(Response::new)
+        self.verdict(node, last, &answer)
     }
 
     async fn pre_vote(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
-        self.member(&request)?;
-        let request = open::<VoteRequest<TypeConfig>>(request.get_ref())?;
-        self.check_may_vote(&request).await?;
+        let node = self.member(&request)?;
+        let request = self.candidacy(node, request.into_inner()).await?;
+        let last = request.last_log_id;
         let answer = self.0.inner.raft.pre_vote(request).await.map_err(stopped)?;
-        frame(&answer).map(Response::new)
+        self.verdict(node, last, &answer)
     }
 
     async fn transfer_leader(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
-        self.member(&request)?;
+        let node = self.member(&request)?;
         let request = open::<TransferLeaderRequest<TypeConfig>>(request.get_ref())?;
+        if self.0.inner.network.kinds().is_witness(node) {
+            self.0.inner.network.boundary().check_leader(node, *request.from_leader())?;
+        }
         let answer = self.0.inner.raft.handle_transfer_leader(request).await.map_err(stopped)?;
         frame(&answer).map(Response::new)
     }
@@ -216,6 +292,14 @@ impl Peer for PeerService {
     ) -> Result<Response<Answers>, Status> {
         let (leader, steps) = self.transfer(request)?;
         Ok(Response::new(Box::pin(snapshot_receiver::receive(self.0.clone(), leader, steps))))
+    }
+
+    async fn sealed_snapshot(
+        &self,
+        request: Request<Streaming<Frame>>,
+    ) -> Result<Response<Answers>, Status> {
+        let (leader, steps) = self.transfer(request)?;
+        Ok(Response::new(Box::pin(sealed::receiver::receive(self.0.clone(), leader, steps))))
     }
 
     async fn propose(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
@@ -249,7 +333,8 @@ impl Peer for PeerService {
         };
         if let Some(theirs) = client::epoch_of(request.metadata()) {
             // If this node was left behind, `admit` records that. The answer is the same.
-            drop(self.admit(node, theirs));
+            let checked = self.check_epoch(node, NodeKind::Full, theirs);
+            drop(checked.and_then(|()| self.admit(node, theirs)));
         }
         if open::<bool>(request.get_ref())? && self.0.was_recovered_without(node) {
             self.0.check_split_brain(false).await;

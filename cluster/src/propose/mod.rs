@@ -45,6 +45,7 @@ use crate::log::encoded_command::EncodedCommand;
 use crate::log::medium::Medium;
 use crate::raft_types::{Instant, TypeConfig};
 use crate::timeouts::Timeouts;
+use crate::witness::HAS_NO_STATE;
 
 /// Greatest size of all proposals under way, in bytes: some 27,000 logins.
 const IN_FLIGHT_MAX: usize = 32 * 1024 * 1024;
@@ -272,6 +273,9 @@ impl Cluster {
     fn check_running(&self) -> Result<(), ProposeError> {
         if let Some(fault) = self.fault() {
             return Err(ProposeError::Stopped { reason: fault.to_owned() });
+        }
+        if self.runs_as_witness() {
+            return Err(ProposeError::Unfit { reason: HAS_NO_STATE.to_owned() });
         }
         match self.inner.survey.time() {
             // A node that has just started waits until it knows the time.

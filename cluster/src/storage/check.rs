@@ -70,6 +70,8 @@ fn scan_entry(frame: &Frame<'_>, recovered: &mut RecoveredStore) -> Result<(), S
     if let Some(found) = frame.membership().map_err(|error| Scan::Damaged(error.to_string()))? {
         recovered.membership = Some(found);
     }
+    let key = frame.sealed_under().map_err(|error| Scan::Damaged(error.to_string()))?;
+    recovered.sealed_under.extend(key.map(|key| (key, frame.id.index)));
     Ok(())
 }
 

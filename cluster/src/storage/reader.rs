@@ -1,6 +1,7 @@
 //! Reads the store at the same time as the writing thread, so that no read waits for a sync.
 
 use std::io;
+use std::ops::Range;
 use std::sync::{Arc, PoisonError, RwLock};
 
 use super::records::Records;
@@ -26,6 +27,11 @@ impl Reader {
     /// Returns a complete snapshot, after a check. Blocks.
     pub(crate) fn snapshot(&self, snapshot: &SnapshotRecord) -> io::Result<Vec<u8>> {
         self.read(|records| records.read_snapshot(snapshot))
+    }
+
+    /// Returns some pieces of a snapshot, after a check of each. Blocks.
+    pub(crate) fn chunks(&self, generation: u64, numbers: Range<u32>) -> io::Result<Vec<Vec<u8>>> {
+        self.read(|records| numbers.map(|number| records.read_chunk(generation, number)).collect())
     }
 
     /// Waits until all reads have ended, and allows no new ones, because the store will be closed.

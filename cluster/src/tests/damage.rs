@@ -25,7 +25,7 @@ fn everything(dir: &Path) -> Result<Everything, OpenError> {
     let mut entries = Vec::new();
     for entry in storage.reader().entries(from, u64::MAX).expect("was checked") {
         let bytes = match &entry.payload {
-            EntryPayload::Normal(logged) => logged.bytes().to_vec(),
+            Payload::Normal(logged) => logged.bytes().to_vec(),
             other => format!("{other:?}").into_bytes(),
         };
         entries.push((entry.log_id().to_string(), bytes));
@@ -255,7 +255,7 @@ fn the_longest_records_stay_in_the_database_file() {
         let logged = EncodedCommand::new(Entry { time: Timestamp(1), command }, Format::OLDEST)
             .expect("encodes");
         assert!(logged.bytes().len() > watchword_core::limits::ENTRY_BYTES_MAX - 64);
-        let entry = RaftEntry::new(log_id(1, 1, index), EntryPayload::Normal(logged));
+        let entry = RaftEntry::new(log_id(1, 1, index), Payload::Normal(logged));
         storage.append(&entry).expect("appended");
         block_on(storage.commit()).expect("durable");
         storage.put_chunk(1, index as u32, &vec![7; storage::CHUNK_BYTES]).expect("written");

@@ -29,7 +29,7 @@ async fn a_membership_of_two_halves_becomes_one() {
     let voters = BTreeSet::from([1]);
     let node = BTreeMap::from([(1, BasicNode::new("a:1"))]);
     let halves = Membership::new(vec![voters.clone(), voters.clone()], node).expect("valid");
-    cluster.inner.raft.append_membership(halves, EntryPayload::Blank, []).await.expect("appended");
+    cluster.inner.raft.append_membership(halves, Payload::Blank, []).await.expect("appended");
     assert_eq!(configs().len(), 2);
     let mut changes = cluster.inner.raft.metrics();
     let settled = tokio::time::timeout(Duration::from_secs(10), async {

@@ -26,7 +26,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use futures::executor::block_on;
-use openraft::EntryPayload;
 use openraft::entry::RaftEntry as _;
 use watchword_core::Entry;
 use watchword_core::format::Format;
@@ -37,6 +36,7 @@ use common::add_user;
 use crate::log::block::log_id;
 use crate::log::encoded_command::EncodedCommand;
 use crate::log::group_commit;
+use crate::log::payload::Payload;
 use crate::log::write_hook::WriteHook;
 use crate::raft_types::RaftEntry;
 use crate::storage::{self, OpenError};
@@ -47,7 +47,7 @@ fn entry(term: u64, index: u64) -> RaftEntry {
     let entry = Entry { time: Timestamp(index), command: add_user(index) };
     RaftEntry::new(
         log_id(term, 1, index),
-        EntryPayload::Normal(EncodedCommand::new(entry, Format::OLDEST).expect("encodes")),
+        Payload::Normal(EncodedCommand::new(entry, Format::OLDEST).expect("encodes")),
     )
 }
 

@@ -57,8 +57,7 @@ impl Cluster {
         let end = self.missing().filter(|missing| missing.contains(&from))?.end;
         let me = self.inner.node_id;
         let mut others: Vec<(NodeId, String)> = self.look(|state| {
-            let others =
-                state.nodes().present().filter(|(id, _)| *id != me && !except.contains(id));
+            let others = state.nodes().full().filter(|(id, _)| *id != me && !except.contains(id));
             others.map(|(id, node)| (id, node.address.to_string())).collect()
         });
         // The leader has the most to do.

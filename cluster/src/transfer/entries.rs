@@ -8,7 +8,6 @@
 use std::collections::VecDeque;
 
 use futures::{Stream, StreamExt};
-use openraft::EntryPayload;
 use openraft::entry::RaftEntry as _;
 use openraft::raft::AppendEntriesRequest;
 use openraft::type_config::TypeConfigExt;
@@ -75,7 +74,7 @@ impl<S: Stream<Item = Request> + Unpin> Pacer<S> {
         while bytes < limit
             && let Some(entry) = entries.pop_front()
         {
-            bytes += length(&entry);
+            bytes += ENTRY_OVERHEAD + entry.payload.length();
             request.entries.push(entry);
         }
         if !entries.is_empty() {
@@ -84,12 +83,5 @@ impl<S: Stream<Item = Request> + Unpin> Pacer<S> {
         }
         self.window.sent(bytes, TypeConfig::now());
         Some((request, self))
-    }
-}
-
-fn length(entry: &RaftEntry) -> usize {
-    match &entry.payload {
-        EntryPayload::Normal(command) => ENTRY_OVERHEAD + command.bytes().len(),
-        EntryPayload::Blank | EntryPayload::Membership(_) => ENTRY_OVERHEAD,
     }
 }

@@ -24,7 +24,7 @@ use crate::peer::client::{frame, open};
 use crate::raft_types::{NodeId, Snapshot, SnapshotMeta, TypeConfig, Vote};
 
 /// Longest snapshot that is taken in, in bytes.
-const BYTES_MAX: u64 = 8 * 1024 * 1024 * 1024;
+pub(super) const BYTES_MAX: u64 = 8 * 1024 * 1024 * 1024;
 
 /// The leader's messages, in their order.
 #[derive(Serialize, Deserialize)]
@@ -196,12 +196,14 @@ pub(crate) async fn receive_whole(
     frame(&answer)
 }
 
-fn begin(cluster: &Cluster, leader: NodeId, left: u64, total: u64) -> Attempt {
+/// Shows that a snapshot is arriving.
+pub(super) fn begin(cluster: &Cluster, leader: NodeId, left: u64, total: u64) -> Attempt {
     let (transfers, me) = (cluster.inner.network.transfers(), cluster.inner.node_id);
     transfers.begin(DataKind::Snapshot, (leader, me), left, Some(total))
 }
 
-async fn install(
+/// Hands a whole snapshot to Raft.
+pub(super) async fn install(
     cluster: &Cluster,
     vote: Vote,
     meta: SnapshotMeta,
@@ -221,7 +223,7 @@ pub(super) async fn spooled<T: Send + 'static>(
     off_thread(move || work(&cluster.inner.spool)).await
 }
 
-fn out_of_order() -> Status {
+pub(super) fn out_of_order() -> Status {
     Status::invalid_argument("the steps of the snapshot's transfer are out of order")
 }
 

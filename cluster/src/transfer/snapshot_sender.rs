@@ -157,7 +157,8 @@ async fn probe(mut peer: PeerHandle) -> Result<Frame, Status> {
     peer.survey(frame(&())?).await.map(Response::into_inner)
 }
 
-fn conclude<T>(attempt: Attempt, result: Result<T, Status>) -> Result<T, Status> {
+/// Ends `attempt` as its `result` says.
+pub(super) fn conclude<T>(attempt: Attempt, result: Result<T, Status>) -> Result<T, Status> {
     match &result {
         Ok(_) => attempt.finish(),
         Err(error) => attempt.fail(error),

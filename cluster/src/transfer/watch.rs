@@ -26,7 +26,7 @@ pub(crate) async fn keep(cluster: Cluster, hold: SnapshotHold) {
     while before.running_state.is_ok() {
         TypeConfig::sleep(PERIOD).await;
         let now = cluster.inner.raft.metrics().borrow_watched().clone();
-        follow_peers(&hold, &before, &now);
+        follow_peers(&cluster, &hold, &before, &now);
         log.look(&cluster, now.current_leader);
         drop_unneeded_snapshot(&cluster).await;
         if cluster.missing_history() == 0 {
@@ -37,13 +37,19 @@ pub(crate) async fn keep(cluster: Cluster, hold: SnapshotHold) {
 }
 
 /// On the leader: holds the next snapshot until the peers that got the last one have the log too.
-fn follow_peers(hold: &SnapshotHold, before: &Metrics, now: &Metrics) {
+fn follow_peers(cluster: &Cluster, hold: &SnapshotHold, before: &Metrics, now: &Metrics) {
     let matched =
         |metrics: &Metrics, peer: NodeId| metrics.replication.as_ref()?.get(&peer).copied();
+    let transfers = cluster.inner.network.transfers().list(cluster.inner.node_id);
+    let is_receiving = |peer: NodeId| {
+        transfers.iter().any(|it| it.kind == DataKind::Snapshot && it.to == peer && it.is_moving())
+    };
     for peer in hold.peers() {
         match matched(now, peer) {
             // This node leads no more, or the peer has left.
             None => hold.release(peer),
+            // A witness gets snapshots although it has the whole log.
+            Some(_) if is_receiving(peer) => {}
             Some(has) if has >= before.local_committed.max(now.snapshot) => hold.release(peer),
             has if has > matched(before, peer) => hold.renew(peer),
             Some(_) => {}

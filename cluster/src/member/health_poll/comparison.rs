@@ -1,12 +1,17 @@
 //! Compares this node's clock and state with those of the voters.
+//!
+//! The answer of a witness counts for the quorum, but its clock and its digests do not count.
 
 use std::sync::PoisonError;
 use std::sync::atomic::{AtomicU64, Ordering};
+
+use watchword_core::mutant::Mutant;
 
 use super::checkpoints::Digest;
 use super::{HealthPoll, ReceivedReport};
 use crate::raft_types::NodeId;
 use crate::time::clock_sync::RecordedTime;
+use crate::witness::kind::NodeKind;
 
 impl HealthPoll {
     /// Draws conclusions from the recent reports of the `others`, which are the voters except this
@@ -14,7 +19,7 @@ impl HealthPoll {
     /// it concludes nothing.
     pub(super) fn conclude(&self, others: &[NodeId], votes: bool, recorded: RecordedTime) -> bool {
         let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
-        let fresh: Vec<_> = others
+        let mut fresh: Vec<_> = others
             .iter()
             .filter_map(|id| heard.get(id).map(|heard| (*id, heard)))
             .filter(|(_, heard)| self.is_fresh(heard))
@@ -23,6 +28,11 @@ impl HealthPoll {
         if (fresh.len() + usize::from(votes)) * 2 <= voters {
             return false;
         }
+        let counts =
+            |id: &NodeId| !self.kinds.is_witness(*id) || Mutant::TrustWitnessClock.is_active();
+        fresh.retain(|(id, _)| counts(id));
+        let votes = votes && self.own_kind == NodeKind::Full;
+        let voters = others.iter().filter(|id| counts(id)).count() + usize::from(votes);
         let own = votes.then(|| self.time.distance(self.time.shown()));
         let distances = fresh.iter().map(|(_, heard)| heard.clock_distance_ms).chain(own);
         match median(distances.collect(), recorded.limit_ms) {

@@ -38,6 +38,8 @@ use crate::site::distance::Distances;
 use crate::status::Role;
 use crate::time::clock_sync::ClockSync;
 use crate::timeouts::Timeouts;
+use crate::witness::kind::{NodeKind, ProvedKinds};
+use crate::witness::store::Holdings;
 
 /// How long an answer counts, and how long the member that gave it counts as present: two rounds.
 /// Both grow by the round trips for which rounds wait.
@@ -106,6 +108,8 @@ pub(crate) struct HealthPoll {
     /// Whether this node knows the time.
     pub(crate) time: ClockSync,
     heard: Mutex<BTreeMap<NodeId, ReceivedReport>>,
+    own_kind: NodeKind,
+    kinds: ProvedKinds,
     timeouts: Timeouts,
     checkpoints: Arc<Checkpoints>,
     /// Whether another process answered for this node.
@@ -126,6 +130,8 @@ impl HealthPoll {
         Self {
             time: ClockSync::new(clock),
             heard: Mutex::default(),
+            own_kind: NodeKind::Full,
+            kinds: ProvedKinds::default(),
             timeouts,
             checkpoints,
             has_duplicate: AtomicBool::new(false),
@@ -134,6 +140,11 @@ impl HealthPoll {
             differs_at: AtomicU64::new(0),
             is_alone_at: AtomicU64::new(0),
         }
+    }
+
+    /// The same, with the kinds of this node and of the others.
+    pub(crate) fn with_kinds(self, own_kind: NodeKind, kinds: ProvedKinds) -> Self {
+        Self { own_kind, kinds, ..self }
     }
 
     /// The time, if this node may decide something by it and on its state.
@@ -149,7 +160,8 @@ impl HealthPoll {
         if self.has_duplicate.load(Ordering::Relaxed) {
             return Err("another process runs as this node; stop one of them".to_owned());
         }
-        self.time.time()
+        // A witness decides nothing by its clock, so a wrong one must not keep it from its work.
+        if self.own_kind == NodeKind::Witness { Ok(self.time.shown()) } else { self.time.time() }
     }
 
     /// Whether a quorum has answered this node since it was started.
@@ -200,6 +212,13 @@ impl HealthPoll {
 
     fn is_fresh(&self, heard: &ReceivedReport) -> bool {
         heard.at.elapsed() < self.timeouts.for_any(FRESH, 6)
+    }
+
+    /// What the witness `id` holds, if it has said so recently, at `since` or later.
+    pub(crate) fn holdings_since(&self, id: NodeId, since: Instant) -> Option<Holdings> {
+        let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        let heard = heard.get(&id).filter(|heard| heard.at >= since && self.is_fresh(heard))?;
+        Some(heard.addition.holdings.clone())
     }
 
     /// Index of the last entry that `id` has reported as applied.

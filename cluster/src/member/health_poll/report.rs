@@ -11,6 +11,7 @@ use crate::peer::client;
 use crate::raft_types::NodeId;
 use crate::site::distance::Distances;
 use crate::status::Role;
+use crate::witness::store::{Holdings, SealedStore};
 
 /// The report of a member about itself.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -21,7 +22,7 @@ pub(crate) struct HealthReport {
     /// Whether it would lead.
     pub(crate) stands: bool,
     pub(super) term: u64,
-    pub(super) applied: u64,
+    pub(crate) applied: u64,
     pub(super) clock: Timestamp,
     /// Index and digest of the state at the latest checkpoints.
     pub(super) checkpoints: Vec<(u64, Digest)>,
@@ -40,6 +41,8 @@ pub(super) struct ReportExtension {
     pub(super) drained: bool,
     /// Why it does not reach this node; empty if it does.
     pub(super) unreached: String,
+    /// What it holds, if it is a witness.
+    pub(super) holdings: Holdings,
     /// Whether it can only connect outwards.
     pub(super) outbound_only: bool,
     pub(super) distances: Distances,
@@ -50,6 +53,7 @@ impl ReportExtension {
     pub(super) fn read(answer: Frame) -> Self {
         Self {
             distances: Distances::read(&answer),
+            holdings: Holdings::read(&answer),
             // The first release does not send its feature level.
             feature_level: answer.feature_level.max(Format::OLDEST.level()),
             not_ready: answer.not_ready,
@@ -73,15 +77,20 @@ impl Cluster {
             term: status.term,
             applied: status.applied.unwrap_or(0),
             clock: self.inner.survey.time.shown(),
-            checkpoints: self.inner.survey.checkpoints.latest(),
+            checkpoints: match self.inner.network.kinds().is_witness(asker) {
+                true => Vec::new(),
+                false => self.inner.survey.checkpoints.latest(),
+            },
         };
+        let holdings = self.inner.sealed_store.as_ref().map(SealedStore::holdings);
+        let frame = holdings.unwrap_or_default().write(client::frame(&report)?);
         Ok(Frame {
             feature_level: FEATURE_LEVEL,
             not_ready: Some(status.unready().unwrap_or_default()),
             drained: status.drained,
             outbound_only: status.outbound_only,
             unreached: self.inner.network.connection_error(asker).unwrap_or_default(),
-            ..self.own_distances(&status).write(client::frame(&report)?)
+            ..self.own_distances(&status).write(frame)
         })
     }
 }

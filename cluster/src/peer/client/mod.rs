@@ -36,10 +36,12 @@ use crate::peer::reverse::ParkedConnections;
 use crate::peer::service::{LEFT_BEHIND, REMOVED, REMOVED_FOR_GOOD};
 use crate::peer::transport::Transport;
 use crate::raft_types::{NodeId, TypeConfig};
+use crate::state_machine::AppliedState;
 use crate::storage;
 use crate::timeouts::Timeouts;
 use crate::transfer::progress::Transfers;
 use crate::witness::allow_list::CheckedChannel;
+use crate::witness::boundary::Boundary;
 use crate::witness::kind::{NodeKind, ProvedKinds};
 use connector::{ConnectionErrors, Connector};
 
@@ -80,6 +82,7 @@ pub(crate) struct Network {
     me: NodeId,
     own_kind: NodeKind,
     kinds: ProvedKinds,
+    boundary: Arc<Boundary>,
     peers: Arc<Mutex<BTreeMap<(NodeId, Lane), KnownPeer>>>,
     /// The addresses of the members, from the latest membership.
     addresses: Arc<Mutex<BTreeMap<NodeId, String>>>,
@@ -156,12 +159,19 @@ struct KnownPeer {
 
 impl Network {
     /// Connections by the transport; without one, no peer can be reached.
-    pub(crate) fn new(options: &Options, epoch: u64, promises: PeerPromises) -> Self {
+    pub(crate) fn new(
+        options: &Options,
+        epoch: u64,
+        promises: PeerPromises,
+        view: Arc<AppliedState>,
+    ) -> Self {
+        let kinds = options.transport.as_ref().map(Transport::kinds).cloned().unwrap_or_default();
         Self {
             transport: options.transport.clone(),
             me: options.node_id,
-            own_kind: if options.is_witness { NodeKind::Witness } else { NodeKind::Full },
-            kinds: options.transport.as_ref().map(Transport::kinds).cloned().unwrap_or_default(),
+            own_kind: options.kind(),
+            boundary: Arc::new(Boundary::new(options, epoch, kinds.clone(), view)),
+            kinds,
             peers: Arc::default(),
             addresses: Arc::default(),
             found: DiscoveredAddresses::default(),
@@ -189,6 +199,11 @@ impl Network {
     /// Returns the kinds that the other nodes have proved.
     pub(crate) fn kinds(&self) -> &ProvedKinds {
         &self.kinds
+    }
+
+    /// Returns what seals and opens data for witnesses.
+    pub(crate) fn boundary(&self) -> &Boundary {
+        &self.boundary
     }
 
     /// Whether `node` may end this node for good, by saying that it was removed, was left behind or
@@ -307,13 +322,17 @@ impl Network {
 
     /// Checks whether a refusal of `node` says that this node was removed.
     pub(crate) fn note(&self, node: NodeId, status: &Status) {
-        if status.code() == Code::PermissionDenied
-            && status.message() == REMOVED
-            && self.obeys(node)
-        {
-            self.note_epoch(epoch_of(status.metadata()).unwrap_or(0));
-            self.note_removed();
+        if status.code() != Code::PermissionDenied || status.message() != REMOVED {
+            return;
         }
+        let theirs = epoch_of(status.metadata()).unwrap_or(0);
+        if !self.obeys(node) {
+            let problem =
+                "a witness says that this node was removed, which counts only from a full node";
+            return drop(self.boundary.refusal(node, problem, format!("epoch {theirs}")));
+        }
+        self.note_epoch(theirs);
+        self.note_removed();
     }
 
     /// Notes, for ever, that this node was removed.

@@ -27,8 +27,9 @@ use crate::member::leader_quorum::Quorum;
 use crate::peer::heartbeat;
 use crate::peer::log_search::{self, LogSearch};
 use crate::raft_types::{NodeId, Snapshot, TypeConfig, Vote};
-use crate::transfer::entries;
 use crate::transfer::snapshot_sender::SnapshotSender;
+use crate::transfer::{entries, sealed, then_failure};
+use crate::witness::kind::NodeKind;
 
 impl Network {
     /// A short cut to the end of the log of `node`, if there is one and it saves time.
@@ -37,9 +38,22 @@ impl Network {
         self.survey.get()?.applied_by(node).filter(|_| is_far).map(LogSearch::new)
     }
 
-    fn append(&self, request: AppendEntriesRequest<TypeConfig>) -> AppendRequest {
+    /// The message that brings `request` to `target`. With entries, this fails until there has been
+    /// a connection: only the certificate of `target` says whether they must be sealed.
+    fn append(
+        &self,
+        target: NodeId,
+        request: AppendEntriesRequest<TypeConfig>,
+    ) -> Result<AppendRequest, Status> {
         let has_quorum = self.quorum.get().is_some_and(Quorum::stands);
-        AppendRequest { request, has_quorum }
+        Ok(AppendRequest { request: self.boundary.outgoing(target, request)?, has_quorum })
+    }
+
+    /// Whether `node` votes.
+    fn is_voter(&self, node: NodeId) -> bool {
+        self.quorum.get().is_some_and(|quorum| {
+            quorum.look(|metrics| metrics.membership_config.voter_ids().any(|id| id == node))
+        })
     }
 }
 
@@ -115,8 +129,9 @@ impl RaftPeer {
         input: impl Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin + 'static,
     ) -> Result<Answers, RPCError<TypeConfig>> {
         let mut client = self.client(Lane::Urgent)?;
-        // An entry that cannot be encoded ends the stream, and openraft begins another.
-        let network = self.network.clone();
+        // An entry that cannot be sealed or encoded ends the stream; openraft pauses and tries again.
+        let unsent = Arc::new(OnceLock::new());
+        let (network, target, failure) = (self.network.clone(), self.target, unsent.clone());
         // All requests of a stream are made under one vote.
         let vote = Arc::new(OnceLock::new());
         let sent = vote.clone();
@@ -124,7 +139,8 @@ impl RaftPeer {
         let frames = input
             .map(move |request| {
                 sent.get_or_init(|| request.vote);
-                frame(&network.append(request))
+                let encoded = network.append(target, request).and_then(|append| frame(&append));
+                encoded.map_err(|status| drop(failure.set(status)))
             })
             .take_while(|frame| futures::future::ready(frame.is_ok()))
             .filter_map(|frame| futures::future::ready(frame.ok()));
@@ -136,8 +152,8 @@ impl RaftPeer {
                 return Err(self.failed(status));
             }
         };
-        let answers = answers.into_inner();
-        let (network, target) = (self.network.clone(), self.target);
+        let answers = then_failure(answers.into_inner(), unsent);
+        let network = self.network.clone();
         // Nothing may be read from a stream after its first error: it gives errors for ever.
         let answers = answers.scan(false, move |is_over, answer| {
             answered.note();
@@ -156,6 +172,10 @@ impl RaftPeer {
     }
 
     fn client(&self, lane: Lane) -> Result<PeerHandle, Unreachable<TypeConfig>> {
+        // A witness leads only until a voter has its log. Learners would cost it time and memory.
+        if self.network.own_kind == NodeKind::Witness && !self.network.is_voter(self.target) {
+            return Err(Unreachable::new(&io::Error::other("a witness calls only voters")));
+        }
         // openraft keeps using the address that a member had when it came.
         let addresses = self.network.addresses.lock().unwrap_or_else(PoisonError::into_inner);
         let address = addresses.get(&self.target).unwrap_or(&self.address);
@@ -221,7 +241,8 @@ impl RaftNetworkV2<TypeConfig> for RaftPeer {
         message: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
-        let message = self.network.append(message);
+        let message =
+            self.network.append(self.target, message).map_err(|status| self.failed(status))?;
         call!(self, append_one, &message, option, AppendEntries)
     }
 
@@ -287,8 +308,12 @@ impl RaftNetworkV2<TypeConfig> for RaftPeer {
         _: RPCOption,
     ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
         let (ends, transfers) = ((self.network.me, self.target), self.network.transfers.clone());
-        let sent =
-            SnapshotSender { ends, vote, snapshot, transfers }.send(self.client(Lane::Bulk)?);
+        let (network, peer) = (&self.network, self.client(Lane::Bulk)?);
+        let sent = if network.own_kind == NodeKind::Witness || network.kinds.is_witness(ends.1) {
+            sealed::sender::Sender { network, ends, vote, snapshot }.send(peer).boxed()
+        } else {
+            SnapshotSender { ends, vote, snapshot, transfers }.send(peer).boxed()
+        };
         tokio::select! {
             biased;
             closed = cancel => Err(StreamingError::Closed(closed)),

@@ -92,6 +92,7 @@ fn print_text(dump: &Dump) -> Done {
     for entry in &dump.entries {
         let content = match &entry.content {
             EntryContent::Nothing => "begin of term".to_owned(),
+            EntryContent::Sealed => "encrypted".to_owned(),
             EntryContent::Members(members) => format!("members {}", describe(members)),
             EntryContent::Command(entry) => format!("{} {:?}", rfc3339(entry.time), entry.command),
         };
@@ -117,7 +118,7 @@ fn print_json(dump: &Dump) -> Done {
     }
     for entry in &dump.entries {
         let content = match &entry.content {
-            EntryContent::Nothing => json!(null),
+            EntryContent::Nothing | EntryContent::Sealed => json!(null),
             EntryContent::Members(members) => json!({"members": members.voters}),
             EntryContent::Command(entry) => serde_json::to_value(entry.described())?,
         };
