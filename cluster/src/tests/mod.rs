@@ -20,6 +20,7 @@ mod pki;
 mod slow_link;
 mod snapshot;
 mod transfer;
+mod witness;
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -24,8 +24,13 @@ impl Pki {
 
     /// Credentials of `node`, for a key of its own.
     pub(crate) fn credentials(&self, cluster: ClusterId, node: u64) -> Credentials {
+        self.certify(cluster, node, node_name(cluster, node))
+    }
+
+    /// The same, with this `name` in the certificate.
+    pub(crate) fn certify(&self, cluster: ClusterId, node: u64, name: String) -> Credentials {
         let key = KeyPair::generate().expect("a key");
-        let params = CertificateParams::new([node_name(cluster, node)]).expect("a name");
+        let params = CertificateParams::new([name]).expect("a name");
         let certificate = params.signed_by(&key, &self.issuer).expect("signed");
         Credentials {
             cluster,
