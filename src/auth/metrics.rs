@@ -1,6 +1,7 @@
 //! The metrics of logins.
 
 use metrics::{Counter, counter, describe_counter};
+use watchword_base::balancer::HeaderProblem;
 use watchword_core::command::Decision;
 use watchword_core::login::attempt::{Acceptance, Verdict};
 
@@ -14,6 +15,9 @@ pub(crate) const COMPARISONS: &str = "watchword_password_comparisons_total";
 pub(crate) const LOOKUP_BINDS: &str = "watchword_ldap_lookup_binds_total";
 /// Logins that programs have tried to redeem, by `result`.
 const REDEMPTIONS: &str = "watchword_redemptions_total";
+/// Connections and datagrams that were refused for their PROXY protocol header, by `section` and
+/// `cause`.
+const PROXY_PROTOCOL_ERRORS: &str = "watchword_proxy_protocol_errors_total";
 
 /// Describes the metrics to the recorder of the process.
 pub fn describe() {
@@ -21,6 +25,11 @@ pub fn describe() {
     describe_counter!(COMPARISONS, "Passwords compared with a hash, also with nobody's.");
     describe_counter!(LOOKUP_BINDS, "Binds of lookup accounts, by client and verdict.");
     describe_counter!(REDEMPTIONS, "Logins that programs have tried to redeem, by result.");
+    describe_counter!(PROXY_PROTOCOL_ERRORS, "Missing, malformed and unexpected PROXY headers.");
+}
+
+pub(crate) fn count_header_problem(HeaderProblem { section, fault, .. }: HeaderProblem) {
+    counter!(PROXY_PROTOCOL_ERRORS, "section" => section, "cause" => fault.name()).increment(1);
 }
 
 /// Counts a login that a program has tried to redeem.

@@ -9,7 +9,11 @@ use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use watchword_base::balancer::{BalancerRanges, Balancers, HeaderProblem};
 use watchword_base::clock;
+
+use crate::Logins;
+use crate::metrics::count_header_problem;
 
 /// How long an error is remembered after it was last seen.
 const LIFETIME: Duration = Duration::from_secs(10 * 60);
@@ -37,6 +41,20 @@ pub enum RecentError {
     WrongPlugInKey(IpAddr),
     /// A plug-in at this address has the key of a client that does not cover the address.
     MisplacedPlugIn(IpAddr),
+    /// A load balancer and the node's file do not agree on the PROXY protocol.
+    ProxyHeader(HeaderProblem),
+}
+
+impl Logins {
+    /// The load balancers that `section` of the node's file lists. Their problems are counted, and
+    /// recorded as recent errors.
+    pub fn balancers(&self, section: &'static str, ranges: &BalancerRanges) -> Balancers {
+        let logins = self.clone();
+        Balancers::new(section, ranges).observed_by(move |problem| {
+            count_header_problem(problem);
+            logins.recent_errors.record(RecentError::ProxyHeader(problem));
+        })
+    }
 }
 
 /// The errors of one node, each with the time at which it was last seen.

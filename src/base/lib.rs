@@ -5,6 +5,7 @@
 //! Only [`clock`] reads the operating system's clocks, and only [`random`] its generator.
 
 pub mod accept_loop;
+pub mod balancer;
 pub mod ber;
 pub mod clock;
 pub mod connect;

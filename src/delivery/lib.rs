@@ -54,11 +54,11 @@ pub use sip::g711::mu as in_mu_law;
 pub use sip::{CallError, CallEvent};
 pub use sms_report::{SmsEvent, SmsReport};
 pub use speech::{Sound, twiml};
-use tokio::net::TcpStream;
 use tokio::sync::{Semaphore, mpsc};
 use tokio_rustls::server::TlsStream;
 pub use url::{HttpUrl, UrlError};
 pub use voice::sign as sign_form;
+use watchword_base::balancer::Connection;
 use watchword_base::compiled_here;
 use watchword_core::directory::Trust;
 use watchword_core::id::ProviderId;
@@ -252,7 +252,7 @@ impl Deliveries {
     /// When no provider names the host, or the connection fails.
     pub async fn attach(
         &self,
-        host: TlsStream<TcpStream>,
+        host: TlsStream<Connection>,
         is_known: impl Fn(&[u8; 32]) -> bool,
     ) -> Result<(), RelayError> {
         self.hosts.attach(host, is_known, &self.connectors.news).await

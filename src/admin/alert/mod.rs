@@ -117,6 +117,10 @@ impl Admin {
             RecentError::AmbiguousClient(from) => dropped(from, "several applications share this address, and the requests do not show whose they are. Have the gateway send Message-Authenticator, or enter its NAS-Identifier."),
             RecentError::WrongPlugInKey(from) => dropped(from, "the path of the plug-in has no valid key."),
             RecentError::MisplacedPlugIn(from) => dropped(from, "the plug-in has the key of an application that does not have this address."),
+            RecentError::ProxyHeader(problem) => {
+                let subject = format!("{} {}", problem.section, problem.from);
+                AlertKind::Gateway.about(subject, format!("Node {node} refuses requests: {problem}."))
+            }
             RecentError::UnknownLdapClient(from) => {
                 let text = format!("Node {node} refuses LDAP requests from {from}: no LDAP application has this address.");
                 AlertKind::Gateway.about(format!("{LDAP_STRANGER}{from}"), text)

@@ -1,9 +1,9 @@
 //! Accepts the hosts through which this node reaches its providers.
 
-use tokio::net::TcpStream;
 use tokio::sync::mpsc;
 use tokio_rustls::server::TlsStream;
 use tokio_util::sync::CancellationToken;
+use watchword_base::balancer::Connection;
 use watchword_base::error_chain::chain;
 use watchword_base::{compiled_here, log_throttle};
 
@@ -14,7 +14,7 @@ impl Logins {
     #[compiled_here]
     pub async fn accept_delivery_hosts(
         self,
-        mut hosts: mpsc::Receiver<TlsStream<TcpStream>>,
+        mut hosts: mpsc::Receiver<TlsStream<Connection>>,
         stop: CancellationToken,
     ) {
         while let Some(Some(host)) = stop.run_until_cancelled(hosts.recv()).await {

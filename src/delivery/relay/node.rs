@@ -6,10 +6,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use data_encoding::HEXLOWER;
-use tokio::net::TcpStream;
 use tokio::sync::{Notify, mpsc};
 use tokio::time::timeout;
 use tokio_rustls::server::TlsStream;
+use watchword_base::balancer::Connection;
 use watchword_core::provider::Gateway;
 use watchword_core::user::device::Phone;
 
@@ -86,7 +86,7 @@ impl Hosts {
     /// Serves the connection of a host until it ends.
     pub(crate) async fn attach(
         &self,
-        stream: TlsStream<TcpStream>,
+        stream: TlsStream<Connection>,
         is_named: impl Fn(&Digest) -> bool,
         texts: &mpsc::Sender<SmsReport>,
     ) -> Result<(), RelayError> {

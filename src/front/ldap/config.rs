@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use serde::Deserialize;
+use watchword_base::balancer::BalancerRanges;
 use watchword_keys::certificate::CertificateFiles;
 
 /// `[ldap]`
@@ -22,6 +23,8 @@ pub struct LdapConfig {
     pub passphrase_file: Option<PathBuf>,
     /// How many connections all applications together may have.
     pub connections_max: usize,
+    /// Load balancers that name the sender with the PROXY protocol.
+    pub proxy_protocol_from: BalancerRanges,
 }
 
 impl Default for LdapConfig {
@@ -33,6 +36,7 @@ impl Default for LdapConfig {
             key_file: None,
             passphrase_file: None,
             connections_max: 16_384,
+            proxy_protocol_from: BalancerRanges::default(),
         }
     }
 }

@@ -1,8 +1,8 @@
 //! Accepts connections, and starts a session for each.
 //!
 //! Strangers and applications have separate limits, so no number of strangers costs an application
-//! a connection. Behind a load balancer all have its address. So a connection that has not bound
-//! makes room for a new one, and one that has bound stays.
+//! a connection. Behind a load balancer all may have its address. So a connection that has not
+//! bound makes room for a new one, and one that has bound stays.
 
 use std::collections::BTreeSet;
 use std::convert::Infallible;

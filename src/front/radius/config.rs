@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use serde::Deserialize;
+use watchword_base::balancer::BalancerRanges;
 use watchword_keys::certificate::CertificateFiles;
 
 /// `[radius]`
@@ -22,6 +23,8 @@ pub struct RadiusConfig {
     /// section 2.2.2).
     #[serde(with = "humantime_serde")]
     pub duplicate_window: Duration,
+    /// Load balancers that name the sender with the PROXY protocol.
+    pub proxy_protocol_from: BalancerRanges,
 }
 
 impl Default for RadiusConfig {
@@ -31,6 +34,7 @@ impl Default for RadiusConfig {
             accounting: vec![SocketAddr::from(([0, 0, 0, 0], 1813))],
             in_flight_max: 4_096,
             duplicate_window: Duration::from_secs(30),
+            proxy_protocol_from: BalancerRanges::default(),
         }
     }
 }
@@ -48,6 +52,9 @@ pub struct RadsecConfig {
     pub key_file: Option<PathBuf>,
     /// The passphrase of these files, if they are encrypted.
     pub passphrase_file: Option<PathBuf>,
+    /// Load balancers that name the sender with the PROXY protocol.
+    #[serde(default)]
+    pub proxy_protocol_from: BalancerRanges,
 }
 
 impl RadsecConfig {

@@ -7,6 +7,7 @@
 use std::net::IpAddr;
 
 use watchword_auth::RecentError;
+use watchword_base::balancer::HeaderFault;
 use watchword_radius::packet::PacketError;
 
 /// Why a packet gets no reply.
@@ -14,6 +15,8 @@ use watchword_radius::packet::PacketError;
 pub enum DropCause {
     /// It is no RADIUS packet.
     Malformed(PacketError),
+    /// Its PROXY protocol header is missing, malformed, or not a load balancer's.
+    ProxyHeader(HeaderFault),
     /// No client sends from this address.
     UnknownClient,
     /// Its client has other NAS-Identifiers.
@@ -54,6 +57,7 @@ impl DropCause {
     pub const fn name(self) -> &'static str {
         match self {
             Self::Malformed(error) => error.name(),
+            Self::ProxyHeader(fault) => fault.name(),
             Self::UnknownClient => "unknown_client",
             Self::UnknownNasIdentifier => "unknown_nas_identifier",
             Self::AmbiguousClient => "ambiguous_client",
@@ -81,8 +85,8 @@ impl DropCause {
         match self {
             Self::UnknownClient => Some(RecentError::UnknownClient(from)),
             Self::AmbiguousClient => Some(RecentError::AmbiguousClient(from)),
-            // The handler records this one, with the name.
-            Self::UnknownNasIdentifier => None,
+            // These are recorded where they arise, with more details.
+            Self::UnknownNasIdentifier | Self::ProxyHeader(_) => None,
             Self::BadRequestAuthenticator
             | Self::BadMessageAuthenticator
             | Self::SecretMismatch => Some(RecentError::WrongSecret(from)),

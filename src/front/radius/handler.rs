@@ -7,6 +7,8 @@
 //!              (malformed, unknown client, …)   or dropped (overload) NAS asks elsewhere
 //! ```
 //!
+//! A load balancer's PROXY protocol header is taken off first, and names the source.
+//!
 //! A packet over TLS takes the same way, but the connection says which client has sent it. In
 //! RADIUS/1.1 there are no copies (RFC 9765 section 4.2.2).
 //!
@@ -32,6 +34,7 @@ use super::translate::{BuildReplyError, build_reply, gateway_mark, read_request,
 use crate::RadiusConfig;
 use crate::metrics as names;
 use watchword_auth::{AccountingResult, Logins, Outcome, RecentError, Relayed};
+use watchword_base::balancer::{Datagram, DatagramSessions, HeaderFault};
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_base::log_throttle;
@@ -51,6 +54,7 @@ const WAITING_MAX: usize = 32_768;
 /// The RADIUS front's shared parts.
 pub struct RadiusHandler {
     logins: Logins,
+    sessions: DatagramSessions,
     clients: ClientTable,
     duplicates: DuplicateCache,
     /// Each request under way holds a copy of this, so its count is the number of requests.
@@ -128,6 +132,9 @@ impl RadiusHandler {
     pub fn new(logins: Logins, keys: Arc<Keyring>, config: &RadiusConfig) -> Self {
         let keep_ms = u64::try_from(config.duplicate_window.as_millis()).unwrap_or(u64::MAX);
         Self {
+            sessions: DatagramSessions::new(
+                logins.balancers("radius", &config.proxy_protocol_from),
+            ),
             logins,
             clients: ClientTable::new(keys),
             duplicates: DuplicateCache::new(CacheLimits { keep_ms, ..CacheLimits::default() }),
@@ -151,22 +158,54 @@ impl RadiusHandler {
         self.in_flight_max.store(most, Ordering::Relaxed);
     }
 
-    /// Takes in one datagram that arrived from `source` at `endpoint`.
-    pub fn receive(&self, datagram: &[u8], source: SocketAddr, endpoint: Endpoint) -> Disposition {
+    /// Takes in one datagram that arrived from `peer` at `endpoint`. The reply goes to `peer`, also
+    /// if that is a load balancer.
+    pub fn receive(&self, datagram: &[u8], peer: SocketAddr, endpoint: Endpoint) -> Disposition {
         self.counters.requests.increment(1);
-        match self.try_receive(datagram, source, endpoint) {
-            Ok(received) => received,
-            Err(cause) => {
-                self.report_drop(cause, source);
-                Disposition::Dropped
+        let sent = match self.sessions.read(endpoint.number, peer, datagram, clock::monotonic()) {
+            Ok(Datagram::From(source, payload)) => Ok((source, payload)),
+            Ok(Datagram::OnlyHeader) => return Disposition::Dropped,
+            Ok(Datagram::NoHeader(named)) => {
+                self.source_without_header(datagram, peer, named).map(|source| (source, datagram))
             }
-        }
+            Err(fault) => Err(fault),
+        };
+        let (cause, source) = match sent {
+            Ok((source, payload)) => match self.try_receive(payload, source, peer, endpoint) {
+                Ok(received) => return received,
+                Err(cause) => (cause, source),
+            },
+            Err(fault) => {
+                self.sessions.balancers().report(peer.ip(), fault);
+                (DropCause::ProxyHeader(fault), peer)
+            }
+        };
+        self.report_drop(cause, source);
+        Disposition::Dropped
+    }
+
+    /// Who has sent a datagram that `balancer` has not given a header: the gateway that its session
+    /// has `named`, or the balancer itself if this is its health check. The check may come from a
+    /// port that a session has used before.
+    fn source_without_header(
+        &self,
+        datagram: &[u8],
+        balancer: SocketAddr,
+        named: Option<SocketAddr>,
+    ) -> Result<SocketAddr, HeaderFault> {
+        let status = Packet::parse(datagram).ok().filter(|it| it.code == Code::StatusServer);
+        let Some(status) = status else { return named.ok_or(HeaderFault::Missing) };
+        let is_own = self.find_client(&status, balancer).is_ok_and(|client| {
+            check_authentic(&status, &client, RadiusCapabilities::default).is_ok()
+        });
+        Ok(named.filter(|_| !is_own).unwrap_or(balancer))
     }
 
     fn try_receive(
         &self,
         datagram: &[u8],
         source: SocketAddr,
+        peer: SocketAddr,
         endpoint: Endpoint,
     ) -> Result<Disposition, DropCause> {
         let packet = Packet::parse(datagram)?;
@@ -182,7 +221,7 @@ impl RadiusHandler {
         if self.is_proxy_loop(&packet) {
             return Err(DropCause::ProxyLoop);
         }
-        self.admit(packet, client, source, proof, Some(endpoint.number))
+        self.admit(packet, client, source, proof, Some((endpoint.number, peer)))
     }
 
     fn find_client(
@@ -233,23 +272,26 @@ impl RadiusHandler {
         if self.is_proxy_loop(&packet) {
             return Err(DropCause::ProxyLoop);
         }
-        let listener = (!session.secret.is_of_version_1_1()).then_some(CONNECTIONS);
-        self.admit(packet, session.client.clone(), source, proof, listener)
+        let path = (!session.secret.is_of_version_1_1()).then_some((CONNECTIONS, source));
+        self.admit(packet, session.client.clone(), source, proof, path)
     }
 
-    /// Accepts an authentic request for processing, if it is no copy of one that came to the same
-    /// `listener`, the client's rate allows it, and there is room.
+    /// Accepts an authentic request for processing, if it is no copy of one that came by the same
+    /// `path`, the client's rate allows it, and there is room.
+    ///
+    /// The path is our socket and the other end. A copy from another port of a load balancer needs
+    /// its own reply, because the balancer may have closed the first port.
     fn admit(
         &self,
         packet: Packet<'_>,
         client: Arc<KnownClient>,
         source: SocketAddr,
         proof: SenderProof,
-        listener: Option<u16>,
+        path: Option<(u16, SocketAddr)>,
     ) -> Result<Disposition, DropCause> {
         let service = Service::of_code(packet.code).ok_or(DropCause::UnsupportedCode)?;
         let received = clock::monotonic();
-        let key = listener.map(|listener| RequestKey::new(listener, source, &packet));
+        let key = path.map(|(listener, peer)| RequestKey::new(listener, peer, &packet));
         let key = key.map(|key| key.of_gateway(client.id, source));
         let token = match key.map(|key| self.duplicates.begin(&key, clock::in_ms(received))) {
             None => None,

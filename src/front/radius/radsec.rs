@@ -16,13 +16,14 @@ use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::server::{NoServerSessionStorage, ServerConfig};
 use rustls::{CertificateError, DistinguishedName, OtherError, ProtocolVersion};
 use tokio::io::{BufReader, ReadHalf};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpListener;
 use tokio::sync::{Semaphore, mpsc};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use watchword_base::accept_loop::{IncomingConnection, accept_loop};
+use watchword_base::balancer::{BalancedListener, Balancers, Connection};
 use watchword_base::connect::listen;
 use watchword_base::connection_limit::ConnectionLimit;
 use watchword_base::error_chain::chain;
@@ -106,6 +107,7 @@ impl RadsecListener {
     pub async fn serve(
         self,
         handler: Arc<RadiusHandler>,
+        balancers: Balancers,
         stop: CancellationToken,
         tasks: TaskTracker,
     ) {
@@ -120,7 +122,7 @@ impl RadsecListener {
             stop: stop.clone(),
             tasks: tasks.clone(),
         });
-        let serve = |connection: IncomingConnection<TcpStream>| {
+        let serve = |connection: IncomingConnection<Connection>| {
             let (server, source) = (server.clone(), connection.source);
             tasks.spawn(async move {
                 if let Err(error) = server.serve(connection).await {
@@ -130,7 +132,8 @@ impl RadsecListener {
         };
         let limit = ConnectionLimit::new(HANDSHAKES_MAX);
         let lost = |error| report(None, &error);
-        accept_loop(self.listener, limit, stop.cancelled(), serve, lost).await;
+        let listener = BalancedListener::new(self.listener, balancers);
+        accept_loop(listener, limit, stop.cancelled(), serve, lost).await;
     }
 }
 
@@ -157,7 +160,7 @@ impl RadsecServer {
     /// Serves a connection from its handshake to its end.
     async fn serve(
         &self,
-        connection: IncomingConnection<TcpStream>,
+        connection: IncomingConnection<Connection>,
     ) -> Result<(), ConnectionError> {
         let IncomingConnection { stream, source, slot } = connection;
         let handshake = tokio::time::timeout(TIMEOUT, self.acceptor.accept(stream));
@@ -194,7 +197,7 @@ impl RadsecServer {
     async fn answer(
         &self,
         mut caller: RadsecPeer,
-        mut reader: BufReader<ReadHalf<TlsStream<TcpStream>>>,
+        mut reader: BufReader<ReadHalf<TlsStream<Connection>>>,
         replies: mpsc::Sender<Arc<[u8]>>,
     ) -> Result<(), ConnectionError> {
         // If too many replies wait, the client does not read them, and further ones are dropped.
@@ -231,7 +234,7 @@ struct RadsecPeer {
 }
 
 impl RadsecPeer {
-    fn new(tls: &TlsStream<TcpStream>, source: SocketAddr) -> Result<Self, ConnectionError> {
+    fn new(tls: &TlsStream<Connection>, source: SocketAddr) -> Result<Self, ConnectionError> {
         let (_, connection) = tls.get_ref();
         let secret = match connection.alpn_protocol() {
             Some(VERSION_1_1)

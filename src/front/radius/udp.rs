@@ -24,6 +24,7 @@ use tokio::io::Interest;
 use tokio::net::UdpSocket;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
+use watchword_base::balancer::header;
 use watchword_base::{compiled_here, log_throttle};
 use watchword_radius::packet::PACKET_BYTES_MAX;
 
@@ -31,6 +32,8 @@ use super::handler::{Disposition, Endpoint, RadiusHandler};
 
 /// Datagrams taken in a row before other tasks get a turn.
 const BURST: usize = 64;
+/// A packet, behind a load balancer's header.
+const DATAGRAM_BYTES_MAX: usize = header::BYTES_MAX + PACKET_BYTES_MAX;
 
 /// A bound socket that is not yet served.
 pub struct UdpListener {
@@ -165,13 +168,13 @@ struct DatagramPath {
 
 /// The memory into which a datagram is received.
 struct ReceiveBuffer {
-    datagram: [u8; PACKET_BYTES_MAX],
+    datagram: [u8; DATAGRAM_BYTES_MAX],
     control: Vec<u8>,
 }
 
 impl Default for ReceiveBuffer {
     fn default() -> Self {
-        Self { datagram: [0; PACKET_BYTES_MAX], control: cmsg_space!(in6_pktinfo) }
+        Self { datagram: [0; DATAGRAM_BYTES_MAX], control: cmsg_space!(in6_pktinfo) }
     }
 }
 

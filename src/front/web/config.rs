@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use ipnet::IpNet;
 use serde::{Deserialize, Deserializer, de};
 use watchword_auth::PagePorts;
+use watchword_base::balancer::BalancerRanges;
 use watchword_base::sender::{self, Proxies, ProxyHeader};
 use watchword_keys::certificate::CertificateFiles;
 
@@ -28,8 +29,8 @@ pub struct HttpsConfig {
     pub key_file: Option<PathBuf>,
     /// The passphrase of these files, if they are encrypted.
     pub passphrase_file: Option<PathBuf>,
-    /// How many connections one address may have at once. Behind a load balancer, all connections
-    /// have the same address.
+    /// How many connections one address may have at once. Behind a load balancer without the PROXY
+    /// protocol, all connections have the same address.
     #[serde(default = "HttpsConfig::connections_per_address")]
     pub connections_per_address: usize,
     /// Load balancers and proxies that name the sender of a request in a header. Nobody else is
@@ -38,6 +39,9 @@ pub struct HttpsConfig {
     pub proxies: Vec<IpNet>,
     /// The header that they write. `None`: either, and a request with both must name one sender.
     pub proxy_header: Option<ProxyHeader>,
+    /// Load balancers that name the sender with the PROXY protocol.
+    #[serde(default)]
+    pub proxy_protocol_from: BalancerRanges,
 }
 
 impl HttpsConfig {

@@ -28,16 +28,17 @@ use hyper_util::service::TowerToHyperService;
 use rustls::ServerConfig;
 use rustls::server::Acceptor;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::{TcpListener, TcpStream, UnixListener, UnixStream};
+use tokio::net::{TcpListener, UnixListener, UnixStream};
 use tokio::sync::mpsc;
 use tokio_rustls::LazyConfigAcceptor;
 use tokio_rustls::server::TlsStream;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use watchword_base::accept_loop::{AcceptError, IncomingConnection, Listener, accept_loop};
+use watchword_base::balancer::{BalancedListener, Connection};
 use watchword_base::connection_limit::{ConnectionLimit, ConnectionSlot};
 use watchword_base::error_chain::chain;
-use watchword_base::sender::{PlainHttp, Proxies};
+use watchword_base::sender::{PlainHttp, Proxies, Sender};
 use watchword_base::{compiled_here, log_throttle};
 use watchword_keys::certificate::{ServerCertificate, fingerprint, provider, tls_with_client_auth};
 
@@ -91,7 +92,7 @@ pub struct AlpnHandoff {
     /// The TLS configuration of its connections.
     pub tls: Arc<ServerConfig>,
     /// The receiver of its connections.
-    pub connections: mpsc::Sender<TlsStream<TcpStream>>,
+    pub connections: mpsc::Sender<TlsStream<Connection>>,
 }
 
 /// The SHA-256 digest of the certificate that the client of a request has shown, as an extension of
@@ -108,6 +109,8 @@ enum Peer {
     Plain(IpAddr),
     /// A host that uses TLS, with the certificate that it has shown.
     Tls(IpAddr, Option<CertificateDigest>),
+    /// The same, behind this load balancer, whose PROXY protocol header has named nobody.
+    Behind(IpAddr, Option<CertificateDigest>),
 }
 
 impl Peer {
@@ -124,6 +127,10 @@ impl Peer {
             }
             Self::Tls(address, certificate) => {
                 extensions.insert(proxies.sender(address, headers));
+                certificate.map(|shown| extensions.insert(shown));
+            }
+            Self::Behind(balancer, certificate) => {
+                extensions.insert(Sender::Behind(balancer.to_canonical()));
                 certificate.map(|shown| extensions.insert(shown));
             }
         }
@@ -168,6 +175,8 @@ impl LocalProcess {
 pub enum HttpListener {
     /// From other hosts.
     Tcp(TcpListener),
+    /// From other hosts over TLS, perhaps through load balancers.
+    Balanced(BalancedListener),
     /// From processes on this host.
     Unix(UnixListener),
 }
@@ -175,7 +184,7 @@ pub enum HttpListener {
 /// A connection of an [`HttpListener`].
 pub enum HttpStream {
     /// From another host.
-    Tcp(TcpStream),
+    Tcp(Connection),
     /// From a process on this host.
     Unix(UnixStream),
 }
@@ -187,6 +196,10 @@ impl Listener for HttpListener {
         Ok(match self {
             Self::Tcp(listener) => {
                 let (stream, source) = Listener::accept(listener).await?;
+                (HttpStream::Tcp(stream.into()), source)
+            }
+            Self::Balanced(listener) => {
+                let (stream, source) = listener.accept().await?;
                 (HttpStream::Tcp(stream), source)
             }
             Self::Unix(listener) => {
@@ -302,9 +315,13 @@ impl Server {
         });
         let tls = handoff.map_or(tls, |handoff| &handoff.tls);
         let stream = tokio::time::timeout(TIMEOUT, greeting.into_stream(tls.clone())).await??;
-        let session = stream.get_ref().1;
+        let (connection, session) = stream.get_ref();
         let shown = session.peer_certificates().and_then(<[_]>::first);
-        let peer = Peer::Tls(source, shown.map(|shown| CertificateDigest(fingerprint(shown))));
+        let shown = shown.map(|shown| CertificateDigest(fingerprint(shown)));
+        let peer = match connection.hides_sender() {
+            true => Peer::Behind(source, shown),
+            false => Peer::Tls(source, shown),
+        };
         match handoff {
             // If this fails, the receiver has stopped, or has too many connections already.
             Some(handoff) => drop(handoff.connections.try_send(stream)),

@@ -9,6 +9,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use watchword_admin::LdapPorts;
 use watchword_auth::Logins;
+use watchword_base::balancer::{BalancedListener, BalancerRanges};
 use watchword_base::connect::listen;
 use watchword_front_ldap::{LdapConfig, LdapFront, Port};
 use watchword_keys::certificate::ServerCertificate;
@@ -27,6 +28,7 @@ pub(super) struct LdapSockets {
     pub(super) ports: LdapPorts,
     tls: Option<Arc<ServerConfig>>,
     connections_max: usize,
+    balancers: BalancerRanges,
 }
 
 impl LdapSockets {
@@ -52,13 +54,16 @@ impl LdapSockets {
             certificate,
         };
         let connections_max = connections_within_files(config.connections_max);
-        Ok(Self { listeners, ports, tls, connections_max })
+        let balancers = config.proxy_protocol_from.clone();
+        Ok(Self { listeners, ports, tls, connections_max, balancers })
     }
 
     /// Serves them until `stop`.
     pub(super) fn serve(self, logins: &Logins, stop: &CancellationToken, tasks: &TaskTracker) {
         let front = LdapFront::new(logins.clone(), self.tls, self.connections_max);
         for (listener, port) in self.listeners {
+            let listener =
+                BalancedListener::new(listener, logins.balancers("ldap", &self.balancers));
             tasks.spawn(front.clone().serve(listener, port, stop.clone(), tasks.clone()));
         }
         if let Some(certificate) = self.ports.certificate {

@@ -51,11 +51,27 @@ impl RestartKeys {
             names_radius: _,
         } = config;
         let PeersConfig { listen: peers, advertise, search: _, outbound_only } = peers;
-        let RadiusConfig { listen: logins, accounting, in_flight_max: _, duplicate_window } =
-            radius;
+        let balancers = [
+            Some(&radius.proxy_protocol_from),
+            radsec.as_ref().map(|it| &it.proxy_protocol_from),
+            ldap.as_ref().map(|it| &it.proxy_protocol_from),
+            https.as_ref().map(|it| &it.proxy_protocol_from),
+        ];
+        let RadiusConfig {
+            listen: logins,
+            accounting,
+            in_flight_max: _,
+            duplicate_window,
+            proxy_protocol_from: _,
+        } = radius;
         let radsec = radsec.as_ref().map(|radsec| {
-            let RadsecConfig { listen, certificate_file: _, key_file: _, passphrase_file: _ } =
-                radsec;
+            let RadsecConfig {
+                listen,
+                certificate_file: _,
+                key_file: _,
+                passphrase_file: _,
+                proxy_protocol_from: _,
+            } = radsec;
             listen
         });
         let ldap = ldap.as_ref().map(|ldap| {
@@ -66,6 +82,7 @@ impl RestartKeys {
                 key_file: _,
                 passphrase_file: _,
                 connections_max,
+                proxy_protocol_from: _,
             } = ldap;
             ([listen.clone(), ldap.tls_addresses()], certificate_file.is_some(), connections_max)
         });
@@ -81,6 +98,7 @@ impl RestartKeys {
                 connections_per_address,
                 proxies,
                 proxy_header,
+                proxy_protocol_from: _,
             } = https;
             (listen, [sdk_listen, local_listen], connections_per_address, (proxies, proxy_header))
         });
@@ -106,6 +124,7 @@ impl RestartKeys {
             ("[https] connections_per_address", format!("{:?}", https.map(|(.., most, _)| most))),
             ("[https] proxies", format!("{:?}", https.map(|(.., (proxies, _))| proxies))),
             ("[https] proxy_header", format!("{:?}", https.map(|(.., (_, header))| header))),
+            ("proxy_protocol_from", format!("{balancers:?}")),
             ("[metrics] listen", format!("{metrics:?}")),
             ("[log] format", format!("{format:?}")),
             ("[raft]", format!("{raft:?}")),

@@ -26,6 +26,7 @@ use crate::node::{admission, remote_management};
 use watchword_admin::{Admin, LdapPorts};
 use watchword_api::{PRIVACYIDEA_PATH, SCIM_PATH};
 use watchword_auth::{Backends, Logins};
+use watchword_base::balancer::BalancedListener;
 use watchword_base::error_chain::chain;
 use watchword_delivery::RELAY_PROTOCOL;
 use watchword_front_pages as pages;
@@ -224,6 +225,10 @@ impl Sockets {
                     move || logins.look(|state| state.settings().app_url()).starts_with("https:");
                 server.behind(config.known_proxies()).with_hsts(is_https)
             };
+            let balancers = logins.balancers("https", &config.proxy_protocol_from);
+            let balanced = |listener| {
+                HttpListener::Balanced(BalancedListener::new(listener, balancers.clone()))
+            };
             let nodes = pages::NodeApi::in_process(web::in_process_api(admin.clone()));
             // The console is where the API is: an operator may keep both from the public address.
             let with_sdk = |router| {
@@ -254,7 +259,7 @@ impl Sockets {
                     let router =
                         web::for_browsers(with_sdk(router.clone()), &[pages::CONSOLE_PATH]);
                     let server = limited(router).over_tls(tls);
-                    tasks.spawn(server.serve(HttpListener::Tcp(listener), stop.clone()));
+                    tasks.spawn(server.serve(balanced(listener), stop.clone()));
                 }
             }
             let portal = pages::portal(nodes.clone());
@@ -270,7 +275,7 @@ impl Sockets {
                 );
             }
             let server = limited(router).over(tls, handoff);
-            tasks.spawn(server.serve(HttpListener::Tcp(listener), stop.clone()));
+            tasks.spawn(server.serve(balanced(listener), stop.clone()));
             tasks.spawn(certificate.follow(stop.clone()));
         }
         tasks.spawn(logins.clone().conclude_unanswered(stop.clone()));
@@ -284,8 +289,16 @@ impl Sockets {
         for listener in self.radius.into_iter().chain(self.accounting) {
             tasks.spawn(listener.serve(exchanges.clone(), stop.clone(), tasks.clone()));
         }
-        for listener in self.radsec {
-            tasks.spawn(listener.serve(exchanges.clone(), stop.clone(), tasks.clone()));
+        if let Some(radsec) = &config.radsec {
+            for listener in self.radsec {
+                let balancers = logins.balancers("radsec", &radsec.proxy_protocol_from);
+                tasks.spawn(listener.serve(
+                    exchanges.clone(),
+                    balancers,
+                    stop.clone(),
+                    tasks.clone(),
+                ));
+            }
         }
         if let Some(certificate) = self.certificate {
             tasks.spawn(certificate.follow(stop.clone()));

@@ -14,6 +14,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use watchword_api::PORTAL_PAGE;
 use watchword_auth::APP_PAGE;
+use watchword_base::balancer::{BalancedListener, Balancers};
 use watchword_front_pages::{self as pages, PORTAL_PATH, RemoteNodes};
 use watchword_front_web::{self as web, HttpListener, HttpsConfig, Server};
 
@@ -64,7 +65,9 @@ pub(crate) fn run(args: &PortalArgs) -> Done {
             tasks.spawn(server(router.clone()).serve(listener, stop.clone()));
         }
         tracing::info!(address = %listener.local_addr()?, "serving the portal");
-        tasks.spawn(server(router).over_tls(tls).serve(HttpListener::Tcp(listener), stop.clone()));
+        let balancers = Balancers::new("https", &config.https.proxy_protocol_from);
+        let listener = HttpListener::Balanced(BalancedListener::new(listener, balancers));
+        tasks.spawn(server(router).over_tls(tls).serve(listener, stop.clone()));
         tasks.spawn(shown.clone().follow(stop.clone()));
         tasks.spawn(stop.clone().run_until_cancelled_owned(remote.watch()));
         let mut hangup = tokio::signal::unix::signal(SignalKind::hangup())?;
