@@ -38,7 +38,7 @@ use watchword_keys::pki::{Authority, PrivateKey};
 
 use crate::cluster_setup::cheap_hash;
 use crate::entropy;
-use crate::net::{SimulatedListener, SimulatedNet, dial};
+use crate::net::{SimulatedListener, SimulatedNet, dial, drop_connections_to};
 
 /// The cluster's id.
 pub const CLUSTER: ClusterId = ClusterId([7; 16]);
@@ -211,6 +211,20 @@ impl Host {
         format!("{}:{PEERS}", self.name)
     }
 
+    /// From now on the node here can only connect outwards. It learns the members on `hosts`, as
+    /// from the answer to its join.
+    ///
+    /// # Errors
+    /// When no node belongs here, or its files cannot be written.
+    pub fn put_behind_nat(&self, hosts: &[Rc<Self>]) -> anyhow::Result<()> {
+        let identity = self.identity.borrow().clone().context("a node belongs here")?;
+        std::fs::create_dir_all(&identity.dir)?;
+        drop_connections_to(&self.name);
+        let others = hosts.iter().filter(|host| host.number != self.number);
+        let contacts = others.filter_map(|host| Some((host.node()?, host.address())));
+        Ok(Cluster::save_contacts(&identity.dir, contacts)?)
+    }
+
     /// Does to the disk what a power failure does: some of the writes that were not synced may
     /// survive.
     pub fn lose_power(&self, random: &mut fastrand::Rng) {
@@ -347,6 +361,7 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
     let handles =
         Handles { cluster: cluster.clone(), admin, logins: logins.clone(), keys: keys.clone() };
 
+    spawn_local(follow_data_keys(cluster.clone(), keys.clone()));
     serve_peers(cluster.clone()).await?;
     let applications = SimulatedListener(TcpListener::bind(("0.0.0.0", LDAP)).await?);
     let front = LdapFront::new(logins.clone(), None, LDAP_CONNECTIONS_MAX);
@@ -375,6 +390,19 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
                 spawn_local(job(handles.clone()));
             }
             _ = readiness.tick() => host.is_ready.set(cluster.status().is_ready()),
+        }
+    }
+}
+
+/// Makes the keyring use the cluster's current data key, as `watchword serve` does.
+async fn follow_data_keys(cluster: Cluster, keys: Arc<Keyring>) {
+    let mut changes = cluster.changes();
+    loop {
+        if let Err(error) = keys.follow(&cluster.look(|state| *state.data_keys())) {
+            tracing::error!(%error, "cannot update the keyring");
+        }
+        if changes.changed().await.is_err() {
+            return;
         }
     }
 }

@@ -6,6 +6,8 @@
 //!
 //! * `scenario`: what follows from a seed
 //! * `world`: one run, from the creation of the cluster to its healing
+//! * `sites`: another kind of run, with two sites and a witness
+//! * `driver`: the ticks of a run of either kind
 //! * [`host`], [`net`], [`cluster_setup`]: a host with its node, the network, and the creation of
 //!   the cluster
 //! * `workload`: clients, users, administrators and programs; [`ldap`]: connections over LDAP
@@ -24,6 +26,7 @@ mod archive_check;
 pub mod cluster_setup;
 pub mod directory;
 pub mod distance;
+mod driver;
 pub mod entropy;
 mod fault;
 mod history;
@@ -39,5 +42,6 @@ mod progress;
 pub mod provider;
 mod scenario;
 pub mod seeds;
+mod sites;
 mod workload;
 mod world;

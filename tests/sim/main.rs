@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
-use watchword_sim::seeds;
+use watchword_sim::seeds::{self, RunKind};
 
 /// Simulates clusters of Watchword, breaks them, and checks what must never happen.
 #[derive(Parser)]
@@ -14,6 +14,7 @@ use watchword_sim::seeds;
   sim seed 7                     one seed
   sim seed 7 --log info          the same, with the nodes' logs
   sim run --from 1 --count 40    forty seeds
+  sim run --sites                forty seeds with two sites and a witness
   sim twice 7                    the same seed twice: is the trace the same?"
 )]
 struct Arguments {
@@ -28,7 +29,7 @@ enum Command {
         /// The seed
         seed: u64,
         #[command(flatten)]
-        length: Length,
+        kind: Kind,
         /// Which logs of the nodes are shown, such as `warn` or `watchword_cluster=debug`
         #[arg(long, default_value = "off")]
         log: String,
@@ -54,41 +55,50 @@ enum Command {
         #[arg(long)]
         jobs: Option<usize>,
         #[command(flatten)]
-        length: Length,
+        kind: Kind,
     },
     /// Runs one seed twice and compares the traces
     Twice {
         /// The seed
         seed: u64,
         #[command(flatten)]
-        length: Length,
+        kind: Kind,
     },
 }
 
 #[derive(clap::Args, Clone, Copy)]
-struct Length {
+struct Kind {
     /// Ticks of two milliseconds with faults; the healing takes more ticks. At most 20,000, because
     /// a locked user must stay locked for the whole run
     #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u64).range(1..=20_000))]
     ticks: u64,
+    /// Simulates two sites and a witness, which fail in turn
+    #[arg(long, conflicts_with = "ticks")]
+    sites: bool,
+}
+
+impl From<Kind> for RunKind {
+    fn from(kind: Kind) -> Self {
+        if kind.sites { Self::Sites } else { Self::Faults(kind.ticks) }
+    }
 }
 
 fn main() -> ExitCode {
     let done = match Arguments::parse().command {
-        Command::Seed { seed, length, log, trace } => {
-            seeds::one(seed, length.ticks, &log, trace.as_deref())
+        Command::Seed { seed, kind, log, trace } => {
+            seeds::one(seed, kind.into(), &log, trace.as_deref())
         }
-        Command::Run { from, count, random, fail_fast, jobs, length } => {
+        Command::Run { from, count, random, fail_fast, jobs, kind } => {
             seeds::many(&seeds::SeedSelection {
                 from,
                 count,
                 random,
                 fail_fast,
                 jobs,
-                ticks: length.ticks,
+                kind: kind.into(),
             })
         }
-        Command::Twice { seed, length } => seeds::twice(seed, length.ticks),
+        Command::Twice { seed, kind } => seeds::twice(seed, kind.into()),
     };
     match done {
         Ok(()) => ExitCode::SUCCESS,

@@ -1,5 +1,7 @@
 //! The simulated network, and the connections of the product's nodes on it.
 
+use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -16,6 +18,16 @@ use crate::distance::Throttled;
 
 /// The shortest time of a message.
 pub(crate) const LATENCY_MIN: Duration = Duration::from_millis(1);
+
+thread_local! {
+    /// The hosts to which nobody can connect.
+    static BEHIND_NAT: RefCell<BTreeSet<String>> = RefCell::default();
+}
+
+/// From now on no node's attempt to connect to `host` gets any answer.
+pub(crate) fn drop_connections_to(host: &str) {
+    BEHIND_NAT.with_borrow_mut(|hosts| hosts.insert(host.to_owned()));
+}
 
 /// Builds a network in which a message takes up to `latency`, and which moves on by `tick` at a
 /// time.
@@ -41,6 +53,9 @@ impl Net for SimulatedNet {
         Box::pin(async move {
             let (host, port) = address.rsplit_once(':').ok_or(io::ErrorKind::InvalidInput)?;
             let port: u16 = port.parse().map_err(io::Error::other)?;
+            if BEHIND_NAT.with_borrow(|hosts| hosts.contains(host)) {
+                return std::future::pending().await;
+            }
             Ok(Box::new(Throttled::new(TcpStream::connect((host, port)).await?)?) as BoxedStream)
         })
     }

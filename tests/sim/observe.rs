@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use watchword_cluster::{InspectedEntry, NodeId, Role};
+use watchword_cluster::{InspectedEntry, MemoryDisk, NodeId, Role};
 use watchword_core::State;
 
 use crate::host::Host;
@@ -17,6 +17,8 @@ pub(crate) struct NodeObservation {
     pub(crate) host: usize,
     /// Its id.
     pub(crate) node: NodeId,
+    /// Whether it is a witness.
+    pub(crate) is_witness: bool,
     /// How often it was started.
     pub(crate) start: u64,
     /// Its role.
@@ -37,6 +39,8 @@ pub(crate) struct NodeObservation {
     pub(crate) changed: Option<Vec<InspectedEntry>>,
     /// Its state.
     pub(crate) state: State,
+    /// Its disk.
+    pub(crate) disk: MemoryDisk,
 }
 
 /// Observes the nodes, tick after tick.
@@ -59,7 +63,7 @@ impl Observer {
     }
 
     fn look_at(&mut self, host: &Host) -> Option<NodeObservation> {
-        let cluster = host.running.borrow().as_ref()?.cluster.clone();
+        let cluster = host.cluster()?;
         let status = cluster.status();
         let disk = host.disk.borrow();
         // The applied index is read together with the state.
@@ -70,6 +74,7 @@ impl Observer {
         Some(NodeObservation {
             host: host.number,
             node: status.node_id,
+            is_witness: host.is_witness(),
             start: host.starts.get(),
             role: status.role,
             ballot: (status.term, status.node_id),
@@ -80,6 +85,7 @@ impl Observer {
             bounds: disk.bounds(),
             changed: disk.take_changed(),
             state,
+            disk: disk.clone(),
         })
     }
 }

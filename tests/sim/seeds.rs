@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, anyhow, bail, ensure};
 
 use crate::scenario::{Fault, Scenario};
-use crate::world;
+use crate::{sites, world};
 
 /// The longest time for a seed, by a real clock. Usually it takes some seconds.
 const TIMEOUT: Duration = Duration::from_secs(300);
@@ -22,44 +22,92 @@ const COUNTS: &str = "counts ";
 /// In a run of at least this many seeds, each fault must occur.
 const SEEDS_OF_ALL_FAULTS: u64 = 40;
 
+/// The kind of a run.
+#[derive(Clone, Copy, Debug)]
+pub enum RunKind {
+    /// Any faults hit a cluster without sites, for this many ticks.
+    Faults(u64),
+    /// Two sites and a witness fail in turn.
+    Sites,
+}
+
+impl RunKind {
+    /// The arguments of `sim seed` for it.
+    fn arguments(self) -> Vec<String> {
+        match self {
+            Self::Faults(ticks) => vec!["--ticks".to_owned(), ticks.to_string()],
+            Self::Sites => vec!["--sites".to_owned()],
+        }
+    }
+
+    /// The names of the counts that must be above zero after many seeds.
+    fn coverage(self) -> Vec<String> {
+        match self {
+            Self::Faults(_) => Fault::ALL.map(|fault| format!("{fault:?}")).into(),
+            Self::Sites => sites::COVERAGE.map(str::to_owned).into(),
+        }
+    }
+
+    fn run(self, seed: u64, trace: Option<&Path>) -> anyhow::Result<Outcome> {
+        match self {
+            Self::Faults(ticks) => {
+                let scenario = Scenario::new(seed, ticks);
+                println!("{scenario}");
+                let report = world::run(&scenario, trace)?;
+                Ok(Outcome { counts: report.counts().collect(), summary: report.to_string() })
+            }
+            Self::Sites => {
+                let plan = sites::Plan::new(seed);
+                println!("{plan}");
+                sites::run(&plan, trace)
+            }
+        }
+    }
+}
+
+/// The result of a run that has passed.
+pub(crate) struct Outcome {
+    /// The counts that can be added up over many runs, with their names.
+    pub(crate) counts: Vec<(String, u64)>,
+    /// One line, which ends with the digest of the trace.
+    pub(crate) summary: String,
+}
+
 /// Runs one seed in this process.
 ///
 /// # Errors
 /// The failure, with the command that repeats it.
-pub fn one(seed: u64, ticks: u64, log: &str, trace: Option<&Path>) -> anyhow::Result<()> {
+pub fn one(seed: u64, kind: RunKind, log: &str, trace: Option<&Path>) -> anyhow::Result<()> {
     let filter = tracing_subscriber::EnvFilter::try_new(log).context("--log")?;
     tracing_subscriber::fmt().with_env_filter(filter).with_writer(io::stderr).init();
-    let scenario = Scenario::new(seed, ticks);
-    println!("{scenario}");
     let (_running, ended) = mpsc::channel::<()>();
     thread::spawn(move || {
         // A tick that never ends is a defect, too.
         if ended.recv_timeout(TIMEOUT) == Err(RecvTimeoutError::Timeout) {
-            eprintln!("sim: seed {seed} does not end; to see it again: {}", again(seed, ticks));
+            eprintln!("sim: seed {seed} does not end; to see it again: {}", again(seed, kind));
             exit(1);
         }
     });
     // A new thread: the first one has drawn the keys of its hash maps before `main`.
-    let ran = thread::scope(|scope| scope.spawn(|| world::run(&scenario, trace)).join());
+    let ran = thread::scope(|scope| scope.spawn(|| kind.run(seed, trace)).join());
     let ran = ran.unwrap_or_else(|_| Err(anyhow!("the simulation panicked")));
-    let report = ran
-        .with_context(|| format!("seed {seed} failed; to see it again: {}", again(seed, ticks)))?;
-    let counts: Vec<_> = report.counts().map(|(name, count)| format!("{name}={count}")).collect();
+    let Outcome { counts, summary } =
+        ran.with_context(|| format!("seed {seed} failed; to see it again: {}", again(seed, kind)))?;
+    let counts: Vec<_> = counts.iter().map(|(name, count)| format!("{name}={count}")).collect();
     println!("{COUNTS}{}", counts.join(" "));
-    println!("seed {seed}: {report}");
+    println!("seed {seed}: {summary}");
     Ok(())
 }
 
 /// Returns the command that repeats a seed, for the directory of the project.
-fn again(seed: u64, ticks: u64) -> String {
-    format!("target/debug/sim seed {seed} --ticks {ticks}")
+fn again(seed: u64, kind: RunKind) -> String {
+    format!("target/debug/sim seed {seed} {}", kind.arguments().join(" "))
 }
 
-fn spawn(seed: u64, ticks: u64) -> io::Result<Output> {
+fn spawn(seed: u64, kind: RunKind) -> io::Result<Output> {
     let program = std::env::current_exe()?;
-    let (seed, ticks) = (seed.to_string(), ticks.to_string());
     let mut command = Command::new(program);
-    command.args(["seed", &seed, "--ticks", &ticks]).stdin(Stdio::null()).output()
+    command.args(["seed", &seed.to_string()]).args(kind.arguments()).stdin(Stdio::null()).output()
 }
 
 /// Returns the last line of a run, which is its result.
@@ -80,8 +128,8 @@ pub struct SeedSelection {
     pub fail_fast: bool,
     /// Number of processes at the same time. Default: one for each core.
     pub jobs: Option<usize>,
-    /// Number of ticks with faults.
-    pub ticks: u64,
+    /// The kind of the runs.
+    pub kind: RunKind,
 }
 
 /// Runs many seeds, each in a process of its own.
@@ -106,7 +154,7 @@ pub fn many(wanted: &SeedSelection) -> anyhow::Result<()> {
                 loop {
                     let turn = usize::try_from(next.fetch_add(1, Ordering::Relaxed)).ok();
                     let Some(&seed) = turn.and_then(|turn| seeds.get(turn)) else { return };
-                    let said = match spawn(seed, wanted.ticks) {
+                    let said = match spawn(seed, wanted.kind) {
                         Ok(output) if output.status.success() => {
                             println!("{}", outcome(&output));
                             add(&mut lock(&sums), &output);
@@ -136,11 +184,11 @@ pub fn many(wanted: &SeedSelection) -> anyhow::Result<()> {
         println!("{} of {all} seeds passed in {seconds} s", all - failed.len());
     }
     ensure!(failed.is_empty(), "these seeds failed: {failed:?}");
-    let is_missing = |fault: &&Fault| !sums.contains_key(&format!("{fault:?}"));
-    let missing: Vec<_> = Fault::ALL.iter().filter(is_missing).collect();
+    let mut missing = wanted.kind.coverage();
+    missing.retain(|name| !sums.contains_key(name));
     ensure!(
         missing.is_empty() || wanted.count < SEEDS_OF_ALL_FAULTS,
-        "these faults never acted: {missing:?}"
+        "this has never happened: {missing:?}"
     );
     Ok(())
 }
@@ -162,10 +210,10 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 ///
 /// # Errors
 /// When a run fails, or the two runs differ.
-pub fn twice(seed: u64, ticks: u64) -> anyhow::Result<()> {
+pub fn twice(seed: u64, kind: RunKind) -> anyhow::Result<()> {
     // At the same time, to show that other processes do not matter.
     let [first, second] = thread::scope(|scope| {
-        [(); 2].map(|()| scope.spawn(|| spawn(seed, ticks))).map(|run| run.join())
+        [(); 2].map(|()| scope.spawn(|| spawn(seed, kind))).map(|run| run.join())
     })
     .map(|run| run.unwrap_or_else(|_| Err(io::Error::other("a thread panicked"))));
     let [first, second] = [first?, second?];

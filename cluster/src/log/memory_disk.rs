@@ -46,6 +46,8 @@ pub struct InspectedEntry {
     pub content: Vec<u8>,
     /// Whether the content is sealed, as in the log of a witness.
     pub is_sealed: bool,
+    /// Whether it is a command that is not sealed.
+    pub is_command: bool,
 }
 
 impl MemoryDisk {
@@ -92,6 +94,7 @@ impl MemoryDisk {
                 (id.term, id.node_id)
             },
             is_sealed: matches!(entry.payload, Payload::Sealed(_)),
+            is_command: matches!(entry.payload, Payload::Normal(_)),
             content: match &entry.payload {
                 Payload::Normal(logged) => logged.bytes().to_vec(),
                 other => codec::encode(other).unwrap_or_default(),
@@ -112,6 +115,11 @@ impl MemoryDisk {
         let witnessed = self.witness.witnessed();
         let last = witnessed.log.keys().next_back().copied().unwrap_or(0);
         (witnessed.purged, last.max(witnessed.purged))
+    }
+
+    /// All bytes of the store and its sidecar, for a search.
+    pub fn contents(&self) -> Vec<u8> {
+        self.drive.contents()
     }
 
     /// Whether no node has ever used it.

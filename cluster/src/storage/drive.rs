@@ -67,6 +67,17 @@ impl Drive {
         self.content().live.is_empty()
     }
 
+    /// All keys and values, and the sidecar, one after the other.
+    pub(crate) fn contents(&self) -> Vec<u8> {
+        let content = self.content();
+        let mut bytes = content.sidecar.clone();
+        for ((_, key), value) in &content.live {
+            bytes.extend_from_slice(key);
+            bytes.extend_from_slice(value);
+        }
+        bytes
+    }
+
     pub(super) fn get(&self, tree: Tree, key: &[u8]) -> io::Result<Option<Blob>> {
         Ok(self.powered()?.live.get(&(tree, key.to_vec())).cloned())
     }

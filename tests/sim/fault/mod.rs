@@ -107,9 +107,27 @@ impl Nemesis {
         self.random.shuffle(&mut lost);
         lost.sort_by_key(|host| Some(*host) != leader);
         lost.truncate(lost.len().saturating_sub(1) / 2);
-        self.crash(sim, now, &lost);
-        self.tell(format!("{lost:?} fail"));
-        self.active.push(ActiveFault { until: Duration::MAX, undo: Undo::Start(lost) });
+        self.cut_power(sim, now, &lost);
+    }
+
+    /// Cuts the power of hosts until [`heal`](Self::heal).
+    pub(crate) fn cut_power(&mut self, sim: &mut Sim<'_>, now: Duration, hosts: &[usize]) {
+        self.crash(sim, now, hosts);
+        self.tell(format!("{hosts:?} fail"));
+        self.active.push(ActiveFault { until: Duration::MAX, undo: Undo::Start(hosts.to_vec()) });
+    }
+
+    /// Applies `fault` to all links between two groups of hosts until [`heal`](Self::heal).
+    pub(crate) fn separate(
+        &mut self,
+        sim: &mut Sim<'_>,
+        one: &[usize],
+        other: &[usize],
+        fault: LinkFault,
+    ) {
+        self.tell(format!("{fault:?} between {one:?} and {other:?}"));
+        let undo = self.link_fault(sim, between(&self.names(one), &self.names(other)), fault);
+        self.active.extend(undo.map(|undo| ActiveFault { until: Duration::MAX, undo }));
     }
 
     /// Ends the faults that are over at `now`, and begins new ones that are due.
@@ -194,7 +212,7 @@ impl Nemesis {
     }
 
     fn running(&self) -> Vec<usize> {
-        let hosts = self.hosts.iter().filter(|host| host.running.borrow().is_some());
+        let hosts = self.hosts.iter().filter(|host| host.cluster().is_some());
         hosts.map(|host| host.number).collect()
     }
 
@@ -203,7 +221,7 @@ impl Nemesis {
             .hosts
             .iter()
             .filter_map(|host| {
-                let status = host.running.borrow().as_ref()?.cluster.status();
+                let status = host.cluster()?.status();
                 (status.role == Role::Leader).then_some((status.term, host.number))
             })
             .collect();
@@ -426,7 +444,7 @@ impl Nemesis {
                 for host in hosts {
                     // Meanwhile the node may have been wiped, removed or started.
                     let one = &self.hosts[host];
-                    if one.running.borrow().is_none() && one.node().is_some() {
+                    if one.cluster().is_none() && one.node().is_some() {
                         sim.bounce(one.name.as_str());
                     }
                 }

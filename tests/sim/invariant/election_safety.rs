@@ -25,7 +25,7 @@ pub(crate) struct ElectionSafety {
 
 impl ElectionSafety {
     fn check_votes(&mut self, moment: &Moment<'_>) -> Result<(), String> {
-        for seen in moment.nodes {
+        for seen in moment.members() {
             for vote in &seen.votes {
                 self.supporters.entry(*vote).or_default().insert(seen.node);
                 if let Some(before) = self.votes.insert(seen.node, *vote)
@@ -42,7 +42,7 @@ impl ElectionSafety {
     }
 
     fn check_leaders(&mut self, moment: &Moment<'_>) -> Result<(), String> {
-        for seen in moment.nodes.iter().filter(|seen| seen.role == Role::Leader) {
+        for seen in moment.members().filter(|seen| seen.role == Role::Leader) {
             if !self.led.insert(seen.ballot) {
                 continue;
             }
@@ -61,7 +61,7 @@ impl ElectionSafety {
 
     fn check_entries(&mut self, moment: &Moment<'_>) -> Result<(), String> {
         let entries = || {
-            moment.nodes.iter().flat_map(|seen| {
+            moment.members().flat_map(|seen| {
                 let changed = seen.changed.iter().flatten();
                 changed.map(|entry| (seen.node, (entry.index, entry.leader)))
             })

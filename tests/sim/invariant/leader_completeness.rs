@@ -27,7 +27,7 @@ impl Invariant for LeaderCompleteness {
     }
 
     fn check(&mut self, moment: &Moment<'_>) -> Result<(), String> {
-        for seen in moment.nodes {
+        for seen in moment.members() {
             let log = self.logs.follow(seen);
             let known = self.committed.last_key_value().map_or(0, |(index, _)| *index);
             let news = log.range(known + 1..).take_while(|(index, _)| **index <= seen.applied);

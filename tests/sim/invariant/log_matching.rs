@@ -71,9 +71,11 @@ impl Invariant for LogMatching {
     }
 
     fn check(&mut self, moment: &Moment<'_>) -> Result<(), String> {
-        for seen in moment.nodes {
+        for seen in moment.members() {
             let Some(changed) = &seen.changed else { continue };
-            changed.iter().try_for_each(|entry| self.check_content(seen, entry))?;
+            // Two seals of the same entry differ.
+            let mut plain = changed.iter().filter(|entry| !(seen.is_witness && entry.is_sealed));
+            plain.try_for_each(|entry| self.check_content(seen, entry))?;
             self.check_before(seen, changed)?;
         }
         Ok(())

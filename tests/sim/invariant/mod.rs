@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use watchword_radius::packet::Code;
 
-use crate::history::{Event, History};
+use crate::history::{Event, History, Login};
 use crate::observe::{Ballot, NodeObservation};
 
 mod acknowledged;
@@ -31,18 +31,29 @@ mod same_login;
 mod shown_once;
 mod shut_out;
 mod whole_run;
+mod witness_reads_nothing;
+mod witness_writes_nothing;
 
 /// A moment at which the invariants are checked.
 pub(crate) struct Moment<'a> {
-    /// The running nodes.
+    /// The running full nodes.
     pub(crate) nodes: &'a [NodeObservation],
+    /// The running witnesses.
+    pub(crate) witnesses: &'a [NodeObservation],
     /// The logins and changes so far.
     pub(crate) history: &'a History,
     /// The place of the first event since the last check.
     pub(crate) news: usize,
+    /// The number of events when a node last changed to a new data key.
+    pub(crate) rekeyed: usize,
 }
 
 impl Moment<'_> {
+    /// Returns all running nodes, witnesses included. Raft's guarantees are about them all.
+    pub(crate) fn members(&self) -> impl Iterator<Item = &NodeObservation> {
+        self.nodes.iter().chain(self.witnesses)
+    }
+
     /// Returns the events since the last check, with their places.
     pub(crate) fn events(&self) -> impl Iterator<Item = (usize, Event)> {
         self.history.events.iter().copied().enumerate().skip(self.news)
@@ -54,6 +65,12 @@ impl Moment<'_> {
             Event::Replied(login, Code::AccessAccept) => Some(login),
             _ => None,
         })
+    }
+
+    /// Whether `login` repeats a request from before a new data key. The nodes recognise a login by
+    /// a digest under that key, so they may take this one for another login, and refuse it.
+    pub(crate) fn repeats_across_rekey(&self, login: &Login) -> bool {
+        login.repeats.is_some_and(|before| self.history.logins[before].sent < self.rekeyed)
     }
 
     /// Returns the node that has applied the most entries.
@@ -129,6 +146,8 @@ pub(crate) fn all(failures_max: u64) -> Vec<Box<dyn Invariant>> {
         Box::new(shown_once::ShownOnce),
         Box::new(right_day::RightDay),
         Box::new(whole_run::WholeRun),
+        Box::new(witness_reads_nothing::WitnessReadsNothing::default()),
+        Box::new(witness_writes_nothing::WitnessWritesNothing::default()),
     ];
     all.extend(of_programs());
     all

@@ -20,7 +20,8 @@ impl Invariant for NoFalseRefusal {
             // user's next request.
             let latest = moment.history.logins.iter().rposition(|one| one.person == login.person);
             let is_plain = moment.history.people[login.person].class == Class::Plain;
-            if is_plain && latest == Some(number) && login.late_for.is_none() {
+            let is_excused = login.late_for.is_some() || moment.repeats_across_rekey(login);
+            if is_plain && latest == Some(number) && !is_excused {
                 let name = moment.history.name(login);
                 let recorded = moment.furthest().into_iter().flat_map(|seen| {
                     seen.state.attempts().iter_from(0).filter(|(_, one)| one.username == name)

@@ -25,6 +25,7 @@ impl Invariant for SameLogin {
             let class = moment.history.people[login.person].class;
             let may_log_in = matches!(class, Class::Plain | Class::Raced | Class::Clocked);
             let before = login.repeats.filter(|before| self.accepted.contains(before));
+            let before = before.filter(|_| !moment.repeats_across_rekey(login));
             if code == Code::AccessAccept {
                 self.accepted.insert(number);
             } else if let Some(before) = before.filter(|_| may_log_in) {

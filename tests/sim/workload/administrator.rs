@@ -97,37 +97,11 @@ pub(crate) async fn populate(
             }
             client
         })
-        .chain([ClientSpec::radius(SHARED.to_owned(), vec![NOWHERE.to_owned()], secret(0, true))])
+        .chain([shared_client()])
         .chain([application(nas)?])
         .collect();
     let directory = directory::directory(fingerprint.clone());
-    let mut random = fastrand::Rng::with_seed(scenario.seed);
-    let mut rows = Vec::new();
-    for (class, count) in USERS {
-        for number in 0..count {
-            let name = match class {
-                Class::Known => directory::name(number),
-                _ => format!("{class:?}-{number}").to_lowercase(),
-            };
-            let person = Person::new(&name, class, &mut random);
-            rows.push(ImportRow {
-                user: UserSpec {
-                    username: name,
-                    password_hash: Some(cheap_hash(&person.password())?),
-                    ..UserSpec::default()
-                },
-                device: (!has_phone(class)).then(|| DeviceSpec {
-                    key: Some(BASE32_NOPAD.encode(&person.key)),
-                    ..DeviceSpec::new(match class {
-                        Class::Clocked => DeviceKind::Totp,
-                        _ => DeviceKind::Hotp,
-                    })
-                }),
-                phone: None,
-            });
-            history.borrow_mut().people.push(person);
-        }
-    }
+    let rows = invent_users(&USERS, history, scenario.seed)?;
     let asked = |person: &Person| matches!(person.class, Class::Asked | Class::Bursting);
     let of_class = |class| -> Vec<_> {
         let history = history.borrow();
@@ -174,6 +148,47 @@ pub(crate) async fn populate(
     Ok(())
 }
 
+/// Adds so many users of each class to the history, and returns the rows that import them.
+pub(crate) fn invent_users(
+    users: &[(Class, usize)],
+    history: &SharedHistory,
+    seed: u64,
+) -> anyhow::Result<Vec<ImportRow>> {
+    let mut random = fastrand::Rng::with_seed(seed);
+    let mut rows = Vec::new();
+    for &(class, count) in users {
+        for number in 0..count {
+            let name = match class {
+                Class::Known => directory::name(number),
+                _ => format!("{class:?}-{number}").to_lowercase(),
+            };
+            let person = Person::new(&name, class, &mut random);
+            rows.push(ImportRow {
+                user: UserSpec {
+                    username: name,
+                    password_hash: Some(cheap_hash(&person.password())?),
+                    ..UserSpec::default()
+                },
+                device: (!has_phone(class)).then(|| DeviceSpec {
+                    key: Some(BASE32_NOPAD.encode(&person.key)),
+                    ..DeviceSpec::new(match class {
+                        Class::Clocked => DeviceKind::Totp,
+                        _ => DeviceKind::Hotp,
+                    })
+                }),
+                phone: None,
+            });
+            history.borrow_mut().people.push(person);
+        }
+    }
+    Ok(rows)
+}
+
+/// Makes the client of which each administrator changes another field.
+pub(crate) fn shared_client() -> ClientSpec {
+    ClientSpec::radius(SHARED.to_owned(), vec![NOWHERE.to_owned()], secret(0, true))
+}
+
 /// Makes the LDAP application, which runs on the host of one of the RADIUS clients.
 fn application(addresses: &[String]) -> anyhow::Result<ClientSpec> {
     let mut hosts = LoginStyle::ALL.into_iter().zip(addresses);
@@ -204,6 +219,8 @@ pub(crate) struct Operator {
     shut: Vec<usize>,
     added: u64,
     version: u64,
+    /// Whether this administrator may rotate a client's secret.
+    rotates: bool,
 }
 
 impl Operator {
@@ -217,7 +234,23 @@ impl Operator {
     ) -> Self {
         let random = fastrand::Rng::with_seed(seed);
         let (uncertain, shut) = (Vec::new(), Vec::new());
-        Self { number, hosts, history, flags, random, uncertain, shut, added: 0, version: 0 }
+        Self {
+            number,
+            hosts,
+            history,
+            flags,
+            random,
+            uncertain,
+            shut,
+            added: 0,
+            version: 0,
+            rotates: true,
+        }
+    }
+
+    /// The same administrator for a cluster that has no client of [`LoginStyle::Rotated`].
+    pub(crate) fn without_rotation(self) -> Self {
+        Self { rotates: false, ..self }
     }
 
     /// Requests one change after the other.
@@ -226,7 +259,7 @@ impl Operator {
         let mut turn = 2 * self.number;
         loop {
             let pause = self.random.u64(20..250);
-            sleep(Duration::from_millis(pause)).await;
+            sleep(self.flags.pause(pause)).await;
             let running: Vec<_> =
                 self.hosts.iter().filter(|host| host.running.borrow().is_some()).cloned().collect();
             if running.is_empty() || self.flags.is_over.get() {
@@ -294,7 +327,7 @@ impl Operator {
                 })
             }
             88..95 => Some(ChangeRequest::Bypass(*self.own(Class::Bypassed).first()?)),
-            _ if !self.flags.is_rotated.get() => {
+            _ if self.rotates && !self.flags.is_rotated.get() => {
                 let nas = LoginStyle::ALL.iter().position(|one| *one == LoginStyle::Rotated)?;
                 Some(ChangeRequest::Rotate(nas))
             }

@@ -37,6 +37,8 @@ const NUMBERED: u8 = 75;
 const LOST: u8 = 15;
 /// Logins of a hundred in which a new passcode races over LDAP and RADIUS.
 const RACES: u8 = 20;
+/// Requests of a hundred that go to a host of [`RunFlags::focus`].
+const FOCUSED: u8 = 80;
 
 /// How a client logs users in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,6 +77,17 @@ pub(crate) struct RunFlags {
     pub(crate) is_over: Cell<bool>,
     /// Whether an administrator has requested the rotation of the secret.
     pub(crate) is_rotated: Cell<bool>,
+    /// How many times longer than usual the pauses between two requests are, if it is above 1.
+    pub(crate) slowdown: Cell<u64>,
+    /// The hosts that get most logins, if there are any.
+    pub(crate) focus: RefCell<Vec<usize>>,
+}
+
+impl RunFlags {
+    /// Returns the length of a pause that usually takes `ms`.
+    pub(crate) fn pause(&self, ms: u64) -> Duration {
+        Duration::from_millis(ms * self.slowdown.get().max(1))
+    }
 }
 
 /// Returns the secret of a client, before or after the rotation.
@@ -182,7 +195,7 @@ impl Nas {
     async fn log_in_again_and_again(&self) {
         loop {
             let pause = self.random.borrow_mut().u64(5..80);
-            sleep(Duration::from_millis(pause)).await;
+            sleep(self.flags.pause(pause)).await;
             if self.flags.is_over.get() {
                 continue;
             }
@@ -479,7 +492,12 @@ impl Nas {
     }
 
     async fn send(&self, bytes: &[u8]) {
-        let hosts: Vec<_> = self.hosts.iter().filter(|host| host.node().is_some()).collect();
+        let serves = |host: &&Rc<Host>| host.node().is_some() && !host.is_witness();
+        let mut hosts: Vec<_> = self.hosts.iter().filter(serves).collect();
+        let focus = self.flags.focus.borrow().clone();
+        if !focus.is_empty() && self.random.borrow_mut().u8(0..100) < FOCUSED {
+            hosts.retain(|host| focus.contains(&host.number));
+        }
         let host = self.random.borrow_mut().choice(&hosts).map(|host| host.name.clone());
         if let Some(host) = host {
             // A host that is down does not answer.
