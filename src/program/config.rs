@@ -42,6 +42,9 @@ pub struct Config {
     pub ldap: Option<LdapConfig>,
     /// HTTPS for apps. Without it, users cannot approve logins at this node.
     pub https: Option<HttpsConfig>,
+    /// What load balancers need.
+    #[serde(default)]
+    pub balancer: BalancerConfig,
     /// Metrics and health.
     #[serde(default)]
     pub metrics: MetricsConfig,
@@ -218,6 +221,15 @@ fn check_https(https: &HttpsConfig) -> Result<(), &'static str> {
         }
         _ => Ok(()),
     }
+}
+
+/// `[balancer]`
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct BalancerConfig {
+    /// How long a node that is told to stop still serves, while it fails its health checks.
+    #[serde(with = "humantime_serde")]
+    pub stop_delay: Duration,
 }
 
 /// `[log]`
@@ -455,6 +467,10 @@ impl Config {
             ldap.default_to(https.certificate());
         }
         config.ldap.as_ref().map_or(Ok(()), LdapConfig::check).map_err(out_of_range)?;
+        // systemd kills a service that needs more than 90 s to stop.
+        if config.balancer.stop_delay > Duration::from_secs(60) {
+            return Err(out_of_range("[balancer] stop_delay must be 60s or less"));
+        }
         if config.radius.in_flight_max == 0 || config.radius.in_flight_max > 1_000_000 {
             return Err(out_of_range("[radius] in_flight_max must be between 1 and 1000000"));
         }
@@ -596,6 +612,10 @@ mod tests {
             (
                 "[peers]\nadvertise = 'node1:7400'".to_owned(),
                 "[peers]\nadvertise = 'https://node1:7400'".to_owned(),
+            ),
+            (
+                "[balancer]\nstop_delay = '1m'".to_owned(),
+                "[balancer]\nstop_delay = '2m'".to_owned(),
             ),
             (format!("{https} = 1"), format!("{https} = 0")),
         ] {

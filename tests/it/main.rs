@@ -14,6 +14,7 @@
 mod harness;
 
 mod adfs;
+mod balancer;
 mod cli;
 mod cluster;
 mod console;

@@ -3,8 +3,9 @@
 //! Such a balancer names the sender with the PROXY protocol ([`header`]). Anybody can write a
 //! header, so it counts only from the addresses that the node's file lists, and those must send
 //! one. The fronts get the real sender from [`BalancedListener`] or [`DatagramSessions`], and apply
-//! their limits and policies to it.
+//! their limits and policies to it. A [`ClosingListener`] fails the balancer's health check.
 
+mod closing_listener;
 mod datagram;
 pub mod header;
 mod listener;
@@ -19,6 +20,7 @@ use watchword_core::mutant::Mutant;
 
 use crate::{log_throttle, sender};
 
+pub use closing_listener::ClosingListener;
 pub use datagram::{Datagram, DatagramSessions};
 pub use listener::{BalancedListener, Connection};
 

@@ -94,6 +94,11 @@ impl RemoteNodes {
         join_all(probes).await;
     }
 
+    /// Whether at least one node answers.
+    pub fn is_any_up(&self) -> bool {
+        self.down.borrow().len() < self.nodes.len()
+    }
+
     fn record_health(&self, place: usize, node: &Authority, failure: Option<String>) {
         let has_changed = self.down.send_if_modified(|down| match &failure {
             Some(why) => down.insert(place, why.clone()).as_ref() != Some(why),

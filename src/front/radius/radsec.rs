@@ -17,13 +17,13 @@ use rustls::server::{NoServerSessionStorage, ServerConfig};
 use rustls::{CertificateError, DistinguishedName, OtherError, ProtocolVersion};
 use tokio::io::{BufReader, ReadHalf};
 use tokio::net::TcpListener;
-use tokio::sync::{Semaphore, mpsc};
+use tokio::sync::{Semaphore, mpsc, watch};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use watchword_base::accept_loop::{IncomingConnection, accept_loop};
-use watchword_base::balancer::{BalancedListener, Balancers, Connection};
+use watchword_base::balancer::{BalancedListener, Balancers, ClosingListener, Connection};
 use watchword_base::connect::listen;
 use watchword_base::connection_limit::ConnectionLimit;
 use watchword_base::error_chain::chain;
@@ -102,12 +102,13 @@ impl RadsecListener {
         self.listener.local_addr()
     }
 
-    /// Takes connections until `stop`; they are tracked by `tasks`.
+    /// Takes connections while `is_open`, until `stop`; they are tracked by `tasks`.
     #[compiled_here]
     pub async fn serve(
         self,
         handler: Arc<RadiusHandler>,
         balancers: Balancers,
+        is_open: watch::Receiver<bool>,
         stop: CancellationToken,
         tasks: TaskTracker,
     ) {
@@ -132,7 +133,8 @@ impl RadsecListener {
         };
         let limit = ConnectionLimit::new(HANDSHAKES_MAX);
         let lost = |error| report(None, &error);
-        let listener = BalancedListener::new(self.listener, balancers);
+        let listener =
+            BalancedListener::new(ClosingListener::new(self.listener, is_open), balancers);
         accept_loop(listener, limit, stop.cancelled(), serve, lost).await;
     }
 }
@@ -163,12 +165,19 @@ impl RadsecServer {
         connection: IncomingConnection<Connection>,
     ) -> Result<(), ConnectionError> {
         let IncomingConnection { stream, source, slot } = connection;
-        let handshake = tokio::time::timeout(TIMEOUT, self.acceptor.accept(stream));
+        let handshake = tokio::time::timeout(TIMEOUT, async {
+            match stream.ends_unused().await {
+                true => Ok(None),
+                false => self.acceptor.accept(stream).await.map(Some),
+            }
+        });
         let tls = tokio::select! {
             () = self.stop.cancelled() => return Ok(()),
             tls = slot.until_evicted(handshake) => tls.ok_or(ConnectionError::TooMany)?,
         };
         let tls = tls.map_err(|_| ConnectionError::TooSlow)?.map_err(ConnectionError::Handshake)?;
+        // A load balancer's health check is no error.
+        let Some(tls) = tls else { return Ok(()) };
         drop(slot);
         let _room = self.room.try_acquire().map_err(|_| ConnectionError::TooMany)?;
         let caller = RadsecPeer::new(&tls, source)?;

@@ -1,4 +1,5 @@
-//! Metrics for Prometheus and health for load balancers, on a port of their own.
+//! Metrics for Prometheus and health for load balancers, on a port of their own. The ports for
+//! HTTPS have health, too.
 //!
 //! `live` says that the process answers. `ready` says that the node can commit, so that clients can
 //! use it. If it cannot, the body gives the reason.
@@ -63,6 +64,24 @@ pub fn router(node: Monitored, recorder: PrometheusHandle) -> Router {
         BodyLimits { bytes_max: BODY_BYTES_MAX, timeout: Some(BODY_TIMEOUT) }.of(routes),
         &[],
     )
+}
+
+/// `/health/live` and `/health/ready` beside the routes of `router`. Anybody can ask there, so the
+/// answer gives no reason.
+pub fn with_health(
+    router: Router,
+    is_ready: impl Fn() -> bool + Clone + Send + Sync + 'static,
+) -> Router {
+    let ready = move || {
+        let (status, text) = match is_ready() {
+            true => (StatusCode::OK, "ready\n"),
+            false => (StatusCode::SERVICE_UNAVAILABLE, "not ready\n"),
+        };
+        std::future::ready((status, [(header::CACHE_CONTROL, "no-store")], text))
+    };
+    router
+        .route("/health/live", get(live).options(live))
+        .route("/health/ready", get(ready.clone()).options(ready))
 }
 
 async fn render(State(state): State<HealthState>) -> impl IntoResponse {

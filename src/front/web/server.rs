@@ -52,6 +52,9 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(75);
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 /// After this time, the next answer closes its connection.
 const LIFETIME: Duration = Duration::from_secs(120);
+/// How long requests under way may take when the server stops. That is enough to decide a login. A
+/// phone that waits longer asks another node.
+const STOP_GRACE: Duration = Duration::from_secs(1);
 /// Browsers use only TLS for this host from now on, for a year (RFC 6797).
 const HSTS: HeaderValue = HeaderValue::from_static("max-age=31536000");
 
@@ -280,11 +283,10 @@ impl Server {
         };
         let limit = ConnectionLimit::new(server.connections_max).per_source(server.per_source_max);
         accept_loop(listener, limit, stop.cancelled(), serve, report).await;
-        // Only a server without time-outs, which serves administrators, finishes its requests. A phone that
-        // waits for a login asks another node.
-        if server.has_no_timeouts {
-            connections.close();
-            connections.wait().await;
+        connections.close();
+        match server.has_no_timeouts {
+            true => connections.wait().await,
+            false => drop(tokio::time::timeout(STOP_GRACE, connections.wait()).await),
         }
     }
 

@@ -5,11 +5,12 @@ use std::sync::Arc;
 
 use rustls::ServerConfig;
 use tokio::net::TcpListener;
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use watchword_admin::LdapPorts;
 use watchword_auth::Logins;
-use watchword_base::balancer::{BalancedListener, BalancerRanges};
+use watchword_base::balancer::{BalancedListener, BalancerRanges, ClosingListener};
 use watchword_base::connect::listen;
 use watchword_front_ldap::{LdapConfig, LdapFront, Port};
 use watchword_keys::certificate::ServerCertificate;
@@ -58,10 +59,17 @@ impl LdapSockets {
         Ok(Self { listeners, ports, tls, connections_max, balancers })
     }
 
-    /// Serves them until `stop`.
-    pub(super) fn serve(self, logins: &Logins, stop: &CancellationToken, tasks: &TaskTracker) {
+    /// Serves them while `is_open`, until `stop`.
+    pub(super) fn serve(
+        self,
+        logins: &Logins,
+        is_open: &watch::Receiver<bool>,
+        stop: &CancellationToken,
+        tasks: &TaskTracker,
+    ) {
         let front = LdapFront::new(logins.clone(), self.tls, self.connections_max);
         for (listener, port) in self.listeners {
+            let listener = ClosingListener::new(listener, is_open.clone());
             let listener =
                 BalancedListener::new(listener, logins.balancers("ldap", &self.balancers));
             tasks.spawn(front.clone().serve(listener, port, stop.clone(), tasks.clone()));

@@ -39,6 +39,7 @@ pub mod admission;
 mod init;
 mod ldap;
 mod naming;
+mod port_gate;
 mod recover;
 mod reload;
 pub(crate) mod remote_management;
@@ -180,6 +181,7 @@ pub struct Node {
     admin: Admin,
     services: Services,
     fixed: RestartKeys,
+    stop_delay: Duration,
 }
 
 /// Reads the identity of this node, and the data key.
@@ -257,8 +259,9 @@ impl Node {
         };
         let (admin, services) = sockets.serve(config, &cluster, &keys, recorder);
         // From now on, an error or a drop ends everything that runs.
-        let fixed = RestartKeys::of(config);
-        let node = Self { cluster: cluster.clone(), admin: admin.clone(), services, fixed };
+        let (fixed, stop_delay) = (RestartKeys::of(config), config.balancer.stop_delay);
+        let node =
+            Self { cluster: cluster.clone(), admin: admin.clone(), services, fixed, stop_delay };
         if let Err(error) = cluster.wait_for_leader(LEADER_WAIT).await {
             tracing::warn!(%error, "started without a leader");
         }
@@ -311,7 +314,8 @@ impl Node {
         self.services.https_address()
     }
 
-    /// Stops: takes no new requests, finishes those under way, closes the log.
+    /// Stops: fails its health checks, then takes no new requests, finishes those under way, and
+    /// closes the log.
     ///
     /// # Errors
     /// When the log does not close in order. Nothing that was acknowledged is lost by that.
@@ -319,6 +323,10 @@ impl Node {
         // Another node leads before this one is gone, so that nobody has to notice a lost leader.
         if let Err(error) = self.cluster.drain(true).await {
             tracing::info!(%error, "cannot transfer leadership");
+        }
+        if !self.stop_delay.is_zero() {
+            tracing::info!(delay = ?self.stop_delay, "waiting for load balancers to move away");
+            tokio::time::sleep(self.stop_delay).await;
         }
         Ok(self.close().await?)
     }

@@ -13,7 +13,7 @@ use std::time::Duration;
 use metrics_exporter_prometheus::PrometheusHandle;
 use rustls::ServerConfig;
 use tokio::net::{TcpListener, UnixListener};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -21,6 +21,7 @@ use watchword_cluster::Cluster;
 
 use super::NodeError;
 use super::ldap::LdapSockets;
+use super::port_gate;
 use crate::config::Config;
 use crate::node::{admission, remote_management};
 use watchword_admin::{Admin, LdapPorts};
@@ -214,6 +215,8 @@ impl Sockets {
             .with_api_address(self.https.as_ref().and_then(HttpsSocket::api_address))
             .with_ldap_ports(ldap_ports.clone())
             .with_data_dir(config.data_dir.clone());
+        let node = logins.clone();
+        let is_ready = move || node.is_ready();
         if let Some(socket) = self.https {
             let HttpsSocket { listener, certificate, tls, relays, sdk, local, config, .. } = socket;
             logins.set_page_ports(config.page_ports());
@@ -244,6 +247,7 @@ impl Sockets {
                 with_soap(router, logins.clone(), admin.clone())
             };
             let mut router = web::app_router(logins.clone(), certificate.clone());
+            router = web::with_health(router, is_ready.clone());
             // SCIM clients come from the internet, so they are served at both addresses.
             let scim = scim::router(web::in_process_api(admin.clone()));
             router = web::with_programs(router, SCIM_PATH, scim, admin.clone(), scim::refusal);
@@ -289,12 +293,15 @@ impl Sockets {
         for listener in self.radius.into_iter().chain(self.accounting) {
             tasks.spawn(listener.serve(exchanges.clone(), stop.clone(), tasks.clone()));
         }
+        let (gate, is_open) = watch::channel(true);
+        tasks.spawn(stop.clone().run_until_cancelled_owned(port_gate::follow(is_ready, gate)));
         if let Some(radsec) = &config.radsec {
             for listener in self.radsec {
                 let balancers = logins.balancers("radsec", &radsec.proxy_protocol_from);
                 tasks.spawn(listener.serve(
                     exchanges.clone(),
                     balancers,
+                    is_open.clone(),
                     stop.clone(),
                     tasks.clone(),
                 ));
@@ -303,7 +310,7 @@ impl Sockets {
         if let Some(certificate) = self.certificate {
             tasks.spawn(certificate.follow(stop.clone()));
         }
-        self.ldap.serve(&logins, &stop, &tasks);
+        self.ldap.serve(&logins, &is_open, &stop, &tasks);
         let routes = remote_management::beside(admission::routes(admin.clone()), admin.clone());
         let peers = Peers::serve(cluster.clone(), self.peers, routes);
         tasks.spawn(upkeep(recorder.clone(), stop.clone()));

@@ -116,7 +116,8 @@ fn router(remote: &Arc<RemoteNodes>) -> Router {
         pages::portal(remote.api()),
         pages::PORTAL_FORM_BYTES_MAX,
     );
-    web::for_browsers(router, &[PORTAL_PATH])
+    let nodes = remote.clone();
+    web::for_browsers(web::with_health(router, move || nodes.is_any_up()), &[PORTAL_PATH])
 }
 
 /// Applies the log level and the certificate that the file names now.

@@ -1,0 +1,78 @@
+//! Nodes behind load balancers. The scripts in `peers/` run the real ones.
+
+use std::fs;
+
+use watchword_radius::packet::Code;
+
+use crate::harness::{Certificates, Directory, Nas, Question, SECRET, fetch};
+use crate::radius::login::KEY;
+
+/// Version 2, for a datagram from 192.0.2.7.
+const HEADER: &[u8] =
+    b"\r\n\r\n\0\r\nQUIT\n\x21\x12\0\x0c\xc0\0\x02\x07\x7f\0\0\x01\x06\x6d\x07\x14";
+
+#[test]
+fn a_listed_balancer_names_the_gateway_and_asks_for_health_at_the_same_ports() {
+    let certificates = Certificates::new();
+    let directory = Directory::new().with_https(&certificates);
+    let listed = "proxy_protocol_from = [\"127.0.0.1\"]\n";
+    let file = fs::read_to_string(directory.config()).expect("its file");
+    let file = file.replace("[radius]\n", &format!("[radius]\n{listed}")) + listed;
+    directory.write_file("watchword.toml", &file);
+    directory.cli(&["init"]).done();
+    let node = directory.serve();
+    node.add_client("vpn", "192.0.2.7", &["--first-factor", "none"]);
+    node.add_client("balancer", "127.0.0.1", &[]);
+    node.import(&format!("username,hotp_key\nalice,{}\n", KEY.0));
+    let login = |counter| Question::login("alice", &KEY.passcode(counter));
+
+    let mut balancer = Nas::new(&node);
+    let sent = balancer.sealed(&login(0));
+    let named = [HEADER, &sent.bytes].concat();
+    balancer.assert_dropped(&node, &sent.bytes, "proxy_header_missing");
+    let stranger = Nas::at("127.0.0.2", node.radius, SECRET);
+    stranger.assert_dropped(&node, &named, "proxy_header_unlisted");
+    balancer.send(&named);
+    assert_eq!(balancer.receive(&sent).code, Code::AccessAccept);
+    assert_eq!(balancer.ask(&login(1)).code, Code::AccessAccept, "the session has named vpn");
+    assert_eq!(Nas::new(&node).ask(&Question::status()).code, Code::AccessAccept);
+
+    let url = format!("https://{}/health/ready", node.https.expect("its address"));
+    let health = || fetch(&url, &["--insecure", "--haproxy-protocol"]).status;
+    assert_eq!(health(), 200);
+    node.cli(&["drain"]).done();
+    assert_eq!(health(), 503);
+}
+
+mod slow {
+    use std::process::Command;
+
+    use crate::harness::{Process, WATCHWORD, in_namespaces};
+
+    fn go_through(journey: &str) {
+        let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/balancer/peers/run");
+        let mut process = Process::spawn(journey, Command::new(script).args([WATCHWORD, journey]));
+        // The script prints each step.
+        assert!(process.wait_while_it_prints().success(), "{process}");
+    }
+
+    #[test]
+    fn no_login_fails_behind_nginx_with_the_proxy_protocol() {
+        in_namespaces(|| go_through("nginx"));
+    }
+
+    #[test]
+    fn no_login_fails_behind_nginx_without_the_proxy_protocol() {
+        in_namespaces(|| go_through("nginx-plain"));
+    }
+
+    #[test]
+    fn haproxy_moves_away_from_a_node_before_it_stops() {
+        in_namespaces(|| go_through("haproxy"));
+    }
+
+    #[test]
+    fn keepalived_keeps_the_address_at_a_ready_node() {
+        in_namespaces(|| go_through("keepalived"));
+    }
+}
