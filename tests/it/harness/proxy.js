@@ -1,6 +1,6 @@
 // nginx or HAProxy, with the configuration that docs/proxies.md shows.
 //
-//   node proxy.js nginx|haproxy PORT CERTIFICATE KEY AUTHORITY HTTPS_PORT:METRICS_PORT...
+//   node proxy.js nginx|haproxy PORT CERTIFICATE KEY AUTHORITY HTTPS_PORT...
 const { spawn } = require('child_process');
 const { once } = require('events');
 const fs = require('fs');
@@ -30,8 +30,8 @@ const KINDS = {
 function configuration(kind, folder, { port, authority, nodes }) {
   const [, text] = fs.readFileSync(MANUAL, 'utf8').match(new RegExp(`\`\`\`${kind}\n([^\`]*)`));
   const server = (line, number) => {
-    const [https, metrics] = nodes[number - 1] ?? [];
-    return https ? line.replace(/10\.0\.0\.\d+:8443/, `127.0.0.1:${https}`).replace('port 7480', `port ${metrics}`) : '';
+    const https = nodes[number - 1];
+    return https ? line.replace(/10\.0\.0\.\d+:8443/, `127.0.0.1:${https}`) : '';
   };
   return text
     .replace(/(listen|bind) :?443/, `$1 127.0.0.1:${port}`)
@@ -82,6 +82,6 @@ module.exports = { RealProxy, isRealProxy: (kind) => kind in KINDS };
 
 if (require.main === module) {
   const [kind, port, certificate, key, authority, ...nodes] = process.argv.slice(2);
-  const settings = { port, certificate, key, authority, nodes: nodes.map((node) => node.split(':')) };
+  const settings = { port, certificate, key, authority, nodes };
   new RealProxy(kind, settings).start().then(() => console.log('ready'));
 }

@@ -89,7 +89,7 @@ class Company {
   async serveBehind(kind, configs) {
     const [certificate, key] = ['https.pem', 'https.key'].map((name) => path.join(path.dirname(this.config), '..', name));
     const portIn = (file, section) => fs.readFileSync(file, 'utf8').match(new RegExp(`\\[${section}]\nlisten = ".*:(\\d+)"`))[1];
-    const nodes = configs.map((file) => [portIn(file, 'https'), portIn(file, 'metrics')]);
+    const nodes = configs.map((file) => portIn(file, 'https'));
     this.realProxy = new RealProxy(kind, { port: await freePort(), certificate, key, authority: certificate, nodes });
     await this.realProxy.start();
     this.certificate = certificate;

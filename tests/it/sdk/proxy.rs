@@ -26,7 +26,7 @@ mod slow {
     impl Proxy {
         fn start(kind: &str, node: &Node, certificates: &Certificates) -> Self {
             let (address, authority) = (free_port(), certificates.authority());
-            let ports = format!("{}:{}", node.https.expect("a port").port(), node.metrics.port());
+            let ports = node.https.expect("a port").port().to_string();
             let mut command = script("proxy.js");
             command.args([kind, &address.port().to_string()]);
             command.args(["server.pem", "server.key"].map(|name| certificates.path(name)));
