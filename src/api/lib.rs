@@ -19,8 +19,11 @@ mod state_word;
 mod system;
 mod user;
 pub mod wire;
+mod wording;
 
 pub use client::{CallError, Client, Transport};
+pub use cluster::join_command::NewNode;
+pub use cluster::site::{SiteAdvice, SiteAdviceKind, SiteView, SurvivalView};
 pub use common::{DryRun, NoFields, Versioned, WAIT_SECONDS_MAX, Wait};
 pub use freshness::{LAST_STATE, LAST_STATE_ALLOWED, PAGE, STATE_AGE, state_age};
 use http::HeaderName;
@@ -36,6 +39,7 @@ pub use watchword_core::history::secret::without_secret;
 pub use watchword_core::provider::Medium;
 pub use watchword_core::user::self_service::Offer;
 pub use wire::{Blank, InvalidRequest, RequestParts, UnexpectedAnswer};
+pub use wording::{listed, quoted};
 
 /// Where the API is, at a node's socket and at its HTTPS ports.
 pub const SDK_PATH: &str = "/MultiFactorAuthWebServiceSdk/v1";

@@ -13,9 +13,11 @@ use watchword_base::clock;
 use watchword_base::clock::rfc3339;
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::UserScope;
+use watchword_core::node::{Node, NodeId};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
+use super::cluster::site;
 use super::history::statistics::{HOUR_MS, HourlyCounts};
 use super::sync::alerts_of_sources;
 use super::{Admin, AdminError, Handler};
@@ -82,15 +84,12 @@ impl Admin {
     fn alerts_of_nodes(&self, state: &State, statuses: Vec<StatusView>) -> Vec<AlertView> {
         let own = self.status();
         let down = state.nodes().present().filter(|(id, _)| own.down.contains(id));
-        let mut alerts: Vec<_> = down
-            .map(|(id, one)| {
-                AlertKind::Node.about(id, format!("Node {id} at {} does not answer.", one.address))
-            })
-            .collect();
+        let mut alerts: Vec<_> = down.map(|(id, node)| silent(id, node)).collect();
         if own.failure_tolerance == 0 && own.voters.len() > 1 {
             let text = "The cluster can lose no other node: if one more fails, nobody can sign in.";
             alerts.push(AlertKind::Tolerance.about("", text.to_owned()));
         }
+        alerts.extend(own.survival.as_ref().and_then(|it| site::alert(it, state.nodes())));
         alerts.extend(statuses.into_iter().flat_map(of_status));
         alerts
     }
@@ -141,6 +140,15 @@ impl Admin {
         });
         troubles.chain(providers).chain(syslog).collect()
     }
+}
+
+/// The alert about a node that is down. At night, its name and its site say more than its id.
+fn silent(id: NodeId, node: &Node) -> AlertView {
+    let known_as =
+        [node.name.as_deref(), node.is_witness.then_some("a witness"), node.site.as_deref()];
+    let known_as = known_as.into_iter().flatten().collect::<Vec<_>>().join(", ");
+    let known_as = if known_as.is_empty() { known_as } else { format!(" ({known_as})") };
+    AlertKind::Node.about(id, format!("Node {id} at {}{known_as} does not answer.", node.address))
 }
 
 /// What a node says about itself.

@@ -137,8 +137,10 @@ impl Admin {
         let now = tokio::time::Instant::now();
         // Anybody can send a packet under a gateway's address, and must not fill a mailbox by that.
         for alert in alerts.iter().filter(|alert| alert.kind != AlertKind::Gateway) {
-            let waits =
-                matches!(alert.kind, AlertKind::Node | AlertKind::Leader | AlertKind::Tolerance);
+            let waits = matches!(
+                alert.kind,
+                AlertKind::Node | AlertKind::Leader | AlertKind::Tolerance | AlertKind::Site
+            );
             let due = Some(if waits { now + DOWN_MIN } else { now });
             for recipient in &recipients {
                 let key = (alert.kind, alert.subject.clone(), recipient.clone());

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use watchword_api::{
-    ClientEdit, ClientProtocol, ClientView, LdapClientChange, LdapClientView, PolicyChange,
+    ClientEdit, ClientProtocol, ClientView, LdapClientChange, LdapClientView, PolicyChange, quoted,
 };
 use watchword_base::error_chain::chain;
 use watchword_core::client::{
@@ -17,7 +17,6 @@ use watchword_core::id::{ClientId, DirectoryId};
 use watchword_core::limits::LOOKUP_ACCOUNTS_MAX;
 use watchword_core::state::State;
 
-use super::timeout_advice::quoted;
 use super::{find_client, invalid, parse_addresses, policy};
 use crate::{Admin, AdminError};
 

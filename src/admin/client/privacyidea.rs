@@ -1,7 +1,9 @@
 //! Plug-ins that speak privacyIDEA's protocol: their defaults, their checks, and what to enter in Windows.
 
 use url::Url;
-use watchword_api::{ClientSetup, ClientView, KeySpec, PRIVACYIDEA_PATH, PrivacyIdeaChange};
+use watchword_api::{
+    ClientSetup, ClientView, KeySpec, PRIVACYIDEA_PATH, PrivacyIdeaChange, quoted,
+};
 use watchword_base::clock;
 use watchword_core::access::Holder;
 use watchword_core::client::{Client, ClientPolicy, FirstFactor, PrivacyIdeaClient};
@@ -9,7 +11,6 @@ use watchword_core::id::ClientId;
 use watchword_core::state::State;
 
 use super::setup::value;
-use super::timeout_advice::quoted;
 use super::{invalid, parse_addresses};
 use crate::AdminError;
 

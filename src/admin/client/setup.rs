@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use async_trait::async_trait;
 use watchword_api::{
-    self as api, AlertKind, ClientSetup, LdapListenerView, SetupValue, StatusView,
+    self as api, AlertKind, ClientSetup, LdapListenerView, SetupValue, StatusView, quoted,
 };
 use watchword_auth::{Logins, own_directory};
 use watchword_core::client::{Client, ClientKind, LdapClient, LookupAccount};
@@ -14,7 +14,6 @@ use watchword_core::directory::{Bind, Ldap};
 use watchword_core::state::State;
 
 use super::ldap::{Behind, account_name};
-use super::timeout_advice::quoted;
 use super::{adfs, find_client, privacyidea};
 use crate::alert::LDAP_STRANGER;
 use crate::cluster::ldap_ports::find_loop;

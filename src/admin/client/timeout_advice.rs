@@ -1,5 +1,6 @@
 //! Compares how long a client waits with the time that users have to answer on their phones.
 
+use watchword_api::quoted;
 use watchword_core::client::Client;
 use watchword_core::factor::Factor;
 use watchword_core::limits::CLIENT_TIMEOUT_MS;
@@ -50,10 +51,4 @@ pub(super) fn advice(state: &State, client: &Client) -> Option<String> {
     Some(format!(
         "client {name} waits for {waits} s, but users have {seconds} s to {how} ({key}): {mend}"
     ))
-}
-
-/// The name, quoted for a shell if it needs that.
-pub(super) fn quoted(name: &str) -> String {
-    let is_plain = name.chars().all(|it| it.is_ascii_alphanumeric() || "-_.".contains(it));
-    if is_plain { name.to_owned() } else { format!("'{}'", name.replace('\'', r"'\''")) }
 }

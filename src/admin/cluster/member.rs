@@ -292,6 +292,15 @@ impl Admin {
         };
         let mut member = MemberView {
             node: id,
+            name: node.name.as_deref().map(Into::into),
+            site: node.site.as_deref().map(Into::into),
+            is_witness: node.is_witness,
+            is_outbound_only: status.is_outbound_only(id),
+            vote: match node.vote {
+                VotePolicy::Automatic => MemberVote::Automatic,
+                VotePolicy::Always => MemberVote::Always,
+                VotePolicy::Never => MemberVote::Never,
+            },
             address: node.address.to_string(),
             role,
             votes,

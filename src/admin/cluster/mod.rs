@@ -10,6 +10,7 @@ pub(crate) mod member;
 pub(crate) mod per_node;
 pub(crate) mod reachability;
 pub(crate) mod rekey;
+pub(crate) mod site;
 pub(crate) mod status;
 pub(crate) mod upgrade;
 pub(crate) mod witness;

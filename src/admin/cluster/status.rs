@@ -11,6 +11,7 @@ use watchword_base::clock::rfc3339;
 use watchword_cluster::{Cluster, DataKind, DataTransfer, Role};
 use watchword_core::format::FEATURE_LEVEL;
 
+use super::site;
 use crate::freshness::age_of;
 use crate::{Admin, AdminError, Handler};
 use watchword_base::clock;
@@ -44,9 +45,13 @@ impl Admin {
 pub(super) fn replica_status(cluster: &Cluster, data_dir: Option<&Path>) -> StatusView {
     let status = cluster.status();
     let state = cluster.state();
+    let own = state.nodes().get(status.node_id);
+    let voters: Vec<_> = status.voters.iter().map(|voter| voter.id).collect();
     StatusView {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         node: status.node_id,
+        name: own.and_then(|own| own.name.as_deref()).map(Into::into),
+        site: own.and_then(|own| own.site.as_deref()).map(Into::into),
         is_witness: cluster.runs_as_witness(),
         role: match status.role {
             Role::Leader => NodeRole::Leader,
@@ -63,7 +68,8 @@ pub(super) fn replica_status(cluster: &Cluster, data_dir: Option<&Path>) -> Stat
         clock_error_ms: status.clock_error_ms,
         states_equal_at: status.equal_at,
         states_differ_at: status.differs_at,
-        voters: status.voters.iter().map(|voter| voter.id).collect(),
+        survival: site::view(&cluster.survival(), state.nodes(), &voters),
+        voters,
         failure_tolerance: status.failure_tolerance(),
         down: status.down().into_iter().collect(),
         fault: status.fault,

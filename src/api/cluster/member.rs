@@ -95,6 +95,27 @@ operations! {
 pub struct MemberView {
     /// Its id.
     pub node: NodeId,
+    /// Its name.
+    #[serde(default)]
+    // A node of an earlier release leaves these out, so the document must not promise them.
+    #[schemars(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// The place whose nodes are lost together.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "Option::is_none")]
+    pub site: Option<String>,
+    /// Whether it is a witness: it stores and votes, reads nothing, and answers no client.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "std::ops::Not::not")]
+    pub is_witness: bool,
+    /// Whether other nodes cannot connect to it, so that it connects to them.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "std::ops::Not::not")]
+    pub is_outbound_only: bool,
+    /// What an administrator has decided about its vote: `automatic`, `always` or `never`.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "MemberVote::is_automatic")]
+    pub vote: MemberVote,
     /// The address for its peers.
     pub address: String,
     /// `leader`, `voter`, `learner`, `joining` or `leaving`; `down` for a member that does not
@@ -130,6 +151,18 @@ pub struct MemberView {
     /// Why it is not ready, or not reached.
     #[serde(default)]
     pub problem: Option<String>,
+}
+
+impl MemberView {
+    /// Whether it has this name, in any case.
+    pub fn is_called(&self, name: &str) -> bool {
+        self.name.as_ref().is_some_and(|own| own.eq_ignore_ascii_case(name))
+    }
+
+    /// What a sentence calls it: its name, or else "node 3".
+    pub fn label(&self) -> String {
+        self.name.clone().unwrap_or_else(|| format!("node {}", self.node))
+    }
 }
 
 state_words! {
@@ -175,6 +208,13 @@ state_words! {
         /// It answers, but runs the first release, which does not say more.
         #[default]
         Up = "up",
+    }
+}
+
+impl MemberVote {
+    /// Whether the cluster decides.
+    pub fn is_automatic(&self) -> bool {
+        *self == Self::Automatic
     }
 }
 

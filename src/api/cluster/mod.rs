@@ -1,5 +1,7 @@
 //! Operations about the nodes.
 
+pub(crate) mod join_command;
 pub(crate) mod maintenance;
 pub(crate) mod member;
+pub(crate) mod site;
 pub(crate) mod status;

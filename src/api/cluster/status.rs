@@ -5,10 +5,10 @@ use std::net::SocketAddr;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::AlertView;
 use crate::operation::operations;
 use crate::state_word::state_words;
 use crate::wire::Json;
+use crate::{AlertView, SurvivalView};
 
 operations! {
     tag: "Nodes";
@@ -46,6 +46,14 @@ pub struct StatusView {
     pub version: String,
     /// This node's id.
     pub node: u64,
+    /// Its name.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// Its site.
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "Option::is_none")]
+    pub site: Option<String>,
     /// Whether it is a witness. A witness knows nothing of users, keys and settings, so those fields
     /// are empty.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -60,6 +68,9 @@ pub struct StatusView {
     pub voters: Vec<u64>,
     /// How many more voters may fail.
     pub failure_tolerance: usize,
+    /// Which sites may be lost. Absent at a witness, and at a node that has no state yet.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub survival: Option<SurvivalView>,
     /// Ids of the members that do not answer, or have stopped.
     #[serde(default)]
     pub down: Vec<u64>,

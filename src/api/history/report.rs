@@ -60,6 +60,8 @@ pub enum AlertKind {
     Node,
     /// The cluster can lose no other node.
     Tolerance,
+    /// The loss of one site would stop all logins.
+    Site,
     /// A certificate expires soon.
     Certificate,
     /// A node's disk is nearly full.
@@ -100,11 +102,6 @@ impl AlertKind {
     /// An alert of this kind.
     pub fn about(self, subject: impl ToString, text: String) -> AlertView {
         AlertView { kind: self, subject: subject.to_string(), text }
-    }
-
-    /// Whether it is about the nodes themselves.
-    pub fn is_of_nodes(self) -> bool {
-        matches!(self, Self::Node | Self::Leader | Self::Tolerance | Self::Certificate | Self::Disk)
     }
 
     /// Whether it keeps people from logging in. Help desks need to know that, too.

@@ -19,7 +19,7 @@ use super::browser::for_browsers;
 use super::route::BodyLimits;
 use metrics_exporter_prometheus::formatting::sanitize_label_value;
 use watchword_admin::{Admin, WitnessAdmin};
-use watchword_api::{StatusView, TransferredData};
+use watchword_api::{SiteView, StatusView, TransferredData};
 
 /// Largest request body, in bytes. No handler reads one.
 const BODY_BYTES_MAX: usize = 4_096;
@@ -85,10 +85,11 @@ pub fn with_health(
 }
 
 async fn render(State(state): State<HealthState>) -> impl IntoResponse {
-    record_status(&state.node.status());
+    let status = state.node.status();
+    record_status(&status);
     let mut text = state.recorder.render();
     if let Monitored::Full(admin) = &state.node {
-        text.extend([round_trips(admin), sources(admin)]);
+        text.extend([round_trips(admin), sites(&status), sources(admin)]);
     }
     ([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], text)
 }
@@ -101,6 +102,31 @@ fn round_trips(admin: &Admin) -> String {
     for (peer, time) in admin.round_trips() {
         lines.push(format!("{NAME}{{peer=\"{peer}\"}} {}\n", time.as_secs_f64()));
     }
+    lines.concat()
+}
+
+/// Neither do the gauges that name a site or the node, because names change.
+fn sites(status: &StatusView) -> String {
+    let Some(survival) = &status.survival else { return String::new() };
+    let label = |text: Option<&str>| sanitize_label_value(text.unwrap_or_default());
+    let (node, name, site) =
+        (status.node, label(status.name.as_deref()), label(status.site.as_deref()));
+    let mut lines = vec![
+        "# TYPE watchword_node_info gauge\n".to_owned(),
+        format!("watchword_node_info{{node=\"{node}\",name=\"{name}\",site=\"{site}\"}} 1\n"),
+        "# TYPE watchword_survives_any_site gauge\n".to_owned(),
+        format!("watchword_survives_any_site {}\n", u8::from(survival.survives_any_site)),
+    ];
+    let mut for_each_site = |gauge: &str, value: fn(&SiteView) -> usize| {
+        lines.push(format!("# TYPE {gauge} gauge\n"));
+        for site in survival.sites.iter().filter(|site| site.name.is_some()) {
+            let name = label(site.name.as_deref());
+            lines.push(format!("{gauge}{{site=\"{name}\"}} {}\n", value(site)));
+        }
+    };
+    for_each_site("watchword_site_loss_survived", |site| site.others_go_on.into());
+    for_each_site("watchword_site_up", |site| site.is_up.into());
+    for_each_site("watchword_site_votes", |site| site.votes);
     lines.concat()
 }
 

@@ -1,6 +1,7 @@
 //! Where the votes and the lead go. Node 1 is the scene's node 0, and so on.
 
 mod leader;
+mod shown;
 mod votes;
 
 use std::time::Duration;

@@ -275,3 +275,24 @@ fn a_demo_in_a_directory_of_its_own_keeps_its_data_there() {
     let again = run(watchword().arg("demo").arg("--dir").arg(temporary.path().join("kept")), "");
     assert!(again.refused().contains("kept"));
 }
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn logins_go_on_when_a_site_is_stopped_by_the_lines_that_the_demo_prints() {
+        let demo = Demo::start(&["--sites"]);
+        let (_, story) = demo.printed.split_once("Stop Frankfurt").expect("it is printed");
+        let mut lines = story.lines().filter(|line| line.starts_with("  "));
+        let [stop, login, status] = [(); 3].map(|()| lines.next().expect("a command"));
+        let shell = |line: &str| run(Command::new("sh").args(["-c", line]), "");
+        let said = shell(status).done();
+        assert!(said.contains("logins go on if any one site is lost"), "{said}");
+        shell(stop).done();
+        let said = shell(login);
+        assert!(said.stdout.contains("Received Access-Accept"), "{said}");
+        // The newcomer does not bring the site back.
+        let (ended, _) = demo.interrupt();
+        assert!(ended.stdout.contains("everything is removed"), "{ended}");
+    }
+}

@@ -14,5 +14,6 @@ mod membership;
 mod recovery;
 mod rekey;
 mod replication;
+mod sites;
 pub(crate) mod time;
 mod upgrade;

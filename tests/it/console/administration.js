@@ -27,7 +27,7 @@ module.exports = {
   async 'the owner of the demo signs in'({ me, company }) {
     const [, password, key] = company.said.match(/Its owner is alice, with the password (\w+) and this code:\s+oathtool --totp -b (\w+)/);
     await signIn(me, 'alice', password, passcode(key));
-    await me.see('It can lose 1 of its 3 nodes');
+    await me.see('can lose 1 of its 3 voting nodes');
     await me.look('overview');
   },
 
@@ -208,12 +208,16 @@ module.exports = {
   },
 
   async nodes({ me }) {
-    await go(me, 'Nodes', 'round trips are measured from node', 'nodes');
-    await go(me, 'Drain node 2', 'Node 2 is out of service');
+    await go(me, 'Sites and nodes', 'Name the site of node-1, node-2 and node-3', 'nodes');
+    await go(me, 'node-2', 'round trip are measured from node', 'node');
+    await go(me, 'Drain node-2', 'node-2 is out of service');
     // The next page may come from a node that hears of it a second later.
     await until(() => me.text(), () => me.sees(1_000, 'Drained').catch(() => me.page.reload().then(() => false)));
-    await go(me, 'Back into service node 2', 'Node 2 is in service again');
-    await go(me, 'Add a node', 'watchword join 127.0.0.1', 'add-a-node');
+    await go(me, 'node-2', 'Certificate ends');
+    await until(() => me.text(), () => me.sees(1_000, 'Back into service').catch(() => me.page.reload().then(() => false)));
+    await go(me, 'Back into service node-2', 'node-2 is in service again');
+    await go(me, 'Add a node', 'What is it?');
+    await go(me, 'Show the command', 'watchword join 127.0.0.1', 'add-a-node');
     await go(me, 'Back to the nodes', 'Join tokens');
     await go(me, 'Revoke', 'admits no node any more');
   },
@@ -237,8 +241,9 @@ module.exports = {
     if (me.hasScript) assert.ok(await me.page.evaluate(() => globalThis.isSamePage));
     await until(() => me.text(), async () => open(scene, '').then(() => me.sees(1_000, 'Node 1 at')));
     await me.look('overview-with-a-dead-node');
-    await go(me, 'See the nodes', 'Certificate ends');
-    await go(me, 'Replace node 1', 'leaves the cluster for ever', 'replace-a-node');
-    await go(me, 'Replace node 1', 'watchword join 127.0.0.1');
+    await go(me, 'See the nodes', 'Without a site');
+    await go(me, 'node-1', 'Node 1, a full node');
+    await go(me, 'Replace node-1', 'leaves the cluster for ever', 'replace-a-node');
+    await go(me, 'Replace node-1', 'watchword join 127.0.0.1');
   },
 };

@@ -35,6 +35,11 @@ mod slow {
     }
 
     #[test]
+    fn the_page_of_sites_follows_votes_and_losses() {
+        go_by("../console/sites.js", "chromium");
+    }
+
+    #[test]
     fn the_console_works_behind_nginx() {
         go_by("../console/journeys.js", "nginx");
     }

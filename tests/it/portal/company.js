@@ -48,12 +48,12 @@ function proxy(ports) {
 }
 
 class Company {
-  /** Starts the demo of this program, and before it what `kind` says: see travel.js. */
-  static async start(program, kind) {
+  /** Starts the demo of this program, and before it what `kind` says: see travel.js. The demo gets these `flags`. */
+  static async start(program, kind, flags = []) {
     const company = new Company();
     company.program = program;
     company.said = '';
-    company.demo = spawn(program, ['demo'], { stdio: ['ignore', 'pipe', 'inherit'] });
+    company.demo = spawn(program, ['demo', ...flags], { stdio: ['ignore', 'pipe', 'inherit'] });
     // Also if the start fails half-way.
     process.on('exit', () => company.demo.kill('SIGINT'));
     company.demo.stdout.on('data', (part) => { company.said += part; });

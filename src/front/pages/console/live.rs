@@ -60,7 +60,13 @@ async fn sign_ins(Extension(stop): Stop, cx: ConsoleRequest) -> Response {
 /// Clocks and contacts change without an entry in the log, so this does not wait for one.
 async fn nodes(Extension(stop): Stop, cx: ConsoleRequest) -> Response {
     stream(cx, stop, |cx, _| {
-        node::table(cx, cx.query.has("brief")).map(|table| Ok((table?.to_string(), 0))).boxed()
+        Box::pin(async move {
+            let part = match cx.query.has("brief") {
+                true => node::table(cx).await?,
+                false => node::live_part(cx).await?.1,
+            };
+            Ok((part.to_string(), 0))
+        })
     })
 }
 

@@ -58,7 +58,7 @@ const SECTIONS: [(&str, &str, Option<Permission>); 11] = [
     ("Directories", "directories", Some(ListDirectories::NEEDS)),
     ("Texts and calls", "providers", Some(ListProviders::NEEDS)),
     ("Settings", "settings", Some(ListSettings::NEEDS)),
-    ("Nodes", "nodes", Some(ListMembers::NEEDS)),
+    ("Sites and nodes", "nodes", Some(ListMembers::NEEDS)),
     ("Administrators", "administrators", Some(ListAdministrators::NEEDS)),
     ("Audit", "audit", Some(ListChanges::NEEDS)),
 ];

@@ -35,7 +35,7 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
     )?;
     let mut columns = CardColumns { wide: Vec::new(), narrow: Vec::new() };
     if status.is_some() {
-        let nodes = Live::new("nodes?brief=yes", node::table(&cx, true).await?);
+        let nodes = Live::new("nodes?brief=yes", node::table(&cx).await?);
         columns.wide.push(
             Card::new("Nodes")
                 .offering([Action::link("Manage", "nodes").about("nodes")])
@@ -93,7 +93,7 @@ pub(super) fn notices(cx: &ConsoleRequest, alerts: &[AlertView]) -> Vec<Text> {
             AlertKind::Node | AlertKind::Leader | AlertKind::Disk => {
                 (Tone::Bad, ListMembers::NEEDS, "See the nodes", "nodes".to_owned())
             }
-            AlertKind::Tolerance | AlertKind::Certificate => {
+            AlertKind::Tolerance | AlertKind::Site | AlertKind::Certificate => {
                 (Tone::Warn, ListMembers::NEEDS, "See the nodes", "nodes".to_owned())
             }
             AlertKind::Syslog => (

@@ -26,6 +26,12 @@ function follow(part) {
     shown = latest;
     part.innerHTML = latest;
     tellTimes(part);
+    const heading = part.querySelector('[data-heading]')?.dataset.heading;
+    if (heading) {
+      const h1 = document.querySelector('h1');
+      document.title = document.title.replace(h1.textContent, () => heading);
+      h1.textContent = heading;
+    }
   };
   const connect = () => {
     source?.close();

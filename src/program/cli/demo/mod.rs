@@ -5,6 +5,7 @@
 
 mod ldap;
 mod phones;
+mod sites;
 
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
@@ -15,6 +16,7 @@ use std::time::Duration;
 
 use clap::Args;
 use data_encoding::HEXLOWER;
+use rustix::process::{Pid, Signal, kill_process};
 
 use phones::Phones;
 
@@ -25,9 +27,9 @@ use super::{Done, Failure, small_runtime};
 use crate::cli::client::trust::NodeTrustArgs;
 use crate::cli::terminal::output::{print_line, print_lines};
 use crate::config::Config;
-use crate::join;
+use crate::join::{self, JoinOptions};
 use crate::logging;
-use crate::node;
+use crate::node::{self, Naming};
 use watchword_api::{
     AddAdministrator, AddApplication, AddCodes, AddJoinToken, AddToken, AddUser, ClientSpec,
     CodesSpec, DeviceKind, DeviceSpec, GrantView, InvitationSpec, InviteUser, ShowStatus,
@@ -54,6 +56,8 @@ const CERTIFICATE: &str = "https.pem";
 const CERTIFICATE_KEY: &str = "https.key";
 /// How long the demo's client waits for its users.
 const CLIENT_TIMEOUT: Duration = Duration::from_secs(60);
+/// The command that sends a login, and waits as long as the client does.
+const LOGIN_TOOL: &str = "radclient -t 60 -x";
 /// How often to try to start a node if its ports are taken.
 const STARTS_MAX: usize = 5;
 /// How long a node may take to be ready, and to stop.
@@ -63,7 +67,7 @@ const LOOK: Duration = Duration::from_millis(20);
 
 #[derive(Args)]
 #[command(
-    after_help = "Examples:\n  watchword demo\n  watchword demo --ports 20000      beside another one\n\n\
+    after_help = "Examples:\n  watchword demo\n  watchword demo --sites            lose a site, and log in\n  watchword demo --ports 20000      beside another one\n\n\
                         Needs no file, no argument and no root; listens on loopback only.\n\
                         Prints a line per node with its process: `kill -9` one and log in at another.\n\
                         Everything is removed on Ctrl-C unless --dir is given."
@@ -75,6 +79,9 @@ pub(super) struct DemoArgs {
     /// How many nodes to start
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=7))]
     nodes: u8,
+    /// Start two sites with two nodes each, and a witness at a third
+    #[arg(long, conflicts_with = "nodes")]
+    sites: bool,
     /// Take only this port and those after it, five for each node and one more [default: the usual ports, or free ones]
     #[arg(long, value_name = "FIRST", value_parser = clap::value_parser!(u16).range(1..=65_500))]
     ports: Option<u16>,
@@ -93,9 +100,25 @@ struct DemoNode {
     process: Child,
     config: Config,
     file: PathBuf,
+    naming: Naming,
 }
 
 impl DemoNode {
+    fn radius_address(&self) -> Result<String, Failure> {
+        let address = self.config.radius.listen.first();
+        address.map(ToString::to_string).ok_or_else(|| Failure::new("no RADIUS address"))
+    }
+
+    /// Tells the node to stop. The user may have suspended it, and then it would not notice.
+    fn begin_stop(&mut self) {
+        drop(self.process.stdin.take());
+        if matches!(self.process.try_wait(), Ok(None))
+            && let Err(error) = kill_process(Pid::from_child(&self.process), Signal::CONT)
+        {
+            tracing::warn!(%error, "a node could not be resumed");
+        }
+    }
+
     /// Where browsers on this host find the node. They need no certificate there.
     fn local_url(&self) -> Result<String, Failure> {
         let address = self.config.https.as_ref().and_then(|https| https.local_listen);
@@ -106,7 +129,7 @@ impl DemoNode {
 
 impl Drop for DemoNode {
     fn drop(&mut self) {
-        drop(self.process.stdin.take());
+        self.begin_stop();
         let begun = clock::monotonic();
         while clock::monotonic().saturating_sub(begun) < TIMEOUT {
             match self.process.try_wait() {
@@ -144,11 +167,18 @@ pub(super) fn run(args: DemoArgs) -> Done {
     // The first port is for the phones.
     let listener = listen(args.ports.unwrap_or(0))?;
     let mut nodes = Vec::new();
-    for number in 1..=args.nodes {
+    let numbered = |number| JoinOptions {
+        naming: Naming { name: Some(format!("node-{number}")), site: None },
+        ..JoinOptions::default()
+    };
+    let wanted = if args.sites { sites::nodes() } else { (1..=args.nodes).map(numbered).collect() };
+    for (number, options) in (1_u8..).zip(&wanted) {
         let ports = args.ports.map(|first| first + 1 + PORTS_OF_NODE * u16::from(number - 1));
-        nodes.push(start(&dir, number, nodes.first(), ports)?);
+        nodes.push(start(&dir, (number, options), nodes.first(), ports)?);
     }
     let first = nodes.first().ok_or_else(|| Failure::new("a demo needs a node"))?;
+    let witnesses = wanted.iter().filter(|options| options.is_witness).count();
+    let full = nodes.get(..nodes.len() - witnesses).unwrap_or_default();
     let secret = random_word()?;
     let connection = Connection::open_node(&first.config)?;
     let users = populate(&connection, &secret)?;
@@ -156,16 +186,20 @@ pub(super) fn run(args: DemoArgs) -> Done {
     let by_ldap = ldap::add(&connection, &first.config, bob)?;
     let phone = dir.join("phone.json");
     enrol_phone(&connection, carol, &first.config, &phone)?;
-    let phones = Phones::add(&connection, &nodes, [dave, erin], listener)?;
+    let phones = Phones::add(&connection, full, [dave, erin], listener)?;
     let keys = phones.keys()?;
     phones.serve(&runtime)?;
+    let mut about_sites = String::new();
+    if args.sites {
+        sites::settle(&connection, full)?;
+        about_sites = sites::explain(&connection, &nodes, (&std::env::current_exe()?, &secret))?;
+    }
     let elapsed = clock::in_ms(clock::monotonic().saturating_sub(begun));
-    print_lines(&explain(&nodes, &secret, &users, (&phone, &keys), &by_ldap, elapsed)?)?;
+    let about_logins = explain(full, &secret, &users, (&phone, &keys), &by_ldap, elapsed)?;
+    print_lines(&format!("{about_logins}{about_sites}Ctrl-C stops it."))?;
     runtime.block_on(stop.received());
     // Stop all nodes at the same time, so that none reports another one as missing.
-    for node in &mut nodes {
-        drop(node.process.stdin.take());
-    }
+    nodes.iter_mut().for_each(DemoNode::begin_stop);
     drop(nodes);
     print_line(if temporary.is_some() { "stopped; everything is removed" } else { "stopped" })
 }
@@ -174,7 +208,7 @@ pub(super) fn run(args: DemoArgs) -> Done {
 /// ports, if the user has chosen them.
 fn start(
     dir: &Path,
-    number: u8,
+    (number, options): (u8, &JoinOptions),
     founder: Option<&DemoNode>,
     ports: Option<u16>,
 ) -> Result<DemoNode, Failure> {
@@ -186,27 +220,22 @@ fn start(
         Some(first) => listen(first)?.local_addr()?,
         None => reserved.address(),
     };
-    let config = write_config(&dir, number, peers, ports)?;
+    let config = write_config(&dir, (number, options), peers, ports)?;
     if number == 1 {
         logging::start(&config.log)?;
     }
     match founder {
-        None => drop(small_runtime()?.block_on(node::init(&config, &node::Naming::default()))?),
+        None => drop(small_runtime()?.block_on(node::init(&config, &options.naming))?),
         Some(founder) => {
-            let spec = TokenSpec { seconds: 60, uses: 1, witness: false };
+            let spec = TokenSpec { seconds: 60, uses: 1, witness: options.is_witness };
             let token =
                 Connection::open_node(&founder.config)?.call(AddJoinToken { body: spec })?;
             let (address, token) = (founder.config.peers.advertised(), token.token.parse()?);
-            small_runtime()?.block_on(join::join(
-                &config,
-                &address,
-                &token,
-                &join::JoinOptions::default(),
-            ))?;
+            small_runtime()?.block_on(join::join(&config, &address, &token, options))?;
         }
     }
     for _ in 0..STARTS_MAX {
-        let config = write_config(&dir, number, peers, ports)?;
+        let config = write_config(&dir, (number, options), peers, ports)?;
         let file = dir.join("watchword.toml");
         let process = Command::new(std::env::current_exe()?)
             .args(["serve", "--while-stdin-open", "--config"])
@@ -214,7 +243,7 @@ fn start(
             .stdin(Stdio::piped())
             .stdout(Stdio::null())
             .spawn()?;
-        let mut node = DemoNode { process, config, file };
+        let mut node = DemoNode { process, config, file, naming: options.naming.clone() };
         if is_ready(&mut node)? {
             return Ok(node);
         }
@@ -298,20 +327,24 @@ fn addresses(number: u8, ports: Option<u16>) -> Result<[SocketAddr; 5], Failure>
 /// Writes a node's file.
 fn write_config(
     dir: &Path,
-    number: u8,
+    (number, node): (u8, &JoinOptions),
     peers: SocketAddr,
     ports: Option<u16>,
 ) -> Result<Config, Failure> {
     let [radius, ldap, metrics, https, local] = addresses(number, ports)?;
-    let text = format!(
-        "data_dir = \"data\"\n\n[key]\nkey_file = \"data.key\"\n\n\
-         [peers]\nlisten = \"{peers}\"\n\n[radius]\nlisten = [\"{radius}\"]\naccounting = []\n\n\
-         [https]\nlisten = \"{https}\"\nlocal_listen = \"{local}\"\ncertificate_file = \"../{CERTIFICATE}\"\n\
-         key_file = \"../{CERTIFICATE_KEY}\"\n\n\
-         [ldap]\nlisten = [\"{ldap}\"]\ntls_listen = []\n\n\
+    let mut text = format!(
+        "data_dir = \"data\"\n\n[peers]\nlisten = \"{peers}\"\n\n\
          [metrics]\nlisten = \"{metrics}\"\n\n[raft]\npromote_after = \"100ms\"\n\n\
          [log]\nlevel = \"error\"\n"
     );
+    if !node.is_witness {
+        text += &format!(
+            "\n[key]\nkey_file = \"data.key\"\n\n[radius]\nlisten = [\"{radius}\"]\naccounting = []\n\n\
+             [https]\nlisten = \"{https}\"\nlocal_listen = \"{local}\"\ncertificate_file = \"../{CERTIFICATE}\"\n\
+             key_file = \"../{CERTIFICATE_KEY}\"\n\n\
+             [ldap]\nlisten = [\"{ldap}\"]\ntls_listen = []\n"
+        );
+    }
     let path = dir.join("watchword.toml");
     let mut options = std::fs::OpenOptions::new();
     let mut file = options.write(true).create(true).truncate(true).mode(0o600).open(&path)?;
@@ -382,9 +415,7 @@ fn enrol_phone(
 
 /// Quotes a path for the shell, if necessary.
 fn quoted(path: &Path) -> String {
-    let text = path.display().to_string();
-    let is_plain = |c: char| c.is_alphanumeric() || "/._-+".contains(c);
-    if text.chars().all(is_plain) { text } else { format!("'{}'", text.replace('\'', r"'\''")) }
+    watchword_api::quoted(&path.to_string_lossy())
 }
 
 fn random_word() -> Result<String, Failure> {
@@ -400,11 +431,7 @@ fn explain(
     elapsed_ms: u64,
 ) -> Result<String, Failure> {
     let first = nodes.first().ok_or_else(|| Failure::new("a demo needs a node"))?;
-    let radius_of = |node: &DemoNode| {
-        let address = node.config.radius.listen.first();
-        address.map(ToString::to_string).ok_or_else(|| Failure::new("no RADIUS address"))
-    };
-    let radius = radius_of(first)?;
+    let radius = first.radius_address()?;
     let metrics = first.config.metrics.listen;
     let portal = first.local_url()?;
     let DemoUser { name: new, password: new_password, .. } = frank;
@@ -414,7 +441,7 @@ fn explain(
         let DemoUser { name, password, .. } = user;
         format!(
             "  echo \"User-Name = {name}, User-Password = '{password}{behind}'\" \
-             | radclient -t 60 -x {radius} auth {secret}"
+             | {LOGIN_TOOL} {radius} auth {secret}"
         )
     };
     let passcode = |user: &DemoUser, make: &str| {
@@ -432,7 +459,7 @@ fn explain(
     let program = quoted(&std::env::current_exe()?);
     let mut lines = String::new();
     for (number, node) in (1..).zip(nodes) {
-        let (id, address) = (node.process.id(), radius_of(node)?);
+        let (id, address) = (node.process.id(), node.radius_address()?);
         let apps = node.config.https.as_ref().ok_or_else(|| Failure::new("no address for apps"))?;
         let (apps, ldap) = (apps.listen, ldap::address(&node.config)?);
         lines += &format!(
@@ -468,7 +495,6 @@ fn explain(
          \x20 {program} user list --config {config}\n\
          \x20 {program} members --config {config}\n\
          \x20 {program} attempts --follow --config {config}\n\
-         \x20 curl http://{metrics}/metrics\n\n\
-         Ctrl-C stops it."
+         \x20 curl http://{metrics}/metrics\n\n"
     ))
 }

@@ -6,6 +6,7 @@ use clap::Args;
 use watchword_keys::pki::Token;
 use watchword_keys::read_private;
 
+use crate::cli::host::naming::NamingArgs;
 use crate::cli::host::ownership::{keeping, making};
 use crate::cli::host::serve;
 use crate::cli::terminal::output::print_line;
@@ -17,9 +18,11 @@ use crate::node::Mode;
 use crate::node::setup_stage::StageError;
 
 #[derive(Args)]
-#[command(after_help = "Examples:\n  watchword join node1.example.org:7400 --token wwjoin-…\n  \
-                  watchword join node1.example.org:7400 --witness --token wwjoin-…\n\n\
-                  This joins the cluster and runs the node. From the next start on, run it with `watchword serve`.")]
+#[command(
+    after_help = "Examples:\n  watchword join node1.example.org:7400 --token wwjoin-… --site Dublin\n  \
+                  watchword join node1.example.org:7400 --witness --token wwjoin-… --site Helsinki\n\n\
+                  This joins the cluster and runs the node. From the next start on, run it with `watchword serve`."
+)]
 pub(crate) struct JoinArgs {
     /// Address of any full node of the cluster: host and port
     address: String,
@@ -36,6 +39,8 @@ pub(crate) struct JoinArgs {
     /// File that holds the token, readable only by its owner
     #[arg(long, value_name = "FILE", conflicts_with = "token")]
     token_file: Option<PathBuf>,
+    #[command(flatten)]
+    naming: NamingArgs,
     /// Only follow: answer clients, but never vote
     #[arg(long)]
     learner: bool,
@@ -62,7 +67,7 @@ pub(crate) fn run(args: &JoinArgs) -> Done {
     let options = JoinOptions {
         is_learner: args.learner,
         is_witness: args.witness,
-        ..JoinOptions::default()
+        naming: args.naming.naming(),
     };
     logging::start(&config.log)?;
     // Give the files to the node's user before the node runs. If the node were killed, nothing

@@ -9,6 +9,7 @@ use metrics_exporter_prometheus::PrometheusHandle;
 use rustix::process::{Resource, Rlimit};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
+use crate::cli::host::naming::NamingArgs;
 use crate::cli::terminal::output::print_lines;
 use crate::cli::{Done, Failure, NODE_FILE, NodeArgs, node_runtime};
 use crate::config::Config;
@@ -28,8 +29,12 @@ const ROOM_PAUSE: Duration = Duration::from_secs(2);
 const UNIT_FILE: &str = "/usr/lib/systemd/system/watchword.service";
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword init --config /etc/watchword/watchword.toml")]
+#[command(
+    after_help = "Examples:\n  watchword init\n  watchword init --site Frankfurt --name fra-1"
+)]
 pub(crate) struct InitArgs {
+    #[command(flatten)]
+    naming: NamingArgs,
     #[command(flatten)]
     pub(crate) node: NodeArgs,
 }
@@ -53,7 +58,8 @@ pub(crate) struct ServeArgs {
 pub(crate) fn init(args: &InitArgs) -> Done {
     let config = Config::read(&args.node.config)?;
     logging::start(&config.log)?;
-    let made = node_runtime()?.block_on(node::init(&config, &node::Naming::default()));
+    let naming = args.naming.naming();
+    let made = node_runtime()?.block_on(node::init(&config, &naming));
     let token = made.map_err(|error| not_made(error, &args.node.config))?;
     let (data, run) = (config.data_dir.display(), how_to_run(&args.node.config));
     let (address, expires) = (config.peers.advertised(), &token.expires);
@@ -62,10 +68,15 @@ pub(crate) fn init(args: &InitArgs) -> Done {
         true => "--no-serve && systemctl start watchword",
         false => "--config FILE",
     };
+    // No site is filled in: a pasted line would put a node at the wrong one.
+    let site = match naming.site {
+        Some(_) => "\n\nAdd --site to that command, with the site at which the node stands.",
+        None => "",
+    };
     print_lines(&format!(
         "cluster made in {data}; run it:\n\n  {run}\n\n\
          Until {expires}, two more nodes may join it, each with an empty data directory:\n\n  \
-         watchword join {address} --token {} {rest}",
+         watchword join {address} --token {} {rest}{site}",
         token.token
     ))
 }

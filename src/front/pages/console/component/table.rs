@@ -77,6 +77,8 @@ pub(crate) struct Cell {
     actions: Option<Actions>,
     /// Whether it has a button that copies the text.
     is_copyable: bool,
+    /// Whether it says too little without its heading, although it is a pill.
+    is_labelled: bool,
 }
 
 impl Cell {
@@ -124,9 +126,15 @@ impl Cell {
         Self { note: note.into(), ..self }
     }
 
+    /// With its heading beside it, on a narrow screen.
+    pub(crate) fn labelled(self) -> Self {
+        Self { is_labelled: true, ..self }
+    }
+
     /// Whether it needs its heading beside it, on a narrow screen.
     fn is_bare(&self) -> bool {
-        !self.text.is_empty() && self.tone.is_none() && (self.to.is_none() || self.is_number())
+        let is_plain = self.tone.is_none() && (self.to.is_none() || self.is_number());
+        !self.text.is_empty() && (is_plain || self.is_labelled)
     }
 
     fn is_number(&self) -> bool {

@@ -1,11 +1,14 @@
 //! `members`, `transfer`, `remove`, `replace`, `drain`: manages the nodes of the cluster.
 
-use clap::{Args, Subcommand};
+use std::collections::BTreeSet;
+
+use clap::{Args, Subcommand, ValueEnum};
 use watchword_api::{
     AddJoinToken, DrainMember, DrainThisNode, EditMember, LeaderView, ListMembers, MemberEdit,
-    MemberQuery, MemberRole, MemberView, RemovalView, RemoveMember, TokenSpec, TransferLeadership,
-    TransferOwnLeadership,
+    MemberQuery, MemberRole, MemberView, MemberVote, NewNode, RemovalView, RemoveMember,
+    TransferLeadership, TransferOwnLeadership, listed,
 };
+use watchword_core::node::{NodeId, is_same_site};
 
 use crate::cli::client::connection::Connection;
 use crate::cli::terminal::output::{
@@ -13,10 +16,13 @@ use crate::cli::terminal::output::{
 };
 use crate::cli::{Done, Failure, NodeArgs};
 
+/// Asks for what the node knows by itself, which works without a leader.
+const KNOWN: MemberQuery = MemberQuery { known: true };
+
 #[derive(Args)]
 #[command(
     args_conflicts_with_subcommands = true,
-    after_help = "Examples:\n  watchword members --format json\n  watchword members edit 2 --priority 200"
+    after_help = "Examples:\n  watchword members --format json\n  watchword members edit 2 --site Dublin"
 )]
 pub(crate) struct MembersArgs {
     #[command(subcommand)]
@@ -32,35 +38,107 @@ pub(crate) struct MembersArgs {
 
 #[derive(Subcommand)]
 enum MemberCommand {
-    /// Change a node's address, or its priority as leader
+    /// Change a node's name, site, vote, address, or priority as leader
     Edit(EditMemberArgs),
 }
 
 #[derive(Args)]
-#[command(after_help = "Examples:\n  watchword members edit 2 --priority 200\n  \
+#[command(after_help = "Examples:\n  watchword members edit 2 --name dub-1 --site Dublin\n  \
+                  watchword members edit dub-1 --vote never\n  \
                   watchword members edit 3 --address node3.example.org:7400")]
 struct EditMemberArgs {
-    /// The node's id
-    id: u64,
-    /// Where the other nodes reach it: host and port
-    #[arg(long, required_unless_present = "priority")]
-    address: Option<String>,
-    /// Of the nodes that can lead, the one with the highest priority leads; 100 is usual
-    #[arg(long)]
-    priority: Option<u8>,
+    /// The node's id or name
+    #[arg(value_name = "ID")]
+    member: String,
+    #[command(flatten)]
+    change: MemberChangeArgs,
     #[command(flatten)]
     node: NodeArgs,
 }
 
+#[derive(Args)]
+#[group(required = true, multiple = true)]
+struct MemberChangeArgs {
+    /// Its name, which commands take in place of the id; '' removes it
+    #[arg(long)]
+    name: Option<String>,
+    /// The place whose nodes are lost together, such as Frankfurt; '' removes it
+    #[arg(long)]
+    site: Option<String>,
+    /// Whether it votes
+    #[arg(long, value_enum)]
+    vote: Option<VoteArg>,
+    /// Where the other nodes reach it: host and port
+    #[arg(long)]
+    address: Option<String>,
+    /// Of the nodes that can lead, the one with the highest priority leads; 100 is usual
+    #[arg(long)]
+    priority: Option<u8>,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+enum VoteArg {
+    /// The cluster decides, and spreads the votes over the sites
+    #[value(alias = "auto")]
+    Automatic,
+    /// It votes, and keeps its vote while it is down
+    #[value(alias = "yes")]
+    Always,
+    /// It neither votes nor leads
+    #[value(alias = "no")]
+    Never,
+}
+
+/// The id of the node that `typed` means. A name is never a number.
+fn id_of(node: &Connection, typed: &str, query: MemberQuery) -> Result<NodeId, Failure> {
+    match typed.parse() {
+        Ok(id) => Ok(id),
+        Err(_) => Ok(find(&node.call(ListMembers { query })?, typed)?.node),
+    }
+}
+
+fn find<'a>(members: &'a [MemberView], typed: &str) -> Result<&'a MemberView, Failure> {
+    let id = typed.parse::<NodeId>().ok();
+    // A node that is leaving may have given its name to a new one.
+    let meant = members.iter().rfind(|member| Some(member.node) == id || member.is_called(typed));
+    meant.ok_or_else(|| {
+        let all = listed(members.iter().map(MemberView::label), "and");
+        Failure::new(format!("there is no node {typed}; the cluster has {all}"))
+    })
+}
+
+fn edit(args: &EditMemberArgs) -> Done {
+    let (node, change) = (Connection::open(&args.node)?, &args.change);
+    let id = id_of(&node, &args.member, KNOWN)?;
+    let note = change.site.as_deref().and_then(|site| new_site_note(&node, site));
+    let body = MemberEdit {
+        name: change.name.clone(),
+        site: change.site.clone(),
+        vote: change.vote.map(|vote| match vote {
+            VoteArg::Automatic => MemberVote::Automatic,
+            VoteArg::Always => MemberVote::Always,
+            VoteArg::Never => MemberVote::Never,
+        }),
+        address: change.address.clone(),
+        priority: change.priority,
+    };
+    node.call(EditMember { id, body })?;
+    print_line(&format!("node {id} is changed{}", note.unwrap_or_default()))
+}
+
+/// Points out a site that has no node yet: a slip in its name would look like one more building. A
+/// role that may not list the nodes gets no note.
+fn new_site_note(node: &Connection, site: &str) -> Option<String> {
+    let members = node.call(ListMembers { query: KNOWN }).ok()?;
+    let known: BTreeSet<_> = members.iter().filter_map(|member| member.site.as_deref()).collect();
+    let is_new = !site.trim().is_empty() && !known.iter().any(|known| is_same_site(known, site));
+    (is_new && !known.is_empty())
+        .then(|| format!("; {site} is a new site, beside {}", listed(&known, "and")))
+}
+
 pub(crate) fn members(args: &MembersArgs) -> Done {
     if let Some(MemberCommand::Edit(args)) = &args.command {
-        let edit = MemberEdit {
-            address: args.address.clone(),
-            priority: args.priority,
-            ..MemberEdit::default()
-        };
-        args.node.call(EditMember { id: args.id, body: edit })?;
-        return print_line(&format!("node {} is changed", args.id));
+        return edit(args);
     }
     let node = Connection::open(&args.node)?;
     let read = |known| node.call(ListMembers { query: MemberQuery { known } });
@@ -80,8 +158,11 @@ pub(crate) fn members(args: &MembersArgs) -> Done {
 fn listing(members: &[MemberView]) -> Listing {
     let mut table = table(&[
         "NODE",
+        "NAME",
+        "SITE",
         "ROLE",
         "STATE",
+        "VOTE",
         "ADDRESS",
         "PRIORITY",
         "TERM",
@@ -102,15 +183,23 @@ fn listing(members: &[MemberView]) -> Listing {
         "CLOCK",
         "LAST CONTACT",
         "ROUND TRIP",
+        "VOTE",
+        "ADDRESS",
     ]);
     for member in members {
         let number = |value: Option<u64>| value.map_or_else(String::new, |v| v.to_string());
         table.add_row([
             member.node.to_string(),
-            member.role.to_string(),
+            member.name.clone().unwrap_or_default(),
+            member.site.clone().unwrap_or_default(),
+            role(member),
             member.state.to_string(),
-            member.address.clone(),
-            member.priority.to_string(),
+            vote(member),
+            match member.is_outbound_only {
+                true => format!("{} (connects outwards only)", member.address),
+                false => member.address.clone(),
+            },
+            if member.is_witness { String::new() } else { member.priority.to_string() },
             number(member.term),
             number(member.lag),
             member.version.clone().unwrap_or_default(),
@@ -124,17 +213,40 @@ fn listing(members: &[MemberView]) -> Listing {
     table
 }
 
+fn role(member: &MemberView) -> String {
+    match (member.is_witness, member.role) {
+        (false, role) => role.to_string(),
+        (true, MemberRole::Voter | MemberRole::Learner | MemberRole::Down) => "witness".to_owned(),
+        (true, role) => format!("witness, {role}"),
+    }
+}
+
+/// Whether it votes now, and what an administrator has decided.
+fn vote(member: &MemberView) -> String {
+    match (member.vote, member.votes) {
+        (MemberVote::Automatic, true) => "yes",
+        (MemberVote::Automatic, false) => "no",
+        (MemberVote::Always, true) => "always",
+        (MemberVote::Always, false) => "soon",
+        (MemberVote::Never, true) => "ending",
+        (MemberVote::Never, false) => "never",
+    }
+    .to_owned()
+}
+
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword transfer 2")]
 pub(crate) struct TransferArgs {
-    /// The new leader's id [default: the node with the highest priority; of several, the most advanced]
-    to: Option<u64>,
+    /// The new leader's id or name [default: the voter that is best suited]
+    to: Option<String>,
     #[command(flatten)]
     node: NodeArgs,
 }
 
 pub(crate) fn transfer(args: &TransferArgs) -> Done {
-    let (node, body) = (Connection::open(&args.node)?, LeaderView { leader: args.to });
+    let node = Connection::open(&args.node)?;
+    let leader = args.to.as_deref().map(|to| id_of(&node, to, KNOWN)).transpose()?;
+    let body = LeaderView { leader };
     // On a node's host, the command concerns that node. From elsewhere, it concerns the leader.
     let leader = match node.is_local() {
         true => node.call(TransferOwnLeadership { body })?,
@@ -148,8 +260,9 @@ pub(crate) fn transfer(args: &TransferArgs) -> Done {
     after_help = "Examples:\n  watchword drain          before maintenance\n  watchword drain --undo   afterwards"
 )]
 pub(crate) struct DrainArgs {
-    /// The id of another node than this one
-    id: Option<u64>,
+    /// The id or name of another node than this one
+    #[arg(value_name = "ID")]
+    member: Option<String>,
     /// Put the node back into service
     #[arg(long)]
     undo: bool,
@@ -158,9 +271,10 @@ pub(crate) struct DrainArgs {
 }
 
 pub(crate) fn drain(args: &DrainArgs) -> Done {
-    let drained = match args.id {
-        Some(id) => args.node.call(DrainMember { id, body: !args.undo })?,
-        None => args.node.call(DrainThisNode { body: !args.undo })?,
+    let (node, body) = (Connection::open(&args.node)?, !args.undo);
+    let drained = match &args.member {
+        Some(member) => node.call(DrainMember { id: id_of(&node, member, KNOWN)?, body })?,
+        None => node.call(DrainThisNode { body })?,
     };
     let leader = describe_leader(&LeaderView { leader: drained.leader });
     if args.undo {
@@ -173,8 +287,9 @@ pub(crate) fn drain(args: &DrainArgs) -> Done {
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword remove 3 --yes")]
 pub(crate) struct RemoveMemberArgs {
-    /// The node's id
-    id: u64,
+    /// The node's id or name
+    #[arg(value_name = "ID")]
+    member: String,
     /// Confirm the removal
     #[arg(long)]
     yes: bool,
@@ -193,9 +308,11 @@ fn describe_removal(node: u64, removal: RemovalView) -> String {
 }
 
 pub(crate) fn remove(args: &RemoveMemberArgs) -> Done {
-    check_meant(args.id, args.yes)?;
-    let removal = args.node.call(RemoveMember { id: args.id })?;
-    print_line(&describe_removal(args.id, removal))
+    check_meant(&args.member, args.yes)?;
+    let node = Connection::open(&args.node)?;
+    // An old list could name the wrong node, and a removal is for ever.
+    let id = id_of(&node, &args.member, MemberQuery::default())?;
+    print_line(&describe_removal(id, node.call(RemoveMember { id })?))
 }
 
 #[derive(Args)]
@@ -203,8 +320,9 @@ pub(crate) fn remove(args: &RemoveMemberArgs) -> Done {
                   This removes a node that is lost, or whose disk was wiped, and prints the command by which \
                   another node takes its place, on the same host or a new one.")]
 pub(crate) struct ReplaceArgs {
-    /// The id of the lost node
-    id: u64,
+    /// The id or name of the lost node
+    #[arg(value_name = "ID")]
+    member: String,
     /// Confirm the removal
     #[arg(long)]
     yes: bool,
@@ -213,28 +331,28 @@ pub(crate) struct ReplaceArgs {
 }
 
 pub(crate) fn replace(args: &ReplaceArgs) -> Done {
-    check_meant(args.id, args.yes)?;
+    check_meant(&args.member, args.yes)?;
     let node = Connection::open(&args.node)?;
     let members = node.call(ListMembers { query: MemberQuery::default() })?;
+    let (id, new) = match (find(&members, &args.member), args.member.parse()) {
+        (Ok(old), _) => (old.node, NewNode::in_place_of(old)),
+        // The command is repeated after the node has left. The cluster knows whether it ever existed.
+        (Err(_), Ok(id)) => (id, NewNode::default()),
+        (Err(unknown), Err(_)) => return Err(unknown),
+    };
     // Make the token first. Then the removed node can be replaced even if a later step fails.
-    let spec = TokenSpec { seconds: REPLACEMENT_SECONDS, uses: 1, witness: false };
-    let token = node.call(AddJoinToken { body: spec })?;
-    let removal = node.call(RemoveMember { id: args.id })?;
-    let other =
-        members.iter().find(|member| member.node != args.id && member.role == MemberRole::Leader);
-    let other = other.or_else(|| members.iter().find(|member| member.node != args.id));
-    let address = other.map_or("ADDRESS", |member| &*member.address);
+    let token = node.call(AddJoinToken { body: new.token(REPLACEMENT_SECONDS) })?;
+    let removal = node.call(RemoveMember { id })?;
     print_lines(&format!(
-        "{}; until {}, another may take its place, with an empty data directory:\n\n  \
-         watchword join {address} --token {} --config FILE",
-        describe_removal(args.id, removal),
+        "{}; until {}, another may take its place, with an empty data directory:\n\n  {} --config FILE",
+        describe_removal(id, removal),
         token.expires,
-        token.token
+        new.join_command(&members, &token.token),
     ))
 }
 
 /// Refuses to remove a node without `--yes`.
-fn check_meant(node: u64, yes: bool) -> Done {
+fn check_meant(node: &str, yes: bool) -> Done {
     let refused = format!("this removes node {node} for ever; add --yes to do it");
     if yes { Ok(()) } else { Err(Failure::new(refused)) }
 }

@@ -3,7 +3,10 @@
 use std::time::Duration;
 
 use clap::Args;
-use watchword_api::{CertificateView, LdapListenerView, ShowStatus, StatusView};
+use watchword_api::{
+    CertificateView, LdapListenerView, ShowStatus, SiteAdviceKind, SiteView, StatusView,
+    SurvivalView, listed,
+};
 use watchword_base::clock::in_words;
 
 use crate::cli::terminal::output::{FormatArgs, counted, properties};
@@ -27,7 +30,7 @@ pub(crate) fn run(args: &StatusArgs) -> Done {
         let leader = status.leader.map_or("none".to_owned(), |leader| leader.to_string());
         let list = |ids: &[u64]| ids.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
         let rows = [
-            ("node", format!("{} ({})", status.node, status.role)),
+            ("node", identity(status)),
             ("ready", readiness(status)),
             ("fault", status.fault.clone().unwrap_or_else(|| "none".to_owned())),
             (
@@ -49,6 +52,7 @@ pub(crate) fn run(args: &StatusArgs) -> Done {
             ("voters", list(&status.voters)),
             ("down", if status.down.is_empty() { "none".to_owned() } else { list(&status.down) }),
             ("failure tolerance", status.failure_tolerance.to_string()),
+            ("sites", status.survival.as_ref().map_or("not known yet".to_owned(), sites)),
             (
                 "log",
                 format!(
@@ -116,6 +120,55 @@ fn of_witness<'a>(
         ("content", "encrypted: this node is a witness, and has no key".to_owned()),
     ];
     rows.into_iter().filter(|(name, _)| KNOWN.contains(name)).chain(own)
+}
+
+fn identity(status: &StatusView) -> String {
+    let name = status.name.as_ref().map(|name| format!(", {name}")).unwrap_or_default();
+    let site = status.site.as_ref().map(|site| format!(", at {site}")).unwrap_or_default();
+    format!("{} ({}){name}{site}", status.node, status.role)
+}
+
+/// Which losses are survived, what to do about it, and a line for each site that votes.
+fn sites(survival: &SurvivalView) -> String {
+    let mut lines = vec![survival.summary("logins")];
+    if let Some(advice) = &survival.advice {
+        lines.push(format!("to do: {}", advice.text));
+        let command = match advice.kind {
+            SiteAdviceKind::NameSites => Some("watchword members edit NODE --site SITE"),
+            SiteAdviceKind::ReleaseVotes => Some("watchword members edit NODE --vote automatic"),
+            SiteAdviceKind::AddSite => {
+                Some("watchword token create, and there: watchword join --site SITE …")
+            }
+            SiteAdviceKind::AddWitness => Some(
+                "watchword token create --witness, and there: watchword join --witness --site SITE …",
+            ),
+            SiteAdviceKind::BringBack
+            | SiteAdviceKind::Wait
+            | SiteAdviceKind::AcceptConnections => None,
+        };
+        lines.extend(command.map(|command| format!("run: {command}")));
+    }
+    if survival.has_sites() {
+        lines.extend(survival.sites.iter().filter(|it| it.votes > 0).map(site));
+        for (is_up, heading) in [(true, "without a vote"), (false, "DOWN, without a vote")] {
+            let others = survival.sites.iter().filter(|it| it.votes == 0 && it.is_up == is_up);
+            let others = listed(others.map(SiteView::label), "and");
+            lines.extend((!others.is_empty()).then(|| format!("{heading}: {others}")));
+        }
+    }
+    lines.join("\n")
+}
+
+fn site(site: &SiteView) -> String {
+    let nodes =
+        if site.has_full_node { counted(site.nodes.len(), "node") } else { "witness".to_owned() };
+    let facts = [
+        Some(nodes),
+        Some(counted(site.votes, "vote")),
+        site.is_preferred.then(|| "preferred".to_owned()),
+        (!site.is_up).then(|| "DOWN".to_owned()),
+    ];
+    format!("{}: {}", site.label(), facts.into_iter().flatten().collect::<Vec<_>>().join(", "))
 }
 
 fn readiness(status: &StatusView) -> String {

@@ -1,0 +1,89 @@
+//! `demo --sites`: two sites with two nodes each, and a witness at a third.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use watchword_api::{DeviceKind, DryRun, EditSettings, SettingsEdit, ShowStatus};
+use watchword_base::clock;
+
+use super::{DemoNode, LOGIN_TOOL, TIMEOUT, add_user, pause, quoted};
+use crate::cli::client::connection::Connection;
+use crate::cli::{Done, Failure};
+use crate::join::JoinOptions;
+use crate::node::Naming;
+
+/// The preferred site. The newcomer stops it, so that the leader is lost, too.
+const MAIN_SITE: &str = "Frankfurt";
+const OTHER_SITE: &str = "Dublin";
+const WITNESS_SITE: &str = "Helsinki";
+/// How many of the five nodes may fail, once all of them vote.
+const TOLERANCE: usize = 2;
+
+/// The nodes, in the order in which they start. The witness is the last.
+pub(super) fn nodes() -> Vec<JoinOptions> {
+    let nodes = [
+        ("fra-1", MAIN_SITE),
+        ("fra-2", MAIN_SITE),
+        ("dub-1", OTHER_SITE),
+        ("dub-2", OTHER_SITE),
+        ("witness", WITNESS_SITE),
+    ];
+    let options = |(name, site): (&str, &str)| JoinOptions {
+        naming: Naming { name: Some(name.to_owned()), site: Some(site.to_owned()) },
+        is_witness: site == WITNESS_SITE,
+        ..JoinOptions::default()
+    };
+    nodes.map(options).into()
+}
+
+/// Prefers the main site, and waits until each of the full `nodes` knows that all five vote.
+pub(super) fn settle(first: &Connection, nodes: &[DemoNode]) -> Done {
+    let changes =
+        BTreeMap::from([("cluster.preferred_site".to_owned(), Some(MAIN_SITE.to_owned()))]);
+    let body = SettingsEdit { changes, if_revision: None };
+    first.call(EditSettings { query: DryRun::default(), body })?;
+    for node in nodes {
+        let (connection, begun) = (Connection::open_node(&node.config)?, clock::monotonic());
+        while connection.call(ShowStatus {})?.failure_tolerance < TOLERANCE {
+            if clock::monotonic().saturating_sub(begun) > TIMEOUT {
+                return Err(Failure::new("the nodes of the demo did not all get a vote"));
+            }
+            pause();
+        }
+    }
+    Ok(())
+}
+
+/// Adds a user for the experiment, and says how to make it.
+pub(super) fn explain(
+    first: &Connection,
+    nodes: &[DemoNode],
+    (program, secret): (&Path, &str),
+) -> Result<String, Failure> {
+    let at = |site: &'static str| {
+        nodes.iter().filter(move |node| node.naming.site.as_deref() == Some(site))
+    };
+    let processes =
+        |site| at(site).map(|node| node.process.id().to_string()).collect::<Vec<_>>().join(" ");
+    let row = |site| {
+        let names: Vec<_> = at(site).filter_map(|node| node.naming.name.as_deref()).collect();
+        format!("  {site:10} {:14} process ids {}\n", names.join(", "), processes(site))
+    };
+    let rows = [MAIN_SITE, OTHER_SITE, WITNESS_SITE].map(row).concat();
+    let survivor = at(OTHER_SITE).next().ok_or_else(|| Failure::new("a site has no node"))?;
+    let (radius, console) = (survivor.radius_address()?, survivor.local_url()?);
+    let [program, config] = [program, survivor.file.as_path()].map(quoted);
+    let grace = add_user(first, "grace", Some(DeviceKind::Hotp))?;
+    let (password, key) = (grace.password, grace.key.unwrap_or_default());
+    let main = processes(MAIN_SITE);
+    Ok(format!(
+        "The nodes stand at two sites. A witness at a third votes, and can read nothing:\n\n{rows}\n\
+         Stop {MAIN_SITE}, which leads, and log grace in at {OTHER_SITE} (count on with -c 1, -c 2, …):\n\n\
+         \x20 kill -STOP {main}\n\
+         \x20 echo \"User-Name = grace, User-Password = '{password},$(oathtool --hotp -b -c 0 {key})'\" \
+         | {LOGIN_TOOL} {radius} auth {secret}\n\
+         \x20 {program} status --config {config}\n\n\
+         {console}/admin/nodes shows it in {OTHER_SITE}'s console. Then bring {MAIN_SITE} back; it soon leads again:\n\n\
+         \x20 kill -CONT {main}\n\n"
+    ))
+}

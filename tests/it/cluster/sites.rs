@@ -1,0 +1,34 @@
+//! Names and sites, as an operator types and reads them.
+
+use crate::harness::Directory;
+
+#[test]
+fn an_operator_names_nodes_and_sites_and_is_told_what_is_survived() {
+    let directory = Directory::for_peers();
+    let slip = directory.cli(&["init", "--name", "fra 1"]).refused();
+    assert!(slip.contains("cannot be the name of a node"), "{slip}");
+    directory.cli(&["init", "--name", "fra-1", "--site", "Frankfurt"]).done();
+    let first = directory.serve();
+    let (address, token, directory) =
+        (first.directory().peers(), first.token(&[]), Directory::for_peers());
+    let join = ["join", &address, "--token", &token, "--no-serve", "--learner"];
+    directory.cli(&[&join[..], &["--name", "nyc-1", "--site", "frankfurt"]].concat()).done();
+    let _second = directory.serve();
+    let members = first.cli(&["members", "--format", "json"]).json();
+    assert_eq!([&members[1]["name"], &members[1]["site"]], ["nyc-1", "Frankfurt"]);
+
+    let said = first.cli(&["members", "edit", "NYC-1", "--site", "New York"]).done();
+    assert_eq!(said, "node 2 is changed; New York is a new site, beside Frankfurt");
+    let status = first.cli(&["status"]).done();
+    for wanted in ["fra-1, at Frankfurt", "if Frankfurt is lost, logins stop", "add a witness"] {
+        assert!(status.contains(wanted), "{wanted}:\n{status}");
+    }
+    let samples = first.samples();
+    let survived = |site| samples[&format!("watchword_site_loss_survived{{site=\"{site}\"}}")];
+    assert_eq!(["Frankfurt", "New York"].map(survived), [0.0, 1.0]);
+
+    let unknown = first.cli(&["drain", "nyc1"]).refused();
+    assert!(unknown.contains("no node nyc1; the cluster has fra-1 and nyc-1"), "{unknown}");
+    let said = first.cli(&["replace", "nyc-1", "--yes"]).done();
+    assert!(said.contains(" --learner --name nyc-1 --site 'New York' "), "{said}");
+}
