@@ -276,7 +276,8 @@ impl Cluster {
     /// Returns the address at which `node` was not reached at the last attempt, and the reason.
     /// `None` if it was reached.
     pub fn connection_error(&self, node: NodeId) -> Option<String> {
-        self.inner.network.connection_error(node)
+        let own = self.inner.network.connection_error(node);
+        own.or_else(|| self.inner.survey.relayed_connection_error(node))
     }
 
     /// The address of `node`, by the latest membership that this node knows.

@@ -122,6 +122,8 @@ pub enum Mutant {
     TrustDates,
     KeepTorn,
     FixedTiming,
+    RestInDoubt,
+    RestWhileWaiting,
     TrustFetched,
     // The witness.
     SendUnsealed,

@@ -75,6 +75,8 @@ impl Cluster {
         if Mutant::TrustAnyAddress.is_active() {
             return Ok(());
         }
+        // This node may not have asked the learners for a long time.
+        self.ask_members().await;
         let recorded =
             self.look(|state| state.nodes().get(node).map(|known| known.address.clone()));
         let recorded = recorded.unwrap_or_default();

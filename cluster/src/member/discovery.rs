@@ -70,7 +70,13 @@ impl Cluster {
     fn silent(&self) -> Vec<(NodeId, String)> {
         let metrics = self.inner.raft.metrics().borrow_watched().clone();
         let members = metrics.membership_config.membership();
-        let is_silent = |id: &NodeId| *id != self.inner.node_id && !self.inner.survey.hears(*id);
+        let (survey, peers) = (&self.inner.survey, self.inner.survey.peers());
+        // This node does not ask the members that the leader tells it about.
+        let is_relayed = |id: NodeId| {
+            peers.iter().any(|peer| peer.id == id && peer.is_fresh && peer.round_trip.is_none())
+        };
+        let is_silent =
+            |id: &NodeId| *id != self.inner.node_id && !survey.hears(*id) && !is_relayed(*id);
         let silent = members.nodes().filter(|(id, _)| is_silent(id));
         silent.map(|(id, node)| (*id, node.addr.clone())).collect()
     }

@@ -242,7 +242,7 @@ impl Cluster {
             // Their answers of a second ago may be outdated: one of them may have been drained
             // since.
             let asked = TypeConfig::now();
-            health_poll::ask_all(self, metrics.membership_config.membership()).await;
+            health_poll::ask_voters(self, metrics.membership_config.membership()).await;
             let nodes = self.node_facts(&self.state(), &self.status());
             let successors = successors(self, &metrics, &nodes);
             let is_next =

@@ -93,6 +93,11 @@ impl PeerPromises {
         }
     }
 
+    /// Whether such an acknowledgement of `node` would promise nothing new.
+    pub(crate) fn includes(&self, node: NodeId, vote: Vote, last: Option<LogId>) -> bool {
+        Marks { vote: Some(vote), last }.are_kept_by(self.of(node))
+    }
+
     /// Returns the promises of `node`.
     fn of(&self, node: NodeId) -> Marks {
         self.remembered().now.get(&node).copied().unwrap_or_default()

@@ -17,14 +17,16 @@ use crate::peer::socket::{BoxedStream, Stream};
 use crate::raft_types::{Instant, NodeId, TypeConfig};
 use crate::timeouts::Timeouts;
 
-/// Silence after which a ping is sent.
-pub(crate) const PING_AFTER: Duration = Duration::from_secs(2);
+/// Silence after which a ping is sent. It is longer than a learner rests, so that costs no pings.
+pub(crate) const PING_AFTER: Duration = Duration::from_secs(5);
 /// HTTP/2's own time-out for a ping. It ends only connections that are stuck in one direction.
 pub(crate) const PING_TIMEOUT: Duration = Duration::from_secs(30);
 /// Silence after which a connection ends, and the round trips in addition: the ping's own, and
 /// those of TCP if it must repeat the ping.
-const SILENCE: Duration = Duration::from_secs(4);
+const SILENCE: Duration = Duration::from_secs(7);
 const SILENCE_TRIPS: u32 = 4;
+/// The shorter silence while the peer owes an answer to the health poll.
+const UNANSWERED: Duration = Duration::from_secs(3);
 
 /// A connection whose reads fail when the peer has been silent for too long.
 pub(crate) struct IdleTimeout {
@@ -44,16 +46,20 @@ impl IdleTimeout {
         peer: Option<NodeId>,
         timeouts: Timeouts,
     ) -> Self {
-        let (last_read, alarm) = (TypeConfig::now(), Box::pin(TypeConfig::sleep(SILENCE)));
+        let (last_read, alarm) = (TypeConfig::now(), Box::pin(TypeConfig::sleep(UNANSWERED)));
         Self { stream: Box::new(stream), peer, timeouts, last_read, alarm }
     }
 
     fn deadline(&self) -> Instant {
-        let timeout = match self.peer {
-            Some(node) => self.timeouts.for_node(node, SILENCE, SILENCE_TRIPS),
-            None => self.timeouts.for_unmeasured(SILENCE, SILENCE_TRIPS),
+        let Some(node) = self.peer else {
+            return self.last_read + self.timeouts.for_unmeasured(SILENCE, SILENCE_TRIPS);
         };
-        self.last_read + timeout
+        let after = |since: Instant, silence| {
+            since.max(self.last_read) + self.timeouts.for_node(node, silence, SILENCE_TRIPS)
+        };
+        let (idle, asked) =
+            (after(self.last_read, SILENCE), self.timeouts.round_trips().open_since(node));
+        asked.map_or(idle, |asked| idle.min(after(asked, UNANSWERED)))
     }
 }
 
@@ -71,11 +77,12 @@ impl AsyncRead for IdleTimeout {
         loop {
             ready!(this.alarm.as_mut().poll(cx));
             let deadline = this.deadline();
-            if deadline <= TypeConfig::now() {
+            let now = TypeConfig::now();
+            if deadline <= now {
                 let error = io::Error::new(io::ErrorKind::TimedOut, "the peer has fallen silent");
                 return Poll::Ready(Err(error));
             }
-            this.alarm = Box::pin(TypeConfig::sleep_until(deadline));
+            this.alarm = Box::pin(TypeConfig::sleep_until(deadline.min(now + UNANSWERED)));
         }
     }
 }
@@ -122,6 +129,21 @@ mod tests {
         let mut bytes = Vec::new();
         let (read, ()) = tokio::join!(near.read_to_end(&mut bytes), trickle);
         assert_eq!(read.expect_err("it ends").kind(), io::ErrorKind::TimedOut);
-        assert_eq!((bytes.len(), begun.elapsed().as_secs()), (10, 50 + 4 + 2));
+        assert_eq!((bytes.len(), begun.elapsed().as_secs()), (10, 50 + 7 + 2));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_connection_ends_sooner_if_its_peer_owes_an_answer() {
+        let timeouts = Timeouts::new(Timing::default());
+        let (near, _far) = tokio::io::duplex(16);
+        let mut near = IdleTimeout::new(near, Some(2), timeouts.clone());
+        let begun = TypeConfig::now();
+        let ask = async {
+            TypeConfig::sleep(Duration::from_secs(1)).await;
+            timeouts.round_trips().open_question(2)
+        };
+        let (read, _open) = tokio::join!(near.read_u8(), ask);
+        assert_eq!(read.expect_err("it ends").kind(), io::ErrorKind::TimedOut);
+        assert_eq!(begun.elapsed().as_secs(), 1 + 3);
     }
 }

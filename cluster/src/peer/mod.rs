@@ -2,7 +2,7 @@
 
 pub(crate) mod cert_verifier;
 pub(crate) mod client;
-mod heartbeat;
+pub(crate) mod heartbeat;
 pub(crate) mod idle_timeout;
 pub(crate) mod key_distribution;
 pub(crate) mod listener;

@@ -34,13 +34,50 @@ struct Samples {
     latest: VecDeque<Duration>,
     median: Option<Duration>,
     distance: Option<Duration>,
+    /// What others have measured. It counts until there is a median.
+    estimate: Option<Duration>,
+    /// Since when a question has been waiting for its answer.
+    open_since: Option<Instant>,
     /// When the last one ended.
     answered: Option<Instant>,
     /// When the last connection was made.
     connected: Option<Instant>,
 }
 
+impl Samples {
+    fn round_trip(&self) -> Option<Duration> {
+        self.median.or(self.estimate)
+    }
+}
+
+/// A question that waits for its answer, until this is dropped.
+pub(crate) struct OpenQuestion(RoundTrips, NodeId);
+
+impl Drop for OpenQuestion {
+    fn drop(&mut self) {
+        if let Some(samples) = self.0.all().get_mut(&self.1) {
+            samples.open_since = None;
+        }
+    }
+}
+
 impl RoundTrips {
+    /// Notes that `node` is being asked something that it answers at once.
+    pub(crate) fn open_question(&self, node: NodeId) -> OpenQuestion {
+        self.all().entry(node).or_default().open_since.get_or_insert_with(TypeConfig::now);
+        OpenQuestion(self.clone(), node)
+    }
+
+    /// Since when `node` has owed such an answer.
+    pub(crate) fn open_since(&self, node: NodeId) -> Option<Instant> {
+        self.all().get(&node)?.open_since
+    }
+
+    /// Notes the probable round trip to a member that this node does not ask.
+    pub(crate) fn estimate(&self, node: NodeId, round_trip: Duration) {
+        self.all().entry(node).or_default().estimate = Some(round_trip.min(ROUND_TRIP_MAX));
+    }
+
     /// Notes that a connection to `node` has just been made. A question that has waited for it
     /// leaves only now.
     pub(crate) fn note_connected(&self, node: NodeId) {
@@ -76,9 +113,9 @@ impl RoundTrips {
         self.all().retain(|node, _| is_member(*node));
     }
 
-    /// The round trip to `node`. `None` if it has never answered.
+    /// The round trip to `node`. `None` if it has never answered, and there is no estimate.
     pub(crate) fn to(&self, node: NodeId) -> Option<Duration> {
-        self.all().get(&node)?.median
+        self.all().get(&node)?.round_trip()
     }
 
     /// The round trip to `node` when neither it nor the link is busy.
@@ -88,7 +125,7 @@ impl RoundTrips {
 
     /// The round trip to the farthest member. Zero if none has answered.
     pub(crate) fn longest(&self) -> Duration {
-        self.all().values().filter_map(|samples| samples.median).max().unwrap_or_default()
+        self.all().values().filter_map(Samples::round_trip).max().unwrap_or_default()
     }
 
     fn all(&self) -> MutexGuard<'_, BTreeMap<NodeId, Samples>> {

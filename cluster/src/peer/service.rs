@@ -315,7 +315,7 @@ impl Peer for PeerService {
 
     async fn survey(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
         let node = self.member(&request)?;
-        let mut answer = Response::new(self.0.answer_to(node)?);
+        let mut answer = Response::new(self.0.answer_to(node, request.into_inner())?);
         let reminder = self.0.inner.network.promises().reminder(node);
         rollback_guard::remind(answer.metadata_mut(), reminder);
         Ok(answer)

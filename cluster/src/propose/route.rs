@@ -245,6 +245,7 @@ impl Route {
     ) -> Result<Vec<Result<Proposed, ProposeError>>, ForwardError> {
         let mut peer = self.network.peer(leader, address).ok_or(ForwardError::Unsent)?;
         let request = client::frame(&entries).map_err(|_| ForwardError::Unsent)?;
+        self.contact.note_upload(transmission(request.data.len()));
         let answer = TypeConfig::timeout(self.answer_timeout(entries, 2), peer.propose(request));
         let answer = tokio::select! {
             biased;

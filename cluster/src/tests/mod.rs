@@ -17,6 +17,7 @@ mod outbound_only;
 mod peer;
 #[path = "../../tests/common/pki.rs"]
 mod pki;
+mod resting_learner;
 mod slow_link;
 mod snapshot;
 mod transfer;

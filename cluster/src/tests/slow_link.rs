@@ -1,6 +1,6 @@
 //! A network in memory in which one node is behind a slow link with an endless queue.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -35,6 +35,8 @@ struct Wires {
     up: CancellationToken,
     /// Towards the far node, and back.
     lanes: [Lane; 2],
+    /// The near nodes whose traffic with the far one is lost without a trace.
+    muted: BTreeSet<String>,
 }
 
 /// One direction of the link.
@@ -43,6 +45,8 @@ pub(super) struct Lane {
     busy_until: Option<Instant>,
     /// The bytes that have entered it.
     pub(super) bytes: u64,
+    /// The number of pieces in which they came.
+    pub(super) packets: u64,
     /// The longest time for which any of them have waited in its queue.
     pub(super) longest_wait: Duration,
 }
@@ -52,7 +56,7 @@ impl SlowLink {
     pub(super) fn attach(&self, address: &str) -> (Arc<dyn Net>, Incoming) {
         let (to, incoming) = mpsc::unbounded_channel();
         self.wires().listeners.insert(address.to_owned(), to);
-        (Arc::new(Host { link: self.clone(), is_far: address == FAR }), Incoming(incoming))
+        (Arc::new(Host { link: self.clone(), address: address.to_owned() }), Incoming(incoming))
     }
 
     /// Breaks all connections over the link, and refuses new ones.
@@ -62,6 +66,16 @@ impl SlowLink {
 
     pub(super) fn heal(&self) {
         self.wires().up = CancellationToken::new();
+    }
+
+    /// Loses all that the far node and the one at `address` send each other from now on.
+    pub(super) fn mute(&self, address: &str) {
+        self.wires().muted.insert(address.to_owned());
+    }
+
+    /// The direction from the far node.
+    pub(super) fn inward(&self) -> Lane {
+        self.wires().lanes[1]
     }
 
     /// The direction towards the far node.
@@ -81,13 +95,14 @@ impl SlowLink {
         let ends = begins + Duration::from_secs_f64(bytes as f64 / BYTES_PER_SECOND);
         lane.busy_until = Some(ends);
         lane.bytes += bytes as u64;
+        lane.packets += 1;
         lane.longest_wait = lane.longest_wait.max(begins - now);
         ends + ONE_WAY
     }
 
     async fn carry(
         self,
-        is_back: bool,
+        (near, is_back): (String, bool),
         mut from: ReadHalf<DuplexStream>,
         mut to: WriteHalf<DuplexStream>,
     ) {
@@ -95,7 +110,9 @@ impl SlowLink {
         let reading = async move {
             let mut buffer = vec![0; PACKET];
             while let Ok(length @ 1..) = from.read(&mut buffer).await {
-                drop(queue.send((self.enter(is_back, length), buffer[..length].to_vec())));
+                if !self.wires().muted.contains(&near) {
+                    drop(queue.send((self.enter(is_back, length), buffer[..length].to_vec())));
+                }
             }
         };
         let writing = async move {
@@ -111,7 +128,7 @@ impl SlowLink {
 
 struct Host {
     link: SlowLink,
-    is_far: bool,
+    address: String,
 }
 
 impl Host {
@@ -119,15 +136,17 @@ impl Host {
         let wires = self.link.wires();
         let (listener, up) = (wires.listeners.get(address)?, wires.up.clone());
         let (mine, mut theirs) = duplex(BUFFER);
-        if self.is_far != (address == FAR) {
+        let is_far = self.address == FAR;
+        if is_far != (address == FAR) {
+            let near = if is_far { address } else { self.address.as_str() };
             if up.is_cancelled() {
                 return None;
             }
             let (entry, exit) = duplex(BUFFER);
             let (from_me, to_me) = split(std::mem::replace(&mut theirs, exit));
             let (from_them, to_them) = split(entry);
-            let there = self.link.clone().carry(self.is_far, from_me, to_them);
-            let back = self.link.clone().carry(!self.is_far, from_them, to_me);
+            let there = self.link.clone().carry((near.to_owned(), is_far), from_me, to_them);
+            let back = self.link.clone().carry((near.to_owned(), !is_far), from_them, to_me);
             tokio::spawn(up.run_until_cancelled_owned(futures::future::join(there, back)));
         }
         listener.send(theirs).ok().map(|()| mine)

@@ -17,6 +17,9 @@ use crate::options::Clock;
 use crate::raft_types::{Instant, TypeConfig};
 use crate::time::clock_sanity::{TrustedTime, advice};
 
+/// By how many milliseconds two measurements of the same time may differ.
+const SAME_TIME_MS: u64 = 500;
+
 /// Uses this node's clock as long as the clocks of a majority confirm it, and the time that was
 /// known before.
 pub(crate) struct ClockSync {
@@ -160,6 +163,17 @@ impl ClockSync {
         };
         let leap_ms = self.trusted.check_plausible(distance_ms, latest.map(since_latest));
         self.store(AgreedTime { distance_ms, limit_ms, leap_ms });
+    }
+
+    /// Takes the time that the leader has from a majority, but only if it is what a majority has
+    /// told this node before. Returns whether it is.
+    pub(crate) fn follow(&self, distance_ms: i64, recorded: RecordedTime) -> bool {
+        let is_same = |told: AgreedTime| told.distance_ms.abs_diff(distance_ms) <= SAME_TIME_MS;
+        let follows = self.told().is_some_and(is_same);
+        if follows {
+            self.tell(distance_ms, recorded);
+        }
+        follows
     }
 
     /// Notes that the clocks of a quorum disagree. The time that a majority has told before still

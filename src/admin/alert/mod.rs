@@ -2,6 +2,7 @@
 //!
 //! An alert is not stored. It is true for as long as its cause is, and any node can find that out.
 
+mod learners;
 mod send;
 
 use std::collections::BTreeMap;
@@ -41,7 +42,17 @@ impl Handler<api::ListAlerts> for Admin {
         let known = self.cluster.state();
         let (state, statuses) =
             tokio::join!(self.state_for(api::ListAlerts::NEEDS), self.statuses(&known));
-        let state = state?;
+        self.alerts(state?, statuses).await
+    }
+}
+
+impl Admin {
+    /// The alerts that the caller may see, given the `statuses` of the nodes.
+    async fn alerts(
+        &self,
+        state: State,
+        statuses: Vec<StatusView>,
+    ) -> Result<Vec<AlertView>, AdminError> {
         let sees_nodes = state.check_some(&self.context.actor, Permission::SeeNodes).is_ok();
         let mut alerts = self.alerts_of_nodes(&state, statuses);
         alerts.retain(|alert| sees_nodes || alert.kind.stops_logins());
@@ -78,9 +89,7 @@ impl Handler<api::ListAlerts> for Admin {
         }
         Ok(distinct.into_values().collect())
     }
-}
 
-impl Admin {
     fn alerts_of_nodes(&self, state: &State, statuses: Vec<StatusView>) -> Vec<AlertView> {
         let own = self.status();
         let down = state.nodes().present().filter(|(id, _)| own.down.contains(id));

@@ -23,6 +23,7 @@ use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_delivery::{Alert, Message, Webhook};
 
+use super::learners::LearnerStatuses;
 use crate::{Admin, AdminError, Handler};
 
 /// Pause between two looks.
@@ -112,11 +113,12 @@ impl Admin {
     pub async fn send_alerts(self) {
         let mut look = tokio::time::interval(LOOK);
         look.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut pending_alerts = BTreeMap::new();
+        let (mut pending_alerts, mut learners) = (BTreeMap::new(), LearnerStatuses::default());
         let sending = async {
             loop {
                 look.tick().await;
-                self.send_due(&mut pending_alerts).await;
+                self.announce_alerts();
+                self.send_due(&mut pending_alerts, &mut learners).await;
             }
         };
         self.stop.run_until_cancelled(sending).await;
@@ -125,12 +127,13 @@ impl Admin {
     async fn send_due(
         &self,
         pending_alerts: &mut BTreeMap<(AlertKind, String, Recipient), PendingAlert>,
+        learners: &mut LearnerStatuses,
     ) {
         let recipients = self.cluster.look(recipients);
         if recipients.is_empty() {
             return pending_alerts.clear();
         }
-        let alerts = match self.alerts_to_send().await {
+        let alerts = match self.alerts_to_send(learners).await {
             Ok(alerts) => alerts,
             Err(error) => return tracing::debug!(error = chain(&error), "cannot check for alerts"),
         };
@@ -163,9 +166,21 @@ impl Admin {
             .retain(|_, one| one.seen == now || (one.due.is_none() && now - one.seen < QUIET));
     }
 
-    async fn alerts_to_send(&self) -> Result<Vec<AlertView>, AdminError> {
+    async fn alerts_to_send(
+        &self,
+        learners: &mut LearnerStatuses,
+    ) -> Result<Vec<AlertView>, AdminError> {
+        // A fresh read at each look would be a good part of an idle node's traffic.
+        let status = self.cluster.status();
+        let follows = |leader| leader != status.node_id && status.up.contains(&leader);
+        if status.in_contact && status.leader.is_some_and(follows) {
+            return Ok(Vec::new());
+        }
         match self.state().await {
-            Ok(_) if self.leads() => self.call(api::ListAlerts {}).await,
+            Ok(state) if self.leads() => {
+                let statuses = self.statuses_with_alerts(&state, learners).await;
+                self.alerts(state, statuses).await
+            }
             Ok(_) => Ok(Vec::new()),
             Err(AdminError::Read(ReadError::NoLeader | ReadError::NoQuorum)) => {
                 let node = self.node();

@@ -324,7 +324,7 @@ impl Admin {
             member.round_trip_ms = Some(0);
         } else if let Some(peer) = peer {
             member.term = Some(peer.term);
-            member.lag = Some(behind(peer.applied));
+            member.lag = Some(if peer.keeps_up { 0 } else { behind(peer.applied) });
             member.version = Some(peer.version.clone());
             member.clock_offset_ms = Some(peer.clock_offset_ms);
             member.last_contact_ms =

@@ -3,6 +3,7 @@
 //! The node that is asked checks what the caller may do, and passes the request on. Full nodes trust
 //! each other: each has the data key. A witness neither sends nor takes such requests.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -114,18 +115,30 @@ impl Handler<api::TransferLeadership> for Admin {
 impl Admin {
     /// The status of each full node that answers. A page asks the nodes once.
     pub(crate) async fn statuses(&self, state: &State) -> Vec<StatusView> {
+        let nobody = BTreeSet::new();
         match self.page() {
-            Some(page) => page.statuses.get_or_init(|| self.ask_statuses(state)).await.clone(),
-            None => self.ask_statuses(state).await,
+            Some(page) => {
+                page.statuses.get_or_init(|| self.ask_statuses(state, &nobody)).await.clone()
+            }
+            None => self.ask_statuses(state, &nobody).await,
         }
     }
 
-    /// Asks each full node for its status. One that says nothing now counts as down in a moment.
-    async fn ask_statuses(&self, state: &State) -> Vec<StatusView> {
+    /// Asks each full node for its status, except the `skipped` ones. One that says nothing now
+    /// counts as down in a moment.
+    pub(crate) async fn ask_statuses(
+        &self,
+        state: &State,
+        skipped: &BTreeSet<NodeId>,
+    ) -> Vec<StatusView> {
         let (down, node) = (self.cluster.status().down(), self.as_node());
         let timeout = self.cluster.timeout(STATUS_TIMEOUT, 4);
-        let up: Vec<_> =
-            state.nodes().full().map(|(id, _)| id).filter(|id| !down.contains(id)).collect();
+        let up: Vec<_> = state
+            .nodes()
+            .full()
+            .map(|(id, _)| id)
+            .filter(|id| !down.contains(id) && !skipped.contains(id))
+            .collect();
         let asked =
             up.iter().map(|id| tokio::time::timeout(timeout, node.call(api::ShowNode { id: *id })));
         join_all(asked).await.into_iter().flatten().flatten().collect()

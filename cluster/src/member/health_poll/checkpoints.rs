@@ -35,8 +35,29 @@ impl Checkpoints {
         }));
     }
 
+    /// Those of the latest checkpoints that come after `index`.
+    pub(super) fn after(&self, index: u64) -> Vec<(u64, Digest)> {
+        self.latest().into_iter().filter(|(at, _)| *at > index).collect()
+    }
+
     /// Index and digest of the latest checkpoints, the oldest first.
     pub(super) fn latest(&self) -> Vec<(u64, Digest)> {
         self.latest.lock().unwrap_or_else(PoisonError::into_inner).iter().copied().collect()
+    }
+}
+
+/// Adds the digests that a member has told `earlier` to those that it has `told` now.
+pub(super) fn merge(told: &mut Vec<(u64, Digest)>, earlier: Vec<(u64, Digest)>) {
+    told.extend(earlier);
+    told.sort_by_key(|(index, _)| *index);
+    told.dedup_by_key(|(index, _)| *index);
+    told.drain(..told.len().saturating_sub(CHECKPOINTS_KEPT));
+}
+
+#[cfg(test)]
+impl super::HealthPoll {
+    /// Changes the latest digest, as if this node's state had gone wrong.
+    pub(crate) fn spoil_digest(&self) {
+        self.checkpoints.latest.lock().expect("sound").back_mut().expect("a checkpoint").1[0] ^= 1;
     }
 }

@@ -1,5 +1,4 @@
-//! Asks all members once a second for a report about themselves, and decides what follows for this
-//! node.
+//! Collects the reports of the members about themselves, and decides what follows for this node.
 //!
 //! Two things can go wrong with a replica that Raft does not notice. Its clock can be wrong: the
 //! leader's clock judges passcodes. And its state can differ from the others' although the log is
@@ -8,16 +7,22 @@
 //! own. A node whose clock or state differs from the majority's takes itself out of service.
 //!
 //! Each question also measures the round trip to the member.
+//!
+//! `round` says whom a node asks, `question` how, and `rest` how a learner gets by with few
+//! questions. A `roster` tells a node about the members that it does not ask.
 
 mod checkpoints;
 mod comparison;
+mod question;
 mod report;
+mod rest;
+mod roster;
 mod round;
 #[cfg(test)]
 mod tests;
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -28,7 +33,8 @@ use watchword_core::time::Timestamp;
 pub(crate) use self::checkpoints::Checkpoints;
 pub(crate) use self::report::HealthReport;
 use self::report::ReportExtension;
-pub(crate) use self::round::{ask_all, keep, would_lead};
+use self::roster::{KnownReport, Rosters};
+pub(crate) use self::round::{ask_voters, keep, would_lead};
 use crate::Cluster;
 use crate::member::leader_contact::LAG_MAX;
 use crate::options::Clock;
@@ -59,6 +65,27 @@ struct ReceivedReport {
     addition: ReportExtension,
     /// Rounds since then in which a quorum has answered.
     missed: u32,
+    /// How much longer than a round the next report takes, because one of the two nodes rests.
+    pause: Duration,
+    /// What this node had applied when the report came.
+    own_applied: Option<u64>,
+    /// Whether the member had applied what this node had at the report before.
+    keeps_up: bool,
+}
+
+impl ReceivedReport {
+    fn new(clock_distance_ms: i64, report: HealthReport, addition: ReportExtension) -> Self {
+        Self {
+            at: TypeConfig::now(),
+            clock_distance_ms,
+            report,
+            addition,
+            missed: 0,
+            pause: Duration::ZERO,
+            own_applied: None,
+            keeps_up: false,
+        }
+    }
 }
 
 /// The facts about another member.
@@ -74,6 +101,11 @@ pub struct PeerHealth {
     pub term: u64,
     /// Index of the last entry in its state.
     pub applied: u64,
+    /// Whether `applied` is some seconds old, and the member was not behind then.
+    pub keeps_up: bool,
+    /// A number that changes with its alerts; zero if it has none. `None` if its release does not
+    /// say it.
+    pub alerts: Option<u32>,
     /// By how many milliseconds its clock is ahead of this node's.
     pub clock_offset_ms: i64,
     /// How long ago it answered.
@@ -81,7 +113,7 @@ pub struct PeerHealth {
     /// Whether that is so recent that its answer still counts.
     pub is_fresh: bool,
     /// The time from a question to its answer: the median of the latest ones. `None` if it does not
-    /// answer any more.
+    /// answer any more, or if this node knows of it only through the leader.
     pub round_trip: Option<Duration>,
     /// The highest feature level that it understands.
     pub feature_level: u32,
@@ -108,6 +140,10 @@ pub(crate) struct HealthPoll {
     /// Whether this node knows the time.
     pub(crate) time: ClockSync,
     heard: Mutex<BTreeMap<NodeId, ReceivedReport>>,
+    /// Locked after `heard`, if both are.
+    rosters: Mutex<Rosters>,
+    /// The number that stands for this node's alerts.
+    alerts: AtomicU32,
     own_kind: NodeKind,
     kinds: ProvedKinds,
     timeouts: Timeouts,
@@ -130,6 +166,8 @@ impl HealthPoll {
         Self {
             time: ClockSync::new(clock),
             heard: Mutex::default(),
+            rosters: Mutex::default(),
+            alerts: AtomicU32::new(0),
             own_kind: NodeKind::Full,
             kinds: ProvedKinds::default(),
             timeouts,
@@ -188,8 +226,9 @@ impl HealthPoll {
     pub(crate) fn peers(&self) -> Vec<PeerHealth> {
         let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
         let own = self.time.distance(self.time.shown());
-        let peer = |(&id, heard): (&NodeId, &ReceivedReport)| {
-            let ReceivedReport { at, clock_distance_ms, ref report, ref addition, .. } = *heard;
+        let peer = |(id, known): (NodeId, KnownReport<'_>)| {
+            let KnownReport { heard, silence, is_fresh, is_relayed } = known;
+            let ReceivedReport { clock_distance_ms, ref report, ref addition, .. } = *heard;
             PeerHealth {
                 id,
                 version: report.version.clone(),
@@ -197,9 +236,11 @@ impl HealthPoll {
                 term: report.term,
                 applied: report.applied,
                 clock_offset_ms: clock_distance_ms.saturating_sub(own),
-                silence: at.elapsed(),
-                is_fresh: self.is_fresh(heard),
-                round_trip: self.timeouts.round_trips().to(id).filter(|_| self.is_fresh(heard)),
+                keeps_up: is_fresh && heard.keeps_up && (is_relayed || !heard.pause.is_zero()),
+                alerts: addition.alerts,
+                silence,
+                is_fresh,
+                round_trip: self.timeouts.round_trips().to(id).filter(|_| is_fresh && !is_relayed),
                 feature_level: addition.feature_level,
                 not_ready: addition.not_ready.clone(),
                 drained: addition.drained,
@@ -207,11 +248,12 @@ impl HealthPoll {
                 distances: addition.distances,
             }
         };
-        heard.iter().map(peer).collect()
+        let rosters = self.rosters();
+        self.known(&heard, &rosters).into_iter().map(peer).collect()
     }
 
     fn is_fresh(&self, heard: &ReceivedReport) -> bool {
-        heard.at.elapsed() < self.timeouts.for_any(FRESH, 6)
+        heard.at.elapsed() < self.timeouts.for_any(FRESH + heard.pause / 2, 6)
     }
 
     /// What the witness `id` holds, if it has said so recently, at `since` or later.
@@ -224,7 +266,15 @@ impl HealthPoll {
     /// Index of the last entry that `id` has reported as applied.
     pub(crate) fn applied_by(&self, id: NodeId) -> Option<u64> {
         let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
-        heard.get(&id).map(|heard| heard.report.applied).filter(|&index| index != 0)
+        let told = heard.get(&id).map(|heard| heard.report.applied);
+        told.max(self.applied_by_learner(id)).filter(|&index| index != 0)
+    }
+
+    /// The process that has last reported as `id`, and the index of its latest checkpoint.
+    fn latest_checkpoint_of(&self, id: NodeId) -> Option<(u64, u64)> {
+        let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        let report = &heard.get(&id)?.report;
+        Some((report.instance, report.checkpoints.last().map_or(0, |(index, _)| *index)))
     }
 
     /// Returns a member that has answered recently but does not reach this node, and the reason.
@@ -252,7 +302,7 @@ impl HealthPoll {
         let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
         let is_it =
             |one: &ReceivedReport| one.report.instance == instance && one.missed < MISSED_MAX;
-        self.time.age() < ACQUAINTANCE || heard.values().any(is_it)
+        self.time.age() < ACQUAINTANCE || heard.values().any(is_it) || self.is_on_roster(instance)
     }
 
     /// Notes which members have not answered in the round that began at `begun`. If no quorum has
@@ -264,14 +314,16 @@ impl HealthPoll {
         let votes = usize::from(votes);
         let is_quorum = (present + votes) * 2 > others.len() + votes;
         for one in heard.values_mut() {
-            one.missed = if is_quorum && !answers(one) { one.missed + 1 } else { 0 };
+            let is_missing = !answers(one) && one.at.elapsed() >= one.pause;
+            one.missed = if is_quorum && is_missing { one.missed + 1 } else { 0 };
         }
     }
 
     /// Whether this node has recently got a report from `id`.
     pub(crate) fn hears(&self, id: NodeId) -> bool {
         let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
-        heard.get(&id).is_some_and(|heard| heard.at.elapsed() < self.timeouts.for_any(PRESENT, 4))
+        let present = self.timeouts.for_any(PRESENT, 4);
+        heard.get(&id).is_some_and(|heard| heard.at.elapsed() < present + heard.pause)
     }
 
     /// Whether this node has got a report from `id` at `since` or later.
@@ -291,12 +343,25 @@ impl HealthPoll {
         &self,
         id: NodeId,
         clock_distance_ms: i64,
-        report: HealthReport,
+        mut report: HealthReport,
         addition: ReportExtension,
     ) {
         let mut heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
-        let at = TypeConfig::now();
-        heard.insert(id, ReceivedReport { at, clock_distance_ms, report, addition, missed: 0 });
+        let earlier = heard.remove(&id).filter(|it| it.report.instance == report.instance);
+        let own_applied = earlier.as_ref().and_then(|earlier| earlier.own_applied);
+        let digests = earlier.map(|earlier| earlier.report.checkpoints).unwrap_or_default();
+        checkpoints::merge(&mut report.checkpoints, digests);
+        let received = ReceivedReport::new(clock_distance_ms, report, addition);
+        heard.insert(id, ReceivedReport { own_applied, ..received });
+    }
+
+    /// Notes, with the report that has just come from `id`, the `pause` until its next one and what
+    /// this node has `applied`.
+    fn note_pace(&self, id: NodeId, pause: Duration, applied: u64) {
+        let mut heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        let Some(heard) = heard.get_mut(&id) else { return };
+        let expected = heard.own_applied.replace(applied).unwrap_or(applied);
+        (heard.pause, heard.keeps_up) = (pause, heard.report.applied >= expected);
     }
 }
 

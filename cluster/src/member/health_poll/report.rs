@@ -1,5 +1,8 @@
 //! What a member says about itself.
 
+use std::sync::atomic::Ordering;
+
+use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use watchword_core::format::{FEATURE_LEVEL, Format};
 use watchword_core::time::Timestamp;
@@ -46,12 +49,24 @@ pub(super) struct ReportExtension {
     /// Whether it can only connect outwards.
     pub(super) outbound_only: bool,
     pub(super) distances: Distances,
+    /// The number that stands for its alerts.
+    pub(super) alerts: Option<u32>,
+    /// All of this as a roster passes it on.
+    pub(super) relayed: Frame,
 }
 
 impl ReportExtension {
     /// Takes the extension out of a member's answer.
     pub(super) fn read(answer: Frame) -> Self {
         Self {
+            relayed: Frame {
+                data: Bytes::new(),
+                unreached: String::new(),
+                question: None,
+                roster: None,
+                ..answer.clone()
+            },
+            alerts: answer.alerts,
             distances: Distances::read(&answer),
             holdings: Holdings::read(&answer),
             // The first release does not send its feature level.
@@ -65,9 +80,19 @@ impl ReportExtension {
 }
 
 impl Cluster {
-    /// Returns this node's answer to the member `asker`: its report, and the part that the first
-    /// release does not send.
-    pub(crate) fn answer_to(&self, asker: NodeId) -> Result<Frame, tonic::Status> {
+    /// Tells the other members that this node's alerts have changed. The number must be the same
+    /// for the same alerts, and zero for none.
+    pub fn set_alerts(&self, fingerprint: u32) {
+        self.inner.survey.alerts.store(fingerprint, Ordering::Relaxed);
+    }
+
+    /// Returns this node's report for the member `asker`, with the digests after `checkpoint`, and
+    /// the part that the first release does not send.
+    pub(super) fn report_for(
+        &self,
+        asker: NodeId,
+        checkpoint: u64,
+    ) -> Result<Frame, tonic::Status> {
         let status = self.status();
         let report = HealthReport {
             version: self.inner.version.to_owned(),
@@ -79,7 +104,7 @@ impl Cluster {
             clock: self.inner.survey.time.shown(),
             checkpoints: match self.inner.network.kinds().is_witness(asker) {
                 true => Vec::new(),
-                false => self.inner.survey.checkpoints.latest(),
+                false => self.inner.survey.checkpoints.after(checkpoint),
             },
         };
         let holdings = self.inner.sealed_store.as_ref().map(SealedStore::holdings);
@@ -88,6 +113,7 @@ impl Cluster {
             feature_level: FEATURE_LEVEL,
             not_ready: Some(status.unready().unwrap_or_default()),
             drained: status.drained,
+            alerts: Some(self.inner.survey.alerts.load(Ordering::Relaxed)),
             outbound_only: status.outbound_only,
             unreached: self.inner.network.connection_error(asker).unwrap_or_default(),
             ..self.own_distances(&status).write(frame)

@@ -1,127 +1,130 @@
-//! Asks the members for their reports.
+//! Decides whom this node asks for a report, and when.
+//!
+//! Voters ask each other, and the leader asks the learners that do not rest. The others learn
+//! about learners from the leader's roster. So the traffic grows with the number of nodes, not with
+//! its square. Only a node that gets no roster asks everybody.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use futures::StreamExt;
-use futures::stream::FuturesUnordered;
+use futures::future::join_all;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::type_config::TypeConfigExt;
 use watchword_base::compiled_here;
-use watchword_proto::Frame;
 
-use super::report::{HealthReport, ReportExtension};
+use super::question::{Wanted, ask};
+use super::rest::CheckIns;
 use crate::Cluster;
-use crate::member::{rollback_guard, split_brain};
-use crate::peer::client;
+use crate::member::split_brain;
 use crate::raft_types::{Membership, NodeId, TypeConfig};
-use crate::time::clock_sync::{RecordedTime, in_ms};
+use crate::time::clock_sync::RecordedTime;
 use crate::time::correction::TimeConfirmation;
 
 /// Pause between two rounds, and the shorter one until a quorum has answered.
 const PERIOD: Duration = Duration::from_secs(1);
 const FIRST_PERIOD: Duration = Duration::from_millis(100);
-/// How long a round waits for a member, besides two round trips.
-const TIMEOUT: Duration = Duration::from_secs(1);
-/// How long a later answer still counts as a round trip, so that the next rounds wait longer.
-const LATE: Duration = Duration::from_secs(10);
 
 /// Asks and concludes for as long as the replica runs.
 pub(crate) async fn keep(cluster: Cluster) {
     split_brain::settle(&cluster).await;
-    let (mut is_known, mut confirmation) = (false, TimeConfirmation::default());
+    let mut rounds = Rounds { lacks_roster: true };
+    let (mut check_ins, mut confirmation) = (CheckIns::default(), TimeConfirmation::default());
     loop {
         let metrics = cluster.inner.raft.metrics().borrow_watched().clone();
         if metrics.running_state.is_err() {
             return;
         }
         let membership = metrics.membership_config.membership();
-        let (survey, begun) = (&cluster.inner.survey, TypeConfig::now());
-        ask_all(&cluster, membership).await;
-        let me = cluster.inner.node_id;
-        let (mine, other_voters): (Vec<_>, Vec<_>) =
-            membership.voter_ids().partition(|&id| id == me);
-        survey.note_missing(begun, &other_voters, !mine.is_empty());
-        // Only after all were asked: one of them may know that this node was removed.
-        let recorded = cluster.look(RecordedTime::of);
-        is_known |= survey.conclude(&other_voters, !mine.is_empty(), recorded);
-        survey.has_heard_quorum.fetch_or(is_known, Ordering::Release);
+        note_members(&cluster, membership);
+        if !check_ins.look(&cluster, membership).await {
+            rounds.next(&cluster, membership, metrics.current_leader).await;
+        }
         cluster.inner.network.promises().write(&cluster.inner.medium, membership);
+        cluster.inner.network.close_unused();
         confirmation.look(&cluster).await;
-        TypeConfig::sleep(if is_known { PERIOD } else { FIRST_PERIOD }).await;
+        let pause = if cluster.inner.survey.has_heard_quorum() { PERIOD } else { FIRST_PERIOD };
+        let pause = check_ins.time_left().map_or(pause, |left| left.min(pause));
+        drop(TypeConfig::timeout(pause, cluster.inner.contact.needs_check()).await);
     }
 }
 
-/// Asks every member, and this node's own address too, because another process may answer there.
-pub(crate) async fn ask_all(cluster: &Cluster, membership: &Membership) {
+/// The rounds of a node that does not rest.
+struct Rounds {
+    /// Whether nobody tells this node about the learners. At first it asks them itself, because one
+    /// may have led and may remember a promise of this node.
+    lacks_roster: bool,
+}
+
+impl Rounds {
+    /// Asks the members for which this node is responsible, and concludes from their answers. It
+    /// asks its own address too, because another process may answer there.
+    async fn next(&mut self, cluster: &Cluster, membership: &Membership, leader: Option<NodeId>) {
+        let (survey, network) = (&cluster.inner.survey, &cluster.inner.network);
+        let (me, begun) = (cluster.inner.node_id, TypeConfig::now());
+        let voters: BTreeSet<_> = membership.voter_ids().collect();
+        let (votes, leads) = (voters.contains(&me), leader == Some(me));
+        let watches_all = leads || self.lacks_roster || (votes && !survey.has_heard_quorum());
+        let (mut watched, mut questions) = (BTreeSet::new(), Vec::new());
+        for (&id, node) in membership.nodes() {
+            let is_voter = voters.contains(&id);
+            let has_moved = network.found().get(id).is_some_and(|found| *found != *node.addr);
+            if !(watches_all || is_voter || has_moved || id == me) {
+                continue;
+            }
+            watched.insert(id);
+            let has_roster = is_voter && id != me && (!votes || leader == Some(id));
+            if is_voter || !network.resting().includes(id) {
+                let wanted = if has_roster { Wanted::Roster } else { Wanted::Report };
+                questions.push(ask(cluster, id, &node.addr, wanted));
+            }
+        }
+        join_all(questions).await;
+        survey.watch(watched);
+        self.lacks_roster = !leads && !voters.is_empty() && !survey.has_roster();
+        let others: Vec<_> = voters.into_iter().filter(|id| *id != me).collect();
+        survey.note_missing(begun, &others, votes);
+        // Only after all were asked: one of them may know that this node was removed.
+        let is_known = survey.conclude(&others, votes, cluster.look(RecordedTime::of));
+        survey.has_heard_quorum.fetch_or(is_known, Ordering::Release);
+    }
+}
+
+/// Tells the network who the members are.
+fn note_members(cluster: &Cluster, membership: &Membership) {
     let members: BTreeMap<_, _> =
         membership.nodes().map(|(&id, node)| (id, node.addr.clone())).collect();
     cluster.inner.network.note_addresses(&members);
     cluster.timeouts().round_trips().retain(|id| members.contains_key(&id));
-    let asked: FuturesUnordered<_> =
-        members.into_iter().map(|(id, address)| ask(cluster, id, address)).collect();
-    asked.collect::<Vec<()>>().await;
+}
+
+/// Asks every member, and this node's own address too.
+async fn ask_all(cluster: &Cluster, membership: &Membership) {
+    note_members(cluster, membership);
+    let mut questions = Vec::new();
+    for (&id, node) in membership.nodes() {
+        questions.push(ask(cluster, id, &node.addr, Wanted::Report));
+    }
+    join_all(questions).await;
+}
+
+/// Asks the voters. A dead learner must not make the caller wait.
+pub(crate) async fn ask_voters(cluster: &Cluster, membership: &Membership) {
+    let mut questions = Vec::new();
+    for (&id, node) in membership.nodes() {
+        if membership.voter_ids().any(|voter| voter == id) {
+            questions.push(ask(cluster, id, &node.addr, Wanted::Report));
+        }
+    }
+    join_all(questions).await;
 }
 
 /// Asks `id` whether it would lead. Its earlier answers do not count.
 pub(crate) async fn would_lead(cluster: &Cluster, id: NodeId, membership: &Membership) -> bool {
     let Some(node) = membership.get_node(&id) else { return false };
     let before = TypeConfig::now();
-    ask(cluster, id, node.addr.clone()).await;
+    ask(cluster, id, &node.addr, Wanted::Report).await;
     cluster.inner.survey.stands_since(id, before)
-}
-
-/// Asks one member. If it does not answer, nothing is noted.
-async fn ask(cluster: &Cluster, id: NodeId, address: String) {
-    let survey = &cluster.inner.survey;
-    let asked = survey.time.elapsed_ms();
-    let Some(answer) = timed_survey(cluster, id, &address).await else { return };
-    let answered = survey.time.elapsed_ms();
-    let answer = match answer {
-        Ok(answer) => answer,
-        Err(status) if id != cluster.inner.node_id => {
-            return cluster.inner.network.note(id, &status);
-        }
-        Err(_) => return,
-    };
-    if id != cluster.inner.node_id
-        && !cluster.keeps(id, rollback_guard::reminded(answer.metadata()))
-    {
-        return;
-    }
-    let Ok(report) = client::open::<HealthReport>(answer.get_ref()) else { return };
-    if id == cluster.inner.node_id {
-        if report.instance != cluster.inner.instance {
-            survey.note_duplicate(&address);
-        }
-        return;
-    }
-    // As if the member had looked at its clock half way between question and answer.
-    let distance = in_ms(report.clock).saturating_sub(i64::midpoint(asked, answered));
-    survey.note(id, distance, report, ReportExtension::read(answer.into_inner()));
-}
-
-/// Returns the answer of one member if it comes in time, and measures the round trip even if it
-/// does not. A late report itself is useless: nobody knows when the member looked at its clock.
-async fn timed_survey(
-    cluster: &Cluster,
-    id: NodeId,
-    address: &str,
-) -> Option<Result<tonic::Response<Frame>, tonic::Status>> {
-    let mut peer = cluster.inner.network.peer(id, address)?;
-    let request = client::frame(&()).ok()?;
-    let round_trips = cluster.timeouts().round_trips().clone();
-    let is_other = id != cluster.inner.node_id;
-    let call = TypeConfig::spawn(async move {
-        let asked = TypeConfig::now();
-        let answer = TypeConfig::timeout(LATE, peer.survey(request)).await.ok()?;
-        if answer.is_ok() && is_other {
-            round_trips.note(id, asked);
-        }
-        Some(answer)
-    });
-    TypeConfig::timeout(cluster.timeouts().for_node(id, TIMEOUT, 2), call).await.ok()?.ok()?
 }
 
 impl Cluster {

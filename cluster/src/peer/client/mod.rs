@@ -11,8 +11,11 @@ use std::error::Error as StdError;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::time::Duration;
 
+use openraft::Instant as _;
 use openraft::raft::AppendEntriesRequest;
+use openraft::type_config::TypeConfigExt;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tonic::metadata::{Binary, MetadataMap, MetadataValue};
@@ -31,11 +34,12 @@ use crate::member::health_poll::HealthPoll;
 use crate::member::leader_quorum::Quorum;
 use crate::member::rollback_guard::{PeerPromises, remind};
 use crate::options::Options;
+use crate::peer::heartbeat::RestingLearners;
 use crate::peer::idle_timeout::{PING_AFTER, PING_TIMEOUT};
 use crate::peer::reverse::ParkedConnections;
 use crate::peer::service::{LEFT_BEHIND, REMOVED, REMOVED_FOR_GOOD};
 use crate::peer::transport::Transport;
-use crate::raft_types::{NodeId, TypeConfig};
+use crate::raft_types::{Instant, NodeId, TypeConfig};
 use crate::state_machine::AppliedState;
 use crate::storage;
 use crate::timeouts::Timeouts;
@@ -52,6 +56,9 @@ pub(crate) const CONNECTION_WINDOW: u32 = 16 * 1024 * 1024;
 pub(crate) const MESSAGE_BYTES_MAX: usize = 8 * 1024 * 1024;
 /// Memory that decoding a message may claim.
 const MESSAGE_MEMORY_MAX: usize = 64 * 1024 * 1024;
+
+/// A connection that has not been used for so long is closed.
+const UNUSED_MAX: Duration = Duration::from_secs(15);
 
 /// Encodes a message.
 pub(crate) fn frame<T: Serialize>(message: &T) -> Result<Frame, Status> {
@@ -113,6 +120,7 @@ pub(crate) struct Network {
     /// The promises of the members to this node.
     promises: PeerPromises,
     transfers: Transfers,
+    resting: RestingLearners,
 }
 
 /// A handle to what a peer serves.
@@ -153,6 +161,8 @@ enum Lane {
 }
 
 struct KnownPeer {
+    /// When the last call began.
+    used: Instant,
     address: String,
     channel: Channel,
 }
@@ -188,6 +198,7 @@ impl Network {
             timeouts: Timeouts::new(options.timing),
             promises,
             transfers: Transfers::default(),
+            resting: RestingLearners::default(),
         }
     }
 
@@ -215,6 +226,19 @@ impl Network {
     /// Returns the transfers of data to and from this node.
     pub(crate) fn transfers(&self) -> &Transfers {
         &self.transfers
+    }
+
+    /// Returns the learners that rest while this node leads.
+    pub(crate) fn resting(&self) -> &RestingLearners {
+        &self.resting
+    }
+
+    /// Closes the connections that this node has stopped using, because their pings cost traffic.
+    /// Calls that are under way go on.
+    pub(crate) fn close_unused(&self) {
+        let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
+        peers.retain(|_, known| known.used.elapsed() < UNUSED_MAX);
+        self.connection_errors.all().retain(|node, _| peers.keys().any(|(id, _)| id == node));
     }
 
     /// Returns the promises of the members to this node.
@@ -373,12 +397,17 @@ impl Network {
     ) -> Option<(CheckedChannel, CallInterceptor)> {
         let transport = self.transport.clone()?;
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        let known = peers.get(&(node, lane)).filter(|known| known.address == address);
+        let known = peers.get_mut(&(node, lane)).filter(|known| known.address == address);
+        let used = TypeConfig::now();
         let channel = match known {
-            Some(known) => known.channel.clone(),
+            Some(known) => {
+                known.used = used;
+                known.channel.clone()
+            }
             None => {
                 let channel = channel(Connector::new(self, transport, node, address));
-                let known = KnownPeer { address: address.to_owned(), channel: channel.clone() };
+                let known =
+                    KnownPeer { used, address: address.to_owned(), channel: channel.clone() };
                 peers.insert((node, lane), known);
                 channel
             }

@@ -11,8 +11,8 @@ use openraft::errors::{
 };
 use openraft::network::{Backoff, RPCOption, RPCTypes, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
-    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError,
+    StreamAppendResult, TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::type_config::TypeConfigExt;
 use openraft::{BasicNode, OptionalSend};
@@ -24,7 +24,7 @@ use super::connector::{PAUSE_MIN, pause};
 use super::{AppendRequest, Lane, Network, PeerHandle, frame, open};
 use crate::log::snapshot::SnapshotData;
 use crate::member::leader_quorum::Quorum;
-use crate::peer::heartbeat;
+use crate::peer::heartbeat::{self, Turn};
 use crate::peer::log_search::{self, LogSearch};
 use crate::raft_types::{NodeId, Snapshot, TypeConfig, Vote};
 use crate::transfer::snapshot_sender::SnapshotSender;
@@ -47,6 +47,13 @@ impl Network {
     ) -> Result<AppendRequest, Status> {
         let has_quorum = self.quorum.get().is_some_and(Quorum::stands);
         Ok(AppendRequest { request: self.boundary.outgoing(target, request)?, has_quorum })
+    }
+
+    /// What to do with a heartbeat of `term`, if `node` rests. It must learn at once that it has got
+    /// a vote, or that its leader has lost the quorum.
+    fn turn(&self, node: NodeId, term: u64) -> Option<Turn> {
+        let turn = self.resting.turn(node, term)?;
+        (!self.is_voter(node) && self.quorum.get()?.stands()).then_some(turn)
     }
 
     /// Whether `node` votes.
@@ -89,13 +96,40 @@ enum Purpose {
 type Answers = BoxStream<'static, Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>>;
 
 impl RaftPeer {
-    /// Sends the one heartbeat of `input` until it is answered.
+    /// Sends the one heartbeat of `input` until it is answered, unless the peer rests.
     async fn send_heartbeat(
         &mut self,
         mut input: impl Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin,
+        option: RPCOption,
     ) -> Result<Answers, RPCError<TypeConfig>> {
         let Some(request) = input.next().await else { return Ok(futures::stream::empty().boxed()) };
-        let interval = self.network.timeouts.election(Some(self.target)).heartbeat;
+        let (network, target) = (&self.network, self.target);
+        let interval = network.timeouts.election(Some(target)).heartbeat;
+        // A single call is half as long as a stream, but neither end notes a promise in it.
+        let is_routine = network.promises.includes(target, request.vote, request.prev_log_id)
+            && network.timeouts.round_trips().to(target).is_some_and(|trip| trip * 2 < interval);
+        let single = |request| {
+            let (network, address) = (network.clone(), self.address.clone());
+            Self { network, target, address, purpose: Purpose::Heartbeats }
+                .send_once(request, option)
+        };
+        match network.turn(target, request.vote.leader_id.term) {
+            Some(Turn::Skip) => return Ok(futures::stream::empty().boxed()),
+            Some(Turn::Send) => {
+                let asked = TypeConfig::now();
+                let answer = single(request).await.inspect_err(|_| network.resting.wake(target))?;
+                network.timeouts.round_trips().note(target, asked);
+                return Ok(answer);
+            }
+            None if is_routine => {
+                // In a task, so that a late answer does not reset the call.
+                let call = TypeConfig::spawn(single(request.clone()));
+                if let Ok(Ok(answer)) = TypeConfig::timeout(interval, call).await {
+                    return answer;
+                }
+            }
+            None => {}
+        }
         let (copies, _unanswered) = heartbeat::repeat(request, interval);
         let mut answers = self.send_stream(copies).await?.fuse();
         let first = answers.next().await;
@@ -103,6 +137,27 @@ impl RaftPeer {
         // a connection with too many resets.
         drop(TypeConfig::spawn(answers.count()));
         Ok(futures::stream::iter(first).boxed())
+    }
+
+    /// Sends `heartbeat` in a call of its own.
+    async fn send_once(
+        mut self,
+        heartbeat: AppendEntriesRequest<TypeConfig>,
+        option: RPCOption,
+    ) -> Result<Answers, RPCError<TypeConfig>> {
+        let last = heartbeat.prev_log_id;
+        let answer = match (self.append_entries(heartbeat, option).await?, last) {
+            (AppendEntriesResponse::Success, _) => Some(Ok(last)),
+            (AppendEntriesResponse::HigherVote(vote), _) => {
+                Some(Err(StreamAppendError::HigherVote(vote)))
+            }
+            (AppendEntriesResponse::Conflict, Some(last)) => {
+                Some(Err(StreamAppendError::Conflict(last)))
+            }
+            // No honest peer answers a heartbeat like that.
+            (AppendEntriesResponse::Conflict | AppendEntriesResponse::PartialSuccess(_), _) => None,
+        };
+        Ok(futures::stream::iter(answer.map(Ok)).boxed())
     }
 
     /// Sends `input`, unless it is a probe that `search` can answer.
@@ -249,7 +304,7 @@ impl RaftNetworkV2<TypeConfig> for RaftPeer {
     fn stream_append<'s, S>(
         &'s mut self,
         input: S,
-        _: RPCOption,
+        option: RPCOption,
     ) -> BoxFuture<
         's,
         Result<
@@ -262,7 +317,7 @@ impl RaftNetworkV2<TypeConfig> for RaftPeer {
     {
         Box::pin(async move {
             let answers = match &mut self.purpose {
-                Purpose::Heartbeats => self.send_heartbeat(input).await?,
+                Purpose::Heartbeats => self.send_heartbeat(input, option).await?,
                 Purpose::Entries(search) => match search.take() {
                     Some(search) => self.send_or_answer(input, search).await?,
                     None => self.send_stream(input).await?,
