@@ -1,13 +1,14 @@
 //! Replaces the data key of the whole cluster, step by step, while users log in.
 //!
-//! The new key goes to every node over the connections between members. The log learns only its id.
+//! The new key goes to every full node over the connections between members. The log learns only its id.
 //! The state says how far the replacement is, so any node can continue what another has begun.
 
 use async_trait::async_trait;
 use watchword_api::{self as api, RekeyView};
-use watchword_cluster::KeyDistributionError;
+use watchword_cluster::{KeyDistributionError, KeyStillNeeded};
 use watchword_core::command::{Reseal, ResealedSecret, RetireKeys, UseKey};
 use watchword_core::data_key::Secret;
+use watchword_core::mutant::Mutant;
 use watchword_core::sealed::Sealed;
 use watchword_core::{Command, Refusal, State};
 
@@ -35,6 +36,9 @@ impl Handler<api::ReplaceDataKey> for Admin {
             let (keys, of) = (self.keys.clone(), state);
             let resealed = off_the_runtime(move || sealed_anew(&keys, &of)).await??;
             if resealed.is_empty() {
+                if let Some(waits_for) = self.wait_for_witnesses().await? {
+                    return Ok(RekeyView { waits_for: Some(waits_for), ..self.view(false).await? });
+                }
                 self.propose(RetireKeys { generation }.into()).await?;
             } else {
                 let applied = self.cluster.propose_many(commands(resealed)).await?;
@@ -60,7 +64,25 @@ impl Admin {
         off_the_runtime(move || view(&state, begun)).await
     }
 
-    /// Hands a new key to every node and uses it.
+    /// Returns why the earlier keys must stay a little longer. A witness may have to bring a site
+    /// entries that are sealed under them.
+    async fn wait_for_witnesses(&self) -> Result<Option<String>, AdminError> {
+        if Mutant::RetireWitnessKey.is_active() {
+            return Ok(None);
+        }
+        match self.cluster.check_earlier_keys_unneeded().await {
+            Ok(()) => Ok(None),
+            // A snapshot may take long on a slow link.
+            Err(reason @ (KeyStillNeeded::Held(_) | KeyStillNeeded::Behind(_))) => {
+                Ok(Some(reason.to_string()))
+            }
+            Err(reason @ KeyStillNeeded::Silent(_)) => Err(AdminError::Conflict(format!(
+                "all secrets are sealed under the new data key, but {reason}, and run the command again"
+            ))),
+        }
+    }
+
+    /// Hands a new key to every full node and uses it.
     async fn use_new_key(&self, mut state: State) -> Result<(), AdminError> {
         if state.nodes().authority().is_none() {
             return Err(AdminError::NotFounded);
@@ -109,6 +131,7 @@ fn view(state: &State, begun: bool) -> RekeyView {
         secrets: state.secrets().count() as u64,
         left: left(state).count() as u64,
         is_finished: keys.is_settled,
+        waits_for: None,
     }
 }
 

@@ -102,4 +102,8 @@ pub struct RekeyView {
     pub left: u64,
     /// Whether the earlier keys are dropped.
     pub is_finished: bool,
+    /// Why the earlier keys stay although no secret needs them: a witness may still hold data under
+    /// them. Ask again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waits_for: Option<String>,
 }

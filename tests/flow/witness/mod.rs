@@ -1,5 +1,6 @@
 //! Two sites and a witness.
 
+mod rekey;
 mod site_loss;
 
 use watchword_radius::packet::Code;

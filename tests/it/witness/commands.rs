@@ -73,7 +73,7 @@ mod slow {
 
         let (directory, _) = witness.stop();
         let refused = first.cli(&["rekey", "--rotate"]).refused();
-        assert!(refused.contains("the witness, node 3, does not answer"), "{refused}");
+        assert!(refused.contains("stays until node 3 answers"), "{refused}");
         assert_eq!(login(&second, 0), Code::AccessAccept);
         let replaced = first.cli(&["replace", "3", "--yes"]).done();
         assert!(replaced.contains("--witness"), "{replaced}");

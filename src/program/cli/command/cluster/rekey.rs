@@ -11,7 +11,7 @@ use watchword_keys::Keyring;
 use crate::cli::client::connection::Connection;
 use crate::cli::host::ownership::sealing;
 use crate::cli::host::serve::how_to_run;
-use crate::cli::terminal::output::{print_line, print_lines, progress_bar};
+use crate::cli::terminal::output::{print_line, print_lines, print_note, progress_bar};
 use crate::cli::{Done, Failure, NodeArgs};
 use crate::config::Config;
 use crate::logging;
@@ -58,7 +58,12 @@ fn rotate(node: &NodeArgs) -> Done {
     while !at.is_finished {
         bar.set_length(at.secrets);
         bar.set_position(at.secrets.saturating_sub(at.left));
+        let told = at.waits_for.take();
         at = step(false)?;
+        if let Some(reason) = at.waits_for.as_ref().filter(|reason| told.as_ref() != Some(*reason))
+        {
+            bar.suspend(|| print_note(&format!("waiting: {reason}")));
+        }
     }
     bar.finish_and_clear();
     print_line(&replaced(&at))?;
@@ -117,7 +122,14 @@ mod tests {
     fn a_new_cluster_has_only_one_secret() {
         let said = |secrets| {
             let key = "0a1b2c3d".to_owned();
-            replaced(&RekeyView { key, begun: false, secrets, left: 0, is_finished: true })
+            replaced(&RekeyView {
+                key,
+                begun: false,
+                secrets,
+                left: 0,
+                is_finished: true,
+                waits_for: None,
+            })
         };
         assert!(said(1).starts_with("the only secret is sealed under data key 0a1b2c3d"));
         assert!(said(2).starts_with("all 2 secrets are sealed under data key 0a1b2c3d"));
