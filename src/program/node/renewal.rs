@@ -117,10 +117,11 @@ impl Renewal {
         }
     }
 
-    /// Makes a new key and certificate, saves them, and starts to use them.
+    /// Makes a new certificate, saves it, and starts to use it. The key stays, because the node's
+    /// signatures of the history are checked against the key in the record of nodes.
     fn renewed(&self, now: Timestamp) -> Result<Identity, NodeError> {
         let old = &self.identity;
-        let key = PrivateKey::generate()?;
+        let key = PrivateKey::from_pkcs8(old.key.pkcs8())?;
         let certificate = self.admin.certify_self(old.node, &key.public_key(), now)?;
         let identity = Identity {
             node: old.node,

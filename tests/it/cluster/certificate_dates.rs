@@ -61,6 +61,8 @@ fn nodes_with_certificates_of_another_time_find_each_other_and_get_new_ones() {
     for days in [39..130, -130..-39] {
         let nodes = with_alice(Node::three()).map(Node::kill);
         nodes.iter().for_each(|node| certify(&nodes[0], node, &days));
+        let key = |directory: &Directory| opened(directory).0.key.public_key();
+        let first_key = key(&nodes[0]);
         let nodes = nodes.map(|directory| directory.start_by(|command| command));
         for (counter, node) in (0..).zip(&nodes) {
             node.wait_for_status("it is ready", |status| status["ready"] == true);
@@ -69,6 +71,7 @@ fn nodes_with_certificates_of_another_time_find_each_other_and_get_new_ones() {
             });
             assert_eq!(login(node, counter), Code::AccessAccept);
         }
+        assert_eq!(key(nodes[0].directory()), first_key, "its signatures must still be its own");
     }
 }
 
