@@ -195,6 +195,11 @@ impl LeaderContact {
         self.rest().is_some_and(|rest| rest.leader == leader)
     }
 
+    /// For how long this node has rested without a message or an answer of its leader.
+    pub(crate) fn quiet_for(&self) -> Duration {
+        self.rest().map_or(Duration::ZERO, |rest| rest.heard_at.elapsed())
+    }
+
     /// Whether a request has waited so long that this node must check in.
     pub(crate) fn is_urgent(&self) -> bool {
         self.rest().is_some_and(|rest| rest.is_urgent)

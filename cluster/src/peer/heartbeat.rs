@@ -21,11 +21,11 @@ use crate::raft_types::{Instant, NodeId, TypeConfig};
 
 /// Time between two reports of a resting learner. It gets one heartbeat half way between them, so
 /// the connection in each direction stays in use.
-pub(crate) const REST: Duration = Duration::from_secs(4);
+pub(crate) const REST: Duration = Duration::from_secs(5);
 /// The longest time between two heartbeats to a resting learner.
-pub(crate) const HEARTBEAT_GAP_MAX: Duration = Duration::from_millis(4_500);
+pub(crate) const HEARTBEAT_GAP_MAX: Duration = Duration::from_millis(5_500);
 /// The silence after which the leader treats a learner like a voter again.
-const REST_MAX: Duration = Duration::from_secs(5);
+const REST_MAX: Duration = Duration::from_secs(6);
 
 /// The learners that rest while this node leads. Clones share them.
 #[derive(Clone, Default)]
@@ -101,8 +101,8 @@ mod tests {
     async fn a_resting_learner_gets_one_heartbeat_between_two_reports() {
         let resting = RestingLearners::default();
         let mut sent = Vec::new();
-        for second in 0..13 {
-            if second % 4 == 0 && second < 12 {
+        for second in 0..16 {
+            if second % 5 == 0 && second < 15 {
                 resting.renew(2, 7);
             }
             if resting.turn(2, 7).expect("it rests") == Turn::Send {
@@ -111,7 +111,7 @@ mod tests {
             assert_eq!((resting.turn(2, 8), resting.turn(3, 7)), (None, None));
             tokio::time::advance(Duration::from_secs(1)).await;
         }
-        assert_eq!(sent, [2, 6, 10]);
+        assert_eq!(sent, [3, 8, 13]);
         assert_eq!(resting.turn(2, 7), None, "its report is overdue");
     }
 

@@ -18,12 +18,12 @@ use crate::raft_types::{Instant, NodeId, TypeConfig};
 use crate::timeouts::Timeouts;
 
 /// Silence after which a ping is sent. It is longer than a learner rests, so that costs no pings.
-pub(crate) const PING_AFTER: Duration = Duration::from_secs(5);
+pub(crate) const PING_AFTER: Duration = Duration::from_secs(6);
 /// HTTP/2's own time-out for a ping. It ends only connections that are stuck in one direction.
 pub(crate) const PING_TIMEOUT: Duration = Duration::from_secs(30);
 /// Silence after which a connection ends, and the round trips in addition: the ping's own, and
 /// those of TCP if it must repeat the ping.
-const SILENCE: Duration = Duration::from_secs(7);
+const SILENCE: Duration = Duration::from_secs(8);
 const SILENCE_TRIPS: u32 = 4;
 /// The shorter silence while the peer owes an answer to the health poll.
 const UNANSWERED: Duration = Duration::from_secs(3);
@@ -129,7 +129,7 @@ mod tests {
         let mut bytes = Vec::new();
         let (read, ()) = tokio::join!(near.read_to_end(&mut bytes), trickle);
         assert_eq!(read.expect_err("it ends").kind(), io::ErrorKind::TimedOut);
-        assert_eq!((bytes.len(), begun.elapsed().as_secs()), (10, 50 + 7 + 2));
+        assert_eq!((bytes.len(), begun.elapsed().as_secs()), (10, 50 + 8 + 2));
     }
 
     #[tokio::test(start_paused = true)]

@@ -23,9 +23,8 @@ use crate::{MemoryDisk, ProposeError};
 const BRANCH: NodeId = 4;
 /// The time after which all connections are closed that nobody needs.
 const SETTLED: Duration = Duration::from_secs(24);
-/// What a packet costs besides its bytes: its Ethernet, IP and TCP headers, and an ACK for every
-/// other one. An answer acknowledges its question.
-const PACKET_OVERHEAD: u64 = 66 + 33;
+/// What a packet costs besides its bytes: its Ethernet, IP and TCP headers, and an ACK.
+const PACKET_OVERHEAD: u64 = 2 * 66;
 
 struct Company {
     link: SlowLink,
@@ -163,12 +162,6 @@ impl Company {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_idle_branch_costs_less_than_30_megabytes_a_day() {
-    let megabytes = Company::of(5).await.idle_traffic().await;
-    assert!((1..27).contains(&megabytes), "{megabytes} MB");
-}
-
-#[tokio::test(start_paused = true)]
 async fn a_request_at_a_resting_learner_waits_only_for_the_election() {
     let company = Company::of(BRANCH).await;
     // Now the next check-in is far away.
@@ -182,31 +175,12 @@ async fn a_resting_learner_notices_that_it_is_cut_off() {
     let company = Company::of(BRANCH).await;
     (1..BRANCH).for_each(|voter| company.link.mute(&address(voter)));
     let waited = company.until("not ready", || !company.node(BRANCH).status().is_ready()).await;
-    assert!(waited < Duration::from_secs(4), "{waited:?}");
+    assert!(waited < Duration::from_millis(4_500), "{waited:?}");
     let all_say_so = || {
         company.node(BRANCH).status().down() == BTreeSet::from([1, 2, 3])
             && (1..BRANCH).all(|id| company.node(id).status().down() == BTreeSet::from([BRANCH]))
     };
     company.until("each side misses the other", all_say_so).await;
-}
-
-#[tokio::test(start_paused = true)]
-async fn every_node_knows_how_the_learners_are() {
-    let company = Company::of(5).await;
-    company.node(5).drain(true).await.expect("drained");
-    company.node(5).set_alerts(77);
-    let is_known = |id: NodeId| {
-        let peers = company.node(id).status().peers;
-        peers.iter().any(|it| it.id == 5 && it.drained && it.alerts == Some(77) && it.keeps_up)
-    };
-    company.until("all know of the drain", || (1..=BRANCH).all(is_known)).await;
-    let instance = company.node(5).instance();
-    company.kill(5).await;
-    let is_missed = |id: NodeId| company.node(id).status().down() == BTreeSet::from([5]);
-    let waited = company.until("all miss it", || (1..=BRANCH).all(is_missed)).await;
-    assert!(waited < Duration::from_secs(13), "{waited:?}");
-    company.until("its process has ended", || !company.node(1).may_run(instance)).await;
-    assert!(company.node(1).may_run(company.node(BRANCH).instance()));
 }
 
 #[tokio::test(start_paused = true)]
@@ -232,10 +206,35 @@ mod slow {
     use super::*;
 
     #[tokio::test(start_paused = true)]
+    async fn an_idle_branch_costs_less_than_30_megabytes_a_day() {
+        let megabytes = Company::of(5).await.idle_traffic().await;
+        assert!((1..30).contains(&megabytes), "{megabytes} MB");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn every_node_knows_how_the_learners_are() {
+        let company = Company::of(5).await;
+        company.node(5).drain(true).await.expect("drained");
+        company.node(5).set_alerts(77);
+        let is_known = |id: NodeId| {
+            let peers = company.node(id).status().peers;
+            peers.iter().any(|it| it.id == 5 && it.drained && it.alerts == Some(77) && it.keeps_up)
+        };
+        company.until("all know of the drain", || (1..=BRANCH).all(is_known)).await;
+        let instance = company.node(5).instance();
+        company.kill(5).await;
+        let is_missed = |id: NodeId| company.node(id).status().down() == BTreeSet::from([5]);
+        let waited = company.until("all miss it", || (1..=BRANCH).all(is_missed)).await;
+        assert!(waited < Duration::from_secs(15), "{waited:?}");
+        company.until("its process has ended", || !company.node(1).may_run(instance)).await;
+        assert!(company.node(1).may_run(company.node(BRANCH).instance()));
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn of_fifty_nodes_a_branch_costs_as_little_and_all_follow_the_next_leader() {
         let company = Company::of(50).await;
         let megabytes = company.idle_traffic().await;
-        assert!((1..27).contains(&megabytes), "{megabytes} MB");
+        assert!((1..30).contains(&megabytes), "{megabytes} MB");
         let waited = company.wait_for_the_next_leader().await;
         assert!(waited < Duration::from_secs(2), "{waited:?}");
         let goes_on = |node: &Cluster| {

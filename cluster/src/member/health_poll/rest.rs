@@ -24,6 +24,8 @@ use crate::time::clock_sync::RecordedTime;
 
 /// The first feature level whose releases let learners rest.
 const LEVEL_WITH_REST: u32 = 3;
+/// The silence after which a learner checks in early: the heartbeat between two check-ins is late.
+const QUIET_MAX: Duration = Duration::from_secs(3);
 
 /// What a leader with a quorum has found when it compared the voters.
 #[derive(Clone, Copy)]
@@ -68,7 +70,8 @@ impl CheckIns {
             return false;
         };
         let said = (cluster.status().unready(), survey.alerts.load(Ordering::Relaxed));
-        let is_calm = contact.rests_under(leader) && !contact.is_urgent();
+        let is_calm =
+            contact.rests_under(leader) && !contact.is_urgent() && contact.quiet_for() < QUIET_MAX;
         self.confirmed = last.filter(|it| is_calm && it.said == said && it.at.elapsed() < REST);
         if self.confirmed.is_some() {
             return true;
@@ -98,8 +101,9 @@ impl CheckIns {
     }
 
     /// The time until the next one, while this node rests.
-    pub(super) fn time_left(&self) -> Option<Duration> {
-        self.confirmed.as_ref().map(|last| REST.saturating_sub(last.at.elapsed()))
+    pub(super) fn time_left(&self, cluster: &Cluster) -> Option<Duration> {
+        let regular = REST.saturating_sub(self.confirmed.as_ref()?.at.elapsed());
+        Some(regular.min(QUIET_MAX.saturating_sub(cluster.inner.contact.quiet_for())))
     }
 }
 

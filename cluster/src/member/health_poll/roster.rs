@@ -24,7 +24,9 @@ use crate::raft_types::{Instant, NodeId, TypeConfig};
 use crate::status::Role;
 
 /// By how many milliseconds the offset of a clock must change to be news, besides a round trip.
-const CLOCK_JITTER_MS: u64 = 50;
+const CLOCK_JITTER_MS: u64 = 100;
+/// The same for a distance, besides a fifth of it.
+const DISTANCE_JITTER_MS: u32 = 5;
 
 /// This node's own roster, and those that it has received.
 #[derive(Default)]
@@ -95,11 +97,27 @@ impl Rosters {
 fn is_news(old: &RosterEntry, new: &RosterEntry) -> bool {
     let round_trip_ms = new.report.as_ref().and_then(|report| report.leader_distance_ms);
     let jitter_ms = CLOCK_JITTER_MS + u64::from(round_trip_ms.unwrap_or(0));
-    old.report != new.report
+    let is_same = match (&old.report, &new.report) {
+        (Some(old), Some(new)) => says_the_same(old, new),
+        (old, new) => old.is_none() && new.is_none(),
+    };
+    !is_same
         || old.silent_ms.is_some() != new.silent_ms.is_some()
         || old.keeps_up != new.keeps_up
         || old.connection_error != new.connection_error
         || old.clock_offset_ms.abs_diff(new.clock_offset_ms) > jitter_ms
+}
+
+/// Whether two reports differ only by the jitter of their distances.
+fn says_the_same(old: &Frame, new: &Frame) -> bool {
+    let is_near = |old: Option<u32>, new: Option<u32>| match (old, new) {
+        (Some(old), Some(new)) => old.abs_diff(new) <= DISTANCE_JITTER_MS + old / 5,
+        (old, new) => old == new,
+    };
+    let &Frame { leader_distance_ms, majority_distance_ms, .. } = old;
+    is_near(leader_distance_ms, new.leader_distance_ms)
+        && is_near(majority_distance_ms, new.majority_distance_ms)
+        && *old == Frame { leader_distance_ms, majority_distance_ms, ..new.clone() }
 }
 
 impl KnownReport<'_> {
@@ -314,10 +332,10 @@ mod tests {
             Vec::from_iter(rosters.publish(entries, revision).iter().map(|entry| entry.node))
         };
         assert_eq!(sent(0, None), [2, 3]);
-        assert!(sent(30, None).is_empty(), "jitter is no news");
-        assert_eq!(sent(60, None), [3], "but it adds up");
-        assert_eq!(sent(60, Some(5_000)), [3]);
-        assert!(sent(60, Some(9_000)).is_empty(), "it is still down");
-        assert_eq!(sent(60, None), [3]);
+        assert!(sent(60, None).is_empty(), "jitter is no news");
+        assert_eq!(sent(120, None), [3], "but it adds up");
+        assert_eq!(sent(120, Some(5_000)), [3]);
+        assert!(sent(120, Some(9_000)).is_empty(), "it is still down");
+        assert_eq!(sent(120, None), [3]);
     }
 }

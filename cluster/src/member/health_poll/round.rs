@@ -44,7 +44,7 @@ pub(crate) async fn keep(cluster: Cluster) {
         cluster.inner.network.close_unused();
         confirmation.look(&cluster).await;
         let pause = if cluster.inner.survey.has_heard_quorum() { PERIOD } else { FIRST_PERIOD };
-        let pause = check_ins.time_left().map_or(pause, |left| left.min(pause));
+        let pause = check_ins.time_left(&cluster).map_or(pause, |left| left.min(pause));
         drop(TypeConfig::timeout(pause, cluster.inner.contact.needs_check()).await);
     }
 }
