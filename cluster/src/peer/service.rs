@@ -98,6 +98,7 @@ impl PeerService {
     ) -> Result<AppendEntriesRequest<TypeConfig>, Status> {
         let (network, contact) = (&self.0.inner.network, &self.0.inner.contact);
         let AppendRequest { request, has_quorum } = open(message)?;
+        network.check_term(leader, request.vote)?;
         let request = network.boundary().incoming(leader, request)?;
         if network.kinds().is_witness(leader) {
             // It decides nothing, so nobody may forward to it, or wait for what it calls committed.
@@ -115,6 +116,7 @@ impl PeerService {
         message: Frame,
     ) -> Result<VoteRequest<TypeConfig>, Status> {
         let mut request = open::<VoteRequest<TypeConfig>>(&message)?;
+        self.0.inner.network.check_term(node, request.vote)?;
         let is_own = request.vote == Vote::new(request.vote.leader_id.term, node);
         if !is_own && self.0.inner.network.kinds().is_witness(node) {
             return Err(Status::invalid_argument("a witness may stand only for itself"));

@@ -39,7 +39,7 @@ use crate::peer::idle_timeout::{PING_AFTER, PING_TIMEOUT};
 use crate::peer::reverse::ParkedConnections;
 use crate::peer::service::{LEFT_BEHIND, REMOVED, REMOVED_FOR_GOOD};
 use crate::peer::transport::Transport;
-use crate::raft_types::{Instant, NodeId, TypeConfig};
+use crate::raft_types::{Instant, NodeId, TypeConfig, Vote};
 use crate::state_machine::AppliedState;
 use crate::storage;
 use crate::timeouts::Timeouts;
@@ -54,6 +54,8 @@ pub(crate) const STREAM_WINDOW: u32 = 4 * 1024 * 1024;
 pub(crate) const CONNECTION_WINDOW: u32 = 16 * 1024 * 1024;
 /// Longest message, in bytes; the longest that is sent, a forwarded batch, is a quarter of it.
 pub(crate) const MESSAGE_BYTES_MAX: usize = 8 * 1024 * 1024;
+/// By how many terms a witness may be ahead. Each term takes an election that a quorum has allowed.
+const TERM_LEAP_MAX: u64 = 1 << 20;
 /// Memory that decoding a message may claim.
 const MESSAGE_MEMORY_MAX: usize = 64 * 1024 * 1024;
 
@@ -221,6 +223,16 @@ impl Network {
     /// has forgotten a promise. A witness may not.
     pub(crate) fn obeys(&self, node: NodeId) -> bool {
         !self.kinds.is_witness(node) || Mutant::ObeyWitness.is_active()
+    }
+
+    /// Refuses a `vote` from a witness whose term is implausibly far ahead. A node never forgets a
+    /// term, and after the last one no leader could be elected any more.
+    pub(crate) fn check_term(&self, node: NodeId, vote: Vote) -> Result<(), Status> {
+        let own = || self.quorum.get().map_or(0, |quorum| quorum.look(|it| it.current_term));
+        if self.obeys(node) || vote.leader_id.term.saturating_sub(own()) <= TERM_LEAP_MAX {
+            return Ok(());
+        }
+        Err(self.boundary.refusal(node, "the term of a witness is too far ahead", vote))
     }
 
     /// Returns the transfers of data to and from this node.

@@ -56,6 +56,19 @@ impl Network {
         (!self.is_voter(node) && self.quorum.get()?.stands()).then_some(turn)
     }
 
+    /// Reads an answer of `target` in a stream of entries.
+    fn read_answer(
+        &self,
+        target: NodeId,
+        frame: &Frame,
+    ) -> Result<StreamAppendResult<TypeConfig>, Status> {
+        let answer = open::<StreamAppendResult<TypeConfig>>(frame)?;
+        if let Err(StreamAppendError::HigherVote(vote)) = &answer {
+            self.check_term(target, *vote)?;
+        }
+        Ok(answer)
+    }
+
     /// Whether `node` votes.
     fn is_voter(&self, node: NodeId) -> bool {
         self.quorum.get().is_some_and(|quorum| {
@@ -214,7 +227,7 @@ impl RaftPeer {
             answered.note();
             let answer = (!*is_over).then(|| {
                 answer
-                    .and_then(|frame| open(&frame))
+                    .and_then(|frame| network.read_answer(target, &frame))
                     .map_err(|status| failed(&network, target, status))
             });
             if let (Some(Ok(Ok(last))), Some(vote)) = (&answer, vote.get()) {
@@ -242,6 +255,11 @@ impl RaftPeer {
 
     fn failed(&self, status: Status) -> RPCError<TypeConfig> {
         failed(&self.network, self.target, status)
+    }
+
+    /// Checks a vote that the peer has answered with.
+    fn check_term(&self, vote: Vote) -> Result<(), RPCError<TypeConfig>> {
+        self.network.check_term(self.target, vote).map_err(|status| self.failed(status))
     }
 
     /// The message as a request with openraft's own deadline.
@@ -298,7 +316,12 @@ impl RaftNetworkV2<TypeConfig> for RaftPeer {
     ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
         let message =
             self.network.append(self.target, message).map_err(|status| self.failed(status))?;
-        call!(self, append_one, &message, option, AppendEntries)
+        let answer: AppendEntriesResponse<TypeConfig> =
+            call!(self, append_one, &message, option, AppendEntries)?;
+        if let AppendEntriesResponse::HigherVote(vote) = &answer {
+            self.check_term(*vote)?;
+        }
+        Ok(answer)
     }
 
     fn stream_append<'s, S>(
@@ -333,6 +356,7 @@ impl RaftNetworkV2<TypeConfig> for RaftPeer {
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
         let answer: VoteResponse<TypeConfig> = call!(self, vote, &message, option, Vote)?;
+        self.check_term(answer.vote)?;
         if answer.vote_granted {
             self.network.promises.note(self.target, message.vote, None);
         }
@@ -344,7 +368,8 @@ impl RaftNetworkV2<TypeConfig> for RaftPeer {
         message: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        call!(self, pre_vote, &message, option, Vote)
+        let answer: VoteResponse<TypeConfig> = call!(self, pre_vote, &message, option, Vote)?;
+        self.check_term(answer.vote).map(|()| answer)
     }
 
     async fn transfer_leader(

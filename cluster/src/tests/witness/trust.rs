@@ -11,7 +11,7 @@ use super::*;
 use crate::log::block::log_id;
 use crate::log::payload::Payload;
 use crate::member::rollback_guard::{PeerPromises, remind};
-use crate::peer::client::{Network, frame};
+use crate::peer::client::{AppendRequest, Network, frame};
 use crate::peer::service::PeerService;
 use crate::peer::transport::Caller;
 use crate::raft_types::{Membership, RaftEntry, SnapshotMeta, TypeConfig, Vote};
@@ -153,6 +153,13 @@ async fn nothing_that_a_witness_says_ends_a_node() {
     let mut removed = near.inner.network.refusal();
     removed.metadata_mut().insert("watchword-epoch", MetadataValue::from(1_u64));
     near.inner.network.note(WITNESS, &removed);
+
+    let vote = Vote::new_committed(u64::MAX, WITNESS);
+    let request = Entries { vote, prev_log_id: None, entries: Vec::new(), leader_commit: None };
+    let mut heartbeat = survey(witness, 0);
+    *heartbeat.get_mut() = frame(&AppendRequest { request, has_quorum: true }).expect("encodes");
+    let refused = service.append_one(heartbeat).await.expect_err("the last term of all");
+    assert!(refused.message().contains("too far ahead"), "{refused}");
 
     assert_eq!(near.status().fault, None);
     sites.add_users(0..1).await;

@@ -97,6 +97,7 @@ impl Reception {
     /// Returns the number of the first piece that this node lacks.
     async fn consider(&mut self, vote: Vote, description: Description) -> Result<u32, Status> {
         let (inner, pieces) = (&self.cluster.inner, description.pieces);
+        inner.network.check_term(self.leader, vote)?;
         inner.network.boundary().check_leader(self.leader, vote)?;
         // Only its pieces prove that a description is genuine, so there must be one.
         let is_led = description.meta.last_log_id.is_some_and(|id| id.leader_id <= vote.leader_id);

@@ -51,7 +51,9 @@ impl Sender<'_> {
         let attempt = self.network.transfers().begin(DataKind::Snapshot, self.ends, left, total);
         let installed = async {
             self.pour(&mut pipe, next..pieces, &attempt).await?;
-            open(&pipe.close(frame(&Step::Install)?).await?)
+            let answer = pipe.close(frame(&Step::Install)?).await?;
+            let answer = open::<SnapshotResponse<TypeConfig>>(&answer)?;
+            self.network.check_term(self.ends.1, answer.vote).map(|()| answer)
         };
         let installed = installed.await;
         conclude(attempt, installed)
