@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use rustls::ServerConfig;
 use tokio::net::TcpListener;
-use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use watchword_admin::LdapPorts;
@@ -16,6 +15,7 @@ use watchword_front_ldap::{LdapConfig, LdapFront, Port};
 use watchword_keys::certificate::ServerCertificate;
 
 use super::NodeError;
+use super::port_gate::PortGate;
 use super::services::files_max;
 
 /// Files that stay free for the rest of the node, most of them for apps. If the process may open
@@ -59,20 +59,25 @@ impl LdapSockets {
         Ok(Self { listeners, ports, tls, connections_max, balancers })
     }
 
-    /// Serves them while `is_open`, until `stop`.
+    /// Serves them behind `gate`, until `stop`.
     pub(super) fn serve(
         self,
         logins: &Logins,
-        is_open: &watch::Receiver<bool>,
+        gate: &PortGate,
         stop: &CancellationToken,
         tasks: &TaskTracker,
     ) {
         let front = LdapFront::new(logins.clone(), self.tls, self.connections_max);
         for (listener, port) in self.listeners {
-            let listener = ClosingListener::new(listener, is_open.clone());
+            let listener = ClosingListener::new(listener, gate.is_open());
             let listener =
                 BalancedListener::new(listener, logins.balancers("ldap", &self.balancers));
-            tasks.spawn(front.clone().serve(listener, port, stop.clone(), tasks.clone()));
+            tasks.spawn(gate.hold(front.clone().serve(
+                listener,
+                port,
+                stop.clone(),
+                tasks.clone(),
+            )));
         }
         if let Some(certificate) = self.ports.certificate {
             tasks.spawn(certificate.follow(stop.clone()));

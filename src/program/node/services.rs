@@ -13,7 +13,7 @@ use std::time::Duration;
 use metrics_exporter_prometheus::PrometheusHandle;
 use rustls::ServerConfig;
 use tokio::net::{TcpListener, UnixListener};
-use tokio::sync::{mpsc, watch};
+use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -21,7 +21,7 @@ use watchword_cluster::Cluster;
 
 use super::NodeError;
 use super::ldap::LdapSockets;
-use super::port_gate;
+use super::port_gate::PortGate;
 use crate::config::Config;
 use crate::node::{admission, remote_management};
 use watchword_admin::{Admin, LdapPorts};
@@ -217,6 +217,7 @@ impl Sockets {
             .with_data_dir(config.data_dir.clone());
         let node = logins.clone();
         let is_ready = move || node.is_ready();
+        let gate = PortGate::start(is_ready.clone(), &stop, &tasks);
         if let Some(socket) = self.https {
             let HttpsSocket { listener, certificate, tls, relays, sdk, local, config, .. } = socket;
             logins.set_page_ports(config.page_ports());
@@ -247,7 +248,7 @@ impl Sockets {
                 with_soap(router, logins.clone(), admin.clone())
             };
             let mut router = web::app_router(logins.clone(), certificate.clone());
-            router = web::with_health(router, is_ready.clone());
+            router = web::with_health(router, is_ready);
             // SCIM clients come from the internet, so they are served at both addresses.
             let scim = scim::router(web::in_process_api(admin.clone()));
             router = web::with_programs(router, SCIM_PATH, scim, admin.clone(), scim::refusal);
@@ -263,7 +264,7 @@ impl Sockets {
                     let router =
                         web::for_browsers(with_sdk(router.clone()), &[pages::CONSOLE_PATH]);
                     let server = limited(router).over_tls(tls);
-                    tasks.spawn(server.serve(balanced(listener), stop.clone()));
+                    tasks.spawn(gate.hold(server.serve(balanced(listener), stop.clone())));
                 }
             }
             let portal = pages::portal(nodes.clone());
@@ -279,7 +280,7 @@ impl Sockets {
                 );
             }
             let server = limited(router).over(tls, handoff);
-            tasks.spawn(server.serve(balanced(listener), stop.clone()));
+            tasks.spawn(gate.hold(server.serve(balanced(listener), stop.clone())));
             tasks.spawn(certificate.follow(stop.clone()));
         }
         tasks.spawn(logins.clone().conclude_unanswered(stop.clone()));
@@ -291,26 +292,24 @@ impl Sockets {
         tasks.spawn(admin.clone().send_to_syslog());
         let exchanges = Arc::new(RadiusHandler::new(logins.clone(), keys.clone(), &config.radius));
         for listener in self.radius.into_iter().chain(self.accounting) {
-            tasks.spawn(listener.serve(exchanges.clone(), stop.clone(), tasks.clone()));
+            tasks.spawn(gate.hold(listener.serve(exchanges.clone(), stop.clone(), tasks.clone())));
         }
-        let (gate, is_open) = watch::channel(true);
-        tasks.spawn(stop.clone().run_until_cancelled_owned(port_gate::follow(is_ready, gate)));
         if let Some(radsec) = &config.radsec {
             for listener in self.radsec {
                 let balancers = logins.balancers("radsec", &radsec.proxy_protocol_from);
-                tasks.spawn(listener.serve(
+                tasks.spawn(gate.hold(listener.serve(
                     exchanges.clone(),
                     balancers,
-                    is_open.clone(),
+                    gate.is_open(),
                     stop.clone(),
                     tasks.clone(),
-                ));
+                )));
             }
         }
         if let Some(certificate) = self.certificate {
             tasks.spawn(certificate.follow(stop.clone()));
         }
-        self.ldap.serve(&logins, &is_open, &stop, &tasks);
+        self.ldap.serve(&logins, &gate, &stop, &tasks);
         let routes = remote_management::beside(admission::routes(admin.clone()), admin.clone());
         let peers = Peers::serve(cluster.clone(), self.peers, routes);
         tasks.spawn(upkeep(recorder.clone(), stop.clone()));

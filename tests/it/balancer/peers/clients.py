@@ -1,6 +1,7 @@
 """Clients of each protocol. Each has a user of its own, and asks the balanced address."""
 
 import base64
+import contextlib
 import hashlib
 import json
 import os
@@ -73,6 +74,8 @@ class Radsec(Client):
         with self.tls.wrap_socket(socket.create_connection((BALANCER, 2083), DEADLINE), server_hostname=NAME) as stream:
             stream.sendall(bytes([1, 0, 0, 20 + len(attributes)]) + authenticator + attributes)
             reply = stream.recv(4096)
+            with contextlib.suppress(OSError):
+                stream.unwrap()
         assert reply[:1] == b"\2", reply
 
 
