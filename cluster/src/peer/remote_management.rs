@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use openraft::type_config::TypeConfigExt;
-use tonic::Code;
+use tonic::{Code, Status};
 use watchword_base::compiled_here;
 use watchword_proto::Frame;
 
@@ -47,11 +47,7 @@ impl Cluster {
         node: NodeId,
         request: Vec<u8>,
     ) -> Result<Vec<u8>, ManagementError> {
-        let known = |state: &watchword_core::State| {
-            let one = state.nodes().get(node).filter(|one| one.removed.is_none())?;
-            Some(one.address.to_string())
-        };
-        let address = self.look(known).ok_or(ManagementError::Unknown(node))?;
+        let address = self.address_for_management(node)?;
         let silent = |reason: String| ManagementError::Silent { node, reason };
         let timeout = self.timeouts().for_failover(TIMEOUT);
         // The request itself must not arrive twice, so a harmless one tests the connection first.
@@ -77,5 +73,49 @@ impl Cluster {
             Ok(Err(status)) => Err(silent(status.message().to_owned())),
             Err(_) => Err(silent("timed out".to_owned())),
         }
+    }
+
+    /// The same for a question that changes nothing. It may arrive twice, so the connection needs
+    /// no test, which saves a round trip.
+    ///
+    /// # Errors
+    /// When it does not answer.
+    #[compiled_here]
+    pub async fn query_member(
+        &self,
+        node: NodeId,
+        request: Vec<u8>,
+    ) -> Result<Vec<u8>, ManagementError> {
+        let address = self.address_for_management(node)?;
+        let request = Frame { data: request.into(), ..Frame::default() };
+        let ask = |_: PeerHandle| {
+            let (manager, request) = (self.inner.network.manager(node, &address), request.clone());
+            async move {
+                match manager {
+                    Some(mut manager) => manager.ask(request).await,
+                    None => Err(Status::unavailable("this node has no connections")),
+                }
+            }
+        };
+        let attempt = self.timeouts().for_failover(TIMEOUT);
+        let limits = CallLimits { attempt, unreached: Duration::ZERO };
+        match self.call_repeatable((node, &address), limits, &ask).await {
+            Ok(answer) => Ok(answer.data.to_vec()),
+            Err(CallError::Refused(status)) if status.code() == Code::Unimplemented => {
+                Err(ManagementError::Old(node))
+            }
+            Err(CallError::Refused(status)) => {
+                Err(ManagementError::Silent { node, reason: status.message().to_owned() })
+            }
+            Err(CallError::Silent(reason)) => Err(ManagementError::Silent { node, reason }),
+        }
+    }
+
+    fn address_for_management(&self, node: NodeId) -> Result<String, ManagementError> {
+        let known = |state: &watchword_core::State| {
+            let one = state.nodes().get(node).filter(|one| one.removed.is_none())?;
+            Some(one.address.to_string())
+        };
+        self.look(known).ok_or(ManagementError::Unknown(node))
     }
 }

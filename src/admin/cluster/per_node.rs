@@ -70,11 +70,12 @@ impl Handler<api::ShowNode> for Admin {
         if node == self.node() {
             return Ok(self.status());
         }
-        let asked_already = self.page().and_then(|page| page.statuses.get());
-        match asked_already.into_iter().flatten().find(|status| status.node == node) {
-            Some(status) => Ok(status.clone()),
-            None => self.ask(node, NodeTask::Status).await,
-        }
+        let Some(statuses) = self.page().and_then(|page| page.statuses.get()) else {
+            return self.ask(node, NodeTask::Status).await;
+        };
+        // The page has waited for this node once already.
+        let status = statuses.iter().find(|status| status.node == node).cloned();
+        status.ok_or_else(|| AdminError::Conflict(format!("node {node} has not sent its status")))
     }
 }
 
@@ -156,9 +157,13 @@ impl Admin {
             return Err(task.refusal_of_witness(node));
         }
         let by = self.cluster.look(|state| self.caller_name(state)).to_string();
+        let only_reads = matches!(task, NodeTask::Status);
         let request = serde_json::to_vec(&NodeRequest { task, by });
         let request = request.map_err(|_| AdminError::UnexpectedResult)?;
-        let answer = self.cluster.ask_member(node, request).await;
+        let answer = match only_reads {
+            true => self.cluster.query_member(node, request).await,
+            false => self.cluster.ask_member(node, request).await,
+        };
         let answer = answer.map_err(|error| match error {
             ManagementError::Unknown(node) => {
                 AdminError::NotFound { what: "node", name: node.to_string() }
