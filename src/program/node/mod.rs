@@ -186,8 +186,9 @@ pub struct Node {
 
 /// Reads the identity of this node, and the data key.
 async fn identity(config: &Config) -> Result<(Identity, Keyring), NodeError> {
+    let source = key_source(config)?;
     check_made(config)?;
-    let keys = open_keys(config, &key_source(config)?).await?;
+    let keys = open_keys(config, &source).await?;
     Ok((Identity::load(&config.data_dir, &keys)?, keys))
 }
 

@@ -46,10 +46,14 @@ pub(crate) fn run(args: &CheckArgs) -> Done {
         return Err(ConfigError::Denied(config.data_dir).into());
     }
     let is_running = connected.is_ok();
+    let is_witness = Identity::is_witness_in(&config.data_dir);
+    if !is_witness {
+        // The file of a full node is not valid without a key.
+        key_source(&config)?;
+    }
     let mut report = Report { failures: 0, node_groups: node_groups(&config.data_dir) };
     report.add("file", Ok(args.node.config.display().to_string()))?;
     report.add("data_dir", check_data_dir(&config))?;
-    let is_witness = Identity::is_witness_in(&config.data_dir);
     match is_witness {
         true => report.add("witness", check_witness(&config))?,
         false => check_key_and_fronts(&config, is_running, &mut report)?,
