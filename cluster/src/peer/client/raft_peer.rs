@@ -196,7 +196,14 @@ impl RaftPeer {
         &mut self,
         input: impl Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin + 'static,
     ) -> Result<Answers, RPCError<TypeConfig>> {
-        let mut client = self.client(Lane::Urgent)?;
+        let mut client = match self.client(Lane::Urgent) {
+            Ok(client) => client,
+            Err(unreachable) => {
+                // openraft pauses only before a request, so it would try again at once.
+                TypeConfig::sleep(PAUSE_MIN).await;
+                return Err(unreachable.into());
+            }
+        };
         // An entry that cannot be sealed or encoded ends the stream; openraft pauses and tries again.
         let unsent = Arc::new(OnceLock::new());
         let (network, target, failure) = (self.network.clone(), self.target, unsent.clone());
