@@ -32,6 +32,13 @@ impl ClosingListener {
     }
 }
 
+/// A listener that never closes.
+impl From<TcpListener> for ClosingListener {
+    fn from(listener: TcpListener) -> Self {
+        Self::new(listener, watch::channel(true).1)
+    }
+}
+
 impl Listener for ClosingListener {
     type Stream = TcpStream;
 

@@ -35,7 +35,7 @@ use tokio_rustls::server::TlsStream;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use watchword_base::accept_loop::{AcceptError, IncomingConnection, Listener, accept_loop};
-use watchword_base::balancer::{BalancedListener, Connection};
+use watchword_base::balancer::{BalancedListener, ClosingListener, Connection};
 use watchword_base::connection_limit::{ConnectionLimit, ConnectionSlot};
 use watchword_base::error_chain::chain;
 use watchword_base::sender::{PlainHttp, Proxies, Sender};
@@ -179,7 +179,7 @@ pub enum HttpListener {
     /// From other hosts.
     Tcp(TcpListener),
     /// From other hosts over TLS, perhaps through load balancers.
-    Balanced(BalancedListener),
+    Balanced(BalancedListener<ClosingListener>),
     /// From processes on this host.
     Unix(UnixListener),
 }

@@ -328,6 +328,7 @@ impl Node {
         if !self.stop_delay.is_zero() {
             tracing::info!(delay = ?self.stop_delay, "waiting for load balancers to move away");
             tokio::time::sleep(self.stop_delay).await;
+            self.services.close_ports().await;
         }
         Ok(self.close().await?)
     }

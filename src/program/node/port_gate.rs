@@ -1,8 +1,8 @@
 //! Keeps clients away from a node that is not ready, behind a load balancer that does not ask.
 //!
 //! A node that starts lets the first requests wait in the system's queues. A node that stays not
-//! ready closes its ports for LDAP and for RADIUS over TLS. The ports for HTTPS stay open:
-//! administrators need the console most when a node is not ready.
+//! ready closes its ports for LDAP and for RADIUS over TLS. The ports for HTTPS stay open until the
+//! node stops: administrators need the console most when a node is not ready.
 
 use std::time::Duration;
 
@@ -20,11 +20,15 @@ const START_PAUSE: Duration = Duration::from_millis(5);
 const CLOSE_AFTER: Duration = Duration::from_secs(10);
 /// Pause between two looks at a node that has started.
 const PAUSE: Duration = Duration::from_millis(250);
+/// How long a new connection may need for its handshake and its first request.
+const LAST_REQUESTS: Duration = Duration::from_secs(1);
 
 /// Says when the ports for clients are served.
 pub(super) struct PortGate {
     started: CancellationToken,
+    closing: CancellationToken,
     is_open: watch::Receiver<bool>,
+    is_https_open: watch::Receiver<bool>,
 }
 
 impl PortGate {
@@ -34,21 +38,37 @@ impl PortGate {
         stop: &CancellationToken,
         tasks: &TaskTracker,
     ) -> Self {
-        let (started, (open, is_open)) = (stop.child_token(), watch::channel(true));
-        let gate = Self { started: started.clone(), is_open };
-        tasks.spawn(stop.clone().run_until_cancelled_owned(async move {
+        let (started, closing) = (stop.child_token(), stop.child_token());
+        let ((open, is_open), (https_open, is_https_open)) =
+            (watch::channel(true), watch::channel(true));
+        let gate =
+            Self { started: started.clone(), closing: closing.clone(), is_open, is_https_open };
+        tasks.spawn(async move {
             let first_ready = async {
                 while !is_ready() {
                     sleep(START_PAUSE).await;
                 }
             };
-            if timeout(START_WAIT, first_ready).await.is_err() {
-                tracing::debug!("serving clients although the node is not ready");
-            }
+            closing.run_until_cancelled(timeout(START_WAIT, first_ready)).await;
             started.cancel();
-            follow(is_ready, open).await;
-        }));
+            closing.run_until_cancelled(follow(is_ready, &open)).await;
+            closing.cancelled().await;
+            open.send_replace(false);
+            https_open.send_replace(false);
+        });
         gate
+    }
+
+    /// Closes all ports for TCP, for good. A balancer sends a refused connection to another node,
+    /// but not one that was accepted and then closed. So this waits for their first requests.
+    pub(super) async fn close(&self) {
+        self.closing.cancel();
+        sleep(LAST_REQUESTS).await;
+    }
+
+    /// Whether the ports for HTTPS are open.
+    pub(super) fn is_https_open(&self) -> watch::Receiver<bool> {
+        self.is_https_open.clone()
     }
 
     /// Runs `serve` when the node is first ready, has taken too long for that, or stops.
@@ -67,7 +87,7 @@ impl PortGate {
 }
 
 /// Keeps `is_open` up to date, for as long as a port follows it.
-async fn follow(is_ready: impl Fn() -> bool, is_open: watch::Sender<bool>) {
+async fn follow(is_ready: impl Fn() -> bool, is_open: &watch::Sender<bool>) {
     // Counted in pauses, so that a node that was suspended does not close its ports on waking.
     let mut unready = Duration::ZERO;
     while !is_open.is_closed() {

@@ -27,7 +27,7 @@ use crate::node::{admission, remote_management};
 use watchword_admin::{Admin, LdapPorts};
 use watchword_api::{PRIVACYIDEA_PATH, SCIM_PATH};
 use watchword_auth::{Backends, Logins};
-use watchword_base::balancer::BalancedListener;
+use watchword_base::balancer::{BalancedListener, ClosingListener};
 use watchword_base::error_chain::chain;
 use watchword_delivery::RELAY_PROTOCOL;
 use watchword_front_pages as pages;
@@ -113,6 +113,7 @@ pub(super) struct Services {
     ldap_ports: LdapPorts,
     metrics_address: SocketAddr,
     https_address: Option<SocketAddr>,
+    gate: PortGate,
     stop: CancellationToken,
     tasks: TaskTracker,
     peers: Peers,
@@ -231,6 +232,7 @@ impl Sockets {
             };
             let balancers = logins.balancers("https", &config.proxy_protocol_from);
             let balanced = |listener| {
+                let listener = ClosingListener::new(listener, gate.is_https_open());
                 HttpListener::Balanced(BalancedListener::new(listener, balancers.clone()))
             };
             let nodes = pages::NodeApi::in_process(web::in_process_api(admin.clone()));
@@ -328,6 +330,7 @@ impl Sockets {
             ldap_ports,
             metrics_address,
             https_address,
+            gate,
             stop,
             tasks,
             peers,
@@ -427,6 +430,11 @@ impl Services {
         Task: Future<Output = ()> + Send + 'static,
     {
         self.tasks.spawn(task(self.stop.clone()));
+    }
+
+    /// Takes no new connections, and gives the newest time to send their requests.
+    pub(super) async fn close_ports(&self) {
+        self.gate.close().await;
     }
 
     /// Takes no new requests and finishes those under way. The peers are still served.

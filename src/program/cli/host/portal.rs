@@ -66,7 +66,7 @@ pub(crate) fn run(args: &PortalArgs) -> Done {
         }
         tracing::info!(address = %listener.local_addr()?, "serving the portal");
         let balancers = Balancers::new("https", &config.https.proxy_protocol_from);
-        let listener = HttpListener::Balanced(BalancedListener::new(listener, balancers));
+        let listener = HttpListener::Balanced(BalancedListener::new(listener.into(), balancers));
         tasks.spawn(server(router).over_tls(tls).serve(listener, stop.clone()));
         tasks.spawn(shown.clone().follow(stop.clone()));
         tasks.spawn(stop.clone().run_until_cancelled_owned(remote.watch()));

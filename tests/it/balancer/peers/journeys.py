@@ -19,7 +19,7 @@ def start_nginx(stream, name="lb1"):
 
 
 def start_keepalived(name, config):
-    pids = [f"--{option}={SCRATCH}/{name}.{option}" for option in ["pid", "vrrp_pid"]]
+    pids = [f"--{option}={SCRATCH}/keepalived-{name}.{option}" for option in ["pid", "vrrp_pid"]]
     command = at(name, KEEPALIVED, "--dont-fork", "--log-console", "--no-syslog", "--vrrp", *pids, "-f", write(f"{name}.vrrp", config))
     with open(f"keepalived-{name}.log", "a") as log:
         return subprocess.Popen(command, stdout=log, stderr=log, start_new_session=True)
