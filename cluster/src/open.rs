@@ -257,6 +257,9 @@ impl Cluster {
             medium.progress().set_committed(recovered.last);
         }
         let log = LogStore::new(medium.clone(), &recovered);
+        if options.is_witness {
+            log.limit_for_witness();
+        }
         let snapshot_slot = SnapshotSlot::new(medium.clone(), recovered.snapshot.clone());
         let checkpoints = Arc::default();
         // An operator who wants frequent snapshots still wants a slow node to catch up.

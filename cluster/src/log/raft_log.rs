@@ -26,6 +26,8 @@ use crate::raft_types::{LogId, RaftEntry, TypeConfig, Vote};
 
 /// Encoded length of the entries that stay in memory.
 const CACHE_BYTES_MAX: usize = 8 * 1024 * 1024;
+/// The same on a witness. It has little memory, and seldom reads an entry again.
+const WITNESS_CACHE_BYTES_MAX: usize = 1024 * 1024;
 /// Memory for an entry besides its content.
 const ENTRY_OVERHEAD: usize = 256;
 /// Encoded length of the entries that go to a peer at once.
@@ -51,6 +53,7 @@ struct LogCache {
     /// The newest entries, consecutive up to `last`.
     entries: VecDeque<RaftEntry>,
     bytes: usize,
+    bytes_max: usize,
     /// The data keys under which a witness has entries, each with an index behind which it has none.
     sealed_under: BTreeMap<KeyId, u64>,
 }
@@ -67,9 +70,15 @@ impl LogStore {
             kept: start,
             entries: VecDeque::new(),
             bytes: 0,
+            bytes_max: CACHE_BYTES_MAX,
             sealed_under: recovered.sealed_under.clone(),
         };
         Self { medium, recent: Arc::new(Mutex::new(recent)) }
+    }
+
+    /// Keeps no more entries in memory than a witness needs.
+    pub(crate) fn limit_for_witness(&self) {
+        self.recent().bytes_max = WITNESS_CACHE_BYTES_MAX;
     }
 
     /// The data keys under which the log may have entries.
@@ -149,7 +158,7 @@ impl LogCache {
 
     /// Drops the oldest entries that do not fit and that the medium has written.
     fn shrink(&mut self, written: u64) {
-        while self.bytes > CACHE_BYTES_MAX && self.first().is_some_and(|first| first < written) {
+        while self.bytes > self.bytes_max && self.first().is_some_and(|first| first < written) {
             self.pop_front();
         }
     }

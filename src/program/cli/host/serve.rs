@@ -7,6 +7,7 @@ use std::time::Duration;
 use clap::Args;
 use metrics_exporter_prometheus::PrometheusHandle;
 use rustix::process::{Resource, Rlimit};
+use tokio::runtime::Builder;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::cli::host::naming::NamingArgs;
@@ -18,6 +19,7 @@ use crate::metrics;
 use crate::node::setup_stage::{Stage, StageError};
 use crate::node::{self, Mode, NodeError, Running};
 use watchword_base::error_chain::chain;
+use watchword_keys::identity::Identity;
 
 /// How long a node that has stopped waits for work that hangs, such as a question to another service. What matters has ended by then.
 const HANGING: Duration = Duration::from_secs(5);
@@ -137,7 +139,11 @@ pub(crate) fn run(config: &Config, file: &Path, mode: Mode, while_stdin_open: bo
     let Rlimit { maximum, .. } = rustix::process::getrlimit(Resource::Nofile);
     rustix::process::setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum })?;
     let recorder = metrics::install()?;
-    let runtime = node_runtime()?;
+    let runtime = match Identity::is_witness_in(&config.data_dir) {
+        // A witness has little to do, and the allocator keeps free memory for each thread.
+        true => Builder::new_multi_thread().worker_threads(1).enable_all().build()?,
+        false => node_runtime()?,
+    };
     let done = runtime.block_on(async {
         // Catch signals from here on, so that the node also stops properly during the start.
         let mut stop = StopSignal::new()?;
