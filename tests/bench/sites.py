@@ -9,7 +9,7 @@ delays and counts the packets from node to node. The clients stand beside each n
 Round trips: three nodes. Each action is timed with and without the delay. The difference of the
 medians, divided by the round trip, is the number of round trips that the action waits for.
 
-Traffic: a cluster with the default configuration grows, and is left alone at each size. The figures
+Traffic: a cluster with the default heartbeat grows, and is left alone at each size. The figures
 are IP packets with their headers, in both directions together.
 
 It takes under three minutes, and needs root, namespaces, /dev/net/tun and openssl.
