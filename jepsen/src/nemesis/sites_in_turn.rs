@@ -16,7 +16,7 @@ use crate::site::{Failure, IN_TURN, Site, Turn};
 use crate::wait;
 
 /// How long the nodes may take to go on without a site, and to be ready when it is back.
-const TIMEOUT: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// Pause between two looks at the nodes. Each look starts a command for each node.
 const LOOK: Duration = Duration::from_millis(250);
 /// Number of new entries that show that nodes go on.

@@ -25,6 +25,8 @@ const GAP: Duration = Duration::from_millis(12);
 const COUNTERS_MAX: u64 = 40;
 /// How many of the latest accepted passcodes are repeated at the end.
 const REPLAYED_MAX: usize = 500;
+/// How long a node may take to answer then. There may be only two nodes to ask, on a slow machine.
+const REPLAY_RETRY: Duration = Duration::from_secs(3);
 
 /// The workload of this module.
 pub(super) struct Passcode {
@@ -104,7 +106,7 @@ impl Workload for Passcode {
     }
 
     fn final_reads(&self, stage: &Stage<'_>) -> Result<()> {
-        let mut party = Party::new(stage, NAME, self.clients())?;
+        let mut party = Party::with_retry(stage, NAME, self.clients(), REPLAY_RETRY)?;
         let used = std::mem::take(&mut *self.used());
         for (place, counter) in used.into_iter().rev().take(REPLAYED_MAX) {
             let user = self.pool.at(place)?;
