@@ -5,9 +5,11 @@ mod common;
 
 mod catch_up;
 mod commit_mark;
+mod company;
 mod crash;
 mod damage;
 mod fault;
+mod fresh_read;
 mod full;
 #[path = "../../tests/common/members.rs"]
 mod members;

@@ -5,6 +5,8 @@
 //! the leader confirms with a quorum that it still leads (ReadIndex), and the read waits until
 //! everything that was committed before it is applied. No clock is relied on.
 
+mod confirmation;
+
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -152,7 +154,12 @@ impl Cluster {
         // ReadIndex: no answer counts that a follower has given before now.
         let read_index = LinearizerOption::new(Some(Duration::ZERO), true)
             .with_wait_timeout(self.timeouts().quorum_silence());
-        match self.inner.raft.ensure_linearizable(read_index).await {
+        let read = tokio::select! {
+            biased;
+            read = self.inner.raft.ensure_linearizable(read_index) => read,
+            Some(index) = self.confirm_lead() => return Ok(index),
+        };
+        match read {
             Ok(read) => Ok(read.log_id().index),
             Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(_))) => {
                 Err(ReadError::NoLeader)
