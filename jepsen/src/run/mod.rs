@@ -70,8 +70,8 @@ const WRONG_DAYS: [&str; 2] = ["day-one", "day-all"];
 const FAILOVER_MS: u64 = 1_200;
 const FAILOVER_TRIPS: u64 = 10;
 /// How long logins may stop when a site fails. The other site may just have been cut off itself: then
-/// its connections must recover first, and the witness must ship a snapshot, also on a slow machine.
-const SITE_FAILOVER_MS: u64 = 50_000;
+/// its connections must recover first, and the witness must ship a snapshot.
+const SITE_FAILOVER_MS: u64 = 25_000;
 /// How often the run reports its progress.
 const PROGRESS: Duration = Duration::from_secs(1);
 
