@@ -17,6 +17,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use watchword_core::mutant::Mutant;
 use watchword_core::sealed::KeyId;
 
+use futures::{Stream, StreamExt, TryStreamExt, stream};
 use openraft::entry::RaftEntry as _;
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{LogState, OptionalSend, RaftLogReader};
@@ -196,22 +197,46 @@ fn size(entry: &RaftEntry) -> usize {
     entry.payload.length() + ENTRY_OVERHEAD
 }
 
+/// The first index of `range`, and the one after its last.
+fn bounds(range: &impl RangeBounds<u64>) -> (u64, u64) {
+    let from = match range.start_bound() {
+        Bound::Included(&index) => index,
+        Bound::Excluded(&index) => index.saturating_add(1),
+        Bound::Unbounded => 0,
+    };
+    let to = match range.end_bound() {
+        Bound::Included(&index) => index.saturating_add(1),
+        Bound::Excluded(&index) => index,
+        Bound::Unbounded => u64::MAX,
+    };
+    (from, to)
+}
+
 impl RaftLogReader<TypeConfig> for LogStore {
     async fn try_get_log_entries<R: RangeBounds<u64> + Clone + Debug + OptionalSend>(
         &mut self,
         range: R,
     ) -> Result<Vec<RaftEntry>, io::Error> {
-        let from = match range.start_bound() {
-            Bound::Included(&index) => index,
-            Bound::Excluded(&index) => index.saturating_add(1),
-            Bound::Unbounded => 0,
-        };
-        let to = match range.end_bound() {
-            Bound::Included(&index) => index.saturating_add(1),
-            Bound::Excluded(&index) => index,
-            Bound::Unbounded => u64::MAX,
-        };
-        self.read((from, to), |recent| recent.start, usize::MAX).await
+        self.read(bounds(&range), |recent| recent.start, usize::MAX).await
+    }
+
+    /// Reads piece by piece. openraft asks for all that it must apply at once, and that can be the
+    /// whole log: a leader that has restarted calls nothing committed until a quorum has caught up.
+    async fn entries_stream<R: RangeBounds<u64> + Clone + Debug + OptionalSend>(
+        &mut self,
+        range: R,
+    ) -> impl Stream<Item = Result<RaftEntry, io::Error>> + OptionalSend {
+        let (from, to) = bounds(&range);
+        let from = from.max(self.recent().start);
+        let pieces = stream::try_unfold((self.clone(), from), move |(mut log, from)| async move {
+            if from >= to {
+                return io::Result::Ok(None);
+            }
+            let entries = log.limited_get_log_entries(from, to).await?;
+            let next = entries.last().map(|last| last.index() + 1);
+            Ok(next.map(|next| (stream::iter(entries).map(io::Result::Ok), (log, next))))
+        });
+        pieces.try_flatten().boxed()
     }
 
     async fn read_vote(&mut self) -> Result<Option<Vote>, io::Error> {

@@ -4,8 +4,12 @@
 //! knows more entries to be committed than its disk holds. A process that dies then must find its
 //! store again.
 
+use futures::StreamExt;
+use openraft::RaftLogReader;
+
 use super::*;
-use crate::log::medium::RecoveredStore;
+use crate::log::medium::{RecoveredStore, StoreRequest};
+use crate::log::raft_log::LogStore;
 
 /// A store whose node was killed after one group of entries was written, while it knew `committed`
 /// to be committed.
@@ -55,4 +59,24 @@ async fn a_commit_mark_within_the_log_is_kept() {
     let cluster = Cluster::open(options(&left)).await.expect("it opens");
     assert_eq!(cluster.state().user_count(), 7, "nobody knows yet whether the rest is committed");
     cluster.shutdown().await.expect("closed");
+}
+
+/// Otherwise the memory of a witness would grow with the length of its log.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_long_log_that_is_committed_at_once_is_read_piece_by_piece() {
+    const ENTRIES: u64 = 5_000;
+    let dir = tempfile::tempdir().expect("a directory");
+    let left = killed(dir.path(), ENTRIES, 0).await;
+    let (storage, recovered) = storage::open(&left, Some(1)).expect("opens");
+    let disk = group_commit::start(storage, &recovered).expect("a thread");
+    let mut log = LogStore::new(disk.clone(), &recovered);
+    let all = log.entries_stream(1..ENTRIES).await;
+    let indexes: Vec<u64> = all.map(|entry| entry.expect("read").log_id.index).collect().await;
+    assert!(indexes.into_iter().eq(1..ENTRIES));
+
+    let mut entries = Box::pin(log.entries_stream(1..ENTRIES).await);
+    assert!(entries.next().await.is_some_and(|first| first.is_ok()));
+    disk.call(|done| StoreRequest::Close { done }).await.expect("closed");
+    let rest: Vec<_> = entries.collect().await;
+    assert!(rest.last().is_some_and(Result::is_err), "all of the log was in memory");
 }
