@@ -3,6 +3,9 @@
 //! A Raft leader goes on leading when most of the others are silent. The few followers that still
 //! hear it would take requests that nobody can decide. So the leader says in each message whether
 //! it has a quorum, and without one it takes no proposals.
+//!
+//! Those followers also refuse every candidate, although the others may need their votes. So a
+//! leader that cannot reach a quorum stops sending them heartbeats.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -13,7 +16,7 @@ use openraft::async_runtime::watch::WatchReceiver;
 use openraft::type_config::TypeConfigExt;
 use openraft::type_config::alias::WatchReceiverOf;
 
-use crate::raft_types::{Instant, TypeConfig};
+use crate::raft_types::{Instant, Membership, NodeId, TypeConfig};
 use crate::status::is_sole_voter;
 use crate::timeouts::Timeouts;
 
@@ -52,6 +55,23 @@ impl Quorum {
         let timeout = self.timeouts.quorum_silence();
         is_heard(&metrics, timeout) || since.elapsed() < timeout
     }
+
+    /// Whether heartbeats could bring this leader its quorum back. A voter counts if it has recently
+    /// acknowledged a message, or if it `answers` other calls.
+    pub(crate) fn is_in_reach(&self, answers: impl Fn(NodeId) -> bool) -> bool {
+        let (me, members, acked) =
+            self.look(|it| (it.id, it.membership_config.clone(), it.heartbeat.clone()));
+        let (acked, timeout) = (acked.unwrap_or_default(), self.timeouts.quorum_silence());
+        let has_acked =
+            |id: NodeId| acked.get(&id).copied().flatten().is_some_and(|at| at.elapsed() < timeout);
+        is_quorum(members.membership(), |id| id == me || has_acked(id) || answers(id))
+    }
+}
+
+/// Whether the voters that `count` are a majority: of both sets, while the voters change.
+pub(crate) fn is_quorum(membership: &Membership, count: impl Fn(NodeId) -> bool) -> bool {
+    let mut sets = membership.get_joint_config().iter();
+    sets.all(|voters| voters.iter().filter(|voter| count(**voter)).count() * 2 > voters.len())
 }
 
 /// Whether a quorum has recently answered the leader. A sole voter is its own quorum.
@@ -62,10 +82,21 @@ pub(crate) fn is_heard(metrics: &RaftMetrics<TypeConfig>, timeout: Duration) -> 
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
     use std::sync::Arc;
 
     use super::*;
-    use crate::raft_types::{Membership, NodeId, StoredMembership};
+    use crate::raft_types::StoredMembership;
+
+    #[test]
+    fn a_quorum_is_a_majority_of_the_old_and_of_the_new_voters() {
+        let sets = vec![BTreeSet::from([1, 2, 3]), BTreeSet::from([1, 4, 5, 6])];
+        let membership = Membership::new_with_defaults(sets, [9]);
+        let is_enough = |nodes: &[NodeId]| is_quorum(&membership, |node| nodes.contains(&node));
+        assert!(is_enough(&[1, 2, 4, 5]));
+        assert!(!is_enough(&[1, 2, 3, 4, 9]), "half of the new voters, and a learner");
+        assert!(!is_enough(&[1, 4, 5, 6]), "one of the old voters");
+    }
 
     #[test]
     fn a_leader_that_votes_alone_needs_nobody() {

@@ -37,7 +37,7 @@ struct RestingLearner {
     heartbeat_due: Instant,
 }
 
-/// What to do with a heartbeat for a resting learner.
+/// What to do with a heartbeat for a member that does not get all of them.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Turn {
     Send,

@@ -17,7 +17,8 @@ use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
 use openraft::type_config::TypeConfigExt;
 
 use crate::Cluster;
-use crate::raft_types::{Membership, NodeId, TypeConfig};
+use crate::member::leader_quorum::is_quorum;
+use crate::raft_types::TypeConfig;
 
 /// With a quorum that is nearer, the wait is short, and openraft's one heartbeat serves many reads.
 const WORTHWHILE: Duration = Duration::from_millis(10);
@@ -71,26 +72,5 @@ impl Cluster {
             voter == self.inner.node_id
                 || round_trips.distance(voter).is_some_and(|distance| distance < WORTHWHILE)
         })
-    }
-}
-
-/// Whether the voters that `count` are a majority: of both sets, while the voters change.
-fn is_quorum(membership: &Membership, count: impl Fn(NodeId) -> bool) -> bool {
-    let mut sets = membership.get_joint_config().iter();
-    sets.all(|voters| voters.iter().filter(|voter| count(**voter)).count() * 2 > voters.len())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_quorum_is_a_majority_of_the_old_and_of_the_new_voters() {
-        let sets = vec![BTreeSet::from([1, 2, 3]), BTreeSet::from([1, 4, 5, 6])];
-        let membership = Membership::new_with_defaults(sets, [9]);
-        let is_enough = |nodes: &[NodeId]| is_quorum(&membership, |node| nodes.contains(&node));
-        assert!(is_enough(&[1, 2, 4, 5]));
-        assert!(!is_enough(&[1, 2, 3, 4, 9]), "half of the new voters, and a learner");
-        assert!(!is_enough(&[1, 4, 5, 6]), "one of the old voters");
     }
 }

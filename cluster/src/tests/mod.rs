@@ -16,6 +16,7 @@ mod members;
 mod membership;
 mod openraft_suite;
 mod outbound_only;
+mod partial_partition;
 mod peer;
 #[path = "../../tests/common/pki.rs"]
 mod pki;

@@ -326,6 +326,14 @@ impl HealthPoll {
         heard.get(&id).is_some_and(|heard| heard.at.elapsed() < present + heard.pause)
     }
 
+    /// The same, if that report names no later term than `term`.
+    pub(crate) fn hears_in(&self, id: NodeId, term: u64) -> bool {
+        self.hears(id) && {
+            let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+            heard.get(&id).is_some_and(|heard| heard.report.term <= term)
+        }
+    }
+
     /// Whether this node has got a report from `id` at `since` or later.
     pub(crate) fn hears_since(&self, id: NodeId, since: Instant) -> bool {
         let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);

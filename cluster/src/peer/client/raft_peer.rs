@@ -49,11 +49,18 @@ impl Network {
         Ok(AppendRequest { request: self.boundary.outgoing(target, request)?, has_quorum })
     }
 
-    /// What to do with a heartbeat of `term`, if `node` rests. It must learn at once that it has got
-    /// a vote, or that its leader has lost the quorum.
+    /// What to do with a heartbeat of `term`; `None` if it goes to `node` as usual. A resting learner
+    /// must learn at once that it has got a vote, or that its leader has lost the quorum.
     fn turn(&self, node: NodeId, term: u64) -> Option<Turn> {
-        let turn = self.resting.turn(node, term)?;
-        (!self.is_voter(node) && self.quorum.get()?.stands()).then_some(turn)
+        let quorum = self.quorum.get()?;
+        if !self.is_voter(node) {
+            return self.resting.turn(node, term).filter(|_| quorum.stands());
+        }
+        // Without a quorum in reach, heartbeats would only keep this voter from electing another
+        // leader. Silent voters still get theirs, so that the return of one is noticed at once.
+        let survey = self.survey.get()?;
+        let answers = |id: NodeId| survey.hears_in(id, term);
+        (!quorum.stands() && answers(node) && !quorum.is_in_reach(answers)).then_some(Turn::Skip)
     }
 
     /// Reads an answer of `target` in a stream of entries.
@@ -109,7 +116,7 @@ enum Purpose {
 type Answers = BoxStream<'static, Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>>;
 
 impl RaftPeer {
-    /// Sends the one heartbeat of `input` until it is answered, unless the peer rests.
+    /// Sends the one heartbeat of `input` until it is answered, unless it must be skipped.
     async fn send_heartbeat(
         &mut self,
         mut input: impl Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin,
