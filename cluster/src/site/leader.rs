@@ -18,8 +18,10 @@ use crate::raft_types::{Instant, NodeId, TypeConfig};
 
 /// Distances that differ by less than this, and by a quarter, are not worth a hand-over.
 const MARGIN: Duration = Duration::from_millis(10);
-/// How long a hand-over doubles the waits for the next one, and the longest wait.
+/// How long a hand-over doubles the waits for the next one, and the shortest and the longest of
+/// those waits.
 const MEMORY: Duration = Duration::from_secs(30 * 60);
+const WAIT_AGAIN_MIN: Duration = Duration::from_secs(1);
 const WAIT_MAX: Duration = Duration::from_secs(10 * 60);
 
 /// Why another node should lead.
@@ -60,14 +62,13 @@ impl LeaderPlacement {
             return None;
         };
         self.moves.retain(|at| at.elapsed() < MEMORY);
-        let wait = self.moves.iter().fold(reason.wait(), |wait, _| (wait * 2).min(WAIT_MAX));
+        let longer = |wait: Duration, _| (wait * 2).clamp(WAIT_AGAIN_MIN, WAIT_MAX);
+        let wait = self.moves.iter().fold(reason.wait(), longer);
         if self.reason.note(reason) < wait && !Mutant::LeadAtOnce.is_active() {
             return None;
         }
         self.reset();
-        if reason != Reason::Priority {
-            self.moves.push(TypeConfig::now());
-        }
+        self.moves.push(TypeConfig::now());
         Some(successor)
     }
 
@@ -168,7 +169,16 @@ mod tests {
             assert_eq!(placement.due(&far.0, &[]), None);
         }
         assert_eq!(wait(&mut placement, &far).await, 30);
-        assert_eq!(wait(&mut placement, &pair("AL B*^", 0, 0)).await, 0);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_higher_priority_takes_the_lead_at_once_unless_it_keeps_losing_it() {
+        let (mut placement, higher) = (LeaderPlacement::default(), pair("AL B*^", 0, 0));
+        let mut waits = Vec::new();
+        for _ in 0..6 {
+            waits.push(wait(&mut placement, &higher).await);
+        }
+        assert_eq!(waits, [0, 1, 2, 4, 8, 16]);
     }
 
     #[tokio::test(start_paused = true)]
