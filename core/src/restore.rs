@@ -6,12 +6,12 @@
 
 use std::sync::Arc;
 
-use crate::command::Found;
+use crate::command::{Found, Refusal};
 use crate::factor::totp;
 use crate::login::challenge::AnsweredChallenges;
 use crate::login::open_challenge::OpenChallenges;
 use crate::login::recent_accepts::AcceptedLogins;
-use crate::node::{FOUNDER, Node, Nodes};
+use crate::node::{FOUNDER, Node, Nodes, check_node_name, site_name};
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::device::{Device, Kind, Oath};
@@ -69,6 +69,26 @@ impl State {
         let founder = Node::new(found.address.clone(), found.public_key.clone(), self.time);
         self.nodes.nodes.insert(FOUNDER, Arc::new(founder));
         self
+    }
+
+    /// Gives the founder of a state that was just restored its name, or else that of its host, and
+    /// its site. No entry does this, so that the first store of the new cluster is complete.
+    ///
+    /// # Errors
+    /// When the name or the site is not allowed.
+    pub fn name_founder(
+        &mut self,
+        name: Option<&str>,
+        host_name: &str,
+        site: Option<&str>,
+    ) -> Result<(), Refusal> {
+        name.map(check_node_name).transpose()?;
+        let site = site.map(site_name).transpose()?;
+        let name = name.map(Into::into).or_else(|| self.nodes.default_name(host_name, FOUNDER));
+        let founder = self.nodes.nodes.get_mut(&FOUNDER).map(Arc::make_mut);
+        let founder = founder.ok_or(Refusal::NodeUnknown(FOUNDER))?;
+        (founder.name, founder.site) = (name, site);
+        Ok(())
     }
 
     /// Whether a log index may have stood for another entry, before a restore or `recover`. A restored

@@ -85,7 +85,12 @@ async fn first_token(
 /// # Errors
 /// When there is a node already, or something cannot be made. Then the same command continues where
 /// it was interrupted.
-pub async fn restore(config: &Config, backup: Backup) -> Result<(State, Vec<String>), NodeError> {
+pub async fn restore(
+    config: &Config,
+    backup: Backup,
+    naming: &Naming,
+) -> Result<(State, Vec<String>), NodeError> {
+    naming.check().map_err(AdminError::from)?;
     prepare_data_dir(config)?;
     let source = key_source(config)?;
     let stage = Stage::begin(&config.data_dir, SetupCommand::Restore)?;
@@ -121,7 +126,17 @@ pub async fn restore(config: &Config, backup: Backup) -> Result<(State, Vec<Stri
         );
         Vec::new()
     });
-    let state = state.restored(clock::now(), &found);
+    let mut state = state.restored(clock::now(), &found);
+    let (name, site) = (naming.name.as_deref(), naming.site.as_deref());
+    if state.rules().has_sites {
+        state.name_founder(name, &host_name(), site).map_err(AdminError::from)?;
+    } else if name.is_some() || site.is_some() {
+        // That is no reason to hold up a restore.
+        tracing::warn!(
+            "the backup is of an earlier release, which records neither the name nor the site; \
+             set them with `watchword members edit` after `watchword upgrade --finish`"
+        );
+    }
     let (address, node) = (config.peers.advertised(), identity.node);
     watchword_cluster::create_from(&config.data_dir, node, address, header.index, &state).await?;
     Stage::finish(&config.data_dir)?;

@@ -1,4 +1,4 @@
-//! The name and the site that `init` and `join` give a new node.
+//! The name and the site that `init`, `restore` and `join` give a new node.
 
 use watchword_core::Refusal;
 use watchword_core::node::{check_node_name, site_name};

@@ -56,7 +56,15 @@ fn what_the_backup_does_not_know_of_is_not_accepted_again() {
     assert_eq!(asked.code, Code::AccessChallenge);
 
     let new = Directory::for_peers();
-    let said = new.cli(&["restore", &file, "--passphrase-file", &passphrase(&new)]).done();
+    let restore = |name: &str| {
+        let naming = ["--name", name, "--site", "Dublin"];
+        new.cli(
+            &[&["restore", &file, "--passphrase-file", &passphrase(&new)][..], &naming].concat(),
+        )
+    };
+    let slip = restore("dub 1").refused();
+    assert!(slip.contains("cannot be the name of a node"), "{slip}");
+    let said = restore("dub-1").done();
     assert!(said.contains("2 users, 2 devices") && said.contains("TOTP passcodes"), "{said}");
     let again = new.cli(&["restore", &file, "--passphrase-file", &passphrase(&new)]).refused();
     assert!(again.contains("already"), "{again}");
@@ -78,6 +86,8 @@ fn what_the_backup_does_not_know_of_is_not_accepted_again() {
     // Other nodes can join the new cluster. The old cluster does not get these members.
     let second = Directory::for_peers().join(&new, &new.token(&[]));
     new.wait_for_voters(2);
+    let members = second.cli(&["members", "--format", "json"]).json();
+    assert_eq!([&members[0]["name"], &members[0]["site"]], ["dub-1", "Dublin"]);
     assert_eq!(Nas::new(&second).login("alice", &KEY.passcode(13)), Code::AccessAccept);
     node.wait_for_voters(1);
 }

@@ -4,7 +4,7 @@ pub(crate) mod check;
 pub(crate) mod delivery;
 pub(crate) mod join;
 pub(crate) mod log_dump;
-mod naming;
+pub(crate) mod naming;
 pub(crate) mod ownership;
 pub(crate) mod portal;
 pub(crate) mod recover;

@@ -1,4 +1,4 @@
-//! The options with which `init` and `join` name a new node and its site.
+//! The options with which `init`, `restore` and `join` name a new node and its site.
 
 use clap::Args;
 

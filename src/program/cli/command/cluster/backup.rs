@@ -11,6 +11,7 @@ use watchword_base::clock::{self, rfc3339};
 use watchword_keys::{create_private, read_private};
 use zeroize::Zeroizing;
 
+use crate::cli::host::naming::NamingArgs;
 use crate::cli::host::serve::{how_to_run, not_made};
 use crate::cli::terminal::input::{ask, ask_new_password};
 use crate::cli::terminal::output::{counted, print_line, print_lines};
@@ -22,7 +23,7 @@ use crate::node;
 #[derive(Args)]
 #[command(after_help = "Example:\n  watchword backup /var/backups/watchword-monday \
                   --passphrase-file /root/backup.passphrase\n\n\
-                  Run this on any node; logins go on. The file holds everything, also the data key, encrypted under \
+                  Run this on any full node; logins go on. The file holds everything, also the data key, encrypted under \
                   the passphrase: without the passphrase, nobody can restore it.")]
 pub(crate) struct BackupArgs {
     /// The file to write; it must not exist yet
@@ -43,12 +44,14 @@ pub(crate) struct VerifyArgs {
 }
 
 #[derive(Args)]
-#[command(after_help = "Example:\n  watchword restore /var/backups/watchword-monday \
+#[command(
+    after_help = "Example:\n  watchword restore /var/backups/watchword-monday --site Frankfurt \
                   --config /etc/watchword/watchword.toml\n\n\
                   This makes the first node of a new cluster, as `init` does; then let other nodes join. Stop the old \
                   cluster first. The new one accepts nothing that the old one may have accepted since the backup: \
                   bypasses, recovery codes and invitations are gone, TOTP passcodes are accepted after some minutes, \
-                  and HOTP tokens continue some passcodes later.")]
+                  and HOTP tokens continue some passcodes later."
+)]
 pub(crate) struct RestoreArgs {
     /// The backup
     file: PathBuf,
@@ -57,6 +60,8 @@ pub(crate) struct RestoreArgs {
     /// Confirm that this machine's clock is right, although the backup holds later dates
     #[arg(long)]
     accept_clock: bool,
+    #[command(flatten)]
+    naming: NamingArgs,
     #[command(flatten)]
     pub(crate) node: NodeArgs,
 }
@@ -123,7 +128,8 @@ pub(crate) fn restore(args: &RestoreArgs) -> Done {
         )));
     }
     let described = describe(&opened);
-    let restored = node_runtime()?.block_on(node::restore(&config, opened));
+    let has_witness = opened.state.nodes().present().any(|(_, node)| node.is_witness);
+    let restored = node_runtime()?.block_on(node::restore(&config, opened, &args.naming.naming()));
     let (restored, still_running) = restored.map_err(|error| not_made(error, &args.node.config))?;
     let warning = match still_running.is_empty() {
         true => String::new(),
@@ -138,10 +144,16 @@ pub(crate) fn restore(args: &RestoreArgs) -> Done {
     });
     let leavers = restore_alerts(&restored).into_iter().map(|alert| alert.text + "\n");
     let leavers: String = leavers.collect();
+    let witness = match has_witness {
+        true => {
+            "\nThe witness joins again, too, with an empty data directory; add --witness for its token."
+        }
+        false => "",
+    };
     print_lines(&format!(
         "restored: {described}\n{warning}{leavers}{totp}HOTP tokens continue {} later; for a token that is further ahead, run: \
          watchword device resync\nRun the node: {run}\nand let others join: \
-         watchword token create --config {file}",
+         watchword token create --config {file}{witness}",
         counted(restored.settings().hotp_look_ahead(), "passcode")
     ))
 }
