@@ -169,11 +169,11 @@ impl Handler<api::RemoveMember> for Admin {
             )));
         }
         self.propose(RemoveNode { node }.into()).await?;
-        Ok(RemovalView { left: self.cluster.wait_until_left(node).await })
+        self.removal(node).await
     }
 
     async fn recall(&self, op: api::RemoveMember) -> Result<RemovalView, AdminError> {
-        Ok(RemovalView { left: self.cluster.wait_until_left(op.id).await })
+        self.removal(op.id).await
     }
 }
 
@@ -265,6 +265,21 @@ impl Admin {
         self.propose_alone(EditNode { node: FOUNDER, change }.into()).await
     }
 
+    /// Waits until the removed node has left, and says what it was. The list of members does not say
+    /// that any more, and a witness must not be replaced by a node that gets the keys.
+    async fn removal(&self, id: NodeId) -> Result<RemovalView, AdminError> {
+        let left = self.cluster.wait_until_left(id).await;
+        let node = self.cluster.look(|state| state.nodes().get(id).cloned());
+        let node = node.ok_or(Refusal::NodeUnknown(id))?;
+        Ok(RemovalView {
+            left,
+            name: node.name.as_deref().map(Into::into),
+            site: node.site.as_deref().map(Into::into),
+            is_witness: node.is_witness,
+            vote: shown_vote(node.vote),
+        })
+    }
+
     /// A node as shown; `None` for one that has left.
     fn member(&self, status: &Status, id: NodeId, node: &Node) -> Option<MemberView> {
         let behind = |applied: u64| status.last_log.unwrap_or(0).saturating_sub(applied);
@@ -296,11 +311,7 @@ impl Admin {
             site: node.site.as_deref().map(Into::into),
             is_witness: node.is_witness,
             is_outbound_only: status.is_outbound_only(id),
-            vote: match node.vote {
-                VotePolicy::Automatic => MemberVote::Automatic,
-                VotePolicy::Always => MemberVote::Always,
-                VotePolicy::Never => MemberVote::Never,
-            },
+            vote: shown_vote(node.vote),
             address: node.address.to_string(),
             role,
             votes,
@@ -467,6 +478,14 @@ pub(super) async fn drain(cluster: &Cluster, is_drained: bool) -> Result<DrainVi
         let told: Vec<_> = iter::once(&*leads).chain(view.warnings()).collect();
         AdminError::Conflict(told.join("; "))
     })
+}
+
+fn shown_vote(vote: VotePolicy) -> MemberVote {
+    match vote {
+        VotePolicy::Automatic => MemberVote::Automatic,
+        VotePolicy::Always => MemberVote::Always,
+        VotePolicy::Never => MemberVote::Never,
+    }
 }
 
 /// How a node is that answers, and why it is not ready.

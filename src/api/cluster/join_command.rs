@@ -4,7 +4,7 @@ use watchword_core::Refusal;
 use watchword_core::node::{NodeId, check_node_name, site_name};
 
 use crate::wording::quoted;
-use crate::{MemberRole, MemberState, MemberView, MemberVote, TokenSpec};
+use crate::{MemberRole, MemberState, MemberView, MemberVote, RemovalView, TokenSpec};
 
 /// A node that does not exist yet.
 #[derive(Clone, Debug, Default)]
@@ -30,6 +30,19 @@ impl NewNode {
             is_witness: old.is_witness,
             is_learner: old.vote == MemberVote::Never && !old.is_witness,
             replaces: Some(old.node),
+        }
+    }
+
+    /// The node that takes the place of one that is not among the `members` any more. One of them
+    /// may have its name by now.
+    pub fn in_place_of_removed(old: &RemovalView, members: &[MemberView]) -> Self {
+        let is_free = |name: &String| !members.iter().any(|member| member.is_called(name));
+        Self {
+            name: old.name.clone().filter(is_free),
+            site: old.site.clone(),
+            is_witness: old.is_witness,
+            is_learner: old.vote == MemberVote::Never && !old.is_witness,
+            replaces: None,
         }
     }
 
@@ -105,6 +118,25 @@ mod tests {
         );
         assert_eq!(line(1), "watchword join node1:7400 --token T --witness");
         assert_eq!(line(2), "watchword join node1:7400 --token T --learner");
+    }
+
+    #[test]
+    fn a_replacement_of_a_node_that_has_left_keeps_its_kind_and_a_name_that_is_free() {
+        let members = [member(1, "leader", json!({ "name": "fra-1" }))];
+        let new = |old: Value| {
+            NewNode::in_place_of_removed(&serde_json::from_value(old).expect("a removal"), &members)
+        };
+        let witness = new(json!({ "left": true, "is_witness": true, "name": "hel", "site": "H" }));
+        assert!(witness.token(60).witness);
+        assert_eq!(
+            witness.join_command(&members, "T"),
+            "watchword join node1:7400 --token T --witness --name hel --site H"
+        );
+        let learner = new(json!({ "left": true, "vote": "never", "name": "FRA-1" }));
+        assert_eq!(
+            learner.join_command(&members, "T"),
+            "watchword join node1:7400 --token T --learner"
+        );
     }
 
     #[test]

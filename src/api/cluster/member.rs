@@ -238,10 +238,22 @@ pub struct MemberEdit {
 }
 
 /// The result of a removal.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct RemovalView {
     /// Whether the node is out of the membership. Until it is, its vote may be needed.
     pub left: bool,
+    /// The name that it had.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// The site at which it stood.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub site: Option<String>,
+    /// Whether it was a witness.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_witness: bool,
+    /// What an administrator had decided about its vote.
+    #[serde(default, skip_serializing_if = "MemberVote::is_automatic")]
+    pub vote: MemberVote,
 }
 
 /// A token to make.

@@ -297,7 +297,7 @@ pub(crate) struct RemoveMemberArgs {
     node: NodeArgs,
 }
 
-fn describe_removal(node: u64, removal: RemovalView) -> String {
+fn describe_removal(node: u64, removal: &RemovalView) -> String {
     if removal.left {
         return format!("node {node} is removed");
     }
@@ -312,7 +312,7 @@ pub(crate) fn remove(args: &RemoveMemberArgs) -> Done {
     let node = Connection::open(&args.node)?;
     // An old list could name the wrong node, and a removal is for ever.
     let id = id_of(&node, &args.member, MemberQuery::default())?;
-    print_line(&describe_removal(id, node.call(RemoveMember { id })?))
+    print_line(&describe_removal(id, &node.call(RemoveMember { id })?))
 }
 
 #[derive(Args)]
@@ -336,8 +336,10 @@ pub(crate) fn replace(args: &ReplaceArgs) -> Done {
     let members = node.call(ListMembers { query: MemberQuery::default() })?;
     let (id, new) = match (find(&members, &args.member), args.member.parse()) {
         (Ok(old), _) => (old.node, NewNode::in_place_of(old)),
-        // The command is repeated after the node has left. The cluster knows whether it ever existed.
-        (Err(_), Ok(id)) => (id, NewNode::default()),
+        // The node has left already. To remove it again changes nothing, and tells what it was.
+        (Err(_), Ok(id)) => {
+            (id, NewNode::in_place_of_removed(&node.call(RemoveMember { id })?, &members))
+        }
         (Err(unknown), Err(_)) => return Err(unknown),
     };
     // Make the token first. Then the removed node can be replaced even if a later step fails.
@@ -345,7 +347,7 @@ pub(crate) fn replace(args: &ReplaceArgs) -> Done {
     let removal = node.call(RemoveMember { id })?;
     print_lines(&format!(
         "{}; until {}, another may take its place, with an empty data directory:\n\n  {} --config FILE",
-        describe_removal(id, removal),
+        describe_removal(id, &removal),
         token.expires,
         new.join_command(&members, &token.token),
     ))
