@@ -42,6 +42,10 @@ pub(crate) const REMOVED: &str = "this node was removed from the cluster";
 pub(crate) const REMOVED_FOR_GOOD: &str =
     "this node was removed from the cluster; empty its data directory to join again";
 
+/// The same for a witness, whose data nobody can read.
+pub(crate) const REMOVED_WITNESS: &str = "this node was removed from the cluster; empty its data directory, and \
+    let it join again with a token from: watchword token create --witness";
+
 /// The same for a node whose data can still be read.
 pub(crate) const LEFT_BEHIND: &str = "this node was removed from the cluster, which has gone on without it; \
     commands on this host can still read its data, and `watchword audit --lost` lists the changes that are lost; \

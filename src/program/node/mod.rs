@@ -77,6 +77,12 @@ pub enum NodeError {
         "the node in {0} is a witness: it has no keys, and can read no data; run the command on a full node"
     )]
     IsWitness(PathBuf),
+    /// The witness does not belong to its cluster any more.
+    #[error(
+        "this witness was removed from the cluster; empty {0}, and let it join again with a token from: \
+         watchword token create --witness"
+    )]
+    WitnessRemoved(PathBuf),
     /// The file is not that of a witness.
     #[error(transparent)]
     WitnessFronts(#[from] WitnessFronts),

@@ -178,6 +178,11 @@ pub fn silence(data_dir: &Path) -> String {
         Ok(Stage::Begun(maker)) => {
             StageError::CutOff { maker, data_dir: data_dir.to_owned() }.to_string()
         }
+        Ok(Stage::Made(_))
+            if Cluster::was_removed(data_dir) && Identity::is_witness_in(data_dir) =>
+        {
+            NodeError::WitnessRemoved(data_dir.to_owned()).to_string()
+        }
         Ok(Stage::Made(_)) if Cluster::was_removed(data_dir) => format!(
             "it was removed from the cluster; to read its data, run: watchword serve --read-only; to let it \
              join again, empty {} and run: watchword join",

@@ -65,6 +65,9 @@ impl Witness {
     pub async fn start(config: &Config, recorder: PrometheusHandle) -> Result<Self, NodeError> {
         Self::check_config(config)?;
         check_made(config)?;
+        if Cluster::was_removed(&config.data_dir) {
+            return Err(NodeError::WitnessRemoved(config.data_dir.clone()));
+        }
         let identity = Identity::load_witness(&config.data_dir)?;
         let cluster = Cluster::open(options(config, &identity)?).await?;
         cluster.search(config.peers.search.clone());

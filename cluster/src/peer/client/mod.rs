@@ -37,7 +37,7 @@ use crate::options::Options;
 use crate::peer::heartbeat::RestingLearners;
 use crate::peer::idle_timeout::{PING_AFTER, PING_TIMEOUT};
 use crate::peer::reverse::ParkedConnections;
-use crate::peer::service::{LEFT_BEHIND, REMOVED, REMOVED_FOR_GOOD};
+use crate::peer::service::{LEFT_BEHIND, REMOVED, REMOVED_FOR_GOOD, REMOVED_WITNESS};
 use crate::peer::transport::Transport;
 use crate::raft_types::{Instant, NodeId, TypeConfig, Vote};
 use crate::state_machine::AppliedState;
@@ -329,7 +329,11 @@ impl Network {
 
     /// If this node was removed: that, and what its operator can do.
     pub(crate) fn removal(&self) -> Option<&'static str> {
-        let advice = if self.is_left_behind() { LEFT_BEHIND } else { REMOVED_FOR_GOOD };
+        let advice = match self.own_kind {
+            NodeKind::Witness => REMOVED_WITNESS,
+            NodeKind::Full if self.is_left_behind() => LEFT_BEHIND,
+            NodeKind::Full => REMOVED_FOR_GOOD,
+        };
         self.is_removed().then_some(advice)
     }
 
