@@ -81,6 +81,8 @@ pub struct RunningNode {
     pub node: NodeId,
     /// Its address.
     pub address: String,
+    /// Whether it has shown the certificate of a witness.
+    pub is_witness: bool,
     /// Its answer. An error if something answers there, but not as a node does.
     pub answer: Result<RecoveryStatus, String>,
 }
@@ -172,9 +174,8 @@ impl Cluster {
             .collect();
         let searched = self.inner.searched.load_full();
         let found = ask_all(network, transport, &others, &searched, false).await;
-        found.into_iter().find_map(|RunningNode { node, address, answer }| {
-            let other =
-                answer.ok().filter(|other| other.decides && !network.kinds().is_witness(node))?;
+        found.into_iter().find_map(|RunningNode { node, address, is_witness, answer }| {
+            let other = answer.ok().filter(|other| other.decides && !is_witness)?;
             let is_rival = other.epoch == network.epoch() && state.nodes().is_removed(node);
             let has_gone_on = is_rival || other.epoch > network.epoch();
             Some((node, network.visit(node, &address).filter(|_| has_gone_on)?))
@@ -204,7 +205,7 @@ impl Cluster {
         let network = &self.inner.network;
         let found = ask_all(network, transport, &others, &searched, first).await;
         let me = (network.epoch(), self.inner.node_id);
-        for RunningNode { node, address, answer } in found {
+        for RunningNode { node, address, answer, .. } in found {
             let Ok(other) = answer else { continue };
             if apart.yields_to(me, node, &other) {
                 network.yield_to_rival();
@@ -288,7 +289,12 @@ async fn ask(
     (expected, address): (Option<NodeId>, &str),
     first: bool,
 ) -> Option<RunningNode> {
-    let found = |node, answer| RunningNode { node, address: address.to_owned(), answer };
+    let found = |node, answer| RunningNode {
+        node,
+        address: address.to_owned(),
+        is_witness: network.kinds().is_witness(node),
+        answer,
+    };
     let node = match transport.identify(address).await {
         Ok(node) => others.iter().any(|other| other.id == node).then_some(node)?,
         // Something answers there, but one side does not accept the other's certificate.

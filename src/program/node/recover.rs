@@ -24,6 +24,13 @@ pub enum RecoverRefusal {
     /// The majority is there.
     #[error("the cluster is not lost: {0} can still decide logins; run this node: watchword serve")]
     Quorum(String),
+    /// This node would complete a majority with a witness, whose log nobody can compare or recover.
+    #[error(
+        "the cluster is not lost: this node and those that answer are a majority, and the witness, node {0}, may hold \
+         logins and changes that this node lacks; run this node: watchword serve. If logins do not go on then, stop \
+         the witness and run this command again"
+    )]
+    WitnessQuorum(NodeId),
     /// Another survivor has continued alone before.
     #[error(
         "node {node} was already recovered{since}; to continue with its data, empty {data_dir} and let this node join: \
@@ -62,7 +69,20 @@ pub async fn remains(config: &Config) -> Result<Remains, NodeError> {
     let found = running_nodes(&options, &store.others, &config.peers.search).await;
     let answers = |id: &NodeId| found.iter().any(|one| one.node == *id && one.answer.is_ok());
     let silent = store.others.iter().map(|other| other.id).filter(|id| !answers(id)).collect();
-    Ok(Remains { store, warnings: check_no_rival(config, options.epoch, found)?, silent })
+    let witness = witness_of_majority(identity.node, &store.voters, &found);
+    let warnings = check_no_rival(config, options.epoch, found)?;
+    match witness {
+        Some(witness) => Err(RecoverRefusal::WitnessQuorum(witness).into()),
+        None => Ok(Remains { store, warnings, silent }),
+    }
+}
+
+/// A witness that votes and answers, if `me` and the nodes that answer are a majority of `voters`.
+fn witness_of_majority(me: NodeId, voters: &[NodeId], found: &[RunningNode]) -> Option<NodeId> {
+    let answering = || found.iter().filter(|one| one.answer.is_ok() && voters.contains(&one.node));
+    let votes = answering().count() + usize::from(voters.contains(&me));
+    let witness = answering().find(|one| one.is_witness)?;
+    (votes * 2 > voters.len()).then_some(witness.node)
 }
 
 /// Fails if the cluster continues elsewhere. Otherwise returns what the operator must know about
@@ -73,7 +93,7 @@ fn check_no_rival(
     found: Vec<RunningNode>,
 ) -> Result<Vec<String>, RecoverRefusal> {
     let (mut deciding, mut warnings) = (Vec::new(), Vec::new());
-    for RunningNode { node, address, answer } in found {
+    for RunningNode { node, address, is_witness, answer } in found {
         match answer {
             Ok(other) if other.alone_since.is_some() || other.epoch > epoch => {
                 let since = other.alone_since.map(|since| format!(" at {}", rfc3339(since)));
@@ -81,6 +101,10 @@ fn check_no_rival(
                 return Err(RecoverRefusal::Alone { node, address, since, data_dir });
             }
             Ok(other) if other.decides => deciding.push(format!("node {node} at {address}")),
+            Ok(_) if is_witness => warnings.push(format!(
+                "the witness, node {node}, runs at {address} and may hold logins and changes that this node lacks: \
+                 they are lost, unless you bring a majority back instead"
+            )),
             Ok(_) => warnings.push(format!(
                 "node {node} runs at {address}: it stops when it hears of this one; empty its data directory and \
                  let it join"
@@ -145,4 +169,32 @@ const VISITOR: NodeId = 0;
 pub async fn recover(config: &Config) -> Result<(), NodeError> {
     let (identity, _) = identity(config).await?;
     Ok(watchword_cluster::recover(&config.data_dir, identity.node, clock::now()).await?)
+}
+
+#[cfg(test)]
+mod tests {
+    use watchword_cluster::RecoveryStatus;
+
+    use super::*;
+
+    const WITNESS: NodeId = 3;
+
+    fn running(node: NodeId) -> RunningNode {
+        let answer = Ok(RecoveryStatus { epoch: 0, decides: false, alone_since: None });
+        RunningNode { node, address: String::new(), is_witness: node == WITNESS, answer }
+    }
+
+    #[test]
+    fn a_witness_stands_in_the_way_only_while_it_is_part_of_a_majority() {
+        let found = |voters: &[NodeId], answering: &[NodeId]| {
+            let answering: Vec<_> = answering.iter().copied().map(running).collect();
+            witness_of_majority(2, voters, &answering)
+        };
+        assert_eq!(found(&[1, 2, 3], &[3]), Some(WITNESS));
+        assert_eq!(found(&[1, 2, 3, 4, 5], &[3, 4]), Some(WITNESS));
+        assert_eq!(found(&[1, 2, 3, 4, 5], &[3]), None, "too few");
+        assert_eq!(found(&[1, 3, 4], &[3]), None, "this node has no vote");
+        assert_eq!(found(&[1, 2], &[1, 3]), None, "the witness has no vote");
+        assert_eq!(found(&[1, 2, 3], &[1]), None, "the witness is silent");
+    }
 }

@@ -95,17 +95,26 @@ mod slow {
         let ([first, second], witness) = two_and_a_witness();
         add_alice(&second);
         assert_eq!(login(&second, 0), Code::AccessAccept);
-        let (witness, _) = witness.stop();
         drop(first);
         let second = second.kill();
+        witness.directory.wait_for_status("it hears no leader", |status| status["ready"] == false);
+        // The witness may have logins that this node lacks, and the two are a majority.
+        let refused = second.cli(&["recover", "--yes", "--lost-nodes", "1"]).refused();
+        assert!(refused.contains("the witness, node 3, may hold"), "{refused}");
+        let (witness, _) = witness.stop();
         second.cli(&["recover", "--yes", "--lost-nodes", "1,3"]).done();
         let second = second.serve();
         // The witness returns after all. It is of an earlier epoch, and disturbs nothing.
         let witness = witness.serve_witness();
         witness.process.wait_for_error("that it was removed", |line| {
-            line.contains("removed from the cluster").then_some(())
+            (line.contains("removed from the cluster") && line.contains("--witness")).then_some(())
         });
         assert_eq!(login(&second, 0), Code::AccessReject);
         assert_eq!(login(&second, 1), Code::AccessAccept);
+        // It is not listed any more. A token for full nodes would bring the data key to its host.
+        let replaced = second.cli(&["replace", "3", "--yes"]).done();
+        assert!(replaced.contains("--witness"), "{replaced}");
+        let tokens = second.cli(&["token", "list", "--format", "json"]).json();
+        assert_eq!(tokens[0]["witness"], true, "{tokens}");
     }
 }

@@ -20,9 +20,10 @@ use crate::node::{self, Remains};
                   with --yes.\n\n\
                   That node continues alone. All others are removed, also those that are left: empty their data \
                   directories and let them join again. What only the lost nodes had committed is gone. The command asks \
-                  the other nodes first: it refuses if they can still decide logins, or if one of them has already \
-                  continued alone. Nodes that do not answer may be a working majority that is only cut off from this \
-                  one. So make sure that they are really lost. At a terminal, the command asks for their ids."
+                  the other nodes first: it refuses if they can still decide logins, if this node and a witness \
+                  complete a majority, or if one of them has already continued alone. Nodes that do not answer may be a \
+                  working majority that is only cut off from this one. So make sure that they are really lost. At a \
+                  terminal, the command asks for their ids."
 )]
 pub(crate) struct RecoverArgs {
     /// Let this node continue alone, and remove all others
@@ -66,7 +67,8 @@ pub(crate) fn recover(args: &RecoverArgs) -> Done {
     let warnings: String = warnings.iter().map(|warning| format!("\n{warning}")).collect();
     print_lines(&format!(
         "{found}{warnings}\nthis node continues alone; run it: {run}\nthen let other nodes join, \
-         also those that are left, each with an empty data directory: watchword token create --config {file}"
+         also those that are left, each with an empty data directory: watchword token create --config {file}\n\
+         for a witness, add --witness to that command"
     ))
 }
 
