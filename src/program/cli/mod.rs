@@ -19,6 +19,8 @@ use watchword_base::error_chain::chain;
 
 /// Exit status of a command that was refused or failed.
 const FAILED: u8 = 1;
+/// Exit status for wrong usage. clap has the same.
+const WRONG_USAGE: i32 = 2;
 
 /// The default path of the node's file.
 const NODE_FILE: &str = "/etc/watchword/watchword.toml";
@@ -207,6 +209,12 @@ pub fn main() -> ExitCode {
             ExitCode::from(FAILED)
         }
     }
+}
+
+/// Ends the process for an argument that only the node could show to be wrong.
+fn exit_for_wrong_usage(reason: &str) -> ! {
+    terminal::output::print_note(&format!("watchword: {reason}"));
+    std::process::exit(WRONG_USAGE)
 }
 
 fn run(command: Command) -> Done {

@@ -1,6 +1,6 @@
 //! Names and sites, as an operator types and reads them.
 
-use crate::harness::Directory;
+use crate::harness::{Directory, Node};
 
 #[test]
 fn an_operator_names_nodes_and_sites_and_is_told_what_is_survived() {
@@ -27,8 +27,30 @@ fn an_operator_names_nodes_and_sites_and_is_told_what_is_survived() {
     let survived = |site| samples[&format!("watchword_site_loss_survived{{site=\"{site}\"}}")];
     assert_eq!(["Frankfurt", "New York"].map(survived), [0.0, 1.0]);
 
-    let unknown = first.cli(&["drain", "nyc1"]).refused();
-    assert!(unknown.contains("no node nyc1; the cluster has fra-1 and nyc-1"), "{unknown}");
+    let slips: [&[&str]; 6] = [
+        &["drain", "nyc1"],
+        &["transfer", "nyc1"],
+        &["members", "edit", "nyc1", "--priority", "1"],
+        &["remove", "nyc1"],
+        &["remove", "nyc1", "--yes"],
+        &["replace", "nyc1"],
+    ];
+    for slip in slips {
+        let unknown = first.cli(slip).misused();
+        assert!(unknown.contains("no node nyc1; the cluster has fra-1 and nyc-1"), "{unknown}");
+    }
     let said = first.cli(&["replace", "nyc-1", "--yes"]).done();
     assert!(said.contains(" --learner --name nyc-1 --site 'New York' "), "{said}");
+}
+
+#[test]
+fn a_vote_has_moved_when_the_command_says_so() {
+    let [first, _second, _third] = Node::three();
+    for (vote, news, votes) in [("never", "it does not vote", false), ("always", "it votes", true)]
+    {
+        let said = first.cli(&["members", "edit", "3", "--vote", vote]).done();
+        assert_eq!(said, format!("node 3 is changed; {news}"));
+        let members = first.cli(&["members", "--format", "json"]).json();
+        assert_eq!(members[2]["votes"], votes, "{members}");
+    }
 }

@@ -1,6 +1,7 @@
 //! `members`, `transfer`, `remove`, `replace`, `drain`: manages the nodes of the cluster.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use clap::{Args, Subcommand, ValueEnum};
 use watchword_api::{
@@ -8,16 +9,21 @@ use watchword_api::{
     MemberQuery, MemberRole, MemberView, MemberVote, NewNode, RemovalView, RemoveMember,
     TransferLeadership, TransferOwnLeadership, listed,
 };
+use watchword_base::clock;
 use watchword_core::node::{NodeId, is_same_site};
 
 use crate::cli::client::connection::Connection;
 use crate::cli::terminal::output::{
     Format, FormatArgs, Listing, print_line, print_lines, print_note, table,
 };
-use crate::cli::{Done, Failure, NodeArgs};
+use crate::cli::{Done, Failure, NodeArgs, exit_for_wrong_usage};
 
 /// Asks for what the node knows by itself, which works without a leader.
 const KNOWN: MemberQuery = MemberQuery { known: true };
+
+/// How long `members edit` waits for a vote to move, and the pause between two looks.
+const VOTE_TIMEOUT: Duration = Duration::from_secs(10);
+const VOTE_PAUSE: Duration = Duration::from_millis(100);
 
 #[derive(Args)]
 #[command(
@@ -93,18 +99,18 @@ enum VoteArg {
 fn id_of(node: &Connection, typed: &str, query: MemberQuery) -> Result<NodeId, Failure> {
     match typed.parse() {
         Ok(id) => Ok(id),
-        Err(_) => Ok(find(&node.call(ListMembers { query })?, typed)?.node),
+        Err(_) => Ok(id_by_name(&node.call(ListMembers { query })?, typed)),
     }
 }
 
-fn find<'a>(members: &'a [MemberView], typed: &str) -> Result<&'a MemberView, Failure> {
-    let id = typed.parse::<NodeId>().ok();
+/// A word that is neither an id nor a name is wrong usage, as it was before nodes had names.
+fn id_by_name(members: &[MemberView], typed: &str) -> NodeId {
     // A node that is leaving may have given its name to a new one.
-    let meant = members.iter().rfind(|member| Some(member.node) == id || member.is_called(typed));
-    meant.ok_or_else(|| {
+    let Some(meant) = members.iter().rfind(|member| member.is_called(typed)) else {
         let all = listed(members.iter().map(MemberView::label), "and");
-        Failure::new(format!("there is no node {typed}; the cluster has {all}"))
-    })
+        exit_for_wrong_usage(&format!("there is no node {typed}; the cluster has {all}"))
+    };
+    meant.node
 }
 
 fn edit(args: &EditMemberArgs) -> Done {
@@ -123,7 +129,43 @@ fn edit(args: &EditMemberArgs) -> Done {
         priority: change.priority,
     };
     node.call(EditMember { id, body })?;
-    print_line(&format!("node {id} is changed{}", note.unwrap_or_default()))
+    let vote = change.vote.map(|vote| format!("; {}", vote_note(&node, id, vote)));
+    let notes = [vote, note].into_iter().flatten().collect::<String>();
+    print_line(&format!("node {id} is changed{notes}"))
+}
+
+/// Waits until the vote has moved, and says whether it has. The change only records the wish: the
+/// leader moves the vote afterwards, when that is safe.
+fn vote_note(node: &Connection, id: NodeId, vote: VoteArg) -> &'static str {
+    let (wanted, done, under_way) = match vote {
+        VoteArg::Automatic => {
+            return "the cluster decides whether it votes, and `watchword members` shows that in a few seconds";
+        }
+        VoteArg::Always => (
+            true,
+            "it votes",
+            "it does not vote yet: it gets its vote when it is ready and has caught up",
+        ),
+        VoteArg::Never => (
+            false,
+            "it does not vote",
+            "it still votes: keep it running until `watchword members` shows its vote as never",
+        ),
+    };
+    let begun = clock::monotonic();
+    // The change is made, so the command must not fail because it may not list the nodes.
+    while let Ok(members) = node.call(ListMembers { query: KNOWN }) {
+        let Some(member) = members.iter().find(|member| member.node == id) else { break };
+        if member.votes == wanted {
+            return done;
+        }
+        if clock::monotonic().saturating_sub(begun) > VOTE_TIMEOUT {
+            return under_way;
+        }
+        #[expect(clippy::disallowed_methods, reason = "no operation waits for a vote to move")]
+        std::thread::sleep(VOTE_PAUSE);
+    }
+    "the vote moves as soon as that is safe"
 }
 
 /// Points out a site that has no node yet: a slip in its name would look like one more building. A
@@ -308,10 +350,10 @@ fn describe_removal(node: u64, removal: &RemovalView) -> String {
 }
 
 pub(crate) fn remove(args: &RemoveMemberArgs) -> Done {
-    check_meant(&args.member, args.yes)?;
     let node = Connection::open(&args.node)?;
     // An old list could name the wrong node, and a removal is for ever.
     let id = id_of(&node, &args.member, MemberQuery::default())?;
+    check_meant(&args.member, args.yes)?;
     print_line(&describe_removal(id, &node.call(RemoveMember { id })?))
 }
 
@@ -331,16 +373,14 @@ pub(crate) struct ReplaceArgs {
 }
 
 pub(crate) fn replace(args: &ReplaceArgs) -> Done {
-    check_meant(&args.member, args.yes)?;
     let node = Connection::open(&args.node)?;
     let members = node.call(ListMembers { query: MemberQuery::default() })?;
-    let (id, new) = match (find(&members, &args.member), args.member.parse()) {
-        (Ok(old), _) => (old.node, NewNode::in_place_of(old)),
+    let id = args.member.parse().unwrap_or_else(|_| id_by_name(&members, &args.member));
+    check_meant(&args.member, args.yes)?;
+    let new = match members.iter().find(|member| member.node == id) {
+        Some(old) => NewNode::in_place_of(old),
         // The node has left already. To remove it again changes nothing, and tells what it was.
-        (Err(_), Ok(id)) => {
-            (id, NewNode::in_place_of_removed(&node.call(RemoveMember { id })?, &members))
-        }
-        (Err(unknown), Err(_)) => return Err(unknown),
+        None => NewNode::in_place_of_removed(&node.call(RemoveMember { id })?, &members),
     };
     // Make the token first. Then the removed node can be replaced even if a later step fails.
     let token = node.call(AddJoinToken { body: new.token(REPLACEMENT_SECONDS) })?;
