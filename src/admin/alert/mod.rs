@@ -92,6 +92,11 @@ impl Admin {
 
     fn alerts_of_nodes(&self, state: &State, statuses: Vec<StatusView>) -> Vec<AlertView> {
         let own = self.status();
+        // It cannot tell whether the others are down, nor what they could still lose.
+        if own.state_age_seconds.is_some() {
+            let of_itself = statuses.into_iter().flat_map(of_status);
+            return [cut_off(own.node)].into_iter().chain(of_itself).collect();
+        }
         let down = state.nodes().present().filter(|(id, _)| own.down.contains(id));
         let mut alerts: Vec<_> = down.map(|(id, node)| silent(id, node)).collect();
         if own.failure_tolerance == 0 && own.voters.len() > 1 {
@@ -149,6 +154,14 @@ impl Admin {
         });
         troubles.chain(providers).chain(syslog).collect()
     }
+}
+
+/// The alert of a node that reaches no leader.
+fn cut_off(node: NodeId) -> AlertView {
+    let text = format!(
+        "Node {node} reaches no leader: nobody can sign in there. It is cut off, or most nodes are down."
+    );
+    AlertKind::Leader.about(node, text)
 }
 
 /// The alert about a node that is down. At night, its name and its site say more than its id.

@@ -183,11 +183,7 @@ impl Admin {
             }
             Ok(_) => Ok(Vec::new()),
             Err(AdminError::Read(ReadError::NoLeader | ReadError::NoQuorum)) => {
-                let node = self.node();
-                let text = format!(
-                    "Node {node} reaches no leader: nobody can sign in there. It is cut off, or most nodes are down."
-                );
-                Ok(vec![AlertKind::Leader.about(node, text)])
+                Ok(vec![super::cut_off(self.node())])
             }
             Err(error) => Err(error),
         }

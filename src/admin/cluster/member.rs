@@ -288,7 +288,7 @@ impl Admin {
         let role = match (votes, present(&status.learners)) {
             (false, false) if node.removed.is_some() => return None,
             _ if node.removed.is_some() => MemberRole::Leaving,
-            (true, _) if status.leader == Some(id) => MemberRole::Leader,
+            (true, _) if reached_leader(status) == Some(id) => MemberRole::Leader,
             (true, _) | (_, true) if !status.up.contains(&id) => MemberRole::Down,
             (true, _) => MemberRole::Voter,
             (false, true) => MemberRole::Learner,
@@ -303,6 +303,11 @@ impl Admin {
                 }
                 None => (MemberState::Up, None),
             },
+            // Its address never answers, so the error would send the operator the wrong way.
+            _ if status.is_outbound_only(id) => {
+                let problem = "it has not connected: check that it runs, and reaches the voters";
+                (MemberState::Down, Some(problem.to_owned()))
+            }
             _ => (MemberState::Down, self.cluster.connection_error(id)),
         };
         let mut member = MemberView {
@@ -472,7 +477,7 @@ pub(super) async fn drain(cluster: &Cluster, is_drained: bool) -> Result<DrainVi
     let is_left = full.any(|peer| peer.is_up() && !peer.drained);
     let QuorumCheck { can_stop, others_serve, .. } = without;
     let others_serve = others_serve && is_left;
-    let view = DrainView { leader: status.leader, can_stop, others_serve };
+    let view = DrainView { leader: reached_leader(&status), can_stop, others_serve };
     handed_over.map(|()| view).map_err(|error| {
         let leads = format!("it is out of service, but is still the leader: {error}");
         let told: Vec<_> = iter::once(&*leads).chain(view.warnings()).collect();
@@ -486,6 +491,12 @@ fn shown_vote(vote: VotePolicy) -> MemberVote {
         VotePolicy::Always => MemberVote::Always,
         VotePolicy::Never => MemberVote::Never,
     }
+}
+
+/// The leader, unless it is only the last one that this node has heard of. A learner that is cut off
+/// holds no election, so it remembers that one for ever.
+fn reached_leader(status: &Status) -> Option<NodeId> {
+    status.leader.filter(|leader| status.in_contact || status.up.contains(leader))
 }
 
 /// How a node is that answers, and why it is not ready.

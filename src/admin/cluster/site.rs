@@ -1,5 +1,6 @@
 //! Which losses the cluster survives, in words: for the status and for the alert.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use watchword_api::{
@@ -55,6 +56,10 @@ fn advice(advice: &Advice, nodes: &Nodes, has_quorum: bool) -> SiteAdvice {
             "wait: the leader spreads the votes as soon as the nodes are ready".to_owned()
         }
         SiteAdviceKind::NameSites => format!("name the site of {who}"),
+        // A branch that must never vote is the rule, and a witness is the usual third vote.
+        SiteAdviceKind::ReleaseVotes if lacks_only_witness(nodes) => {
+            format!("set the vote of {who} to automatic, or add a witness at a third site")
+        }
         SiteAdviceKind::ReleaseVotes => format!("set the vote of {who} to automatic"),
         SiteAdviceKind::AcceptConnections => format!(
             "let the other nodes connect to {who}: only one voter can do without incoming connections"
@@ -65,6 +70,14 @@ fn advice(advice: &Advice, nodes: &Nodes, has_quorum: bool) -> SiteAdvice {
         SiteAdviceKind::AddWitness => "add a witness at a third site".to_owned(),
     };
     SiteAdvice { kind, nodes: meant, text }
+}
+
+/// Whether the nodes of two sites may vote, as the cluster decides, and there is no witness.
+fn lacks_only_witness(nodes: &Nodes) -> bool {
+    let able = nodes.present().filter(|(_, node)| node.may_lead());
+    let sites: BTreeSet<_> = able.map(|(_, node)| node.site.as_deref()).collect();
+    sites.len() == 2
+        && nodes.present().all(|(_, node)| !node.is_witness && node.vote != VotePolicy::Always)
 }
 
 /// The alert that the loss of a site would stop all logins.

@@ -332,8 +332,8 @@ fn yes() -> bool {
 impl DrainView {
     /// What an administrator must know about a node that is out of service now.
     pub fn warnings(&self) -> Vec<&'static str> {
-        let alone = "no other node is ready, so nobody can log in now; to put this one back into \
-                     service: watchword drain --undo";
+        let alone = "it reaches no other node that is ready, so unless it is cut off, nobody can log in now; \
+                     to put it back into service: watchword drain --undo";
         let needed = "do not stop it: without it too few of the voters answer, and nobody can log \
                       in until it is back";
         let all = [(self.others_serve, alone), (self.can_stop, needed)];

@@ -55,3 +55,23 @@ fn the_alert_comes_when_the_witness_is_lost_and_goes_when_it_is_back() {
         assert_eq!(site_alerts(&at).await, [""; 0]);
     });
 }
+
+#[test]
+fn two_sites_and_a_branch_that_never_votes_are_told_of_the_witness() {
+    let placements = ["Frankfurt", "Dublin", "Lisbon"].map(Placement::at);
+    flow_of(&placements, async |at| {
+        let body = MemberEdit { vote: Some(MemberVote::Never), ..MemberEdit::default() };
+        at.perform(api::EditMember { id: 3, body }).await.expect("the vote is taken");
+        at.wait(Duration::from_secs(10)).await;
+        let advice = survival(&at).await.advice.expect("a site is needed").text;
+        assert!(advice.ends_with("to automatic, or add a witness at a third site"), "{advice}");
+
+        // A learner holds no election, so it remembers its last leader.
+        let branch = at.node(2);
+        branch.fall_silent();
+        at.wait(Duration::from_secs(20)).await;
+        let list = api::ListMembers { query: api::MemberQuery { known: true } };
+        let members = branch.perform_on_host(list).await.expect("the nodes");
+        assert!(members.iter().all(|it| it.role != api::MemberRole::Leader), "{members:?}");
+    });
+}

@@ -41,6 +41,7 @@ fn the_console_shows_the_last_state_and_changes_nothing() {
             let page = console.open(path).await;
             assert!(page.status == 200 && page.took < AT_ONCE, "{path}: {page:?}");
             assert!(page.text.contains(NOTICE) && page.text.contains(" seconds old"), "{page:?}");
+            assert!(!page.text.contains("can lose no other"), "{path}: {page:?}");
         }
         assert!(!console.open("/people").await.text.contains("people/add"));
         assert!(console.open("/people/named/nobody").await.text.contains(NOTICE));
@@ -77,6 +78,9 @@ fn a_program_gets_no_old_state_unasked() {
         }
         let status = far.perform_on_host(api::ShowStatus {}).await.done();
         assert!(matches!(status.state_age_seconds, Some(7..=11)), "{status:?}");
+
+        let alerts = far.request(session, "GET /alerts", &allow).await.text;
+        assert!(alerts.contains("reaches no leader") && !alerts.contains("not answer"), "{alerts}");
 
         let passcode = ann.passcode(1);
         let sign_in = format!(

@@ -38,6 +38,9 @@ pub(super) fn routes() -> Vec<Route> {
 /// How many nodes may fail, in a sentence.
 pub(super) fn tolerance(status: &StatusView) -> String {
     match (status.voters.len(), status.failure_tolerance) {
+        (voters, _) if status.state_age_seconds.is_some() => {
+            format!("This node does not reach a majority of the {voters} voting nodes.")
+        }
         (1, _) => "One node votes. With three, sign-ins go on when one fails.".to_owned(),
         (voters, 0) => format!("The cluster can lose no other of its {voters} voting nodes."),
         (voters, spare) => {
@@ -114,7 +117,11 @@ fn state_pill(member: &MemberView) -> Cell {
 
 /// Why the node is not ready or not reached. Empty if it is well.
 fn problem(member: &MemberView) -> String {
-    member.problem.as_deref().map(capital).unwrap_or_default()
+    match member.problem.as_deref().unwrap_or_default() {
+        // An address keeps its spelling.
+        problem if problem.starts_with(&member.address) => format!("Not reached at {problem}"),
+        problem => capital(problem),
+    }
 }
 
 fn clock(member: &MemberView) -> String {

@@ -1,12 +1,17 @@
 //! `token …`: manages the tokens with which nodes join.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use watchword_api::{AddJoinToken, ListJoinTokens, RemoveJoinToken, TokenSpec, TokenView};
+use watchword_api::{
+    AddJoinToken, ListJoinTokens, ListMembers, MemberQuery, MemberView, NewNode, RemoveJoinToken,
+    TokenSpec, TokenView, listed,
+};
 
 use crate::cli::terminal::output::{
-    Format, FormatArgs, print_json, print_line, print_lines, table,
+    Format, FormatArgs, notes_reach_terminal, print_json, print_line, print_lines, print_note,
+    table,
 };
 use crate::cli::{Done, ListArgs, NodeArgs};
 
@@ -60,10 +65,20 @@ pub(crate) fn run(command: TokenCommand) -> Done {
             match args.format.format {
                 Format::Json => print_json(&token),
                 // A table would break the token into several lines.
-                Format::Table => print_lines(&format!(
-                    "{}\n\nid {}, valid until {}",
-                    token.token, token.id, token.expires
-                )),
+                Format::Table => {
+                    print_lines(&format!(
+                        "{}\n\nid {}, valid until {}",
+                        token.token, token.id, token.expires
+                    ))?;
+                    // Only for people. A role that may not list the nodes does without.
+                    let list = ListMembers { query: MemberQuery { known: true } };
+                    if notes_reach_terminal()
+                        && let Ok(members) = args.node.call(list)
+                    {
+                        next_step(&members, args.witness).lines().for_each(print_note);
+                    }
+                    Ok(())
+                }
             }
         }
         TokenCommand::List(args) => {
@@ -82,5 +97,45 @@ pub(crate) fn run(command: TokenCommand) -> Done {
             args.node.call(RemoveJoinToken { id: args.id })?;
             print_line("the token is revoked")
         }
+    }
+}
+
+/// Says how to use a new token. It names the sites, because `join` cannot tell a misspelt site from a
+/// new one, and the cluster would count on one more building.
+fn next_step(members: &[MemberView], is_witness: bool) -> String {
+    let command = NewNode { is_witness, ..NewNode::default() }.join_command(members, "TOKEN");
+    let sites: BTreeSet<_> = members.iter().filter_map(|member| member.site.as_deref()).collect();
+    let (site, known) = match sites.is_empty() {
+        true => ("", String::new()),
+        false => (
+            " --site SITE",
+            format!(
+                "\n\nSites so far: {}. Any other spelling makes a new site.",
+                listed(&sites, "and")
+            ),
+        ),
+    };
+    format!("\nOn the new host, run:\n\n  {command}{site} --no-serve{known}")
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_new_token_comes_with_its_command_and_the_sites_so_far() {
+        let member = |site: Option<&str>| -> MemberView {
+            let fields = json!({
+                "node": 1, "address": "node1:7400", "role": "leader", "state": "ready",
+                "priority": 100, "admitted": "", "site": site,
+            });
+            serde_json::from_value(fields).expect("a member")
+        };
+        let said = next_step(&[member(Some("Frankfurt")), member(Some("Dublin"))], true);
+        assert!(said.contains("join node1:7400 --token TOKEN --witness --site SITE"), "{said}");
+        assert!(said.contains("Sites so far: Dublin and Frankfurt."), "{said}");
+        assert!(!next_step(&[member(None)], false).contains("site"));
     }
 }
