@@ -15,6 +15,7 @@ use watchword_base::clock::rfc3339;
 use watchword_core::access::permission::Permission;
 use watchword_core::access::role::UserScope;
 use watchword_core::node::{Node, NodeId};
+use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
@@ -139,7 +140,10 @@ impl Admin {
                 AlertKind::Gateway.about(format!("{LDAP_STRANGER}{from}"), text)
             }
         });
-        let providers = state.providers().into_iter().filter_map(|provider| {
+        // A follower posts only while it is cut off, which mostly fails. No later post would end that alert.
+        let mut providers = state.providers();
+        providers.retain(|(_, it)| it.fields.gateway.medium() != Medium::Alert || self.leads());
+        let providers = providers.into_iter().filter_map(|provider| {
             let (name, why) =
                 (&provider.1.fields.name, self.reach.deliveries.failure_of(&provider)?);
             let text = format!(

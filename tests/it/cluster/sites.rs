@@ -54,3 +54,14 @@ fn a_vote_has_moved_when_the_command_says_so() {
         assert_eq!(members[2]["votes"], votes, "{members}");
     }
 }
+
+#[test]
+fn a_followers_failed_post_leaves_no_alert_that_nothing_would_end() {
+    let [first, second, third] = Node::three();
+    first.cli(&["provider", "add", "webhook", "hook", "--url", "http://127.0.0.1:9/"]).done();
+    let leader = first.cli(&["status", "--format", "json"]).json()["leader"].clone();
+    let follower = if leader == 2 { &third } else { &second };
+    follower.cli(&["alert", "test"]).refused();
+    let alerts = follower.cli(&["alert", "list"]).done();
+    assert!(!alerts.contains("hook"), "{alerts}");
+}

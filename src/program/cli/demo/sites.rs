@@ -83,7 +83,8 @@ pub(super) fn explain(
          \x20 echo \"User-Name = grace, User-Password = '{password},$(oathtool --hotp -b -c 0 {key})'\" \
          | {LOGIN_TOOL} {radius} auth {secret}\n\
          \x20 {program} status --config {config}\n\n\
-         {console}/admin/nodes shows it in {OTHER_SITE}'s console. Then bring {MAIN_SITE} back; it soon leads again:\n\n\
+         After five seconds of silence, {MAIN_SITE} counts as down, in the status and at {console}/admin/nodes.\n\
+         Then bring {MAIN_SITE} back; it soon leads again:\n\n\
          \x20 kill -CONT {main}\n\n"
     ))
 }
