@@ -25,7 +25,10 @@ impl Admin {
         let ClientFields::Radius(new) = &put.fields else { return Ok(()) };
         let previous = new.previous_secret.iter().map(|previous| &previous.secret);
         let secrets = previous.chain([&new.secret]);
-        let others = self.with_same_secret(state, put.id, &new.addresses, secrets);
+        let has_same_range = |other: &RadiusClient| {
+            new.addresses.iter().any(|range| other.addresses.contains(&range.trunc()))
+        };
+        let others = self.with_same_secret(state, put.id, secrets, has_same_range);
         // If the client is added a second time, `apply` says that its name is taken.
         for (name, other) in others.into_iter().filter(|(name, _)| **name != *put.name) {
             let (ours, theirs) = (&new.nas_identifiers, &other.nas_identifiers);
@@ -57,21 +60,26 @@ impl Admin {
     ) -> Option<String> {
         let radius = client.radius()?;
         let secrets = radius.secrets(clock::now());
-        let (other, _) = *self.with_same_secret(state, id, &radius.addresses, secrets).first()?;
+        let is_told_by_name = |other: &RadiusClient| {
+            let has_names = !radius.nas_identifiers.is_empty() || !other.nas_identifiers.is_empty();
+            has_names && (shares_with(radius, other) || shares_with(other, radius))
+        };
+        let (other, _) = *self.with_same_secret(state, id, secrets, is_told_by_name).first()?;
         Some(format!(
-            "clients {} and {other} have the same shared secret, so each gateway can get the other's \
-             policy by sending its NAS-Identifier: give each a secret of its own",
+            "clients {} and {other} have the same shared secret, so a gateway can get the other's \
+             policy by changing its NAS-Identifier: give each a secret of its own",
             client.name
         ))
     }
 
-    /// The other clients that have one of the `addresses` and one of the `secrets` of client `id`.
+    /// The other clients that have one of the `secrets` of client `id`, and for which `is_beside`
+    /// holds.
     fn with_same_secret<'a, 'b>(
         &self,
         state: &'a State,
         id: ClientId,
-        addresses: &[IpNet],
         secrets: impl Iterator<Item = &'b Sealed>,
+        is_beside: impl Fn(&RadiusClient) -> bool,
     ) -> Vec<(&'a str, &'a RadiusClient)> {
         // A secret that does not open matches no request.
         let open = |id, sealed: &Sealed| self.keys.open(Owner::ClientSecret(id), sealed).ok();
@@ -80,11 +88,17 @@ impl Admin {
         let others = state.clients().filter(|(other, _)| *other != id);
         let found = others.filter_map(|(other, client)| {
             let radius = client.radius()?;
-            let is_beside = addresses.iter().any(|range| radius.addresses.contains(&range.trunc()));
             let mut theirs = radius.secrets(now).filter_map(|sealed| open(other, sealed));
-            (is_beside && theirs.any(|secret| own.contains(&secret)))
+            (is_beside(radius) && theirs.any(|secret| own.contains(&secret)))
                 .then_some((&*client.name, radius))
         });
         found.collect()
     }
+}
+
+/// Whether requests from an address of `inner` can go to `outer`, which has the same range or a
+/// larger one.
+fn shares_with(inner: &RadiusClient, outer: &RadiusClient) -> bool {
+    let is_inside = |range: &IpNet| outer.addresses.iter().any(|around| around.contains(range));
+    inner.shares_addresses() && inner.addresses.iter().any(is_inside)
 }

@@ -179,6 +179,24 @@ fn a_shared_address_does_not_hide_the_range_around_it() {
 }
 
 #[test]
+fn one_secret_is_warned_of_also_if_one_range_lies_in_the_other() {
+    flow(async |at| {
+        let alone = || RadiusChange { secret: text(SECRET), ..RadiusChange::default() };
+        let is_warned = |client: ClientView| {
+            client.advice.is_some_and(|advice| advice.contains("the same shared secret"))
+        };
+        add(&at, "office", "192.0.2.0/24", alone()).await.done();
+        assert!(!is_warned(add(&at, "vpn", "192.0.2.5", alone()).await.done()));
+        assert!(!is_warned(edit(&at, "vpn", by_secret(SECRET)).await.done()), "its range wins");
+        // From now on, office gets the requests in which vpn gives another name.
+        assert!(is_warned(edit(&at, "vpn", by_name(SECRET, "vpn-1")).await.done()));
+        let office = at.perform(api::ShowApplication { name: "office".to_owned() }).await.done();
+        assert!(is_warned(office.record));
+        assert!(!is_warned(edit(&at, "vpn", by_name(WIFI_SECRET, "vpn-1")).await.done()));
+    });
+}
+
+#[test]
 fn clients_that_nothing_tells_apart_are_refused() {
     flow_at_both_levels(async |at| {
         let address = "192.0.2.5";
