@@ -168,6 +168,9 @@ pub struct PortalConfig {
     pub fingerprints: Vec<String>,
     /// Where and how people reach the pages.
     pub https: HttpsConfig,
+    /// Load balancers in front of the host.
+    #[serde(default)]
+    pub balancer: BalancerConfig,
     /// The log on standard error.
     #[serde(default)]
     pub log: LogConfig,
@@ -191,6 +194,7 @@ impl PortalConfig {
             return Err(out_of_range("[https] sdk_listen is for nodes only"));
         }
         check_https(&config.https).map_err(out_of_range)?;
+        config.balancer.check().map_err(out_of_range)?;
         let HttpsConfig { certificate_file, key_file, passphrase_file, .. } = &mut config.https;
         resolve(path, certificate_file, [key_file, passphrase_file, &mut config.ca_file]);
         Ok(config)
@@ -230,6 +234,16 @@ pub struct BalancerConfig {
     /// How long a node that is told to stop still serves, while it fails its health checks.
     #[serde(with = "humantime_serde")]
     pub stop_delay: Duration,
+}
+
+impl BalancerConfig {
+    fn check(&self) -> Result<(), &'static str> {
+        // systemd kills a service that needs more than 90 s to stop.
+        if self.stop_delay > Duration::from_secs(60) {
+            return Err("[balancer] stop_delay must be 60s or less");
+        }
+        Ok(())
+    }
 }
 
 /// `[log]`
@@ -467,10 +481,7 @@ impl Config {
             ldap.default_to(https.certificate());
         }
         config.ldap.as_ref().map_or(Ok(()), LdapConfig::check).map_err(out_of_range)?;
-        // systemd kills a service that needs more than 90 s to stop.
-        if config.balancer.stop_delay > Duration::from_secs(60) {
-            return Err(out_of_range("[balancer] stop_delay must be 60s or less"));
-        }
+        config.balancer.check().map_err(out_of_range)?;
         if config.radius.in_flight_max == 0 || config.radius.in_flight_max > 1_000_000 {
             return Err(out_of_range("[radius] in_flight_max must be between 1 and 1000000"));
         }

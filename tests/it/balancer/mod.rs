@@ -4,7 +4,7 @@ use std::fs;
 
 use watchword_radius::packet::Code;
 
-use crate::harness::{Certificates, Directory, Nas, Question, SECRET, fetch};
+use crate::harness::{Certificates, Directory, Nas, Process, Question, SECRET, fetch, watchword};
 use crate::radius::login::KEY;
 
 /// Version 2, for a datagram from 192.0.2.7.
@@ -42,6 +42,37 @@ fn a_listed_balancer_names_the_gateway_and_asks_for_health_at_the_same_ports() {
     assert_eq!(health(), 200);
     node.cli(&["drain"]).done();
     assert_eq!(health(), 503);
+}
+
+#[test]
+fn a_portal_host_that_is_told_to_stop_fails_its_health_check_and_still_serves() {
+    let certificates = Certificates::new();
+    let directory = Directory::new().with_https(&certificates);
+    directory.cli(&["init"]).done();
+    let node = directory.serve();
+    let (file, nodes) = (certificates.path("portal.toml"), node.https.expect("its address"));
+    let text = format!(
+        r#"nodes = ["{nodes}"]
+        ca_file = "ca.pem"
+        balancer.stop_delay = "1m"
+        [https]
+        listen = "127.0.0.1:0"
+        certificate_file = "server.pem"
+        key_file = "server.key"
+        proxy_protocol_from = ["127.0.0.1"]"#
+    );
+    fs::write(&file, text).expect("it is written");
+    let host = Process::spawn("the host", watchword().args(["portal", "--config"]).arg(&file));
+    let address = host.wait_for_error("where it serves", |line| {
+        Some(line.split_once("serving the portal address=")?.1.to_owned())
+    });
+    let status = |path: &str| {
+        fetch(&format!("https://{address}{path}"), &["--insecure", "--haproxy-protocol"]).status
+    };
+    assert_eq!(status("/health/ready"), 200);
+    host.signal("TERM");
+    host.wait_for_error("that it stops", |line| line.contains("stopping").then_some(()));
+    assert_eq!((status("/health/ready"), status("/MultiFactorAuthMobile/")), (503, 200));
 }
 
 mod slow {

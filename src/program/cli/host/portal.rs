@@ -46,7 +46,8 @@ pub(crate) fn run(args: &PortalArgs) -> Done {
     logging::start(&config.log)?;
     leave_no_core_file()?;
     let remote = remote(&config)?;
-    let router = router(&remote);
+    let stopping = CancellationToken::new();
+    let router = router(&remote, stopping.clone());
     let HttpsConfig { listen, local_listen, .. } = &config.https;
     let shown = Arc::new(ServerCertificate::read(&config.https.certificate())?);
     let tls = web::tls(shown.clone(), false)?;
@@ -77,7 +78,10 @@ pub(crate) fn run(args: &PortalArgs) -> Done {
                 _ = hangup.recv() => reload(args, &shown),
             }
         };
+        stopping.cancel();
         tracing::info!(signal, "stopping");
+        // Load balancers see the failed health checks, and move away meanwhile.
+        tokio::time::sleep(config.balancer.stop_delay).await;
         stop.cancel();
         tasks.close();
         tasks.wait().await;
@@ -101,8 +105,8 @@ fn remote(config: &PortalConfig) -> Result<Arc<RemoteNodes>, Failure> {
     Ok(RemoteNodes::new(nodes, tls::client(&trust, None, ADVICE_HOST_FILE)?))
 }
 
-/// The pages, and the way to the nodes for phones and providers.
-fn router(remote: &Arc<RemoteNodes>) -> Router {
+/// The pages, the way to the nodes for phones and providers, and the host's health.
+fn router(remote: &Arc<RemoteNodes>, stopping: CancellationToken) -> Router {
     let (apps, to_portal) = (remote.clone(), || async { Redirect::to(PORTAL_PAGE) });
     let pass = any(move |request| apps.clone().pass(request));
     let router = Router::new()
@@ -117,7 +121,8 @@ fn router(remote: &Arc<RemoteNodes>) -> Router {
         pages::PORTAL_FORM_BYTES_MAX,
     );
     let nodes = remote.clone();
-    web::for_browsers(web::with_health(router, move || nodes.is_any_up()), &[PORTAL_PATH])
+    let is_ready = move || !stopping.is_cancelled() && nodes.is_any_up();
+    web::for_browsers(web::with_health(router, is_ready), &[PORTAL_PATH])
 }
 
 /// Applies the log level and the certificate that the file names now.
