@@ -42,7 +42,7 @@ fn fields(now: Option<&ClientView>) -> KindFields {
     let shared = Field::switch("shared_address", "The address is shared", is_shared)
         .hint("For gateways behind one load balancer. Their secrets tell them apart.");
     let names = Field::lines("nas_identifiers", "NAS-Identifiers")
-        .hint("One on each line. If you enter any, the gateway must send one of them.")
+        .hint("One on each line. The gateway must send one of them, and its address is shared.")
         .value(now.map(|client| client.nas_identifiers.join("\n")).unwrap_or_default());
     KindFields { usual: vec![addresses(now), secret, shared], rare: vec![names] }
 }

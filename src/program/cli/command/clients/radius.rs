@@ -100,8 +100,12 @@ impl RequestArgs {
 }
 
 pub(super) fn rows(client: &ClientView) -> Vec<Row> {
+    let shared = match client.nas_identifiers.is_empty() {
+        true => yes_or_no_text(client.shared_address),
+        false => "yes, because it has NAS-Identifiers".to_owned(),
+    };
     let mut rows = vec![
-        ("shared address", yes_or_no_text(client.shared_address)),
+        ("shared address", shared),
         ("NAS-Identifiers", client.nas_identifiers.join("\n")),
         ("old secret counts until", client.old_secret_until.clone().unwrap_or_default()),
         ("Message-Authenticator demanded", word(client.require_message_authenticator)),
