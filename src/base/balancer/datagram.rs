@@ -1,8 +1,9 @@
 //! The PROXY protocol over UDP.
 //!
-//! The specification wants a header in each datagram. But by default nginx sends one only at the
-//! beginning of a session, and its older versions in a datagram of its own. A session is one port
-//! of the balancer, so the node remembers whom the last header from each port has named.
+//! Only a header in each datagram keeps senders from writing their own. But many balancers, such
+//! as nginx by default, send one only at the beginning of a session, perhaps in a datagram of its
+//! own. A session is one port of the balancer, so the node remembers whom the last header from each
+//! port has named.
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
