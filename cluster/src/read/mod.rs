@@ -199,7 +199,7 @@ impl Cluster {
 mod tests {
     use std::cell::Cell;
 
-    use tokio::time::{Instant, sleep, timeout};
+    use tokio::time::{sleep, timeout};
 
     use super::*;
 
@@ -222,7 +222,7 @@ mod tests {
         /// Reads after a pause. Returns the answer, and how long it has taken.
         async fn read(&self, pause: Duration) -> (u64, Duration) {
             sleep(pause).await;
-            let (begun, ask) = (Instant::now(), async || {
+            let (begun, ask) = (tokio::time::Instant::now(), async || {
                 let number = self.asked.get() + 1;
                 self.asked.set(number);
                 sleep(self.round_trip).await;
