@@ -66,8 +66,8 @@ impl Observer {
         let cluster = host.cluster()?;
         let status = cluster.status();
         let disk = host.disk.borrow();
-        // The applied index is read together with the state.
-        let (applied, state) = (status.applied.unwrap_or(0), cluster.state());
+        // The index in the status is openraft's, and lags while the state machine waits for the disk.
+        let (applied, state) = (*cluster.changes().borrow(), cluster.state());
         let before = &mut self.applied[host.number];
         let now = (host.starts.get(), applied);
         let has_applied = std::mem::replace(before, now) != now;

@@ -8,7 +8,7 @@ use watchword_cluster::Role;
 
 use super::plan::{Episode, Failure, Lag, Site, pick};
 use super::setup::SLOWDOWN;
-use super::{RETRY, Run};
+use super::{DEADLINE, RETRY, Run};
 use crate::fault::link::LinkFault;
 use crate::fault::membership_changes::HostAction;
 use crate::observe::NodeObservation;
@@ -84,7 +84,10 @@ impl Run<'_> {
         self.flags.focus.replace(self.plan.hosts(site));
         self.flags.slowdown.set(if needs_snapshot { 1 } else { SLOWDOWN });
         let since = self.driver.history.borrow().events.len();
+        // A leader puts its snapshots off for minutes if a peer was cut off while it caught up by one.
+        let snapshot_deadline = self.driver.now + DEADLINE / 2;
         let ahead = |run: &Self| {
+            let needs_snapshot = needs_snapshot && run.driver.now < snapshot_deadline;
             [site, site.other()].into_iter().find(|site| run.is_ahead(*site, needs_snapshot))
         };
         self.until("one site and the witness commit logins alone", |run| {
