@@ -208,21 +208,18 @@ impl Cluster {
 
     /// Records that this node does not have yet, because it is fetching them from others.
     pub fn missing_history(&self) -> u64 {
-        self.missing().map_or(0, |missing| missing.end - missing.start)
+        self.missing(0..u64::MAX).iter().map(|gap| gap.end - gap.start).sum()
     }
 
     /// Whether some of these records are among them.
     pub fn lacks_history(&self, numbers: &Range<u64>) -> bool {
-        self.missing()
-            .is_some_and(|missing| missing.start.max(numbers.start) < missing.end.min(numbers.end))
+        !self.missing(numbers.clone()).is_empty()
     }
 
-    /// The records that the state keeps and the archive lacks.
-    pub(crate) fn missing(&self) -> Option<Range<u64>> {
+    /// Those of these records that the state keeps and the archive lacks, in order.
+    pub(crate) fn missing(&self, numbers: Range<u64>) -> Vec<Range<u64>> {
         let kept = self.look(|state| state.history().first()..state.history().next());
-        let archive = &self.inner.archive;
-        let gap = archive.missing().unwrap_or_else(|| archive.end()..kept.end);
-        Some(gap.start.max(kept.start)..gap.end.min(kept.end)).filter(|gap| !gap.is_empty())
+        self.inner.archive.missing(numbers.start.max(kept.start)..numbers.end.min(kept.end))
     }
 
     /// Records for another node, of about this length together.

@@ -2,6 +2,10 @@
 //!
 //! One task removes what has expired, fetches what is missing, makes indexes, and erases. It trusts
 //! no other node: it stores the records of a segment only when they lead to the digest in its state.
+//!
+//! Records can be lost for good, if the only nodes that had them are. A gap would hold up syslog,
+//! indexes, erasures and new nodes until it expires. So once all other members say that they lack
+//! the same records, [`LOST`] takes their places.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -10,7 +14,7 @@ use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::type_config::TypeConfigExt;
-use watchword_archive::{EraseOutcome, Error, Order, Record};
+use watchword_archive::{EraseOutcome, Error, LOST, Order, Record};
 use watchword_core::history::proof::{Mark, SegmentProof};
 use watchword_core::id::UserId;
 use watchword_core::mutant::Mutant;
@@ -18,6 +22,7 @@ use watchword_core::state::State;
 
 use crate::blocking::off_thread;
 use crate::raft_types::{NodeId, TypeConfig};
+use crate::transfer::archive::HistoryAnswer;
 use crate::{Cluster, HistoryKey};
 
 /// Pause between two steps of work on the archive.
@@ -51,10 +56,21 @@ struct Upkeep {
 struct Fetched {
     /// The number of the first.
     from: u64,
-    records: Vec<Vec<u8>>,
+    /// By number. A segment can have several gaps, and is checked when all are filled.
+    records: BTreeMap<u64, Vec<u8>>,
     senders: BTreeSet<NodeId>,
     /// Nodes that have sent wrong records for this segment.
     distrusted: BTreeSet<NodeId>,
+    /// Nobody has all the right records of this segment. That must not keep later ones away.
+    is_beyond_repair: bool,
+}
+
+impl Fetched {
+    /// The records of a gap that are still to be fetched.
+    fn rest_of(&self, gap: Range<u64>) -> Range<u64> {
+        let last = self.records.range(gap.clone()).next_back();
+        last.map_or(gap.start, |(number, _)| number + 1)..gap.end
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -76,45 +92,64 @@ impl Upkeep {
 
     /// Gets more of the missing records, and stores those of a segment when all are there.
     async fn fetch(&mut self) -> io::Result<bool> {
-        let Some(missing) = self.cluster.missing() else {
+        let Some(from) = self.cluster.missing(0..u64::MAX).first().map(|gap| gap.start) else {
             self.fetched = Fetched::default();
             return Ok(false);
         };
-        if self.fetched.from != missing.start {
-            self.fetched = Fetched { from: missing.start, ..Fetched::default() };
+        if self.fetched.from != from {
+            self.fetched = Fetched { from, ..Fetched::default() };
         }
-        let (_, end) = self.cluster.look(|state| segment_of(state, missing.start));
-        let Fetched { from, records, senders, distrusted } = &mut self.fetched;
-        let (next, until) = (*from + records.len() as u64, missing.end.min(end.number));
-        if next >= until {
-            return self.store(missing.start..until).await;
-        }
-        let Some((sender, chunk)) = self.cluster.ask_for_history(next, distrusted).await else {
-            return Ok(false);
+        let (_, end) = self.cluster.look(|state| segment_of(state, from));
+        let gaps = self.cluster.missing(from..end.number).into_iter();
+        let Some(wanted) = gaps.map(|gap| self.fetched.rest_of(gap)).find(|rest| !rest.is_empty())
+        else {
+            return self.store().await;
         };
-        senders.insert(sender);
-        records.extend(chunk.into_iter().map(|(_, bytes)| bytes));
+        let fetched = &mut self.fetched;
+        match self.cluster.ask_for_history(wanted.start, &fetched.distrusted).await {
+            HistoryAnswer::Later => return Ok(false),
+            HistoryAnswer::Records(sender, chunk) => {
+                fetched.senders.insert(sender);
+                let records = chunk.into_iter().map(|(_, bytes)| bytes);
+                fetched.records.extend((wanted.start..).zip(records));
+            }
+            HistoryAnswer::NobodyHas(_) if !fetched.distrusted.is_empty() => {
+                fetched.distrusted.clear();
+                fetched.is_beyond_repair = true;
+            }
+            HistoryAnswer::NobodyHas(until) => {
+                let lost = wanted.start..until.min(wanted.end);
+                tracing::warn!(records = ?lost, "no node has these records of the history any more");
+                fetched.records.extend(lost.map(|number| (number, LOST.to_vec())));
+                fetched.is_beyond_repair = true;
+            }
+        }
         Ok(true)
     }
 
-    /// Stores the fetched records with these numbers, which lie in one segment, if they are right.
-    async fn store(&mut self, numbers: Range<u64>) -> io::Result<bool> {
+    /// Stores the fetched records of the first segment that has gaps, if they are right.
+    async fn store(&mut self) -> io::Result<bool> {
         // The sender may have carried out an erasure that this node does not know yet.
         let Ok(state) = self.cluster.read_archived().await else { return Ok(false) };
-        let (from, (start, _)) = (numbers.start, segment_of(&state, numbers.start));
+        let from = self.fetched.from;
+        let (start, end) = segment_of(&state, from);
         if from < state.history().first() {
             return Ok(true);
         }
-        let others = state.nodes().full().filter(|(id, _)| *id != self.cluster.inner.node_id);
-        let others: BTreeSet<_> = others.map(|(id, _)| id).collect();
-        let count = usize::try_from(numbers.end - from).unwrap_or(usize::MAX);
-        let mut records = std::mem::take(&mut self.fetched.records);
-        let later = records.split_off(count.min(records.len()));
-        let checked = self.blocking(move |cluster| {
-            Ok((cluster.completes_segment(&state, from, &records)?, records))
-        });
-        let (is_right, records) = checked.await?;
-        if !is_right && !Mutant::TrustFetched.is_active() {
+        let mut runs = Vec::new();
+        for gap in self.cluster.missing(from..end.number) {
+            let records = gap.clone().map(|number| self.fetched.records.remove(&number));
+            let Some(records) = records.collect::<Option<Vec<_>>>() else {
+                // A snapshot has left another gap meanwhile.
+                self.fetched = Fetched::default();
+                return Ok(true);
+            };
+            runs.push((gap.start, records));
+        }
+        let checked = self
+            .blocking(move |cluster| Ok((cluster.completes_segment(&state, from, &runs)?, runs)));
+        let (is_right, runs) = checked.await?;
+        if !is_right && !self.fetched.is_beyond_repair && !Mutant::TrustFetched.is_active() {
             let senders = std::mem::take(&mut self.fetched.senders);
             tracing::warn!(
                 ?senders,
@@ -123,20 +158,20 @@ impl Upkeep {
                  run on each node: watchword audit verify"
             );
             self.fetched.distrusted.extend(senders);
-            // If nobody has the right ones, the flaw must not keep all later records away.
-            if !others.is_subset(&self.fetched.distrusted) {
-                return Ok(true);
-            }
+            self.fetched.records.clear();
+            return Ok(true);
         }
         let stored = self.blocking(move |cluster| {
             let record = |(number, bytes)| Record { begins_segment: number == start.number, bytes };
-            cluster.inner.archive.append(from, (from..).zip(records).map(record))?;
-            // The log may no longer have the entries that made them.
-            cluster.inner.archive.sync()
+            runs.into_iter().try_for_each(|(first, records)| {
+                cluster.inner.archive.append(first, (first..).zip(records).map(record))?;
+                // The log may no longer have the entries that made them.
+                cluster.inner.archive.sync()
+            })
         });
         stored.await?;
-        (self.fetched.from, self.fetched.records) = (numbers.end, later);
-        self.fetched.distrusted.clear();
+        let Fetched { records, senders, .. } = std::mem::take(&mut self.fetched);
+        self.fetched = Fetched { from: end.number, records, senders, ..Fetched::default() };
         // The sender may not have erased everything yet.
         self.erasures.clear();
         Ok(true)
@@ -180,25 +215,28 @@ impl Upkeep {
 }
 
 impl Cluster {
-    /// Whether `records`, which begin at `from`, and those that the archive has before and behind
-    /// them, are the segment that `state` knows. Blocks.
+    /// Whether `runs` of records, each with the number of its first, and those that the archive has
+    /// around them, are the segment in which `state` has record `number`. Blocks.
     fn completes_segment(
         &self,
         state: &State,
-        from: u64,
-        records: &[Vec<u8>],
+        number: u64,
+        runs: &[(u64, Vec<Vec<u8>>)],
     ) -> Result<bool, Error> {
-        let ((start, end), erasures) = (segment_of(state, from), self.erasures(state)?);
+        let ((start, end), erasures) = (segment_of(state, number), self.erasures(state)?);
         let add_own = |proof: &mut SegmentProof<'_>, numbers| {
             self.inner.archive.visit(numbers, Order::OldestFirst, None, |_, bytes| {
                 proof.add(bytes);
                 ControlFlow::Continue(())
             })
         };
-        let mut proof = SegmentProof::new(start, &erasures);
-        add_own(&mut proof, start.number..from)?;
-        records.iter().for_each(|record| proof.add(record));
-        add_own(&mut proof, from + records.len() as u64..end.number)?;
+        let (mut proof, mut next) = (SegmentProof::new(start, &erasures), start.number);
+        for (first, records) in runs {
+            add_own(&mut proof, next..*first)?;
+            records.iter().for_each(|record| proof.add(record));
+            next = first + records.len() as u64;
+        }
+        add_own(&mut proof, next..end.number)?;
         Ok(proof.finish(end, &|_| false).is_some())
     }
 }

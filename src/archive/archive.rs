@@ -78,8 +78,7 @@ impl Archive {
     /// Appends records with consecutive numbers. They are not durable before [`Archive::sync`].
     ///
     /// Records that the archive has already are skipped. If there are none directly before
-    /// `first_number`, the archive has a gap, see [`Archive::missing`]. If it had one before, it
-    /// forgets what followed that one, so that there is only one.
+    /// `first_number`, the archive has a gap, see [`Archive::missing`].
     ///
     /// After an error, such as a full disk, the archive has a first part of the records or none.
     /// Append all of them again.
@@ -89,12 +88,6 @@ impl Archive {
         records: impl IntoIterator<Item = Record<O>>,
     ) -> Result<(), Error> {
         let mut state = self.changing()?;
-        if first_number > state.end() && state.seam().is_some() {
-            // The first gap is filled, so a second one must not cost anything.
-            drop(state);
-            self.join()?;
-            state = self.changing()?;
-        }
         let mut number = first_number;
         for record in records {
             state.append(&self.0.files, number, record.borrowed())?;
@@ -133,7 +126,7 @@ impl Archive {
             let synced = synced.and_then(|()| files.sync_names());
             let mut state = self.state();
             if state.forgotten != unsynced.forgotten {
-                // Meanwhile another gap has appeared, and some of these files are gone.
+                // Some of these files have gone meanwhile.
                 continue;
             }
             state.needs_reload |= synced.is_err();
@@ -192,14 +185,15 @@ impl Archive {
         self.state().end()
     }
 
-    /// The numbers that are missing between other records. Other nodes may have them.
+    /// Those of these numbers that lie in a gap or behind the end, in order. Other nodes may have
+    /// their records.
     #[must_use]
-    pub fn missing(&self) -> Option<Range<u64>> {
-        self.state().missing()
+    pub fn missing(&self, numbers: Range<u64>) -> Vec<Range<u64>> {
+        self.state().missing(&numbers)
     }
 
-    /// Adds records of other nodes at the beginning of the gap. Those that are there already are
-    /// skipped, and so are all if they do not reach back to the beginning of the gap.
+    /// Adds records of other nodes at the beginning of the first gap. Those that are there already
+    /// are skipped, and so are all if they do not reach back to the beginning of that gap.
     pub fn fill<O: AsRef<[u8]>>(
         &self,
         first_number: u64,
@@ -214,8 +208,8 @@ impl Archive {
         self.join()
     }
 
-    /// Begins the archive anew at `number`, if the gap begins before it: other nodes have removed
-    /// the records before that. What was appended after the gap stays.
+    /// Begins the archive anew at `number`, if a gap begins before it: other nodes have removed
+    /// the records before that. Later records stay.
     pub fn skip_to(&self, number: u64) -> Result<(), Error> {
         let _upkeep = lock(&self.0.maintenance);
         self.changing()?.skip_to(&self.0.files, number)
@@ -333,7 +327,7 @@ impl Archive {
     /// Then [`Archive::remove_before`] can remove all records, although no later one has come.
     pub fn end_segment(&self, number: u64) -> Result<(), Error> {
         let mut state = self.changing()?;
-        let ends_there = state.aside.is_none() && state.main.end == number;
+        let ends_there = state.aside.is_empty() && state.main.end == number;
         match ends_there && state.main.pieces.last().is_some_and(|last| last.first < number) {
             true => state.main.begin_piece(&self.0.files, true),
             false => Ok(()),

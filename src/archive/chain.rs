@@ -1,6 +1,6 @@
 //! A chain: pieces whose records follow each other without a gap. Records are added at its end.
 //!
-//! The archive is one chain, or two: what comes after a gap is kept aside until others fill the gap.
+//! Each gap in the archive begins another chain, which is kept aside until others fill the gap.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -24,8 +24,8 @@ pub(crate) struct Chain {
     /// All complete pieces before this number have an index, or cannot have one.
     pub(crate) indexed: u64,
     pub(crate) tail: Option<Tail>,
-    /// Whether it is kept aside, because there is a gap before it.
-    pub(crate) is_aside: bool,
+    /// What tells its pieces from those of other chains, see [`Piece::chain`].
+    pub(crate) id: u32,
 }
 
 /// The last piece, which grows.
@@ -41,9 +41,9 @@ pub(crate) struct Tail {
 }
 
 impl Chain {
-    pub(crate) fn empty(first: u64, is_aside: bool) -> Self {
+    pub(crate) fn empty(first: u64, id: u32) -> Self {
         let pieces = Arc::default();
-        Self { pieces, end: first, durable: first, indexed: 0, tail: None, is_aside }
+        Self { pieces, end: first, durable: first, indexed: 0, tail: None, id }
     }
 
     /// The number of the first record.
@@ -80,7 +80,7 @@ impl Chain {
     /// Makes an empty piece at the end.
     pub(crate) fn begin_piece(&mut self, files: &Files, begins_segment: bool) -> Result<(), Error> {
         self.write()?;
-        let piece = Piece { first: self.end, begins_segment, is_aside: self.is_aside };
+        let piece = Piece { first: self.end, begins_segment, chain: self.id };
         let file = files.create(&piece.name())?;
         let buffer = piece::beginning(self.end);
         let (places, end) = (Vec::new(), Position::FIRST);

@@ -25,6 +25,7 @@
 //! 00000000000000150000.part           more records of the same segment
 //! 00000000000000150000.index          which of them have a certain key
 //! 00000000000000700000.part-aside     records after a gap; also .segment-aside
+//! 00000000000000900000.part-aside-2   records after another gap
 //! ```
 
 mod archive;
@@ -46,5 +47,5 @@ pub use archive::{Archive, Keys, Order, Segment};
 pub use erase::EraseOutcome;
 pub use error::Error;
 pub use files::{Files, Memory};
-pub use record::{RECORD_BYTES_MAX, Record};
+pub use record::{LOST, RECORD_BYTES_MAX, Record};
 pub use verify::{Defect, DefectKind, Verification};

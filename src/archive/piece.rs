@@ -23,6 +23,9 @@ pub(crate) const PIECE_BYTES: u32 = 16 << 20;
 /// How far known places in a piece are apart.
 const PAGE_BYTES: u32 = 64 << 10;
 
+/// The chain before all gaps.
+pub(crate) const MAIN: u32 = 0;
+
 const MAGIC: [u8; 8] = *b"wwpiece\x01";
 const BEGINNING_BYTES: u32 = 20;
 
@@ -33,39 +36,37 @@ pub(crate) struct Piece {
     pub(crate) first: u64,
     /// Whether a segment begins with it.
     pub(crate) begins_segment: bool,
-    /// Whether it is kept aside, because there was a gap before it.
-    pub(crate) is_aside: bool,
+    /// The chain that it belongs to: [`MAIN`], or one that is kept aside behind a gap.
+    pub(crate) chain: u32,
 }
 
 impl Piece {
     /// The name of its file.
     pub(crate) fn name(&self) -> String {
-        let kind = match (self.is_aside, self.begins_segment) {
-            (false, true) => "segment",
-            (false, false) => "part",
-            (true, true) => "segment-aside",
-            (true, false) => "part-aside",
-        };
-        format!("{:020}.{kind}", self.first)
+        let (first, kind) = (self.first, if self.begins_segment { "segment" } else { "part" });
+        match self.chain {
+            MAIN => format!("{first:020}.{kind}"),
+            1 => format!("{first:020}.{kind}-aside"),
+            chain => format!("{first:020}.{kind}-aside-{chain}"),
+        }
     }
 
     /// The piece that has this name.
     pub(crate) fn named(name: &str) -> Option<Self> {
         let (first, kind) = name.split_once('.')?;
-        let (is_aside, begins_segment) = match kind {
-            "segment" => (false, true),
-            "part" => (false, false),
-            "segment-aside" => (true, true),
-            "part-aside" => (true, false),
-            _ => return None,
+        let chain = match kind.split_once("-aside") {
+            None => MAIN,
+            Some((_, "")) => 1,
+            Some((_, number)) => number.strip_prefix('-')?.parse().ok()?,
         };
-        let piece = Self { first: first.parse().ok()?, begins_segment, is_aside };
+        let begins_segment = kind.starts_with("segment");
+        let piece = Self { first: first.parse().ok()?, begins_segment, chain };
         (piece.name() == name).then_some(piece)
     }
 
     /// Removes its files.
     pub(crate) fn remove(&self, files: &Files) -> Result<(), Error> {
-        if !self.is_aside {
+        if self.chain == MAIN {
             files.remove(&index::name(self.first))?;
         }
         files.remove(&self.name())

@@ -7,7 +7,7 @@ use crate::Error;
 use crate::chain::{Chain, TailView};
 use crate::files::Files;
 use crate::index::Index;
-use crate::piece::{Pages, Piece, PieceBytes, survey};
+use crate::piece::{MAIN, Pages, Piece, PieceBytes, survey};
 
 /// The archive as it was at some moment.
 pub(crate) struct ReadView(Vec<ChainView>);
@@ -106,7 +106,7 @@ impl Part<'_> {
 
     /// Whether nothing is added to the piece any more, and nothing is missing before it.
     pub(crate) fn is_complete(&self) -> bool {
-        self.tail.is_none() && !self.piece.is_aside
+        self.tail.is_none() && self.piece.chain == MAIN
     }
 
     /// The index, if the piece has one.

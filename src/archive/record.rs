@@ -14,6 +14,8 @@ use crc32fast::Hasher;
 
 /// The longest record.
 pub const RECORD_BYTES_MAX: usize = 1 << 20;
+/// What stands in the place of a record that no node has any more.
+pub const LOST: &[u8] = &[];
 
 /// Bytes before each record.
 pub(crate) const HEAD_BYTES: usize = 8;

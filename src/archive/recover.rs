@@ -12,16 +12,16 @@ use watchword_core::mutant::Mutant;
 use crate::chain::{Chain, Tail};
 use crate::erase::is_unfinished;
 use crate::files::Files;
-use crate::piece::{Pages, Piece, PieceBytes, survey};
+use crate::piece::{MAIN, Pages, Piece, PieceBytes, survey};
 use crate::sync_mark::SyncMark;
 use crate::{Error, index};
 
-/// Opens the chain before the gap, and the one that is kept aside.
-pub(crate) fn recover(files: &Files) -> Result<(Chain, Option<Chain>), Error> {
+/// Opens the chain before the first gap, and those that are kept aside, in order.
+pub(crate) fn recover(files: &Files) -> Result<(Chain, Vec<Chain>), Error> {
     let names = files.names()?;
     let mut pieces: Vec<Piece> = names.iter().filter_map(|name| Piece::named(name)).collect();
-    pieces.sort_by_key(|piece| (piece.is_aside, piece.first));
-    let aside = pieces.split_off(pieces.partition_point(|piece| !piece.is_aside));
+    pieces.sort_by_key(|piece| (piece.chain, piece.first));
+    let later = pieces.split_off(pieces.partition_point(|piece| piece.chain == MAIN));
     for name in names.iter().filter(|name| is_unfinished(name)) {
         files.remove(name)?;
     }
@@ -31,16 +31,23 @@ pub(crate) fn recover(files: &Files) -> Result<(Chain, Option<Chain>), Error> {
         }
     }
     let synced = SyncMark::read(files)?;
-    let main = recover_chain(files, pieces, synced.main, false)?;
-    let mut aside = recover_chain(files, aside, synced.aside, true)?;
-    // A crash has interrupted the removal of what had joined the rest.
-    if aside.end <= main.end {
-        remove_behind(files, Arc::make_mut(&mut aside.pieces), 0)?;
+    let main = recover_chain(files, pieces, synced.main, MAIN)?;
+    let mut chains: Vec<&[Piece]> = later.chunk_by(|one, next| one.chain == next.chain).collect();
+    chains.sort_by_key(|pieces| pieces.first().map(|piece| piece.first));
+    let mut aside: Vec<Chain> = Vec::new();
+    for pieces in chains {
+        let id = pieces.first().map_or(MAIN, |piece| piece.chain);
+        let mut chain = recover_chain(files, pieces.to_vec(), synced.aside, id)?;
+        if chain.end > aside.last().unwrap_or(&main).end {
+            aside.push(chain);
+        } else {
+            // A crash has interrupted the removal of what had joined the rest.
+            remove_behind(files, Arc::make_mut(&mut chain.pieces), 0)?;
+        }
     }
-    let aside = Some(aside).filter(|aside| !aside.pieces.is_empty());
     files.sync_names()?;
     // Somebody may have removed files. Records that are written in their place are not durable yet.
-    let aside_end = aside.as_ref().map_or(0, |aside| aside.end);
+    let aside_end = aside.last().map_or(0, |aside| aside.end);
     let there = SyncMark { main: synced.main.min(main.end), aside: synced.aside.min(aside_end) };
     if there != synced {
         there.write(files, true)?;
@@ -52,7 +59,7 @@ fn recover_chain(
     files: &Files,
     mut pieces: Vec<Piece>,
     durable: u64,
-    is_aside: bool,
+    id: u32,
 ) -> Result<Chain, Error> {
     while !pieces.is_empty() {
         let mut at = pieces.partition_point(|piece| piece.first <= durable).saturating_sub(1);
@@ -73,12 +80,12 @@ fn recover_chain(
                 // It may have been complete already, and have an index.
                 files.remove(&index::name(last.first))?;
                 let (pieces, tail) = (Arc::new(pieces), Some(tail));
-                return Ok(Chain { pieces, end, durable: end, indexed: 0, tail, is_aside });
+                return Ok(Chain { pieces, end, durable: end, indexed: 0, tail, id });
             }
             _ => remove_behind(files, &mut pieces, at - 1)?,
         }
     }
-    Ok(Chain::empty(0, is_aside))
+    Ok(Chain::empty(0, id))
 }
 
 /// Removes the pieces from `at` on, the last one first: a crash in between leaves no hole.

@@ -1,8 +1,8 @@
-//! The open archive: one chain, or another one that is kept aside. Decides where a record belongs.
+//! The open archive: the main chain, and one more behind each gap. Decides where a record belongs.
 //!
-//! When the gap between the chains is filled, the archive first copies records from the one that is
-//! kept aside, up to a new segment or its end. Then both are joined. So the files are divided as on
-//! nodes that never had a gap.
+//! Gaps are filled oldest first. When one is, the archive first copies records from the chain behind
+//! it, up to a new segment or its end. Then both are joined. So the files are divided as on nodes
+//! that never had a gap.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -10,17 +10,17 @@ use std::sync::Arc;
 use crate::Error;
 use crate::chain::Chain;
 use crate::files::Files;
-use crate::piece::Piece;
+use crate::piece::{MAIN, Piece};
 use crate::record::{Record, Records};
 use crate::recover::{recover, remove_behind};
 use crate::sync_mark::SyncMark;
 
 /// The open archive.
 pub(crate) struct ArchiveState {
-    /// All records before the gap, or all records.
+    /// All records before the first gap, or all records.
     pub(crate) main: Chain,
-    /// What was appended after the gap.
-    pub(crate) aside: Option<Chain>,
+    /// What was appended after each gap, oldest first. This node may be the only one that has it.
+    pub(crate) aside: Vec<Chain>,
     /// Counts how often what was kept aside was forgotten.
     pub(crate) forgotten: u64,
     /// The disk may not have what is here: read it again before the next change.
@@ -55,7 +55,7 @@ impl ArchiveState {
     /// Writes what is in the buffers.
     pub(crate) fn write(&mut self) -> Result<(), Error> {
         self.main.write()?;
-        self.aside.as_mut().map_or(Ok(()), Chain::write)
+        self.aside.iter_mut().try_for_each(Chain::write)
     }
 
     /// The chains in order.
@@ -65,13 +65,16 @@ impl ArchiveState {
 
     /// The number of the next record.
     pub(crate) fn end(&self) -> u64 {
-        self.aside.as_ref().unwrap_or(&self.main).end
+        self.aside.last().unwrap_or(&self.main).end
     }
 
-    /// The numbers that are missing in between.
-    pub(crate) fn missing(&self) -> Option<Range<u64>> {
-        let missing = self.main.end..self.aside.as_ref()?.first();
-        (!missing.is_empty()).then_some(missing)
+    /// Those of these numbers that lie in a gap or behind the end.
+    pub(crate) fn missing(&self, numbers: &Range<u64>) -> Vec<Range<u64>> {
+        let next = self.aside.iter().map(Chain::first).chain([u64::MAX]);
+        let gaps = self.chains().zip(next);
+        gaps.map(|(chain, next)| chain.end.max(numbers.start)..next.min(numbers.end))
+            .filter(|gap| !gap.is_empty())
+            .collect()
     }
 
     /// Whether there is a piece that begins with this record.
@@ -79,8 +82,8 @@ impl ArchiveState {
         self.chains().any(|chain| chain.piece_at(first).is_some())
     }
 
-    /// Adds a record at the end, or at the beginning of the gap. Does nothing if it is there
-    /// already, or belongs into the middle of the gap.
+    /// Adds a record at the end, or at the beginning of the first gap. Does nothing if it is there
+    /// already, or belongs elsewhere into a gap.
     pub(crate) fn append(
         &mut self,
         files: &Files,
@@ -92,10 +95,10 @@ impl ArchiveState {
             return self.fill(files, number, record);
         }
         if number > end {
-            self.forget_aside(files)?;
-            self.aside = Some(Chain::empty(number, true));
+            let highest = self.aside.iter().map(|chain| chain.id).max().unwrap_or(MAIN);
+            self.aside.push(Chain::empty(number, highest.saturating_add(1)));
         }
-        self.aside.as_mut().unwrap_or(&mut self.main).push(files, record)
+        self.aside.last_mut().unwrap_or(&mut self.main).push(files, record)
     }
 
     /// Adds a record if it is the first one that is missing.
@@ -105,14 +108,13 @@ impl ArchiveState {
         number: u64,
         record: Record<&[u8]>,
     ) -> Result<(), Error> {
-        match self.missing() {
-            Some(missing) if missing.start == number => self.main.push(files, record),
-            _ => Ok(()),
-        }
+        let is_missing = self.aside.first().is_some_and(|aside| number < aside.first());
+        if is_missing && number == self.main.end { self.main.push(files, record) } else { Ok(()) }
     }
 
+    /// Removes the first chain that is kept aside, which must be there.
     fn forget_aside(&mut self, files: &Files) -> Result<(), Error> {
-        let Some(mut aside) = self.aside.take() else { return Ok(()) };
+        let mut aside = self.aside.remove(0);
         self.forgotten += 1;
         // If this fails, some of its files are still there.
         self.needs_reload = true;
@@ -126,8 +128,12 @@ impl ArchiveState {
         self.write()?;
         let mut pieces = self.main.unsynced().to_vec();
         let mut ends = SyncMark { main: self.main.end, aside: 0 };
-        if let Some(aside) = &self.aside {
-            ends.aside = if with_aside { aside.end } else { aside.durable };
+        for aside in &self.aside {
+            if !with_aside && aside.durable < aside.end {
+                ends.aside = aside.durable;
+                break;
+            }
+            ends.aside = aside.end;
             pieces.extend_from_slice(if with_aside { aside.unsynced() } else { &[] });
         }
         Ok(PendingSync { pieces, ends, forgotten: self.forgotten })
@@ -136,15 +142,15 @@ impl ArchiveState {
     /// Notes what is durable now.
     pub(crate) fn note_synced(&mut self, ends: SyncMark) {
         self.main.durable = ends.main;
-        if let Some(aside) = &mut self.aside {
-            aside.durable = ends.aside;
+        for aside in &mut self.aside {
+            aside.durable = aside.durable.max(ends.aside.min(aside.end));
         }
     }
 
-    /// The records that must be copied before both chains can be joined; `None` if there is only
-    /// one, or a gap.
+    /// The records that must be copied before the first two chains can be joined; `None` if there
+    /// is only one, or a gap between them.
     pub(crate) fn seam(&self) -> Option<Range<u64>> {
-        let (main, aside) = (&self.main, self.aside.as_ref()?);
+        let (main, aside) = (&self.main, self.aside.first()?);
         if main.end < aside.first() {
             return None;
         }
@@ -157,15 +163,15 @@ impl ArchiveState {
         Some(main.end..seam)
     }
 
-    /// Adds records that were kept aside to those before them. If they cannot be read, forgets all
-    /// that is kept aside: then it is missing, and other nodes have it.
+    /// Adds records that were kept aside to those before them. If they cannot be read, forgets
+    /// their chain: then it is missing, and other nodes have it.
     pub(crate) fn copy(
         &mut self,
         files: &Files,
         copied: Result<Records, Error>,
     ) -> Result<(), Error> {
         let copied = match copied {
-            Err(Error::Damaged { .. }) => return self.forget_aside(files),
+            Err(Error::Damaged { .. }) if self.seam().is_some() => return self.forget_aside(files),
             copied => copied?,
         };
         if copied.first != self.main.end {
@@ -174,7 +180,7 @@ impl ArchiveState {
         copied.records.iter().try_for_each(|record| self.main.push(files, record.borrowed()))
     }
 
-    /// Makes one chain of both, if everything before the seam is copied.
+    /// Makes one chain of the first two, if everything before the seam is copied.
     pub(crate) fn join(&mut self, files: &Files) -> Result<(), Error> {
         if !self.seam().is_some_and(|left| left.is_empty()) {
             return Ok(());
@@ -182,10 +188,10 @@ impl ArchiveState {
         self.write()?;
         let Self { main, aside, .. } = self;
         // What was durable must stay so.
-        let Some(mut aside) = aside.take_if(|aside| main.durable >= aside.durable.min(main.end))
-        else {
+        if aside.first().is_none_or(|aside| main.durable < aside.durable.min(main.end)) {
             return Ok(());
-        };
+        }
+        let mut aside = aside.remove(0);
         // If this fails, the disk decides. After each step, it has all records.
         self.needs_reload = true;
         let pieces = Arc::make_mut(&mut aside.pieces);
@@ -193,7 +199,7 @@ impl ArchiveState {
         pieces.drain(..copied).try_for_each(|piece| piece.remove(files))?;
         for piece in pieces.iter_mut() {
             let before = piece.name();
-            piece.is_aside = false;
+            piece.chain = MAIN;
             files.rename(&before, &piece.name())?;
         }
         if let (Some(last), Some(tail)) = (pieces.last(), &mut aside.tail) {
@@ -208,21 +214,21 @@ impl ArchiveState {
         Ok(())
     }
 
-    /// Begins anew at this number, if that is behind the beginning of the gap, or the end.
+    /// Begins anew at this number, if that is behind the beginning of the first gap, or the end.
     pub(crate) fn skip_to(&mut self, files: &Files, number: u64) -> Result<(), Error> {
-        let whole_until = if self.seam().is_some() { self.end() } else { self.main.end };
-        if number <= whole_until {
+        let adjoining = self.aside.first().filter(|_| self.seam().is_some());
+        if number <= adjoining.unwrap_or(&self.main).end {
             return Ok(());
         }
-        if number > self.end() {
+        while self.aside.first().is_some_and(|aside| aside.end < number) {
             self.forget_aside(files)?;
         }
         self.needs_reload = true;
         remove_behind(files, Arc::make_mut(&mut self.main.pieces), 0)?;
         files.sync_names()?;
-        match &self.aside {
+        match self.aside.first() {
             Some(aside) if aside.first() <= number => {
-                self.main = Chain::empty(aside.first(), false);
+                self.main = Chain::empty(aside.first(), MAIN);
                 self.needs_reload = false;
                 self.join(files)?;
                 let removed = self.main.take_before(number);
@@ -230,7 +236,7 @@ impl ArchiveState {
             }
             _ => {
                 // An empty piece, so that the next start knows where the archive begins.
-                self.main = Chain::empty(number, false);
+                self.main = Chain::empty(number, MAIN);
                 self.main.begin_piece(files, true)?;
                 self.main.write()?;
                 self.main.tail.as_ref().map_or(Ok(()), |tail| tail.file.sync())?;

@@ -5,8 +5,8 @@
 //! archive reads more than it must.
 //!
 //! ```text
-//! 8 bytes    the number behind the last durable record before the gap
-//! 8 bytes    the number behind the last durable record after the gap, or 0
+//! 8 bytes    the number behind the last durable record before the first gap
+//! 8 bytes    the number behind the last durable record after that gap, or 0
 //! 4 bytes    CRC-32 of the above
 //! ```
 

@@ -10,8 +10,9 @@ use watchword_core::history::record::SignedDigest;
 
 use crate::Error;
 use crate::files::Files;
-use crate::piece::Piece;
+use crate::piece::{MAIN, Piece};
 use crate::read_view::{Part, ReadView};
+use crate::record::LOST;
 
 /// What a comparison with the digests has found.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -42,6 +43,8 @@ pub enum DefectKind {
     WrongLength,
     /// A record was changed, replaced or moved.
     Changed,
+    /// It has [`LOST`] in place of some records.
+    Lost,
     /// The disk does not give it back.
     Unreadable,
     /// There should be no such segment.
@@ -116,6 +119,9 @@ fn check(
             if record.begins_segment != should_begin && !(should_begin && begins_archive(&part)) {
                 return found(DefectKind::Changed);
             }
+            if record.bytes == LOST {
+                return found(DefectKind::Lost);
+            }
             proof.add(record.bytes);
         }
         next = pages.end().min(end.number);
@@ -128,7 +134,7 @@ fn check(
         next if next == segment.number => DefectKind::Missing,
         _ => DefectKind::WrongLength,
     };
-    let piece = Piece { first: segment.number, begins_segment: true, is_aside: false };
+    let piece = Piece { first: segment.number, begins_segment: true, chain: MAIN };
     Err(Defect { segment: segment.number, file: files.path(&piece.name()), kind })
 }
 

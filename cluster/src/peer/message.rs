@@ -20,6 +20,7 @@ use crate::peer::client::{self, AppendRequest};
 use crate::propose::{ProposeError, Proposed};
 use crate::raft_types::{NodeId, SnapshotMeta, TypeConfig, Vote};
 use crate::read::ReadError;
+use crate::transfer::archive::Sent;
 use crate::transfer::sealed;
 use crate::transfer::snapshot_receiver::Step;
 
@@ -27,7 +28,7 @@ use crate::transfer::snapshot_receiver::Step;
 type Reencoder = fn(&Frame) -> Option<Vec<u8>>;
 
 /// The kinds of messages between peers.
-const KINDS: [(&str, Reencoder); 26] = [
+const KINDS: [(&str, Reencoder); 27] = [
     ("entries", encoded_again::<AppendRequest>),
     ("answer to entries", encoded_again::<AppendEntriesResponse<TypeConfig>>),
     ("answer to a stream of entries", encoded_again::<StreamAppendResult<TypeConfig>>),
@@ -52,6 +53,7 @@ const KINDS: [(&str, Reencoder); 26] = [
     ("records that are wanted", encoded_again::<HistoryRequest>),
     ("range of records that are wanted", encoded_again::<std::ops::Range<u64>>),
     ("records", encoded_again::<HistoryChunk>),
+    ("records, or a gap", encoded_again::<Sent>),
     ("digest to sign", encoded_again::<(u64, Digest)>),
     ("signature", encoded_again::<Option<Vec<u8>>>),
 ];

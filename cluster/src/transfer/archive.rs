@@ -11,6 +11,7 @@ use futures::channel::mpsc;
 use futures::{Stream, StreamExt};
 use openraft::Instant as _;
 use openraft::type_config::TypeConfigExt;
+use serde::{Deserialize, Serialize};
 use tonic::{Code, Status};
 use watchword_proto::Frame;
 
@@ -27,6 +28,29 @@ const BATCH_BYTES: usize = 512 * 1024;
 /// How long records must be missing before other members are asked for them.
 const OWN_RECORDS_DELAY: Duration = Duration::from_millis(100);
 
+/// What a member says about the records from some number on.
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Sent {
+    /// The next ones. None if it sends no more.
+    Records(HistoryChunk),
+    /// Its own archive has a gap there, which ends before this number.
+    Gap(u64),
+}
+
+impl Sent {
+    const NOTHING: Self = Self::Records(Vec::new());
+}
+
+/// What the other members say about the records from some number on.
+pub(crate) enum HistoryAnswer {
+    /// This member has sent the next ones.
+    Records(NodeId, HistoryChunk),
+    /// Each member that could be asked lacks them too, up to this number.
+    NobodyHas(u64),
+    /// Nobody has sent any, but somebody may have them.
+    Later,
+}
+
 /// The call by which this node gets records. It stays open from one batch to the next, because its
 /// sender has measured the link.
 pub(crate) struct Fetch {
@@ -40,53 +64,67 @@ pub(crate) struct Fetch {
 
 impl Cluster {
     /// Gets the next records, which begin at `from`, from any other member but those in `except`.
-    /// Returns that member too. `None` if none of them sends any.
     pub(crate) async fn ask_for_history(
         &self,
         from: u64,
         except: &BTreeSet<NodeId>,
-    ) -> Option<(NodeId, HistoryChunk)> {
+    ) -> HistoryAnswer {
         let open = self.inner.fetch.lock().await.take();
         if let Some(fetch) = open.filter(|it| it.wanted.start == from && !except.contains(&it.node))
-            && let Some(batch) = self.next_batch(fetch).await
+            && let (node, Sent::Records(batch)) = (fetch.node, self.next_batch(fetch).await)
+            && !batch.is_empty()
         {
-            return Some(batch);
+            return HistoryAnswer::Records(node, batch);
         }
         // The state shows the records of an entry a moment before this node has stored them itself.
         TypeConfig::sleep(OWN_RECORDS_DELAY).await;
-        let end = self.missing().filter(|missing| missing.contains(&from))?.end;
-        let me = self.inner.node_id;
+        let missing = self.missing(from..u64::MAX);
+        let Some(end) = missing.first().filter(|gap| gap.start == from).map(|gap| gap.end) else {
+            return HistoryAnswer::Later;
+        };
         let mut others: Vec<(NodeId, String)> = self.look(|state| {
-            let others = state.nodes().full().filter(|(id, _)| *id != me && !except.contains(id));
+            let others = state.nodes().full().filter(|(id, _)| *id != self.inner.node_id);
             others.map(|(id, node)| (id, node.address.to_string())).collect()
         });
+        // A node that is alone gives up nothing: somebody may still put its files back.
+        let mut nobody_has = (!others.is_empty()).then_some(end);
+        others.retain(|(id, _)| !except.contains(id));
         // The leader has the most to do.
         let leader = self.status().leader;
         others.sort_by_key(|(id, _)| Some(*id) == leader);
         for (node, address) in others {
-            let Some(peer) = self.inner.network.bulk(node, &address) else { continue };
-            let Some(source) = Source::open(peer, from..end).await else { continue };
-            let fetch = Fetch { node, source, wanted: from..end, attempt: None };
-            if let Some(batch) = self.next_batch(fetch).await {
-                return Some(batch);
+            match self.first_batch(node, &address, from..end).await {
+                Sent::Records(batch) if batch.is_empty() => nobody_has = None,
+                Sent::Records(batch) => return HistoryAnswer::Records(node, batch),
+                Sent::Gap(end) => nobody_has = nobody_has.map(|until| until.min(end)),
             }
         }
-        None
+        nobody_has
+            .filter(|until| *until > from)
+            .map_or(HistoryAnswer::Later, HistoryAnswer::NobodyHas)
+    }
+
+    /// Calls a member, and reads a batch.
+    async fn first_batch(&self, node: NodeId, address: &str, wanted: Range<u64>) -> Sent {
+        let Some(peer) = self.inner.network.bulk(node, address) else { return Sent::NOTHING };
+        let Some(source) = Source::open(peer, wanted.clone()).await else { return Sent::NOTHING };
+        self.next_batch(Fetch { node, source, wanted, attempt: None }).await
     }
 
     /// Reads a batch, or what comes before the call ends. Keeps the call if it goes on.
-    async fn next_batch(&self, fetch: Fetch) -> Option<(NodeId, HistoryChunk)> {
+    async fn next_batch(&self, fetch: Fetch) -> Sent {
         let Fetch { node, mut source, mut wanted, mut attempt } = fetch;
         let (transfers, ends) = (self.inner.network.transfers(), (node, self.inner.node_id));
         let (mut batch, mut bytes) = (HistoryChunk::new(), 0);
         while !wanted.is_empty() {
             if bytes >= BATCH_BYTES {
                 *self.inner.fetch.lock().await = Some(Fetch { node, source, wanted, attempt });
-                return Some((node, batch));
+                return Sent::Records(batch);
             }
             let records = match source.next(wanted.start).await {
-                Ok(records) if records.is_empty() => break,
-                Ok(records) => records,
+                Ok(Sent::Records(records)) if !records.is_empty() => records,
+                Ok(sent) if batch.is_empty() => return sent,
+                Ok(_) => break,
                 Err(error) => {
                     if let Some(attempt) = attempt.take() {
                         attempt.fail(&error);
@@ -104,7 +142,7 @@ impl Cluster {
         if let Some(attempt) = attempt.filter(|_| wanted.is_empty()) {
             attempt.finish();
         }
-        (!batch.is_empty()).then_some((node, batch))
+        Sent::Records(batch)
     }
 }
 
@@ -130,11 +168,11 @@ impl Source {
         }
     }
 
-    /// The next records, which begin at `from`. None if the member has no more.
-    async fn next(&mut self, from: u64) -> Result<HistoryChunk, Status> {
+    /// The next message, which is about the records from `from` on.
+    async fn next(&mut self, from: u64) -> Result<Sent, Status> {
         match self {
             Self::Paced(frames, answers) => {
-                let Some(frame) = pipe::next(frames).await? else { return Ok(Vec::new()) };
+                let Some(frame) = pipe::next(frames).await? else { return Ok(Sent::NOTHING) };
                 // If the call has ended, the next message says why.
                 drop(answers.unbounded_send(Frame::default()));
                 open(&frame)
@@ -145,7 +183,7 @@ impl Source {
                 let answer = answer.map_err(|_| Status::deadline_exceeded("no answer"))??;
                 // The link is left to others for as long as this piece has filled it.
                 TypeConfig::sleep(asked.elapsed()).await;
-                open(answer.get_ref())
+                open(answer.get_ref()).map(Sent::Records)
             }
         }
     }
@@ -178,6 +216,12 @@ async fn send(
         let mut batch = cluster.history_from(wanted.start, BATCH_BYTES).await?;
         batch.truncate(usize::try_from(wanted.end - wanted.start).unwrap_or(usize::MAX));
         if batch.is_empty() {
+            // Records behind the end of the archive are no gap: the log may still bring them.
+            let archive = &cluster.inner.archive;
+            let gaps = archive.missing(wanted.start..archive.end());
+            if let Some(gap) = gaps.first().filter(|gap| gap.start == wanted.start) {
+                pipe.send(frame(&Sent::Gap(gap.end))?).await?;
+            }
             break;
         }
         wanted.start += batch.len() as u64;
@@ -187,7 +231,7 @@ async fn send(
             bytes += record.1.len();
             message.push(record);
             if bytes >= chunk::BYTES_AVERAGE || records.as_slice().is_empty() {
-                pipe.send(frame(&std::mem::take(&mut message))?).await?;
+                pipe.send(frame(&Sent::Records(std::mem::take(&mut message)))?).await?;
                 bytes = 0;
             }
         }

@@ -99,6 +99,7 @@ fn described(flaw: &Defect) -> String {
         DefectKind::Missing => "is missing",
         DefectKind::WrongLength => "has lost records, or has got others",
         DefectKind::Changed => "was changed",
+        DefectKind::Lost => "lacks records that no node has any more",
         DefectKind::Unreadable => "cannot be read",
         DefectKind::Unexpected => "does not belong there",
     };

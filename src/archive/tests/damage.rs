@@ -168,9 +168,9 @@ fn a_damaged_file_is_an_error_that_says_what_helps() {
     }
     let archive = open(&Files::Folder(folder.path().to_owned()));
     append(&archive, END..60);
-    assert_eq!(archive.missing(), Some(20..END));
+    assert_eq!(archive.missing(0..61), [20..END, 60..61]);
     archive.fill(20, records(20..END)).expect("filled");
-    assert_eq!(archive.missing(), None);
+    assert_eq!(archive.missing(0..60), []);
     assert!(numbers(&archive).into_iter().eq(0..60));
     assert_eq!(verify(&archive), []);
 }
@@ -203,7 +203,7 @@ fn other_files_and_any_content_make_nothing_panic() {
     }
     for first in [0, 20, u64::MAX - 1, u64::MAX] {
         for content in [&[][..], &[0; 9], &[0xff; 99]] {
-            for kind in ["segment", "part", "part-aside", "index"] {
+            for kind in ["segment", "part", "part-aside", "part-aside-2", "index"] {
                 let path = folder.path().join(format!("{first:020}.{kind}"));
                 fs::write(&path, content).expect("written");
                 let archive = Archive::open(Files::Folder(folder.path().to_owned()), keys);

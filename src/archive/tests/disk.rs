@@ -63,10 +63,25 @@ fn the_files_are_the_same_on_all_nodes() {
             append(&archive, first..end);
             archive.sync().expect("synced");
             archive.fill(0, records(0..first)).expect("filled");
-            assert_eq!(archive.missing(), None);
+            assert_eq!(archive.missing(0..end), []);
         });
         assert!(filled == expected, "a gap before {first}");
     }
+    let two_gaps = files_after(|files| {
+        let archive = open(files);
+        for numbers in [0..10, 25..50, 55..130] {
+            append(&archive, numbers);
+        }
+        archive.sync().expect("synced");
+        drop(archive);
+        let archive = open(files);
+        assert_eq!(archive.missing(0..130), [10..25, 50..55]);
+        for gap in archive.missing(0..130) {
+            archive.fill(gap.start, records(gap)).expect("filled");
+        }
+        assert_eq!(archive.missing(0..130), []);
+    });
+    assert!(two_gaps == expected);
 }
 
 #[test]

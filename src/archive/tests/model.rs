@@ -21,7 +21,7 @@ enum Call {
         missing: u64,
         new: u64,
     },
-    /// Sends records for the gap, from some before it on.
+    /// Sends records for the first gap, from some before it on.
     Fill {
         again: u64,
         new: u64,
@@ -62,7 +62,7 @@ enum Step {
 fn call() -> impl Strategy<Value = Call> {
     prop_oneof![
         6 => (0u64..30, 0u64..60).prop_map(|(again, new)| Call::Append { again, new }),
-        1 => (1u64..50, 0u64..60).prop_map(|(missing, new)| Call::Jump { missing, new }),
+        2 => (1u64..50, 0u64..60).prop_map(|(missing, new)| Call::Jump { missing, new }),
         3 => (0u64..9, 0u64..60).prop_map(|(again, new)| Call::Fill { again, new }),
         1 => (0u64..90).prop_map(|ahead| Call::Skip { ahead }),
         1 => any::<Index>().prop_map(|at| Call::Remove { at }),
@@ -88,64 +88,64 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
 #[derive(Debug, Default)]
 struct Model {
     main: Range<u64>,
-    aside: Option<Range<u64>>,
+    /// What follows each gap.
+    aside: Vec<Range<u64>>,
     /// These must survive.
     durable: BTreeSet<u64>,
 }
 
 impl Model {
     fn end(&self) -> u64 {
-        self.aside.as_ref().unwrap_or(&self.main).end
+        self.aside.last().unwrap_or(&self.main).end
     }
 
-    fn missing(&self) -> Option<Range<u64>> {
-        self.aside.as_ref().map(|aside| self.main.end..aside.start).filter(|gap| !gap.is_empty())
+    fn missing(&self) -> Vec<Range<u64>> {
+        let before = [&self.main].into_iter().chain(&self.aside);
+        let gaps = before.zip(&self.aside).map(|(before, behind)| before.end..behind.start);
+        gaps.filter(|gap| !gap.is_empty()).collect()
     }
 
     fn numbers(&self) -> Vec<u64> {
-        self.main.clone().chain(self.aside.clone().into_iter().flatten()).collect()
+        self.main.clone().chain(self.aside.iter().cloned().flatten()).collect()
     }
 
     fn append(&mut self, numbers: Range<u64>) {
-        if numbers.start > self.end() {
-            self.join();
-        }
         for number in numbers {
             if number < self.end() {
                 self.fill(number..number + 1);
             } else if number == self.end() {
-                self.aside.as_mut().unwrap_or(&mut self.main).end += 1;
+                self.aside.last_mut().unwrap_or(&mut self.main).end += 1;
             } else {
-                self.aside = Some(number..number + 1);
+                self.aside.push(number..number + 1);
             }
         }
     }
 
     fn fill(&mut self, numbers: Range<u64>) {
         for number in numbers {
-            if self.missing().is_some_and(|missing| missing.start == number) {
+            if number == self.main.end && self.aside.first().is_some_and(|it| number < it.start) {
                 self.main.end += 1;
             }
         }
     }
 
     fn skip_to(&mut self, number: u64) {
-        let whole_until = if self.missing().is_some() { self.main.end } else { self.end() };
-        if number <= whole_until {
+        let adjoining = self.aside.first().filter(|aside| aside.start == self.main.end);
+        if number <= adjoining.unwrap_or(&self.main).end {
             return;
         }
-        match self.aside.take().filter(|aside| number <= aside.end) {
-            Some(aside) if aside.start <= number => {
-                self.main = aside;
-                self.remove_before(number);
-            }
-            aside => (self.main, self.aside) = (number..number, aside),
+        self.aside.retain(|aside| number <= aside.end);
+        if self.aside.first().is_some_and(|aside| aside.start <= number) {
+            self.main = self.aside.remove(0);
+            self.remove_before(number);
+        } else {
+            self.main = number..number;
         }
     }
 
     fn join(&mut self) {
-        if let Some(aside) = self.aside.take_if(|aside| aside.start == self.main.end) {
-            self.main.end = aside.end;
+        while self.aside.first().is_some_and(|aside| aside.start == self.main.end) {
+            self.main.end = self.aside.remove(0).end;
         }
     }
 
@@ -166,19 +166,11 @@ impl Model {
         let left = numbers(archive);
         let lost: Vec<&u64> = self.durable.iter().filter(|number| !left.contains(number)).collect();
         assert!(lost.is_empty(), "{lost:?} were durable; there are {left:?}");
-        self.aside = None;
-        match archive.missing() {
-            Some(missing) => {
-                let start = left.first().map_or(missing.start, |first| *first.min(&missing.start));
-                self.main = start..missing.start;
-                let end = left.last().map_or(missing.end, |last| (last + 1).max(missing.end));
-                self.aside = Some(missing.end..end);
-            }
-            None => match (left.first(), left.last()) {
-                (Some(first), Some(last)) => self.main = *first..last + 1,
-                _ => self.main = archive.end()..archive.end(),
-            },
-        }
+        let (end, gaps) = (archive.end(), archive.missing(0..archive.end()));
+        let main_end = gaps.first().map_or(end, |gap| gap.start);
+        self.main = left.first().map_or(main_end, |first| main_end.min(*first))..main_end;
+        let ends = gaps.iter().skip(1).map(|gap| gap.start).chain([end]);
+        self.aside = gaps.iter().zip(ends).map(|(gap, end)| gap.end..end).collect();
         assert_eq!(self.numbers(), left, "there is another gap");
     }
 }
@@ -270,7 +262,7 @@ fn run(steps: Vec<Step>) {
         }
         model.forget_removed();
         assert_eq!(numbers(&archive), model.numbers());
-        assert_eq!(archive.missing(), model.missing());
+        assert_eq!(archive.missing(0..model.end()), model.missing());
     }
     check_reading(&archive, &model);
 }

@@ -1,0 +1,94 @@
+//! A witness passes on the state, but not the history that led to it.
+
+use watchword_archive::{DefectKind, LOST};
+use watchword_core::access::actor::Actor;
+use watchword_core::command::{Change, RemoveNode};
+use watchword_core::id::RequestId;
+
+use super::super::members::admission;
+use super::*;
+
+const NEW: NodeId = 4;
+
+impl Sites {
+    /// Has `node` make a record of the history, as soon as it leads.
+    async fn record(&self, node: NodeId, number: u64) {
+        let leads = |it: &Cluster| it.status().role == Role::Leader && it.status().is_ready();
+        self.until(node, "it leads", leads).await;
+        let Command::AddUser(user) = add_user(number) else { panic!("another command") };
+        let change = Change {
+            request: RequestId(user.id.0),
+            since: 0,
+            actor: Actor::Local { node, name: "root".into() },
+            from: "".into(),
+            command: Box::new(user.into()),
+        };
+        self.propose(node, change.into()).await;
+    }
+
+    /// Loses `node` after it has made a record that no log has any more.
+    async fn lose_with_a_record(&self, node: NodeId, number: u64) {
+        self.record(node, number).await;
+        let index = self.node(node).snapshot().await.expect("taken");
+        self.until(WITNESS, "it purges", |it| it.status().purged == Some(index)).await;
+        self.lose(node).await;
+    }
+
+    /// Waits until `node` has the whole history of [`OTHER`], and returns it.
+    async fn whole_history(&self, node: NodeId) -> Vec<Vec<u8>> {
+        let end = self.node(OTHER).look(|state| state.history().next());
+        let is_whole = |it: &Cluster| it.inner.archive.missing(0..end).is_empty();
+        self.until(node, "its archive is whole", is_whole).await;
+        let records = self.node(node).inner.archive.read(0, usize::MAX).expect("readable");
+        records.into_iter().map(|record| record.bytes).collect()
+    }
+
+    async fn defects(&self, node: NodeId) -> Vec<DefectKind> {
+        let state = self.node(node).read_archived().await.expect("up to date");
+        let found = self.node(node).verify_history(&state, &|_| true).expect("readable");
+        found.defects.iter().map(|defect| defect.kind).collect()
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn sites_that_fail_in_turn_lose_no_record() {
+    let mut sites = Sites::new().await;
+    sites.lose(OTHER).await;
+    for (number, (node, next)) in (0..).zip([(NEAR, OTHER), (OTHER, NEAR), (NEAR, OTHER)]) {
+        sites.lose_with_a_record(node, number).await;
+        sites.start_again(next).await;
+    }
+    sites.record(OTHER, 3).await;
+    assert_eq!(sites.node(OTHER).missing(0..u64::MAX).len(), 2, "two gaps");
+
+    sites.start_again(NEAR).await;
+    for node in [NEAR, OTHER] {
+        assert!(!sites.whole_history(node).await.iter().any(|record| record == LOST));
+        assert_eq!(sites.defects(node).await, []);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn records_that_burned_with_a_site_do_not_keep_later_ones_from_its_successor() {
+    let mut sites = Sites::new().await;
+    sites.lose(OTHER).await;
+    sites.lose_with_a_record(NEAR, 0).await;
+    sites.start_again(OTHER).await;
+    sites.record(OTHER, 1).await;
+    let missing = sites.node(OTHER).missing_history();
+    assert!(missing > 0);
+
+    let new = sites.start(NEW, MemoryDisk::new(Duration::from_millis(1))).await;
+    sites.processes.push(new);
+    sites.propose(OTHER, admission(NEW, &address(NEW))).await;
+    sleep(Duration::from_secs(30)).await;
+    assert_eq!(sites.node(OTHER).missing_history(), missing, "the lost site may still return");
+
+    sites.propose(OTHER, RemoveNode { node: NEAR }.into()).await;
+    for node in [OTHER, NEW] {
+        let history = sites.whole_history(node).await;
+        assert_eq!(history.iter().filter(|record| *record == LOST).count() as u64, missing);
+        assert_ne!(history.last().expect("a record"), LOST);
+        assert_eq!(sites.defects(node).await, [DefectKind::Lost]);
+    }
+}
