@@ -2,10 +2,9 @@
 
 use watchword_archive::{DefectKind, LOST};
 use watchword_core::access::actor::Actor;
-use watchword_core::command::{Change, RemoveNode};
+use watchword_core::command::{Change, CreateToken, RemoveNode};
 use watchword_core::id::RequestId;
 
-use super::super::members::admission;
 use super::*;
 
 const NEW: NodeId = 4;
@@ -80,7 +79,12 @@ async fn records_that_burned_with_a_site_do_not_keep_later_ones_from_its_success
 
     let new = sites.start(NEW, MemoryDisk::new(Duration::from_millis(1))).await;
     sites.processes.push(new);
-    sites.propose(OTHER, admission(NEW, &address(NEW))).await;
+    let (token, public_key) = (TokenId([2; 16]), [101].into());
+    let create = CreateToken { token, public_key, for_ms: 60_000, uses: 1, for_witness: false };
+    let admit = AdmitNode::new(token, address(NEW).into(), [NEW as u8].into());
+    for command in [create.into(), admit.into()] {
+        sites.propose(OTHER, command).await;
+    }
     sleep(Duration::from_secs(30)).await;
     assert_eq!(sites.node(OTHER).missing_history(), missing, "the lost site may still return");
 
