@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::type_config::TypeConfigExt;
-use watchword_archive::Order;
+use watchword_archive::{LOST, Order};
 use watchword_core::command::SignHistory;
 use watchword_core::history::Digest;
 use watchword_core::history::record::SignedDigest;
@@ -49,7 +49,7 @@ impl Cluster {
         let (first, segment) = self.look(begun)?;
         let (mut digest, mut next) = (segment.before, first);
         let see = |number, bytes: &[u8]| {
-            if number != next {
+            if number != next || bytes == LOST {
                 return ControlFlow::Break(());
             }
             digest = digest.after(bytes);

@@ -4,8 +4,8 @@
 //! no other node: it stores the records of a segment only when they lead to the digest in its state.
 //!
 //! Records can be lost for good, if the only nodes that had them are. A gap would hold up syslog,
-//! indexes, erasures and new nodes until it expires. So once all other members say that they lack
-//! the same records, [`LOST`] takes their places.
+//! indexes, erasures and new nodes until it expires. So when all other members have said for a
+//! while that they lack the same records, [`LOST`] takes their places.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -30,10 +30,12 @@ const PAUSE: Duration = Duration::from_millis(30);
 /// Pause between two looks at an archive that needs nothing.
 const LOOK: Duration = Duration::from_secs(2);
 
-/// Looks after the archive, as long as the replica runs.
-pub(crate) async fn keep(cluster: Cluster) {
+/// Looks after the archive, as long as the replica runs. Gives records up that nobody has had for
+/// `grace`.
+pub(crate) async fn keep(cluster: Cluster, grace: Duration) {
     let (fetched, erasures) = Default::default();
-    let (mut upkeep, mut has_failed) = (Upkeep { cluster, fetched, erasures }, false);
+    let mut upkeep = Upkeep { cluster, fetched, grace, nobody_has_since: None, erasures };
+    let mut has_failed = false;
     while upkeep.cluster.inner.raft.metrics().borrow_watched().running_state.is_ok() {
         let step = upkeep.step().await;
         if let (Err(error), false) = (&step, has_failed) {
@@ -47,6 +49,9 @@ pub(crate) async fn keep(cluster: Cluster) {
 struct Upkeep {
     cluster: Cluster,
     fetched: Fetched,
+    grace: Duration,
+    /// Since when all other members have said that they lack what this node lacks.
+    nobody_has_since: Option<tokio::time::Instant>,
     /// How far each erasure has come. Those that are not here have not begun.
     erasures: BTreeMap<UserId, ErasureProgress>,
 }
@@ -93,7 +98,7 @@ impl Upkeep {
     /// Gets more of the missing records, and stores those of a segment when all are there.
     async fn fetch(&mut self) -> io::Result<bool> {
         let Some(from) = self.cluster.missing(0..u64::MAX).first().map(|gap| gap.start) else {
-            self.fetched = Fetched::default();
+            (self.fetched, self.nobody_has_since) = (Fetched::default(), None);
             return Ok(false);
         };
         if self.fetched.from != from {
@@ -105,7 +110,7 @@ impl Upkeep {
         else {
             return self.store().await;
         };
-        let fetched = &mut self.fetched;
+        let (fetched, since) = (&mut self.fetched, self.nobody_has_since.take());
         match self.cluster.ask_for_history(wanted.start, &fetched.distrusted).await {
             HistoryAnswer::Later => return Ok(false),
             HistoryAnswer::Records(sender, chunk) => {
@@ -118,6 +123,16 @@ impl Upkeep {
                 fetched.is_beyond_repair = true;
             }
             HistoryAnswer::NobodyHas(until) => {
+                // A node that is cut off may not know all members.
+                if self.cluster.catch_up().await.is_err() {
+                    return Ok(false);
+                }
+                // Somebody may be about to put files back, and this cannot be undone.
+                let since =
+                    self.nobody_has_since.insert(since.unwrap_or_else(tokio::time::Instant::now));
+                if since.elapsed() <= self.grace {
+                    return Ok(false);
+                }
                 let lost = wanted.start..until.min(wanted.end);
                 tracing::warn!(records = ?lost, "no node has these records of the history any more");
                 fetched.records.extend(lost.map(|number| (number, LOST.to_vec())));

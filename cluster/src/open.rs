@@ -370,7 +370,7 @@ impl Cluster {
         if options.is_witness {
             drop(TypeConfig::spawn(interim::keep(cluster.clone())));
         } else {
-            drop(TypeConfig::spawn(history_upkeep::keep(cluster.clone())));
+            drop(TypeConfig::spawn(history_upkeep::keep(cluster.clone(), options.history_grace)));
             drop(TypeConfig::spawn(history_signature::keep(cluster.clone(), options.checkpoint)));
             drop(TypeConfig::spawn(raft_membership::keep(cluster.clone(), pace)));
             drop(TypeConfig::spawn(refresh::keep(cluster.clone(), snapshot_slot)));

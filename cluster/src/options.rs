@@ -68,6 +68,8 @@ pub struct Options {
     pub settle: Duration,
     /// Time between two comparisons of the members' states.
     pub checkpoint: Duration,
+    /// How long all members must lack the same records of the history before these are given up.
+    pub history_grace: Duration,
     /// The epoch in which this node joined the cluster.
     pub epoch: u64,
     /// Opens a node that was removed, only so that its data can be read.
@@ -108,6 +110,7 @@ impl Options {
             outbound_only: false,
             settle: Duration::from_secs(2),
             checkpoint: Duration::from_secs(60),
+            history_grace: Duration::from_secs(3_600),
             epoch: 0,
             read_only: false,
             instance: next_instance(),

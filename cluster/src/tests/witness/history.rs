@@ -89,10 +89,13 @@ async fn records_that_burned_with_a_site_do_not_keep_later_ones_from_its_success
     assert_eq!(sites.node(OTHER).missing_history(), missing, "the lost site may still return");
 
     sites.propose(OTHER, RemoveNode { node: NEAR }.into()).await;
+    sleep(Duration::from_secs(8)).await;
+    assert_eq!(sites.node(OTHER).missing_history(), missing, "files may still be put back");
     for node in [OTHER, NEW] {
         let history = sites.whole_history(node).await;
         assert_eq!(history.iter().filter(|record| *record == LOST).count() as u64, missing);
         assert_ne!(history.last().expect("a record"), LOST);
         assert_eq!(sites.defects(node).await, [DefectKind::Lost]);
+        assert_eq!(sites.node(node).digest_of_history(history.len() as u64), None);
     }
 }

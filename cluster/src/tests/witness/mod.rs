@@ -100,6 +100,7 @@ impl Sites {
             transport: Some(transport.expect("a transport")),
             settle: Duration::from_millis(200),
             checkpoint: Duration::from_secs(2),
+            history_grace: Duration::from_secs(10),
             is_witness,
             ..Options::new(self.dir.path(), node, Arc::new(clock))
         };
