@@ -65,6 +65,7 @@ impl ElectionTimer {
         }
         if role == ServerState::Leader {
             self.led_at = now;
+            cluster.inner.contact.note_leading();
             raft.trigger().heartbeat().await?;
             return Ok(timeouts.election(None).heartbeat);
         }

@@ -92,6 +92,14 @@ impl LeaderContact {
         }
     }
 
+    /// Notes that this node leads. It gets no message of its own, and must not go on waiting for its
+    /// predecessor, which has no quorum any more.
+    pub(crate) fn note_leading(&self) {
+        if let Some(last) = self.last.lock().unwrap_or_else(PoisonError::into_inner).as_mut() {
+            last.has_quorum = false;
+        }
+    }
+
     /// The last message of any leader.
     pub(crate) fn last(&self) -> Option<LeaderMessage> {
         *self.last.lock().unwrap_or_else(PoisonError::into_inner)
@@ -308,6 +316,19 @@ mod tests {
         contact.lost(2).await;
         assert_eq!(begun.elapsed(), Duration::from_millis(1_200));
         assert!(contact.is_urgent());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_node_that_is_elected_stops_waiting_for_its_predecessor() {
+        let contact = contact();
+        contact.note(2, 500, true);
+        let begun = TypeConfig::now();
+        let elected = async {
+            TypeConfig::sleep(Duration::from_millis(900)).await;
+            contact.note_leading();
+        };
+        tokio::join!(contact.heard_again_or_lost(2), contact.lost(2), elected);
+        assert!(begun.elapsed() <= Duration::from_millis(900) + LOOK, "{:?}", begun.elapsed());
     }
 
     #[tokio::test(start_paused = true)]
