@@ -21,7 +21,7 @@ use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 
 use crate::blocking::off_thread;
-use crate::raft_types::{NodeId, TypeConfig};
+use crate::raft_types::{Instant, NodeId, TypeConfig};
 use crate::transfer::archive::HistoryAnswer;
 use crate::{Cluster, HistoryKey};
 
@@ -29,12 +29,14 @@ use crate::{Cluster, HistoryKey};
 const PAUSE: Duration = Duration::from_millis(30);
 /// Pause between two looks at an archive that needs nothing.
 const LOOK: Duration = Duration::from_secs(2);
+/// How often the members are asked again before a gap is given up.
+const RETRIES: u32 = 60;
 
 /// Looks after the archive, as long as the replica runs. Gives records up that nobody has had for
 /// `grace`.
 pub(crate) async fn keep(cluster: Cluster, grace: Duration) {
     let (fetched, erasures) = Default::default();
-    let mut upkeep = Upkeep { cluster, fetched, grace, nobody_has_since: None, erasures };
+    let mut upkeep = Upkeep { cluster, fetched, grace, unanswered: None, erasures };
     let mut has_failed = false;
     while upkeep.cluster.inner.raft.metrics().borrow_watched().running_state.is_ok() {
         let step = upkeep.step().await;
@@ -50,10 +52,19 @@ struct Upkeep {
     cluster: Cluster,
     fetched: Fetched,
     grace: Duration,
-    /// Since when all other members have said that they lack what this node lacks.
-    nobody_has_since: Option<tokio::time::Instant>,
+    unanswered: Option<Unanswered>,
     /// How far each erasure has come. Those that are not here have not begun.
     erasures: BTreeMap<UserId, ErasureProgress>,
+}
+
+/// A gap that all other members have too.
+#[derive(Clone, Copy)]
+struct Unanswered {
+    /// The number behind it. Its beginning moves while it is given up, segment by segment.
+    end: u64,
+    since: Instant,
+    /// When to ask the members again.
+    retry: Instant,
 }
 
 /// Records of other nodes that are not checked yet.
@@ -98,7 +109,7 @@ impl Upkeep {
     /// Gets more of the missing records, and stores those of a segment when all are there.
     async fn fetch(&mut self) -> io::Result<bool> {
         let Some(from) = self.cluster.missing(0..u64::MAX).first().map(|gap| gap.start) else {
-            (self.fetched, self.nobody_has_since) = (Fetched::default(), None);
+            (self.fetched, self.unanswered) = (Fetched::default(), None);
             return Ok(false);
         };
         if self.fetched.from != from {
@@ -110,7 +121,10 @@ impl Upkeep {
         else {
             return self.store().await;
         };
-        let (fetched, since) = (&mut self.fetched, self.nobody_has_since.take());
+        if self.unanswered.is_some_and(|gap| TypeConfig::now() < gap.retry) {
+            return Ok(false);
+        }
+        let (fetched, before) = (&mut self.fetched, self.unanswered.take());
         match self.cluster.ask_for_history(wanted.start, &fetched.distrusted).await {
             HistoryAnswer::Later => return Ok(false),
             HistoryAnswer::Records(sender, chunk) => {
@@ -128,9 +142,11 @@ impl Upkeep {
                     return Ok(false);
                 }
                 // Somebody may be about to put files back, and this cannot be undone.
-                let since =
-                    self.nobody_has_since.insert(since.unwrap_or_else(tokio::time::Instant::now));
-                if since.elapsed() <= self.grace {
+                let now = TypeConfig::now();
+                let since = before.filter(|gap| gap.end == until).map_or(now, |gap| gap.since);
+                let gap = self.unanswered.insert(Unanswered { end: until, since, retry: now });
+                if now - since <= self.grace {
+                    gap.retry = now + self.grace / RETRIES;
                     return Ok(false);
                 }
                 let lost = wanted.start..until.min(wanted.end);

@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio::time::sleep;
 use watchword_core::node::VotePolicy;
 
-use super::company::{Company, empty_disk, until};
+use super::company::{Company, address, empty_disk, until};
 use super::slow_link::FAR;
 
 #[tokio::test(start_paused = true)]
@@ -34,6 +34,24 @@ async fn a_branch_behind_nat_works_through_a_cut_a_restart_and_a_change_of_leade
     leader.stop().await;
     until("another leads", || branch.cluster.status().leader.is_some_and(|id| id != 1)).await;
     branch.decides(4).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_branch_behind_nat_finds_a_leader_that_has_joined_while_it_was_cut_off() {
+    let company = Company::of(1).await;
+    let branch = company.join(2, ["nat2:7400", FAR], VotePolicy::Never).await;
+    branch.decides(1).await;
+
+    company.link.cut();
+    let new = company.join(3, [&address(3), &address(3)], VotePolicy::Automatic).await;
+    company.until_voters(2).await;
+    new.decides(2).await;
+    assert_eq!(company.main[0].cluster.transfer(Some(3)).await.expect("handed over"), 3);
+    assert_eq!(branch.cluster.address_of(3), None);
+
+    company.link.heal();
+    until("it follows the new leader", || branch.cluster.status().leader == Some(3)).await;
+    branch.decides(3).await;
 }
 
 #[tokio::test(start_paused = true)]

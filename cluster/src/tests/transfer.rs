@@ -127,7 +127,7 @@ fn heavy_user(number: u64) -> Command {
 }
 
 /// Adds a user so that the history gets a record of half a kilobyte.
-fn recorded_user(number: u64) -> Command {
+pub(super) fn recorded_user(number: u64) -> Command {
     let Command::AddUser(user) = add_user(number) else { panic!("another command") };
     let text: Arc<str> = format!("{number:0250}").into();
     let profile = Profile { full_name: text.clone(), mail: text, ..Profile::default() };

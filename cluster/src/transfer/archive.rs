@@ -78,8 +78,7 @@ impl Cluster {
         }
         // The state shows the records of an entry a moment before this node has stored them itself.
         TypeConfig::sleep(OWN_RECORDS_DELAY).await;
-        let missing = self.missing(from..u64::MAX);
-        let Some(end) = missing.first().filter(|gap| gap.start == from).map(|gap| gap.end) else {
+        let Some(end) = end_of_gap(from, &self.missing(from..u64::MAX)) else {
             return HistoryAnswer::Later;
         };
         let mut others: Vec<(NodeId, String)> = self.look(|state| {
@@ -144,6 +143,11 @@ impl Cluster {
         }
         Sent::Records(batch)
     }
+}
+
+/// The end of the first of `gaps`, if it begins at `from`.
+fn end_of_gap(from: u64, gaps: &[Range<u64>]) -> Option<u64> {
+    gaps.first().filter(|gap| gap.start == from).map(|gap| gap.end)
 }
 
 /// A member from which records come.
@@ -219,8 +223,8 @@ async fn send(
             // Records behind the end of the archive are no gap: the log may still bring them.
             let archive = &cluster.inner.archive;
             let gaps = archive.missing(wanted.start..archive.end());
-            if let Some(gap) = gaps.first().filter(|gap| gap.start == wanted.start) {
-                pipe.send(frame(&Sent::Gap(gap.end))?).await?;
+            if let Some(end) = end_of_gap(wanted.start, &gaps) {
+                pipe.send(frame(&Sent::Gap(end))?).await?;
             }
             break;
         }

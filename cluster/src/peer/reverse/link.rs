@@ -6,11 +6,13 @@
 
 use std::io;
 
+use openraft::type_config::TypeConfigExt;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio_rustls::TlsStream;
 
+use crate::peer::listener::{Door, HANDSHAKE};
 use crate::peer::socket::BoxedStream;
-use crate::raft_types::NodeId;
+use crate::raft_types::{NodeId, TypeConfig};
 
 /// Tells such a connection from one for calls, in the handshake.
 pub(crate) const ALPN: &[u8] = b"watchword-reverse/1";
@@ -22,10 +24,13 @@ pub(super) enum Request {
     Offer { instance: u64 },
     /// It asks for a connection to another member.
     Relay { to: NodeId },
+    /// It asks which member leads.
+    Leader,
 }
 
 const OFFER: u8 = b'O';
 const RELAY: u8 = b'R';
+const LEADER: u8 = b'L';
 
 /// Each later message. It is one byte, so a read that is cancelled loses nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -64,6 +69,16 @@ impl Signal {
     }
 }
 
+impl Door {
+    /// Connects to the member `node` at `address`.
+    pub(super) async fn link_to(&self, node: NodeId, address: &str) -> io::Result<Link> {
+        let timeout = self.cluster.timeouts().to_connect();
+        let stream = TypeConfig::timeout(timeout, self.transport.dial(address)).await;
+        let handshake = self.transport.secure_link(stream.map_err(timed_out)??, node);
+        TypeConfig::timeout(HANDSHAKE, handshake).await.map_err(timed_out)?
+    }
+}
+
 /// A connection between two members that is not used for calls yet.
 pub(crate) struct Link(Box<TlsStream<BoxedStream>>);
 
@@ -77,6 +92,7 @@ impl Link {
         let (kind, value) = match request {
             Request::Offer { instance } => (OFFER, instance),
             Request::Relay { to } => (RELAY, to),
+            Request::Leader => (LEADER, 0),
         };
         self.write(&[&[kind][..], &value.to_be_bytes()].concat()).await
     }
@@ -85,6 +101,7 @@ impl Link {
         match (self.0.read_u8().await?, self.0.read_u64().await?) {
             (OFFER, instance) => Ok(Request::Offer { instance }),
             (RELAY, to) => Ok(Request::Relay { to }),
+            (LEADER, _) => Ok(Request::Leader),
             (other, _) => Err(unknown(other)),
         }
     }
@@ -96,6 +113,20 @@ impl Link {
     pub(super) async fn receive(&mut self) -> io::Result<Signal> {
         let byte = self.0.read_u8().await?;
         Signal::ALL.into_iter().find(|signal| *signal as u8 == byte).ok_or_else(|| unknown(byte))
+    }
+
+    /// Sends the id and the address of a member.
+    pub(super) async fn send_member(&mut self, id: NodeId, address: &str) -> io::Result<()> {
+        let length = u16::try_from(address.len()).map_err(io::Error::other)?;
+        self.write(&[&id.to_be_bytes()[..], &length.to_be_bytes(), address.as_bytes()].concat())
+            .await
+    }
+
+    pub(super) async fn receive_member(&mut self) -> io::Result<(NodeId, String)> {
+        let id = self.0.read_u64().await?;
+        let mut address = vec![0; self.0.read_u16().await?.into()];
+        self.0.read_exact(&mut address).await?;
+        Ok((id, String::from_utf8(address).map_err(io::Error::other)?))
     }
 
     /// Says [`Signal::Ready`], and returns the bare connection.

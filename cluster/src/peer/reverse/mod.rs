@@ -2,11 +2,13 @@
 //!
 //! That node connects to each voter and offers the connection (`offer.rs`). A voter that does not
 //! reach the node by itself parks the connection until it needs one (`parking.rs`). A member that
-//! has no offer asks the leader to relay (`relay.rs`).
+//! has no offer asks the leader to relay (`relay.rs`). If the node hears no leader, it asks the
+//! voters who leads (`leader_search.rs`).
 //!
 //! All of this only replaces TCP's `connect`. The two nodes then make the usual handshake on the
 //! bare connection. So certificates decide who may call what, as always, and a relay reads nothing.
 
+mod leader_search;
 mod link;
 mod offer;
 mod parking;
@@ -47,6 +49,9 @@ async fn answer(
         }
         (Request::Relay { to }, Caller::Node(node)) => {
             relay::serve(cluster, transport, node, to, link).await
+        }
+        (Request::Leader, Caller::Node(_) | Caller::Witness(_)) => {
+            leader_search::answer(cluster, link).await
         }
         (Request::Relay { .. }, Caller::Witness(_)) | (_, Caller::Token(_)) => {
             Err(io::ErrorKind::PermissionDenied.into())

@@ -13,13 +13,15 @@ use std::{fs, io};
 use openraft::alias::JoinHandleOf;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::type_config::TypeConfigExt;
+use tokio::sync::watch;
 use watchword_base::error_chain::chain;
 
+use super::leader_search;
 use super::link::{Request, Signal, timed_out};
 use crate::Cluster;
 use crate::open::failed;
 use crate::options::Options;
-use crate::peer::listener::{Door, HANDSHAKE};
+use crate::peer::listener::Door;
 use crate::peer::socket::BoxedStream;
 use crate::raft_types::{NodeId, TypeConfig};
 use crate::storage::{self, OpenError};
@@ -39,7 +41,7 @@ const TICK: Duration = Duration::from_millis(500);
 const CONTACTS: &str = "contacts";
 
 /// Members by id, with their addresses.
-type Addresses = BTreeMap<NodeId, String>;
+pub(super) type Addresses = BTreeMap<NodeId, String>;
 
 /// Why this node offers connections.
 #[derive(Clone)]
@@ -88,12 +90,15 @@ impl Offering {
     /// Keeps an offer open at each member that may call this node, as long as any needs it.
     pub(crate) async fn keep(self, door: &Door) {
         let cluster = &door.cluster;
-        let mut tasks = BTreeMap::new();
+        let mut tasks: BTreeMap<(NodeId, String), Task> = BTreeMap::new();
+        let (found, leaders) = watch::channel(Addresses::new());
+        let search = leader_search::keep(door.clone(), self.contacts.clone(), found);
+        let _search = Task(TypeConfig::spawn(search));
         while cluster.fault().is_none() {
             let known = callers(cluster);
-            let callers: BTreeSet<_> =
-                known.clone().unwrap_or_else(|| self.contacts.clone()).into_iter().collect();
-            tasks.retain(|caller, _| callers.contains(caller));
+            let mut callers = known.clone().unwrap_or_else(|| self.contacts.clone());
+            callers.extend(leaders.borrow().clone());
+            tasks.retain(|(node, address), _| callers.get(node) == Some(address));
             for caller in callers {
                 tasks.entry(caller).or_insert_with_key(|(node, address)| {
                     let task = offer_to(door.clone(), *node, address.clone(), self.file.is_none());
@@ -139,7 +144,7 @@ impl Drop for Task {
 
 /// The other members that call this node by themselves: the voters, and all if this node leads.
 /// `None` while its log ends before its own admission.
-fn callers(cluster: &Cluster) -> Option<Addresses> {
+pub(super) fn callers(cluster: &Cluster) -> Option<Addresses> {
     let me = cluster.inner.node_id;
     let metrics = cluster.inner.raft.server_metrics().borrow_watched().clone();
     let membership = metrics.membership_config.membership();
@@ -195,9 +200,7 @@ async fn offer_to(door: Door, node: NodeId, address: String, for_good: bool) {
 /// Offers one connection, and keeps it alive until `node` takes or declines it.
 async fn offer(door: &Door, node: NodeId, address: &str) -> io::Result<End> {
     let (cluster, timeout) = (&door.cluster, door.cluster.timeouts().to_connect());
-    let stream = TypeConfig::timeout(timeout, door.transport.dial(address)).await;
-    let handshake = door.transport.secure_link(stream.map_err(timed_out)??, node);
-    let mut link = match TypeConfig::timeout(HANDSHAKE, handshake).await.map_err(timed_out)? {
+    let mut link = match door.link_to(node, address).await {
         Err(error) if is_older_release(&error) => return Ok(End::Needless),
         secured => secured?,
     };

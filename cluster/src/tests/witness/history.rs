@@ -1,28 +1,18 @@
 //! A witness passes on the state, but not the history that led to it.
 
 use watchword_archive::{DefectKind, LOST};
-use watchword_core::access::actor::Actor;
-use watchword_core::command::{Change, CreateToken, RemoveNode};
-use watchword_core::id::RequestId;
+use watchword_core::command::{CreateToken, RemoveNode};
 
 use super::*;
+use crate::tests::transfer::recorded_user;
 
 const NEW: NodeId = 4;
 
 impl Sites {
     /// Has `node` make a record of the history, as soon as it leads.
     async fn record(&self, node: NodeId, number: u64) {
-        let leads = |it: &Cluster| it.status().role == Role::Leader && it.status().is_ready();
-        self.until(node, "it leads", leads).await;
-        let Command::AddUser(user) = add_user(number) else { panic!("another command") };
-        let change = Change {
-            request: RequestId(user.id.0),
-            since: 0,
-            actor: Actor::Local { node, name: "root".into() },
-            from: "".into(),
-            command: Box::new(user.into()),
-        };
-        self.propose(node, change.into()).await;
+        self.until_leading(node).await;
+        self.propose(node, recorded_user(number)).await;
     }
 
     /// Loses `node` after it has made a record that no log has any more.

@@ -164,10 +164,14 @@ impl Sites {
 
     /// Waits until [`OTHER`] leads. Checks that it has so many `users`, and can add one.
     async fn other_goes_on_with(&self, users: usize) {
-        let leads = |it: &Cluster| it.status().role == Role::Leader && it.status().is_ready();
-        self.until(OTHER, "it leads", leads).await;
+        self.until_leading(OTHER).await;
         self.propose(OTHER, add_user(1_000_000)).await;
         assert_eq!(self.node(OTHER).look(|state| state.user_count()), users + 1);
+    }
+
+    async fn until_leading(&self, node: NodeId) {
+        let leads = |it: &Cluster| it.status().role == Role::Leader && it.status().is_ready();
+        self.until(node, "it leads", leads).await;
     }
 
     async fn until(&self, node: NodeId, what: &str, holds: impl Fn(&Cluster) -> bool) {
