@@ -64,6 +64,7 @@ mod device {
     pub(super) mod lose_device;
     pub(super) mod new_device;
     pub(super) mod ownership;
+    pub(super) mod remove_app;
     pub(super) mod replace_codes;
     pub(super) mod resync_device;
     pub(super) mod revoke_device;
@@ -292,6 +293,7 @@ commands! {
         cluster::sign_history::SignHistory,
         device::activate_app::ActivateApp,
         device::give_app_key::GiveAppKey,
+        device::remove_app::RemoveApp,
         device::subscribe_app::SubscribeApp,
         device::unsubscribe_app::UnsubscribeApp,
         directory::learn_server::LearnServer,

@@ -27,8 +27,8 @@ use crate::command::{
     Conclude, Countable, CreateToken, EditSource, EndRun, Finding, FirstProof, FollowUp, InviteApp,
     InvitePeople, KeepAnswer, LearnClient, LoginClaim, LoginOrigin, NodeChange, NoteInvited,
     OpenRequest, PutClient, PutScimGroup, RadiusFields, RecordDigest, RecordVersion, RedeemLogin,
-    Refusal, RemoveScimGroup, RemoveSource, RequestRun, StartChallenge, SweepLeavers, SyncPeople,
-    Text, UnlinkUser, UseKey,
+    Refusal, RemoveApp, RemoveScimGroup, RemoveSource, RequestRun, StartChallenge, SweepLeavers,
+    SyncPeople, Text, UnlinkUser, UseKey,
 };
 use crate::directory::{Ldap, Trust};
 use crate::id::{AccessId, ClientId, DeviceId, ObjectId, RequestId, SourceId, UserId};
@@ -238,6 +238,7 @@ additions! { V3:
         93 => PutScimGroup(PutScimGroup),
         94 => RemoveScimGroup(RemoveScimGroup),
         100 => RedeemLogin(RedeemLogin),
+        119 => RemoveApp(RemoveApp),
     }
 }
 
@@ -247,6 +248,10 @@ layouts! { V3:
         1 => User,
         2 => Administrator(UserId),
         3 => Key(AccessId),
+    }
+    struct RemoveApp {
+        device: DeviceId,
+        even_if_last: bool,
     }
     struct OpenRequest {
         request: RequestId,

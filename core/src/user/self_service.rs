@@ -149,7 +149,8 @@ impl Device {
 }
 
 impl State {
-    fn is_last(&self, user: &User, device: DeviceId) -> bool {
+    /// Whether `user` has no other method for each login than `device`.
+    pub(crate) fn is_last(&self, user: &User, device: DeviceId) -> bool {
         let everyday = self.devices_of(user).filter(|(_, device)| device.is_everyday());
         everyday.map(|(id, _)| id).eq([device])
     }
