@@ -27,6 +27,7 @@ pub use cluster::site::{SiteAdvice, SiteAdviceKind, SiteView, SurvivalView};
 pub use common::{DryRun, NoFields, Versioned, WAIT_SECONDS_MAX, Wait};
 pub use freshness::{LAST_STATE, LAST_STATE_ALLOWED, PAGE, STATE_AGE, state_age};
 use http::HeaderName;
+pub use login::browser::BrowserView;
 pub use openapi::{OpenApiVersion, openapi};
 pub use operation::{Audience, Declaration, Operation, Visit};
 pub use page::{PAGE_MAX, Page, PageQuery, Paged, Records, collect_pages, page_size};

@@ -364,6 +364,7 @@ pub(crate) fn conclusion_of(
         remote: cut(&request.remote, TEXT_BYTES_MAX),
         // So nodes of all releases neither trust nor remember a text that names no place.
         is_remote_signed: request.place().is_some(),
+        browser: request.browser,
         challenge,
         finding,
         reply,

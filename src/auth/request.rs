@@ -13,6 +13,7 @@ use watchword_core::command::FirstProof;
 use watchword_core::factor::TYPED_BYTES_MAX;
 use watchword_core::id::RequestId;
 use watchword_core::login::attempt::{Acceptance, Asker, Reason};
+use watchword_core::login::browser::Browser;
 use watchword_core::login::policy;
 use watchword_directory::{DirectoryError, Relayed, RelayedReply};
 use watchword_keys::KeyError;
@@ -48,6 +49,8 @@ pub struct Request {
     pub challenge: Option<Box<[u8]>>,
     /// Where the user is, as far as the client tells.
     pub remote: SmolStr,
+    /// The user's browser, if the login is at a page.
+    pub browser: Browser,
     /// What the app tells the user besides. May be empty.
     pub text: SmolStr,
     /// Whether `remote` is protected by a signature or TLS. If not, it cannot replace the passcode.
@@ -146,6 +149,7 @@ impl Request {
             relayed: Relayed::default(),
             challenge: None,
             remote: SmolStr::default(),
+            browser: Browser::default(),
             text: SmolStr::default(),
             is_remote_signed: false,
             is_signed: false,

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::body::{Body, Bytes, to_bytes};
+use axum::http::header::USER_AGENT;
 use axum::http::{Request, Response};
 use data_encoding::HEXLOWER;
 use futures::future::BoxFuture;
@@ -50,7 +51,8 @@ impl Transport for VisitorTransport<'_> {
     type Error = PageError;
 
     async fn send(&self, mut request: Request<Bytes>) -> Result<Response<Bytes>, PageError> {
-        let Visitor { site, calls, from, .. } = self.0;
+        let Visitor { site, calls, from, user_agent, .. } = self.0;
+        request.headers_mut().extend(user_agent.clone().map(|agent| (USER_AGENT, agent)));
         request.headers_mut().insert(PAGE, calls.id()?);
         if site.profile.shows_last_state() {
             request.headers_mut().insert(LAST_STATE, LAST_STATE_ALLOWED);

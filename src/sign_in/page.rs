@@ -9,7 +9,7 @@ use axum::http::{HeaderValue, StatusCode};
 use axum::response::{Html, IntoResponse, Response};
 use chrono::{DateTime, Local};
 use tokio::time::timeout;
-use watchword_api::{AccountView, PortalView, ShowPortal};
+use watchword_api::{AccountView, BrowserView, PortalView, ShowPortal};
 use watchword_base::{clock, output};
 
 use crate::error_page::PageError;
@@ -96,6 +96,11 @@ impl Page {
     pub fn time(&self, rfc3339: &str) -> String {
         let time = DateTime::parse_from_rfc3339(rfc3339).map(|time| time.with_timezone(&Local));
         time.map_or_else(|_| rfc3339.to_owned(), |time| time.format("%Y-%m-%d %H:%M").to_string())
+    }
+
+    /// A browser with its system, such as "Firefox on Windows".
+    pub fn browser(&self, browser: &BrowserView) -> String {
+        browser.joined_by(&self.say("on"))
     }
 
     /// Seconds until a moment, by the nodes' clock. That of this host may be minutes off.

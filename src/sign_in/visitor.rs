@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use axum::extract::FromRequestParts;
-use axum::http::header::{ACCEPT_LANGUAGE, COOKIE, SET_COOKIE};
+use axum::http::header::{ACCEPT_LANGUAGE, COOKIE, SET_COOKIE, USER_AGENT};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue};
 use axum::response::Response;
@@ -56,6 +56,8 @@ pub struct Visitor {
     /// The page of an application from which the visitor has come. It is not checked.
     pub way_back: Option<String>,
     pub(crate) from: Sender,
+    /// What the browser says about itself. The nodes read it.
+    pub(crate) user_agent: Option<HeaderValue>,
     /// The language, if the browser or the person says one that there is.
     pub(crate) translation: Option<&'static Translation>,
     /// Whether htmx has sent the request.
@@ -85,6 +87,7 @@ impl FromRequestParts<Site> for Visitor {
             notice: text_in(headers, NOTICE),
             way_back: text_in(headers, WAY_BACK),
             from: from.unwrap_or(Sender::Behind(Ipv4Addr::LOCALHOST.into())),
+            user_agent: headers.get(USER_AGENT).cloned(),
             translation: match site.profile.fixed_language() {
                 Some(code) => Translation::of(code),
                 None => chosen.or_else(|| accepted(headers)),

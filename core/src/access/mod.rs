@@ -18,6 +18,7 @@ use std::sync::Arc;
 use crate::access::permission::Permission;
 use crate::id::{AccessId, ClientId, UserId};
 use crate::limits::{DECISION_MS, SESSIONS_MAX};
+use crate::login::browser::Browser;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -32,6 +33,8 @@ pub struct Access {
     pub holder: Holder,
     /// For a key, a name for people. For a session, the address from which the person signed in.
     pub label: Arc<str>,
+    /// The browser in which the person signed in.
+    pub browser: Browser,
     /// When it began.
     pub since: Timestamp,
     /// When it ends; `None` for a key without an end.

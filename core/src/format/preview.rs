@@ -75,6 +75,7 @@ mod tests {
                     username: username.into(),
                     user,
                     remote: "192.0.2.1".into(),
+                    browser: Default::default(),
                     verdict: match time {
                         0 => Verdict::Accepted(Acceptance::Bypass),
                         _ => Verdict::Refused(Reason::PasscodeWrong),

@@ -116,6 +116,8 @@ rules! {
         numbers_notices,
         /// Nodes have names and sites, and the leader may take a vote from a node that stays.
         has_sites,
+        /// Logins and sessions name their browser.
+        names_browsers,
     }
 }
 

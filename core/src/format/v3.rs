@@ -13,6 +13,7 @@ use std::sync::Arc;
 use ipnet::IpNet;
 
 use super::layout::{additions, layouts};
+use crate::access::Access;
 use crate::access::permission::Permission;
 use crate::access::receipt::{EarlierKeys, KeptAnswer, Nonce, Receipt};
 use crate::access::revocation::Issuer;
@@ -32,7 +33,8 @@ use crate::command::{
 };
 use crate::directory::{Ldap, Trust};
 use crate::id::{AccessId, ClientId, DeviceId, ObjectId, RequestId, SourceId, UserId};
-use crate::login::attempt::{Acceptance, Reason};
+use crate::login::attempt::{Acceptance, Attempt, Reason};
+use crate::login::browser::{Browser, BrowserName, System};
 use crate::login::burst::{BurstAnswer, Follower};
 use crate::login::open_challenge::{LoginMark, OpenChallenge, SmsDigest};
 use crate::login::redemption::Redemption;
@@ -153,8 +155,15 @@ additions! { V3:
     struct InviteApp {
         #[moved] replaces: Option<DeviceId>,
     }
+    struct Access {
+        browser: Browser,
+    }
+    struct Attempt {
+        browser: Browser,
+    }
     struct LoginClaim {
         follow_up: FollowUp,
+        browser: Browser,
     }
     struct Conclude {
         #[moved] mark: Option<LoginMark>,
@@ -303,6 +312,27 @@ layouts! { V3:
     struct ReplyPolicy {
         rules: Arc<[ReplyRule]>,
         filter: ReplyFilter,
+    }
+    struct Browser {
+        name: Option<BrowserName>,
+        system: Option<System>,
+    }
+    enum BrowserName {
+        0 => Edge,
+        1 => Opera,
+        2 => Samsung,
+        3 => Firefox,
+        4 => Chrome,
+        5 => Safari,
+    }
+    enum System {
+        0 => Windows,
+        1 => IPhone,
+        2 => IPad,
+        3 => Android,
+        4 => ChromeOs,
+        5 => Mac,
+        6 => Linux,
     }
     struct FollowUp {
         new_pin: bool,

@@ -11,6 +11,7 @@ use smol_str::SmolStr;
 use crate::client::{CONSOLE, PORTAL};
 use crate::id::{ClientId, DeviceId, EnrolmentId, RequestId, UserId};
 use crate::limits::DECISION_MS;
+use crate::login::browser::Browser;
 use crate::login::decision_index::Decisions;
 use crate::mutant::Mutant;
 use crate::persistent_map::OrdMap;
@@ -33,6 +34,8 @@ pub struct Attempt {
     /// The user's address, as the client says (Calling-Station-Id), or otherwise the client's
     /// address.
     pub remote: SmolStr,
+    /// The user's browser, if the login was at a page.
+    pub browser: Browser,
     /// The decision.
     pub verdict: Verdict,
     /// Whether a directory's reply is held for it; see [`crate::login::held_reply`].
@@ -522,7 +525,7 @@ impl Attempts {
         let is_theirs = |attempt: &Attempt| attempt.user == Some(user);
         let forget = |block: &mut Arc<Vec<Attempt>>| {
             for attempt in Arc::make_mut(block).iter_mut().filter(|attempt| is_theirs(attempt)) {
-                (attempt.username, attempt.remote) = Default::default();
+                (attempt.username, attempt.remote, attempt.browser) = Default::default();
             }
         };
         let blocks = self.blocks.iter().filter(|(_, block)| block.iter().any(is_theirs));
@@ -545,7 +548,8 @@ impl Attempts {
         for number in from..self.expired {
             let block = self.blocks.get_mut(&(number / BLOCK as u64)).unwrap_or(&mut self.tail);
             if let Some(attempt) = Arc::make_mut(block).get_mut((number % BLOCK as u64) as usize) {
-                (attempt.user, attempt.username, attempt.remote) = Default::default();
+                (attempt.user, attempt.username, attempt.remote, attempt.browser) =
+                    Default::default();
             }
         }
         forget_before(&mut self.explanations, self.expired);
@@ -619,6 +623,7 @@ mod tests {
             username: "alice".into(),
             user: None,
             remote: "".into(),
+            browser: Browser::default(),
             verdict: Verdict::Refused(Reason::UserUnknown),
             has_reply: false,
         }

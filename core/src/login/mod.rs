@@ -1,6 +1,7 @@
 //! What the state keeps about logins: decisions, challenges, failures, and the policy that they follow.
 
 pub mod attempt;
+pub mod browser;
 pub mod burst;
 pub mod challenge;
 pub(crate) mod decision_index;

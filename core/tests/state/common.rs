@@ -274,6 +274,7 @@ pub(crate) fn conclude(request: u64, finding: Finding) -> LoginClaim {
         finding,
         reply: None,
         follow_up: Default::default(),
+        browser: Default::default(),
     }
 }
 

@@ -11,6 +11,7 @@ use watchword_core::command::Change;
 use watchword_core::history::Digest;
 use watchword_core::history::event::BY_USER;
 use watchword_core::id::{RequestId, UserId};
+use watchword_core::login::browser::Browser;
 use watchword_core::node::NodeId;
 use watchword_core::state::State;
 use watchword_core::{Command, Refusal};
@@ -24,6 +25,7 @@ use crate::{Admin, AdminError, Precondition, find_user};
 pub struct ActorContext {
     pub(crate) actor: Actor,
     pub(crate) from: SmolStr,
+    pub(crate) browser: Browser,
     /// A digest of the request and its idempotency key, until [`Admin::call`] has looked it up.
     key: Option<RequestId>,
     /// From then on: what the ids of its changes follow from.
@@ -81,6 +83,7 @@ impl ActorContext {
         Self {
             actor,
             from: from.into(),
+            browser: Browser::default(),
             key: request,
             request: None,
             receipt: None,
@@ -89,6 +92,12 @@ impl ActorContext {
             drawn: Arc::default(),
             precondition: Precondition::default(),
         }
+    }
+
+    /// The same request, from this browser.
+    #[must_use]
+    pub fn in_browser(self, browser: Browser) -> Self {
+        Self { browser, ..self }
     }
 
     /// The request that somebody has made with `key`, to do `what`.

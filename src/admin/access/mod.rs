@@ -176,7 +176,7 @@ impl Handler<api::CreateSession> for Admin {
         let username = sign_in.username.as_str().into();
         let client = if sign_in.portal { PORTAL } else { CONSOLE };
         let (asker, remote, text) = (Asker::Client(client), from.into(), SmolStr::default());
-        let login = ApiLogin { asker, id, username, remote, text };
+        let login = ApiLogin { asker, id, username, remote, browser: self.context.browser, text };
         let [password, passcode] =
             [sign_in.password, sign_in.passcode].map(|typed| typed.map(Zeroizing::new));
         let input = (LoginInput { password, passcode, ..LoginInput::default() }, sign_in.passkey);
@@ -415,6 +415,7 @@ fn session_view(state: &State, id: AccessId, session: &Access) -> Option<Session
         id: id.to_string(),
         username: state.own_name(user).to_string(),
         from: session.label.to_string(),
+        browser: api::BrowserView::of(session.browser),
         since: rfc3339(session.since),
         expires: session.until.map(rfc3339).unwrap_or_default(),
     })

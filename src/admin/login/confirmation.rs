@@ -33,6 +33,7 @@ impl Handler<api::RequestConfirmation> for Admin {
             id: RequestId(self.draw()?),
             username: spec.username.as_str().into(),
             remote: sender::reported(&spec.remote).into(),
+            browser: Default::default(),
             text: checked_text(&spec.text)?,
         };
         let standing = self.logins.begin_api_login(&event, LoginInput::default()).await?;
@@ -88,6 +89,7 @@ impl Handler<api::VerifyCaller> for Admin {
             id: RequestId(self.draw()?),
             username: state.own_name(user).to_string().into(),
             remote: Default::default(),
+            browser: Default::default(),
             text: checked_text(&format!("Are you speaking to {asker} of the help desk?"))?,
         };
         Ok(self.shown_event(&self.logins.begin_api_login(&event, LoginInput::default()).await?))

@@ -75,6 +75,7 @@ impl Handler<api::Authenticate> for Admin {
             id: RequestId(self.draw()?),
             username: spec.username.as_str().into(),
             remote: sender::reported(&spec.remote).into(),
+            browser: Default::default(),
             text: checked_text(&spec.text)?,
         };
         let typed = LoginInput {
@@ -130,8 +131,8 @@ impl Handler<api::AnswerAuthentication> for Admin {
             self.cluster.look(covers)?;
         }
         let request = RequestId(self.draw()?);
-        let (username, remote, text) = Default::default();
-        let login = ApiLogin { asker, id: request, username, remote, text };
+        let (username, remote, browser, text) = Default::default();
+        let login = ApiLogin { asker, id: request, username, remote, browser, text };
         let answer = UserAnswer::Typed(Zeroizing::new(answer.answer));
         self.shown(self.logins.answer_api_login(&login, id, answer).await?, id)
     }

@@ -160,7 +160,7 @@ impl Handler<api::StepUp> for Admin {
         };
         let (asker, id) = (Asker::StepUp(client), RequestId(self.draw()?));
         let (remote, text) = (self.context.from.clone(), Default::default());
-        let login = ApiLogin { asker, id, username, remote, text };
+        let login = ApiLogin { asker, id, username, remote, browser: self.context.browser, text };
         let typed =
             LoginInput { passcode: shown.passcode.map(Zeroizing::new), ..LoginInput::default() };
         let (name, timeout) = (shown.login.as_deref(), timeout(shown.wait_seconds));

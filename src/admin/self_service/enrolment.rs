@@ -250,7 +250,14 @@ impl Admin {
         let number = enrolment.failures.to_be_bytes();
         let request = RequestId(self.keys.short_digest("trial", &[&id.0, &number])?);
         let (asker, remote) = (Asker::Trial(id), self.context.from.clone());
-        Ok(ApiLogin { asker, id: request, username, remote, text: (&*text).into() })
+        Ok(ApiLogin {
+            asker,
+            id: request,
+            username,
+            remote,
+            browser: self.context.browser,
+            text: (&*text).into(),
+        })
     }
 
     /// The state of an enrolment. After a failure, the user decides whether to try again (`again`): a text

@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::BrowserView;
 use crate::ClientType;
 use crate::Records;
 use crate::openapi::schema;
@@ -70,6 +71,9 @@ pub struct AttemptView {
     pub application: String,
     /// The user's address, as the client says.
     pub remote: String,
+    /// The browser, for a sign-in to the portal or the console. Absent if it is not known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub browser: Option<BrowserView>,
     /// Whether the user got in, or has confirmed the event.
     pub accepted: bool,
     /// Whether the login went on with another request, which is an attempt of its own.

@@ -1,6 +1,7 @@
 //! Operations that authenticate somebody.
 
 pub(crate) mod authentication;
+pub(crate) mod browser;
 pub(crate) mod confirmation;
 pub(crate) mod redemption;
 pub(crate) mod session;

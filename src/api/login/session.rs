@@ -6,7 +6,7 @@ use watchword_core::access::permission::Permission;
 
 use crate::operation::operations;
 use crate::wire::{Items, Json, NoContent};
-use crate::{LoginView, Operation, PasskeySignature};
+use crate::{BrowserView, LoginView, Operation, PasskeySignature};
 
 /// How the secret of a session begins.
 pub const SESSION_MARK: &str = "wws";
@@ -106,6 +106,9 @@ pub struct SessionView {
     pub username: String,
     /// The address from which the user has signed in.
     pub from: String,
+    /// The browser. Absent if it is not known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub browser: Option<BrowserView>,
     /// When.
     pub since: String,
     /// When it ends.

@@ -17,6 +17,7 @@ use smol_str::SmolStr;
 use watchword_core::command::{AnswerChallenge, ChallengeReport, Decision, Finding};
 use watchword_core::id::{RequestId, UserId};
 use watchword_core::login::attempt::{Asker, Reason};
+use watchword_core::login::browser::Browser;
 use watchword_core::state::State;
 use watchword_core::{Applied, Command};
 use zeroize::Zeroizing;
@@ -39,6 +40,8 @@ pub struct ApiLogin {
     pub username: SmolStr,
     /// The address from which the user comes, if the program knows it.
     pub remote: SmolStr,
+    /// The user's browser, if the login is at one of the nodes' own pages.
+    pub browser: Browser,
     /// What the app tells the user besides. May be empty.
     pub text: SmolStr,
 }
@@ -46,7 +49,8 @@ pub struct ApiLogin {
 impl ApiLogin {
     /// A login that this node knows already.
     fn known(asker: Asker, id: RequestId, username: SmolStr) -> Self {
-        Self { asker, id, username, remote: SmolStr::default(), text: SmolStr::default() }
+        let (remote, browser, text) = Default::default();
+        Self { asker, id, username, remote, browser, text }
     }
 }
 

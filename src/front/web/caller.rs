@@ -6,7 +6,7 @@
 //! once, at any node.
 
 use axum::extract::{ConnectInfo, Request};
-use axum::http::header::AUTHORIZATION;
+use axum::http::header::{AUTHORIZATION, USER_AGENT};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, StatusCode};
 use data_encoding::BASE64;
@@ -16,6 +16,7 @@ use watchword_base::sender::Sender;
 use watchword_core::access::actor::Actor;
 use watchword_core::history::Digest;
 use watchword_core::id::{RequestId, UserId};
+use watchword_core::login::browser::Browser;
 
 use super::error::{ApiError, ApiResult};
 use super::route::BodyDigest;
@@ -61,15 +62,16 @@ pub(super) async fn authorize(
     operation: &Declaration,
 ) -> ApiResult<Admin> {
     let source = head.extensions.get::<Sender>().map(Sender::to_string).unwrap_or_default();
+    let browser = Browser::of_user_agent(&header(head, &USER_AGENT).unwrap_or_default());
     let admin = freshness::applied(admin, &head.extensions);
     if operation.audience == Audience::Anybody {
         // No user has this id, so nothing is permitted.
         let nobody = ActorContext::new(Actor::User(UserId([0; 16])), &source, None);
-        return Ok(admin.with_context(nobody).for_operation(operation));
+        return Ok(admin.with_context(nobody.in_browser(browser)).for_operation(operation));
     }
     let actor = actor(&admin, head).await?;
     let request = request_id(head, &actor)?;
-    let admin = admin.with_context(ActorContext::new(actor, &source, request));
+    let admin = admin.with_context(ActorContext::new(actor, &source, request).in_browser(browser));
     admin.authorize(operation)?;
     Ok(admin.for_operation(operation))
 }

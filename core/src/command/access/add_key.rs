@@ -73,6 +73,7 @@ impl Apply for AddKey {
             digest: self.digest,
             holder,
             label: self.label.clone(),
+            browser: Default::default(),
             since: at.now,
             until: self.for_ms.map(|ms| at.now.plus_ms(ms)),
             used: None,

@@ -69,6 +69,7 @@ impl Apply for OpenSession {
             digest: self.digest,
             holder,
             label: self.from.chars().take(64).collect::<String>().into(),
+            browser: state.attempts.get(self.attempt).map(|it| it.browser).unwrap_or_default(),
             since: at.now,
             until: Some(at.now.plus_ms(self.for_ms.min(ms_max))),
             used: None,

@@ -11,6 +11,7 @@ use super::follow_up::FollowUp;
 use crate::factor::recovery::RecoveryDigest;
 use crate::id::{DeviceId, DirectoryId, RequestId, UserId};
 use crate::login::attempt::{Asker, Exemption, Reason};
+use crate::login::browser::Browser;
 use crate::login::challenge::ChallengeRef;
 use crate::login::open_challenge::SmsDigest;
 use crate::login::policy;
@@ -34,6 +35,8 @@ pub struct LoginClaim {
     /// Whether the client has signed `remote`. If not, somebody else may have written it, and it
     /// counts for nothing.
     pub is_remote_signed: bool,
+    /// The user's browser, if the login is at a page.
+    pub browser: Browser,
     /// The challenge that the request answers.
     pub challenge: Option<ChallengeRef>,
     /// What the node found.

@@ -135,6 +135,7 @@ fn record(
         username: command.username.clone(),
         user: command.user,
         remote: command.remote.clone(),
+        browser: command.browser,
         verdict,
         has_reply,
     };

@@ -274,6 +274,7 @@ pub(crate) fn view(
         client_kind,
         application,
         remote: escaped(&attempt.remote).into_owned(),
+        browser: api::BrowserView::of(attempt.browser),
         accepted: matches!(attempt.verdict, Verdict::Accepted(_)),
         continued,
         reason: reason_of(attempt),

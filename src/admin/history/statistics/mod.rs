@@ -243,9 +243,18 @@ pub(crate) mod tests {
     pub(crate) fn login(number: u64, hour: u64, asker: Asker, verdict: Verdict) -> Record {
         let (time, request, user) =
             (Timestamp(hour * HOUR_MS), RequestId([0; 16]), Some(UserId([1; 16])));
-        let (username, remote) = Default::default();
-        let attempt =
-            Attempt { time, request, asker, username, user, remote, verdict, has_reply: false };
+        let (username, remote, browser) = Default::default();
+        let attempt = Attempt {
+            time,
+            request,
+            asker,
+            username,
+            user,
+            remote,
+            browser,
+            verdict,
+            has_reply: false,
+        };
         Record::Attempt { number, attempt }
     }
 
