@@ -33,6 +33,8 @@ pub enum Mutant {
     TrustOldName,
     TrustAnyName,
     TrustRenewed,
+    AcceptExpiredPassword,
+    RenewByPasswordAlone,
     OverwriteOthers,
     HearAgain,
     KeepBypass,

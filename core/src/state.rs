@@ -449,7 +449,7 @@ impl State {
             .progress
         {
             LoginProgress::Texted(text) => Some(text),
-            LoginProgress::Shown { .. } | LoginProgress::Unasked | LoginProgress::Over(_) => None,
+            _ => None,
         };
         std::iter::successors(before(id), move |text| before(text.challenge)).take(TEXTS_MAX)
     }

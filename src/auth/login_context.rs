@@ -202,7 +202,7 @@ impl LoginContext<'_> {
         let present = match first {
             FirstProof::Client | FirstProof::Signed => None,
             FirstProof::Password { .. } => self.user.password.as_ref().map(|one| one.revision),
-            FirstProof::Directory { directory, .. } => {
+            FirstProof::Directory { directory, .. } | FirstProof::Expired { directory, .. } => {
                 self.directory(directory).map(|directory| directory.revision)
             }
         };

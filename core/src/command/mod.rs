@@ -91,6 +91,7 @@ mod login {
     pub(super) mod conclude;
     pub(super) mod conclude_all;
     pub(super) mod consequence;
+    pub(super) mod expired_password;
     pub(super) mod follow_up;
     pub(super) mod hold_reply;
     pub(super) mod redeem_login;
@@ -129,6 +130,7 @@ mod user {
     pub(super) mod add_user;
     pub(super) mod block_user;
     pub(super) mod change_names;
+    pub(super) mod change_password;
     pub(super) mod change_user;
     pub(super) mod credentials;
     pub(super) mod delete_user;
@@ -137,6 +139,7 @@ mod user {
     pub(super) mod erase_person;
     pub(super) mod grant_bypass;
     pub(super) mod note_notified;
+    pub(super) mod renew_password;
     pub(super) mod renew_pin;
     pub(super) mod unblock_user;
     pub(super) mod validation;
@@ -269,6 +272,7 @@ commands! {
         user::add_user::AddUser,
         user::block_user::BlockUser,
         user::change_names::ChangeNames,
+        user::change_password::ChangePassword,
         user::change_user::ChangeUser,
         user::delete_user::DeleteUser,
         user::disown_login::DisownLogin,
@@ -310,6 +314,7 @@ commands! {
         sync::sync_people::SyncPeople,
         user::dispute_change::DisputeChange,
         user::note_notified::NoteNotified,
+        user::renew_password::RenewPassword,
         user::renew_pin::RenewPin,
     }
     envelopes {

@@ -160,6 +160,9 @@ pub enum Refusal {
     /// The user or an administrator has set another PIN meanwhile.
     #[error("the PIN was changed meanwhile")]
     PinReplaced,
+    /// The user or an administrator has set another password meanwhile.
+    #[error("the password was changed meanwhile")]
+    PasswordReplaced,
     /// The PIN is too short or too long.
     #[error("a PIN has 4 to 16 digits")]
     PinMalformed,

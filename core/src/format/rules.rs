@@ -85,6 +85,8 @@ rules! {
         limits_notices_by_user,
         /// `apply` checks the PIN that follows a passkey, and names a counter that went back.
         knows_security_keys,
+        /// People can change their passwords: an expired one in the sign-in, a local one in the portal.
+        renews_passwords,
         /// A passkey keeps its transports.
         keeps_transports,
         /// No change and no report of a fraud leaves the cluster without an owner who can sign in.

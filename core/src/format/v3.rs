@@ -4,6 +4,7 @@
 //! variant takes the next free tag. [`super::layout`] explains both macros. A new field is never
 //! `#[moved]`: that marks the fields that format 2 keeps in twins and side tables.
 
+mod password;
 mod sync;
 mod vote;
 
@@ -31,13 +32,15 @@ use crate::command::{
     Refusal, RemoveApp, RemoveScimGroup, RemoveSource, RequestRun, StartChallenge, SweepLeavers,
     SyncPeople, Text, UnlinkUser, UseKey,
 };
+use crate::command::{ChangePassword, NewPassword, RenewPassword};
 use crate::directory::{Ldap, Trust};
-use crate::id::{AccessId, ClientId, DeviceId, ObjectId, RequestId, SourceId, UserId};
+use crate::id::{AccessId, ClientId, DeviceId, DirectoryId, ObjectId, RequestId, SourceId, UserId};
 use crate::login::attempt::{Acceptance, Attempt, Reason};
 use crate::login::browser::{Browser, BrowserName, System};
 use crate::login::burst::{BurstAnswer, Follower};
 use crate::login::open_challenge::{LoginMark, OpenChallenge, SmsDigest};
 use crate::login::redemption::Redemption;
+use crate::login::unfinished::{LoginProgress, PasswordDue};
 use crate::node::{JoinToken, Node, NodeId, VotePolicy};
 use crate::provider::{Gateway, MailOptions, OAuth, OAuthGrant, ProviderFields, WebhookFormat};
 use crate::sealed::{KeyId, Sealed};
@@ -47,7 +50,7 @@ use crate::user::activation::Activation;
 use crate::user::device::{Device, Passkey, PhoneOrigin};
 use crate::user::name_index::FullName;
 use crate::user::notice::{Notice, NoticeKind};
-use crate::user::{Bypass, User};
+use crate::user::{Bypass, Password, User};
 
 additions! { V3:
     struct User {
@@ -58,6 +61,18 @@ additions! { V3:
         #[moved] token: Option<Arc<Device>>,
         issuer: Option<Issuer>,
         origin: Option<PhoneOrigin>,
+    }
+    struct Password {
+        is_temporary: bool,
+    }
+    struct NewPassword {
+        is_temporary: bool,
+    }
+    enum FirstProof {
+        109 => Expired { directory: DirectoryId, revision: u64, is_reset: bool },
+    }
+    enum LoginProgress {
+        109 => PasswordDue(PasswordDue),
     }
     struct Passkey {
         transports: Arc<[Arc<str>]>,
@@ -197,6 +212,7 @@ additions! { V3:
         102 => GroupExists(Arc<str>),
         103 => GroupUnknown,
         104 => LdapClientInvalid(Arc<str>),
+        109 => PasswordReplaced,
         110 => AdfsClientInvalid(Arc<str>),
         111 => RedeemedAlready,
         112 => NotRedeemable,
@@ -247,6 +263,8 @@ additions! { V3:
         93 => PutScimGroup(PutScimGroup),
         94 => RemoveScimGroup(RemoveScimGroup),
         100 => RedeemLogin(RedeemLogin),
+        109 => RenewPassword(RenewPassword),
+        110 => ChangePassword(ChangePassword),
         119 => RemoveApp(RemoveApp),
     }
 }

@@ -67,7 +67,8 @@ pub fn takes_first(policy: Option<&ClientPolicy>, shown: FirstProof, present: Op
             policy.is_none_or(|policy| policy.first_factor == FirstFactor::None)
         }
         FirstProof::Password { revision } => present == Some(revision) && asks(Source::Local),
-        FirstProof::Directory { directory, revision } => {
+        FirstProof::Directory { directory, revision }
+        | FirstProof::Expired { directory, revision, .. } => {
             present == Some(revision) && asks(Source::Directory(directory))
         }
     }

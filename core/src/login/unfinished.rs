@@ -2,13 +2,14 @@
 //!
 //! ```text
 //!   refused, the PIN must be changed ──► a new PIN ─────► decided by the factors shown before
+//!   refused, the password has expired ─► a new password ► decided by the factors shown before
 //!   refused, the user was not reached ─► a passcode ────► decided by that
 //!   declined in the app ───────────────► Enter is typed ► refused for the same reason
 //! ```
 //!
 //! The record then has one final attempt for the login; the earlier ones are steps to it.
 
-use crate::command::FirstProof;
+use crate::command::{FirstProof, Proof};
 use crate::id::{ChallengeId, DeviceId};
 use crate::limits::CHALLENGES_MAX;
 use crate::login::attempt::{Acceptance, Reason};
@@ -45,6 +46,21 @@ pub enum LoginProgress {
     Over(Reason),
     /// The user was texted again, and either text may be the one that arrives.
     Texted(EarlierSms),
+    /// Everything was right, but the password must be changed.
+    PasswordDue(PasswordDue),
+}
+
+/// What a login has shown that waits for a new password.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PasswordDue {
+    /// The password that must be changed.
+    pub first: FirstProof,
+    /// The second factor, or its replacement.
+    pub second: Proof,
+    /// Revision of the PIN that was shown with it.
+    pub pin: Option<u64>,
+    /// The basis on which the login would have been accepted.
+    pub by: Acceptance,
 }
 
 /// Under which id the texts are kept that were sent before the one of the login `id`. The login has an

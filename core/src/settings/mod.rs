@@ -133,6 +133,10 @@ integer_settings! {
         "Wrong passcodes after which a user is locked; 0: never.";
     password_remembered_seconds, "password.remembered_seconds", 0, 300, 3_600,
         "Seconds for which a node caches a correct password, so that it need not hash it again; 0: not at all.";
+    password_length_min, "password.length_min", 8, 10, 64,
+        "Fewest characters of a local password that its user chooses.";
+    password_self_service, "password.self_service", 0, 1, 1,
+        "1 lets people change their local password in the portal, 0 does not.";
     lockout_minutes, "lockout.minutes", 1, 15, 10_080,
         "Minutes until a locked user is unlocked.";
     lockout_reset_minutes, "lockout.reset_minutes", 1, 15, 10_080,

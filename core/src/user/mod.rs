@@ -133,6 +133,8 @@ pub struct Password {
     pub nt_hash: Option<Sealed>,
     /// Log index of the change that set it: proof that a check was made against this password.
     pub revision: u64,
+    /// Whether somebody else has chosen it, and it lets nobody in until the user has chosen another.
+    pub is_temporary: bool,
 }
 
 /// Digits that only the user knows, in case a phone or token is stolen.

@@ -119,7 +119,7 @@ fn a_session_needs_a_login_and_ends_with_its_user() {
 
 /// Alice signs in to the nodes' own pages. Returns the number of the attempt.
 fn sign_in(replica: &mut Replica) -> u64 {
-    let hash = NewPassword { hash: Sealed::new(b"sealed"), nt_hash: None };
+    let hash = NewPassword { is_temporary: false, hash: Sealed::new(b"sealed"), nt_hash: None };
     let change = UserChange { password: Some(Some(hash)), ..UserChange::default() };
     assert_eq!(replica.apply(ChangeUser { user: user_id(1), change }.into()), Applied::Done);
     let password = replica.state.user(user_id(1)).and_then(|user| user.password.clone());

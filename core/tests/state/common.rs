@@ -156,6 +156,7 @@ pub(crate) fn new_user(n: u8, name: &str, devices: Vec<NewDevice>) -> Command {
         name: UserName::canonical(name).expect("a name"),
         profile: Profile::default(),
         password: Some(NewPassword {
+            is_temporary: false,
             hash: Sealed::new(b"sealed hash"),
             nt_hash: Some(Sealed::new(b"sealed nt hash")),
         }),

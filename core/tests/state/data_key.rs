@@ -25,7 +25,11 @@ fn user_under(user: u8, name: &str, n: u8) -> Command {
     let Command::AddUser(mut new) = new_user(user, name, vec![device_under(user, n)]) else {
         panic!("a user")
     };
-    new.password = Some(NewPassword { hash: sealed_under(n), nt_hash: Some(sealed_under(n)) });
+    new.password = Some(NewPassword {
+        is_temporary: false,
+        hash: sealed_under(n),
+        nt_hash: Some(sealed_under(n)),
+    });
     Command::AddUser(new)
 }
 
@@ -160,7 +164,8 @@ fn nothing_enters_that_is_sealed_under_another_key() {
     }
     let mut replica = rotating();
     refuses(&mut replica, change(1), Refusal::DataKeyReplaced);
-    let password = NewPassword { hash: sealed_under(2), nt_hash: Some(sealed_under(1)) };
+    let password =
+        NewPassword { is_temporary: false, hash: sealed_under(2), nt_hash: Some(sealed_under(1)) };
     let half = UserChange { password: Some(Some(password)), ..UserChange::default() };
     let half = ChangeUser { user: user_id(1), change: half }.into();
     refuses(&mut replica, half, Refusal::DataKeyReplaced);

@@ -246,7 +246,8 @@ fn change(column: &str, login: &mut Login) {
             vec![change(renamed), new_user(2, name, Vec::new())]
         }
         "password changed" => {
-            let password = NewPassword { hash: Sealed::new(b"another"), nt_hash: None };
+            let password =
+                NewPassword { is_temporary: false, hash: Sealed::new(b"another"), nt_hash: None };
             let password = UserChange { password: Some(Some(password)), ..UserChange::default() };
             vec![change(password), EditDirectory(put_target(1, "corp")).into()]
         }

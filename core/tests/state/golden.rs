@@ -115,6 +115,7 @@ fn commands() -> Vec<(&'static str, Command)> {
                     language: Some(Some(Language::GERMAN)),
                     enabled: Some(true),
                     password: Some(Some(NewPassword {
+                        is_temporary: false,
                         hash: Sealed::new(b"sealed"),
                         nt_hash: Some(Sealed::new(b"sealed")),
                     })),

@@ -110,7 +110,7 @@ fn command() -> impl Strategy<Value = Command> {
         1 => (small(), any::<bool>()).prop_map(|(user, some)| ChangeUser { user: user_id(user),
             change: UserChange {
                 password: Some(some.then(|| NewPassword {
-                    hash: Sealed::new(b"hash"),
+                    is_temporary: false, hash: Sealed::new(b"hash"),
                     nt_hash: Some(Sealed::new(b"nt hash")),
                 })),
                 forget_nt_hash: !some,

@@ -230,6 +230,7 @@ impl Admin {
         Ok(NewPassword {
             hash: self.keys.seal(Owner::UserPassword(id), hash)?,
             nt_hash: nt_hash.map(seal_nt).transpose()?,
+            is_temporary: false,
         })
     }
 

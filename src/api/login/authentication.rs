@@ -91,7 +91,8 @@ pub struct LoginView {
     pub id: Option<String>,
     /// What the user of an open login must do: approve it in the `app`, in a `call` or by a `reply`
     /// to a text; or type a `text` that was sent, a `passcode`, a new `pin` or the answer to a
-    /// `question`. After a passkey, a sign-in may ask for the present PIN: `passkey_pin`.
+    /// `question`. After a passkey, a sign-in may ask for the present PIN: `passkey_pin`. And it
+    /// may ask for a new `password`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub asks: Option<LoginStep>,
     /// Whether the user types the answer into the program.
@@ -153,6 +154,8 @@ state_words! {
         Enrol = "enrol",
         /// Only the help desk can help.
         HelpDesk = "help_desk",
+        /// The password is right, but the user must change it somewhere else.
+        ChangePassword = "change_password",
     }
 
     /// What the user of an open login must do.
@@ -173,6 +176,8 @@ state_words! {
         Pin = "pin",
         /// Answer a question.
         Question = "question",
+        /// Choose a new password, in place of one that has expired.
+        Password = "password",
     }
 }
 

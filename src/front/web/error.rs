@@ -208,6 +208,7 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::NodeAdmittedOtherwise(_)
         | Refusal::ChallengeOpen
         | Refusal::PinReplaced
+        | Refusal::PasswordReplaced
         | Refusal::OnePerson { .. }
         | Refusal::NameShared { .. }
         | Refusal::NameNeeded(_)

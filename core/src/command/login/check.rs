@@ -7,6 +7,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use super::expired_password::{device_shown_before, refuse_expired};
 use super::verdict::Stale;
 use crate::client::{ClientPolicy, PORTAL, SecondFactor, Source};
 use crate::command::{Finding, FirstProof, LoginClaim, Moment, Proof};
@@ -18,7 +19,7 @@ use crate::login::challenge::ChallengeRef;
 use crate::login::open_challenge::ChallengeMethod;
 use crate::login::policy;
 use crate::login::recent_accepts::AcceptedLogin;
-use crate::login::unfinished::LoginProgress;
+use crate::login::unfinished::{LoginProgress, PasswordDue};
 use crate::mutant::Mutant;
 use crate::state::State;
 use crate::user::Pin;
@@ -28,15 +29,16 @@ use crate::user::name::{NameError, UserName};
 /// The verdict on a finding, and what else follows from it.
 pub(super) struct Ruling {
     pub(super) verdict: Verdict,
-    /// The factors that the login has shown, if it is refused only because its PIN has expired.
-    pub(super) shown: Option<(FirstProof, Acceptance)>,
+    /// The factors that the login has shown, if it is refused only because its PIN or password has
+    /// expired, and may go on.
+    pub(super) progress: Option<LoginProgress>,
     /// Number of the earlier attempt that accepted the same login.
     pub(super) again: Option<u64>,
 }
 
 impl From<Verdict> for Ruling {
     fn from(verdict: Verdict) -> Self {
-        Self { verdict, shown: None, again: None }
+        Self { verdict, progress: None, again: None }
     }
 }
 
@@ -69,13 +71,17 @@ pub(super) fn decide(
                 Verdict::Accepted(accepted) => accepted,
                 refused @ Verdict::Refused(_) => return Ok(refused.into()),
             };
+            let shown = PasswordDue { first, second, pin, by: accepted };
+            if let Some(refused) = refuse_expired(state, command, shown) {
+                return Ok(refused);
+            }
             let has_expired = pin.is_some()
                 && pin_of(state, command)
                     .is_some_and(|pin| pin.has_expired(at.now, &state.settings));
             Ok(match has_expired {
                 true => Ruling {
                     verdict: Verdict::Refused(Reason::PinExpired),
-                    shown: Some((first, accepted)),
+                    progress: Some(LoginProgress::Shown { first, second: accepted }),
                     again: None,
                 },
                 false => Verdict::Accepted(accepted).into(),
@@ -167,7 +173,7 @@ pub(in crate::command) fn shown_before(
 ) -> Option<(FirstProof, Acceptance)> {
     match state.unfinished.get(challenge).filter(|login| login.attempt == attempt)?.progress {
         LoginProgress::Shown { first, second } => Some((first, second)),
-        LoginProgress::Unasked | LoginProgress::Over(_) | LoginProgress::Texted(_) => None,
+        _ => None,
     }
 }
 
@@ -184,7 +190,10 @@ fn check_name(
     let is_signed = match first {
         FirstProof::Client => command.is_remote_signed,
         // The client has signed the name, or the password belongs to it.
-        FirstProof::Signed | FirstProof::Password { .. } | FirstProof::Directory { .. } => true,
+        FirstProof::Signed
+        | FirstProof::Password { .. }
+        | FirstProof::Directory { .. }
+        | FirstProof::Expired { .. } => true,
     };
     // A test in the console lets nobody in.
     let trusts = !state.rules().distrusts_unsigned_names
@@ -384,7 +393,7 @@ pub(super) fn check_first(
 ) -> Result<(), Stale> {
     let (present, is_trusted) = match first {
         FirstProof::Client | FirstProof::Signed => (None, false),
-        FirstProof::Directory { directory, .. } => {
+        FirstProof::Directory { directory, .. } | FirstProof::Expired { directory, .. } => {
             let directory = state.directory(directory).ok_or(Stale)?;
             (Some(directory.revision), Mutant::TrustOldDirectory.is_active())
         }
@@ -438,6 +447,10 @@ fn check_second(
     second: Proof,
 ) -> Result<Verdict, Stale> {
     let refused = |reason| Ok(Verdict::Refused(reason));
+    if let Some(by) = device_shown_before(state, command, second) {
+        let device = owned(state, command, policy, state.shown_by(by));
+        return Ok(device.map_or_else(Verdict::Refused, |_| Verdict::Accepted(by)));
+    }
     match second {
         Proof::UnknownUser => {
             let passes = policy.is_some_and(|policy| !policy.require_user_match);

@@ -113,6 +113,15 @@ pub enum FirstProof {
     },
     /// As `Client`, but in a request that the client has signed.
     Signed,
+    /// A directory has found the password right, but it must be changed. That lets nobody in.
+    Expired {
+        /// The directory.
+        directory: DirectoryId,
+        /// Its revision when it was asked.
+        revision: u64,
+        /// Whether an administrator has set the password. If not, it is too old.
+        is_reset: bool,
+    },
 }
 
 impl FirstProof {

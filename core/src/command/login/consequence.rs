@@ -43,9 +43,16 @@ pub(super) fn settle(state: &mut State, at: Moment, command: &LoginClaim, verdic
     }
     let was_asked = command.challenge.is_some_and(|challenge| use_question(state, at, challenge));
     let Some(user) = command.user else { return };
+    // A login that asks for a new password uses up a device's proof at once. An invitation stays
+    // until the login is accepted: a newcomer who gives up halfway has nothing else.
+    let is_invited =
+        matches!(command.finding, Finding::Proven { second: Proof::Invited { .. }, .. });
+    let is_unused = is_invited || !matches!(progress, Some(LoginProgress::PasswordDue(_)));
     match verdict {
         Verdict::Accepted(accepted) => {
-            use_up(state, at, command.finding);
+            if is_unused {
+                use_up(state, at, command.finding);
+            }
             // A login that goes on with a new PIN has shown its device before.
             let shown = match progress {
                 Some(LoginProgress::Shown { second, .. }) if accepted.device().is_none() => second,
@@ -102,7 +109,12 @@ pub(super) fn settle(state: &mut State, at: Moment, command: &LoginClaim, verdic
             count_failure(state, at, user);
         }
         // The login continues with a new PIN. The same passcode must not work again.
-        Verdict::Refused(Reason::PinExpired) => use_up(state, at, command.finding),
+        Verdict::Refused(Reason::PinExpired) if is_unused => use_up(state, at, command.finding),
+        Verdict::Refused(Reason::PasswordExpired | Reason::PasswordMustChange)
+            if is_unused && !is_invited =>
+        {
+            use_up(state, at, command.finding);
+        }
         // No other refusal is about a guess.
         Verdict::Refused(_) => {}
     }

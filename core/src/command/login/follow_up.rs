@@ -35,6 +35,9 @@ pub(super) fn await_follow_up(
     let Verdict::Refused(reason) = verdict else { return };
     let is_followed_up = match reason {
         Reason::PinExpired => claim.follow_up.new_pin,
+        Reason::PasswordExpired | Reason::PasswordMustChange => {
+            state.password_due_after(attempt).is_some()
+        }
         // The failure may have locked the user, who is then asked nothing.
         reason if reason.is_unreached() && claim.follow_up.passcode => {
             let user = claim.user.and_then(|user| state.user(user));

@@ -23,7 +23,7 @@ use crate::state::State;
 /// The node has examined the request against something that has changed since.
 pub(super) struct Stale;
 
-pub(super) fn conclude(state: &mut State, at: Moment, command: &LoginClaim) -> Applied {
+pub(in crate::command) fn conclude(state: &mut State, at: Moment, command: &LoginClaim) -> Applied {
     conclude_after(state, at, command, None)
 }
 
@@ -169,11 +169,11 @@ fn link(state: &mut State, at: Moment, command: &LoginClaim, ruling: Ruling, att
         state.note_step(login.attempt);
         texted = match login.progress {
             LoginProgress::Texted(text) => Some(texts_of(text.challenge)),
-            LoginProgress::Shown { .. } | LoginProgress::Unasked | LoginProgress::Over(_) => None,
+            _ => None,
         };
     }
-    let progress = match (ruling.verdict, ruling.shown) {
-        (_, Some((first, second))) => LoginProgress::Shown { first, second },
+    let progress = match (ruling.verdict, ruling.progress) {
+        (_, Some(progress)) => progress,
         (Verdict::Refused(reason), None) if reason.is_unreached() => LoginProgress::Unasked,
         _ => return,
     };

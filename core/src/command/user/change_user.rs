@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::credentials::next_pin;
+use super::credentials::{next_pin, set_password};
 use super::validation::{check_name, checked_profile};
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
@@ -58,11 +58,7 @@ impl Apply for ChangeUser {
         next.enabled = change.enabled.unwrap_or(next.enabled);
         match (&change.password, &mut next.password) {
             (Some(password), _) => {
-                next.password = password.as_ref().map(|password| password.set(at));
-                next.password_lockout.clear();
-                if let Some(pin) = &mut next.pin {
-                    pin.renewable_from = state.attempts.next();
-                }
+                set_password(&mut next, password.as_ref(), at, state.attempts.next());
             }
             (None, Some(password)) if change.forget_nt_hash && password.nt_hash.is_some() => {
                 password.nt_hash = None;

@@ -13,12 +13,14 @@ pub struct NewPassword {
     /// Its NT hash, sealed for the user's id, if the user may log in by MS-CHAPv2. An administrator
     /// who sets another password must ask for this again.
     pub nt_hash: Option<Sealed>,
+    /// Whether the user must choose another at the next sign-in.
+    pub is_temporary: bool,
 }
 
 impl NewPassword {
     /// A password that does not work for MS-CHAPv2.
     pub fn new(hash: Sealed) -> Self {
-        Self { hash, nt_hash: None }
+        Self { hash, nt_hash: None, is_temporary: false }
     }
 
     /// Its sealed hashes.
@@ -28,8 +30,22 @@ impl NewPassword {
 
     /// The record of this password when it is set at `at`.
     pub(super) fn set(&self, at: Moment) -> Password {
-        let Self { hash, nt_hash } = self.clone();
-        Password { hash, nt_hash, revision: at.index }
+        let Self { hash, nt_hash, is_temporary } = self.clone();
+        Password { hash, nt_hash, revision: at.index, is_temporary }
+    }
+}
+
+/// Gives `user` a `new` password, or none. Attempts before `next_attempt` relied on the earlier one.
+pub(super) fn set_password(
+    user: &mut User,
+    new: Option<&NewPassword>,
+    at: Moment,
+    next_attempt: u64,
+) {
+    user.password = new.map(|password| password.set(at));
+    user.password_lockout.clear();
+    if let Some(pin) = &mut user.pin {
+        pin.renewable_from = next_attempt;
     }
 }
 

@@ -201,7 +201,8 @@ fn a_passcode_neither_opens_a_burst_nor_gains_from_one() {
 
 #[test]
 fn a_follower_is_checked_like_any_login() {
-    let password = NewPassword { hash: Sealed::new(b"another"), nt_hash: None };
+    let password =
+        NewPassword { is_temporary: false, hash: Sealed::new(b"another"), nt_hash: None };
     let name = UserName::canonical("bob").ok();
     let changes: [(Command, Reason); 5] = [
         (

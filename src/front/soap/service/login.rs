@@ -179,7 +179,7 @@ fn next_step(
         Some(LoginStep::App | LoginStep::Call | LoginStep::Reply) => return Ok(None),
         Some(LoginStep::Text | LoginStep::Passcode) => "a passcode",
         Some(LoginStep::Pin) => return Err(nothing_can_be_typed("a new PIN")),
-        Some(LoginStep::PasskeyPin | LoginStep::Question) | None => {
+        Some(LoginStep::PasskeyPin | LoginStep::Question | LoginStep::Password) | None => {
             return Err(nothing_can_be_typed("an answer"));
         }
     };
