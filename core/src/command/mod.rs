@@ -65,6 +65,7 @@ mod device {
     pub(super) mod new_device;
     pub(super) mod ownership;
     pub(super) mod remove_app;
+    pub(super) mod rename_device;
     pub(super) mod replace_codes;
     pub(super) mod resync_device;
     pub(super) mod revoke_device;
@@ -249,6 +250,7 @@ commands! {
         device::export_devices::ExportDevices,
         device::invite_app::InviteApp,
         device::lose_device::LoseDevice,
+        device::rename_device::RenameDevice,
         device::replace_codes::ReplaceCodes,
         device::resync_device::ResyncDevice,
         device::revoke_device::RevokeDevice,

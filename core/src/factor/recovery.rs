@@ -1,6 +1,6 @@
 //! Recovery codes: a sheet of paper for when everything else is lost. Each code works once.
 //!
-//! A code has 80 random bits, so its plain digest gives nothing away, and stays valid when the data
+//! A code has 74 random bits, so its plain digest gives nothing away, and stays valid when the data
 //! key is replaced.
 
 use sha2::{Digest, Sha256};
@@ -13,6 +13,18 @@ pub type RecoveryDigest = [u8; 32];
 
 /// Letters and digits of a code, in base32 (RFC 4648 section 6).
 pub const CODE_LETTERS: usize = 16;
+
+/// What new codes are made of: base32 without the letters that look like digits on paper. Every
+/// release takes such codes, and codes with the other letters still work.
+const LEGIBLE: &[u8] = b"ACDEFHJKLMNPRTUVWXY234567";
+
+/// The letters of a new code, from random bytes.
+pub fn new_code(random: [u8; 16]) -> String {
+    let base = LEGIBLE.len() as u128;
+    let rests = std::iter::successors(Some(u128::from_be_bytes(random)), |rest| Some(rest / base));
+    let letters = rests.filter_map(|rest| LEGIBLE.get(usize::try_from(rest % base).ok()?));
+    letters.take(CODE_LETTERS).map(|letter| char::from(*letter)).collect()
+}
 
 /// A code that a user has typed, without its spaces and hyphens, and in one case.
 #[derive(Clone, PartialEq, Eq)]
@@ -47,6 +59,15 @@ impl std::fmt::Debug for RecoveryCode {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_new_code_has_no_letter_that_looks_like_a_digit() {
+        let codes: Vec<_> = (0..=u8::MAX).map(|byte| new_code([byte; 16])).collect();
+        assert!(codes.iter().all(|code| RecoveryCode::parse(code).is_some()));
+        let letters: std::collections::BTreeSet<_> = codes.concat().chars().collect();
+        assert_eq!(letters.len(), LEGIBLE.len());
+        assert!("BGIOQSZ018".chars().all(|letter| !letters.contains(&letter)));
+    }
 
     #[test]
     fn spelling_of_a_code_does_not_matter() {

@@ -29,8 +29,8 @@ use crate::command::{
     Conclude, Countable, CreateToken, EditSource, EndRun, Finding, FirstProof, FollowUp, InviteApp,
     InvitePeople, KeepAnswer, LearnClient, LoginClaim, LoginOrigin, NodeChange, NoteInvited,
     OpenRequest, PutClient, PutScimGroup, RadiusFields, RecordDigest, RecordVersion, RedeemLogin,
-    Refusal, RemoveApp, RemoveScimGroup, RemoveSource, RequestRun, StartChallenge, SweepLeavers,
-    SyncPeople, Text, UnlinkUser, UseKey,
+    Refusal, RemoveApp, RemoveScimGroup, RemoveSource, RenameDevice, RequestRun, StartChallenge,
+    SweepLeavers, SyncPeople, Text, UnlinkUser, UseKey,
 };
 use crate::command::{ChangePassword, NewPassword, RenewPassword};
 use crate::directory::{Ldap, Trust};
@@ -266,6 +266,7 @@ additions! { V3:
         109 => RenewPassword(RenewPassword),
         110 => ChangePassword(ChangePassword),
         119 => RemoveApp(RemoveApp),
+        129 => RenameDevice(RenameDevice),
     }
 }
 
@@ -378,6 +379,10 @@ layouts! { V3:
         client: ClientId,
         user: Option<UserId>,
         redemption: Redemption,
+    }
+    struct RenameDevice {
+        device: DeviceId,
+        label: Arc<str>,
     }
     struct Redemption {
         attempt: u64,
