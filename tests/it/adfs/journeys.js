@@ -218,17 +218,17 @@ const journeys = {
     assert.strictEqual((await me.read('#watchword a, #watchword [type=submit]')).length, 1);
     await me.press('Set it up now');
     await steps.signIn(me, newcomer);
-    await steps.choose(me, 'An authenticator app');
+    await steps.choose(me, 'Authenticator app');
     await me.see('Code');
     const key = await me.page.$eval('[name=key]', (field) => field.value);
     // The next step is left for the sign-in.
     const step = Math.floor(Date.now() / 30_000);
     await me.page.type('[name=answer]', `${passcode(key, step)}\n`);
-    await me.see('They let you in when your phone is gone');
+    await me.see('Use a recovery code to sign in');
     await me.press('Not now');
     await me.see('You are ready to sign in');
     await look(me, 'portal');
-    await me.press('Back to your sign-in');
+    await me.press('Back to sign-in');
     await me.see('Enter your code');
     await enter(me, passcode(key, step + 1));
     await me.see(signedIn(`${newcomer.name}@example.org`));
@@ -237,12 +237,12 @@ const journeys = {
     const elsewhere = 'https://localhost:1/adfs/ls/';
     await me.open(`${portal}enrol?back=${encodeURIComponent(elsewhere)}`);
     await steps.home(me);
-    assert.doesNotMatch(await me.text(), /Back to your sign-in/);
+    assert.doesNotMatch(await me.text(), /Back to sign-in/);
     const value = Buffer.from(elsewhere).toString('base64url');
     await me.page.browserContext().setCookie({ name: 'watchword-back', value, domain: 'localhost', path: '/MultiFactorAuth' });
     await me.open(portal);
     await steps.home(me);
-    assert.doesNotMatch(await me.text(), /Back to your sign-in/);
+    assert.doesNotMatch(await me.text(), /Back to sign-in/);
   },
 
   async 'four languages, and others'(scene) {

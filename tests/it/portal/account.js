@@ -6,15 +6,15 @@ module.exports = {
   async 'security questions'(scene) {
     const { me } = scene;
     await me.press('Security questions');
-    await me.see('Write questions');
+    await me.see('Choose questions');
     await me.type('Your answer 1', 'the lake');
-    await me.press('Keep these');
-    await me.see('Answer more questions');
+    await me.press('Save questions');
+    await me.see('Answer at least 2 questions');
     await me.look('questions');
     await me.type('Question 2', 'Where is the boat?');
     await me.type('Your answer 2', 'the harbour');
-    await me.press('Keep these');
-    await me.see('It is changed');
+    await me.press('Save questions');
+    await me.see('Your changes have been saved');
     await signInAgain(scene);
     await useAnotherWay(me, 'By my questions');
     const answers = new Map([['What was your first concert?', 'the lake'], ['Where is the boat?', 'the harbour']]);
@@ -30,11 +30,11 @@ module.exports = {
   async bypass(scene) {
     const { me } = scene;
     await me.press('I left my phone at home');
-    await me.see('Your next sign-in needs only your password');
+    await me.see('For the next few minutes');
     await me.look('bypass');
     await me.type('Minutes', '20');
-    await me.press('Allow it once');
-    await me.see('Your next sign-in needs only the password, until');
+    await me.press('Allow once');
+    await me.see('You can sign in once with only your password until');
     await me.look('bypass-granted');
     await signInAgain(scene);
     await home(me);
@@ -63,14 +63,14 @@ module.exports = {
 
   async PIN({ me }) {
     await me.type('New PIN', '1234');
-    await me.type('The same once more', '4321');
-    await me.press('Keep this PIN');
-    await me.see('two different PINs');
+    await me.type('Confirm new PIN', '4321');
+    await me.press('Save PIN');
+    await me.see('The PINs do not match');
     await me.look('pin');
     await me.type('New PIN', '4711');
-    await me.type('The same once more', '4711');
-    await me.press('Keep this PIN');
-    await me.see('It is changed');
+    await me.type('Confirm new PIN', '4711');
+    await me.press('Save PIN');
+    await me.see('Your changes have been saved');
   },
 
   async 'two tabs and the back button'({ me, company }) {
@@ -80,12 +80,12 @@ module.exports = {
     const other = await me.tab();
     await other.open(me.page.url());
     await other.press('Sign out');
-    await other.see('Here you look after');
+    await other.see('Manage your sign-in methods');
     // The tab that was left open says what is next, and the browser's way back shows nothing of the account.
     await me.open(`${company.url}/MultiFactorAuth/pin`);
-    await me.see('You are not signed in any more');
+    await me.see('You have been signed out');
     await other.page.goBack();
-    await other.see('Here you look after');
+    await other.see('Manage your sign-in methods');
     await other.page.close();
   },
 
@@ -107,10 +107,10 @@ module.exports = {
   async 'a provider that fails'({ me, company }) {
     company.run('provider', 'remove', 'texts');
     company.run('provider', 'add', 'http', 'texts', '--url', 'http://127.0.0.1:1/', '--json', '{"to": "{to}", "text": "{text}"}');
-    await add(me, 'A mobile phone that gets texts');
-    await me.see('Which number is it?');
-    await me.type('Telephone number', '0044 20 7946 0200');
-    await me.press('Text me now');
+    await add(me, 'Text message');
+    await me.see('Enter your phone number');
+    await me.type('Phone number', '0044 20 7946 0200');
+    await me.press('Send code');
     await me.see('We could not reach your phone');
     await me.look('no-text');
     await me.press('Watchword');
@@ -119,21 +119,21 @@ module.exports = {
 
   async language({ me }) {
     await me.press('Language');
-    await me.see('For these pages');
+    await me.see('Choose the language');
     await me.look('language');
     await me.press('Deutsch');
     await me.press('Continue');
     await me.see('Methode hinzufügen');
     await me.look('german');
     await me.press('Sprache');
-    await me.see('Für diese Seiten');
+    await me.see('Wählen Sie die Sprache');
     await me.press('English');
     await me.press('Weiter');
-    await me.see('It is changed');
+    await me.see('Your changes have been saved');
   },
 
   async fraud({ me, company }) {
-    await me.press('All');
+    await me.press('View all');
     await me.see('Wrong password');
     await me.look('sign-ins');
     await me.press('This was not me');
@@ -161,7 +161,7 @@ module.exports = {
     await signIn(owner, company.newcomer);
     await owner.see('is wrong, or you cannot sign in');
     await me.open(company.url);
-    await me.see('Here you look after');
+    await me.see('Manage your sign-in methods');
   },
 
   async 'a search of the host'({ company }) {

@@ -96,8 +96,8 @@ fn a_browser_gets_a_page_whatever_address_it_asks_for() {
     let accept = "Accept: text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
     let long = format!("username={}", "x".repeat(20_000));
     for (path, more, status, expected) in [
-        ("/multifactorauth", &[][..], 200, "Here you look after"),
-        ("/MULTIFACTORAUTH/?done=ended", &[], 200, "You are not signed in any more"),
+        ("/multifactorauth", &[][..], 200, "Manage your sign-in methods"),
+        ("/MULTIFACTORAUTH/?done=ended", &[], 200, "You have been signed out"),
         ("/Admin", &[], 200, "This is the console"),
         ("/multifactorauthmobile", &[], 200, "app.js"),
         ("/owa", &[], 404, "There is no such page"),
@@ -128,10 +128,10 @@ fn what_goes_wrong_ends_on_a_page_that_says_so() {
         ("nowhere", &[][..], "There is no such page"),
         ("methods/..%2fsessions", &[], "There is no such page"),
         ("sign-ins/first", &[], "There is no such page"),
-        ("sign-in", &[], "Here you look after"),
+        ("sign-in", &[], "Manage your sign-in methods"),
         ("sign-in", &["--data", "username=jo"], "The form did not arrive whole"),
         ("sign-in/next", &[], "it took too long"),
-        ("pin", &[], "You are not signed in any more"),
+        ("pin", &[], "You have been signed out"),
         ("not-me/7-00", &["--data", ""], "This link has ended"),
     ] {
         let page = open(path, more);
@@ -145,7 +145,7 @@ fn what_goes_wrong_ends_on_a_page_that_says_so() {
     let is_shown = |kind| page.contains(&format!("value=\"{kind}\""));
     assert_eq!(["authenticator", "text", "token"].map(is_shown), [true, false, false], "{page}");
     node.cli(&["settings", "set", "portal.offers", "none"]).done();
-    assert!(sign_in().contains("Your help desk sets up new methods"));
+    assert!(sign_in().contains("Contact your help desk to add"));
     node.cli(&["settings", "set", "portal.open", "0"]).done();
-    assert!(sign_in().contains("These pages are closed"));
+    assert!(sign_in().contains("This site is not available"));
 }

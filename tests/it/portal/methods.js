@@ -3,7 +3,7 @@ const assert = require('assert/strict');
 const { passcode } = require('./passcode.js');
 const { add, approve, byCall, byText, choose, connect, home, signIn, signInAgain, useAnotherWay } = require('./steps.js');
 
-const WORKS = 'It works, and counts from now on';
+const WORKS = 'Your new sign-in method is ready to use';
 /** The key of RFC 4226, appendix D. */
 const TOKEN_KEY = 'GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ';
 
@@ -29,7 +29,7 @@ async function signInByCode(scene, code) {
 module.exports = {
   async 'first sign-in'({ me, company }) {
     await me.open(company.url);
-    await me.see('Here you look after');
+    await me.see('Manage your sign-in methods');
     await me.look('sign-in');
     await signIn(me, { ...company.newcomer, password: 'wrong' });
     await me.see('is wrong');
@@ -41,25 +41,25 @@ module.exports = {
 
   async 'first enrolment'(scene) {
     const { me } = scene;
-    await choose(me, 'A smartphone');
+    await choose(me, 'Smartphone');
     await me.see('Connect your phone');
     await me.look('connect');
     await me.press('I have done it');
     await me.see('Your phone is not connected yet');
     await connect(scene);
     await me.look('recovery-codes');
-    await me.press('Show me my codes');
-    await me.see('Keep these codes');
+    await me.press('Show codes');
+    await me.see('Save your recovery codes');
     await me.look('keep-these-codes');
     scene.codes = await me.read('.codes li');
     // A reload must not void the codes that were just printed. Firefox asks first, where no script can answer.
     if (!me.marionette) {
       await me.page.reload();
-      await me.see('New codes replace your earlier ones');
+      await me.see('Your current codes work');
     }
-    await me.press(me.marionette ? 'I have kept them' : 'Not now');
+    await me.press(me.marionette ? 'I have saved them' : 'Not now');
     assert.deepEqual(await home(me), ['Phone', 'Recovery codes']);
-    await me.see('Still to set up');
+    await me.see('Finish setting up your account');
     await me.look('methods');
   },
 
@@ -93,24 +93,24 @@ module.exports = {
 
   async text(scene) {
     const { me } = scene;
-    await add(me, 'A mobile phone that gets texts');
-    await me.see('Which number is it?');
-    await me.type('Telephone number', '12345');
-    await me.press('Text me now');
-    await me.see('No telephone has the number "12345"');
+    await add(me, 'Text message');
+    await me.see('Enter your phone number');
+    await me.type('Phone number', '12345');
+    await me.press('Send code');
+    await me.see('"12345" is not a valid phone number');
     await me.look('wrong-number');
-    await me.type('Telephone number', '(020) 7946-0199');
-    await byText(scene, () => me.press('Text me now'));
+    await me.type('Phone number', '(020) 7946-0199');
+    await byText(scene, () => me.press('Send code'));
     await me.see(WORKS);
   },
 
   async call(scene) {
     const { me } = scene;
-    await add(me, 'Any telephone');
-    await me.see('Which number is it?');
+    await add(me, 'Phone call');
+    await me.see('Enter your phone number');
     await me.look('number');
-    await me.type('Telephone number', '+44 (0)20 7946 0198');
-    await byCall(scene, () => me.press('Call me now'));
+    await me.type('Phone number', '+44 (0)20 7946 0198');
+    await byCall(scene, () => me.press('Call me'));
     await me.see(WORKS);
     await signInAgain(scene);
     await byCall(scene, () => useAnotherWay(me, 'By a call'));
@@ -118,35 +118,35 @@ module.exports = {
   },
 
   async 'authenticator app, whose clock is minutes off at first'({ me }) {
-    await add(me, 'An authenticator app');
-    await me.see('Scan this');
-    await me.press('I cannot scan it');
+    await add(me, 'Authenticator app');
+    await me.see('Scan the QR code');
+    await me.press('Can’t scan the QR code?');
     await me.look('authenticator');
     const [key] = await me.read('#key');
-    await me.type('The code that it shows now', passcode(key, Math.floor(Date.now() / 30_000) + 14));
-    await me.press('Try it');
+    await me.type('Verification code', passcode(key, Math.floor(Date.now() / 30_000) + 14));
+    await me.press('Verify');
     await me.see('the clock may be wrong');
     await me.look('wrong-code');
     assert.deepEqual(await me.read('#key'), [key]);
-    await me.type('The code that it shows now', passcode(key).replace(/.../, '$& '));
-    await me.press('Try it');
+    await me.type('Verification code', passcode(key).replace(/.../, '$& '));
+    await me.press('Verify');
     await me.see(WORKS);
   },
 
   async 'token by serial number'(scene) {
     const { me, company } = scene;
     company.run('device', 'import', company.write('stock.csv', `serial,hotp_key\nT-2308,${TOKEN_KEY}\n`));
-    await add(me, 'A key ring token');
-    await me.see('Which token is it?');
+    await add(me, 'Hardware token');
+    await me.see('Add your hardware token');
     await me.type('Serial number', 'T-2380');
     await me.press('Continue');
-    await me.see('No free token has this number');
+    await me.see('could not find an available token');
     await me.look('serial-number');
     await me.type('Serial number', 'T-2308');
     await me.press('Continue');
-    await me.see('Enter the code that it shows');
-    await me.type('The code that it shows now', passcode(TOKEN_KEY, 0));
-    await me.press('Try it');
+    await me.see('Enter the verification code');
+    await me.type('Verification code', passcode(TOKEN_KEY, 0));
+    await me.press('Verify');
     await me.see(WORKS);
     await signInByCode(scene, passcode(TOKEN_KEY, 1));
   },
@@ -155,11 +155,11 @@ module.exports = {
     const { me, phone: old } = scene;
     const before = await home(me);
     await newPhone(me, ['Phone'], 'I still have it');
-    await choose(me, 'An authenticator app');
-    await me.see('Scan this');
-    await me.press('‹ What do you have?');
-    await me.see('It replaces: Phone');
-    await choose(me, 'A smartphone');
+    await choose(me, 'Authenticator app');
+    await me.see('Scan the QR code');
+    await me.press('‹ Choose a method');
+    await me.see('replaces: Phone');
+    await choose(me, 'Smartphone');
     await connect(scene);
     assert.deepEqual((await home(me)).sort(), before.sort());
     await old.page.bringToFront();
@@ -180,10 +180,10 @@ module.exports = {
     await me.type('It is on the sheet', codes[0]);
     await me.press('Continue');
     await me.see('9 left');
-    await newPhone(me, ['Phone', 'Authenticator app'], 'It is gone');
-    await me.see('It is switched off');
+    await newPhone(me, ['Phone', 'Authenticator app'], 'I no longer have it');
+    await me.see('Access has been removed');
     await me.look('switched-off');
-    await choose(me, 'A smartphone');
+    await choose(me, 'Smartphone');
     await connect(scene);
     assert.deepEqual(await home(me), ['Recovery codes', 'Text to …99', 'Call to …98', 'Token T-2308', 'Phone']);
   },
@@ -191,26 +191,26 @@ module.exports = {
   async 'default method'(scene) {
     const { me } = scene;
     await me.press('Change Text');
-    await me.see('It is lost');
+    await me.see('Report as lost');
     await me.look('method');
-    await me.press('Ask me in this way first');
-    await me.see('Asked first');
+    await me.press('Set as default');
+    await me.see('Default');
     await byText(scene, () => signInAgain(scene));
     await home(me);
     await me.press('Change Phone');
-    await me.see('It is lost');
-    await me.press('Ask me in this way first');
-    await me.see('Asked first');
+    await me.see('Report as lost');
+    await me.press('Set as default');
+    await me.see('Default');
   },
 
   async passkey(scene) {
     const { me, company } = scene;
     await me.passkeys();
-    await add(me, 'A passkey');
-    await me.see('A name for it');
+    await add(me, 'Passkey');
+    await me.see('Name (optional)');
     await me.look('passkey');
-    await me.type('A name for it', 'Phone');
-    await me.press('Make the passkey');
+    await me.type('Name (optional)', 'Phone');
+    await me.press('Create passkey');
     await me.see('Use your passkey');
     await me.look('use-your-passkey');
     await me.press('Use a passkey');

@@ -5,7 +5,7 @@ const { forward } = require('./forward.js');
 const { until } = require('./person.js');
 const { travel } = require('./travel.js');
 
-const WORKS = 'It works, and counts from now on';
+const WORKS = 'Your new sign-in method is ready to use';
 /** A phone that syncs its passkeys. */
 const PHONE = { transport: 'internal', hasResidentKey: true, defaultBackupEligibility: true, defaultBackupState: true };
 /** A key without a PIN of its own. */
@@ -36,12 +36,12 @@ travel({
     scene.device = await me.passkeys(PHONE);
     await me.open(`${company.url}/MultiFactorAuth/`);
     await signIn(me, company.newcomer);
-    await me.see('What do you have?');
+    await me.see('Choose a method');
     await me.look('choices');
-    await choose(me, 'A passkey');
-    await me.see('A name for it');
+    await choose(me, 'Passkey');
+    await me.see('Name (optional)');
     await me.look('passkey');
-    await me.press('Make the passkey');
+    await me.press('Create passkey');
     await usePasskey(me);
     await me.see(WORKS);
     const [credential] = await kept(scene.device);
@@ -57,10 +57,10 @@ travel({
   },
 
   async 'a device is added once'({ me, company }) {
-    await add(me, 'A passkey');
-    await me.see('A name for it');
-    await me.press('Make the passkey');
-    await me.see('You have added this one already');
+    await add(me, 'Passkey');
+    await me.see('Name (optional)');
+    await me.press('Create passkey');
+    await me.see('is already registered');
     await me.look('added-already');
     await me.open(`${company.url}/MultiFactorAuth/`);
     await home(me);
@@ -70,10 +70,10 @@ travel({
     const { me, company } = scene;
     await send(scene.device, 'removeVirtualAuthenticator');
     scene.device = await me.passkeys(KEY);
-    await add(me, 'A security key');
-    await me.see('Plug your key in');
+    await add(me, 'Security key');
+    await me.see('Insert your key');
     await me.look('security-key');
-    await me.press('Add the key');
+    await me.press('Add key');
     await usePasskey(me);
     await me.see(WORKS);
     assert.ok((await home(me)).includes('Security key'));

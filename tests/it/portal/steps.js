@@ -30,7 +30,7 @@ async function approve({ me, phone, pin }) {
 }
 
 async function signIn(me, { name, password }) {
-  await me.see('Here you look after');
+  await me.see('Manage your sign-in methods');
   await me.type('Name', name);
   await me.type('Password', password);
   await me.press('Continue');
@@ -50,7 +50,7 @@ async function useAnotherWay(me, way) {
 }
 
 async function choose(me, method) {
-  await me.see('What do you have?');
+  await me.see('Choose a method');
   await me.press(method);
   await me.press('Continue');
 }
@@ -71,7 +71,7 @@ async function connect(scene) {
   await pressUntil(scene.phone, 'Activate', 'This phone is set up', 'Decline');
   await goOn(me);
   await approve(scene);
-  await me.see('It works, and counts from now on');
+  await me.see('Your new sign-in method is ready to use');
 }
 
 /** Does something that sends a text, and types its code. */
@@ -99,7 +99,7 @@ async function byCall({ me, company }, act) {
 
 /** Waits for the first page, and returns the names of the methods there. */
 async function home(me) {
-  await me.see('you confirm each sign-in with one of these');
+  await me.see('Use these methods to verify your identity');
   return me.read('[aria-labelledby=methods] strong');
 }
 

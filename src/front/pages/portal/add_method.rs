@@ -63,7 +63,7 @@ pub(crate) fn instead_of(tried: &EnrolmentView) -> String {
     format!("{PORTAL_PATH}/add?replaces={}", tried.replaces.join(BETWEEN_IDS))
 }
 
-/// What do you have?
+/// The methods to choose from.
 #[derive(Template)]
 #[template(path = "portal/add.html")]
 struct ChooseMethodPage {
@@ -81,7 +81,7 @@ pub(crate) async fn choose(
     let replaced = new.replaced(&person);
     let (account, page) = (person.account, person.page.with_notice(last_action.notice()));
     if !account.may_add() {
-        let text = english("Your help desk sets up new methods for you.");
+        let text = english("Contact your help desk to add a sign-in method.");
         return render(&MessagePage::new(page, english("Add a method"), text).last());
     }
     render(&ChooseMethodPage { page, account, new, replaced })

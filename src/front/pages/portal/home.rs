@@ -43,11 +43,11 @@ pub(crate) struct LastAction {
 impl LastAction {
     pub(crate) fn notice(&self) -> Option<&'static str> {
         Some(match self.done.as_str() {
-            "added" => english("It works, and counts from now on."),
-            "removed" => english("It is removed."),
-            "lost" => english("It is switched off. Nobody can sign in with it any more."),
-            "changed" => english("It is changed."),
-            "ended" => english("You are not signed in any more. Sign in again."),
+            "added" => english("Your new sign-in method is ready to use."),
+            "removed" => english("The method has been removed."),
+            "lost" => english("Access has been removed. No one can sign in with what you lost."),
+            "changed" => english("Your changes have been saved."),
+            "ended" => english("You have been signed out. Sign in again."),
             _ => return None,
         })
     }

@@ -40,7 +40,7 @@ pub(crate) async fn begin(
     let is_gone = is_sent("old", "gone");
     if old.is_empty() {
         let form_error = match is_gone {
-            true => english("Choose what was on the phone that is gone."),
+            true => english("Select at least one method that was on your old phone."),
             false => english("What was on your old phone?"),
         };
         return ask(ConfirmedUser(PortalUser {

@@ -33,9 +33,7 @@ pub(crate) async fn set_pin(
     Form(new): Form<PinForm>,
 ) -> PageResult {
     if new.pin != new.again {
-        return render(&PinPage {
-            page: page.with_error(english("These were two different PINs.")),
-        });
+        return render(&PinPage { page: page.with_error(english("The PINs do not match.")) });
     }
     let body = AccountEdit { pin: Some(new.pin), ..AccountEdit::default() };
     match visitor.call(EditAccount { body }).await {
