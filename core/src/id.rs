@@ -68,6 +68,10 @@ identifier! {
     AccessId
 }
 identifier! {
+    /// One remembered browser.
+    BrowserId
+}
+identifier! {
     /// One directory.
     DirectoryId
 }

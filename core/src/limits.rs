@@ -83,6 +83,10 @@ pub const TRUSTED_NETWORKS_MAX: usize = 64;
 pub const REMEMBERING_MS: RangeInclusive<u64> = 1_000..=24 * 60 * 60 * 1000;
 /// Logins that are remembered for that; the one that expires first is dropped first.
 pub const RECENT_LOGINS_MAX: usize = 262_144;
+/// How long a client may remember a browser, in milliseconds: 90 days.
+pub const BROWSER_MS_MAX: u64 = 90 * 24 * 60 * 60 * 1000;
+/// Remembered browsers of one user, at all clients; the one that was idle longest is dropped first.
+pub const USER_BROWSERS_MAX: usize = 20;
 /// How long a client may wait for an answer, in milliseconds.
 pub const CLIENT_TIMEOUT_MS: RangeInclusive<u64> = 1_000..=120_000;
 /// How long a shared secret stays valid after it was replaced, in milliseconds: up to 90 days.

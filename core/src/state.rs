@@ -30,6 +30,7 @@ use crate::login::open_challenge::OpenChallenges;
 use crate::login::recent_accepts::AcceptedLogins;
 use crate::login::redemption::Redemptions;
 use crate::login::remembered::RecentLogins;
+use crate::login::remembered_browser::RememberedBrowsers;
 use crate::login::sms_dedup::SmsDedup;
 use crate::login::unfinished::{EarlierSms, LoginProgress, UnfinishedLogins, texts_of};
 use crate::node::Nodes;
@@ -80,6 +81,7 @@ pub struct State {
     pub(crate) activations: Activations,
     pub(crate) held_replies: HeldReplies,
     pub(crate) recent_logins: RecentLogins,
+    pub(crate) browsers: RememberedBrowsers,
     pub(crate) attempts: Attempts,
     pub(crate) events: Events,
     pub(crate) nodes: Nodes,
@@ -131,6 +133,7 @@ impl Default for State {
             activations: Activations::default(),
             held_replies: HeldReplies::default(),
             recent_logins: RecentLogins::default(),
+            browsers: RememberedBrowsers::default(),
             attempts: Attempts::default(),
             events: Events::default(),
             nodes: Nodes::default(),

@@ -90,6 +90,7 @@ impl State {
             activations,
             held_replies,
             recent_logins,
+            browsers,
             attempts,
             events,
             nodes,
@@ -178,6 +179,7 @@ impl State {
         *open_challenges = OpenChallenges::from_records(open.collect());
         let recent = recent_logins.iter().filter(|login| !shift.is_ahead(login.since)).cloned();
         *recent_logins = RecentLogins::from_records(recent.collect());
+        browsers.correct_time(shift);
         // Nobody knows when these began. A user who needs one gets a new one.
         *activations = Activations::default();
         *enrolments = Enrolments::default();

@@ -199,10 +199,10 @@ impl LoginContext<'_> {
     /// directory must be unchanged, and the client must still use it. A client that has checked the
     /// first factor itself must still do so.
     pub(crate) fn first_factor_holds(&self, first: FirstProof) -> bool {
-        let present = match first {
-            FirstProof::Client | FirstProof::Signed => None,
-            FirstProof::Password { .. } => self.user.password.as_ref().map(|one| one.revision),
-            FirstProof::Directory { directory, .. } | FirstProof::Expired { directory, .. } => {
+        let present = match first.source() {
+            None => None,
+            Some((Source::Local, _)) => self.user.password.as_ref().map(|one| one.revision),
+            Some((Source::Directory(directory), _)) => {
                 self.directory(directory).map(|directory| directory.revision)
             }
         };

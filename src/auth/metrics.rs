@@ -72,6 +72,8 @@ pub(crate) struct LoginCounters {
     by_passkey: Counter,
     by_invitation: Counter,
     by_burst: Counter,
+    by_passkey_alone: Counter,
+    by_browser: Counter,
 }
 
 impl LoginCounters {
@@ -96,6 +98,8 @@ impl LoginCounters {
             by_passkey: accepted("passkey"),
             by_invitation: accepted("code of an invitation"),
             by_burst: accepted("approved together with another bind"),
+            by_passkey_alone: accepted("passkey alone"),
+            by_browser: accepted("remembered browser"),
         }
     }
 
@@ -118,6 +122,8 @@ impl LoginCounters {
             Acceptance::Passkey(_) => &self.by_passkey,
             Acceptance::Invited => &self.by_invitation,
             Acceptance::Burst => &self.by_burst,
+            Acceptance::PasskeyAlone(_) => &self.by_passkey_alone,
+            Acceptance::Browser => &self.by_browser,
         }
     }
 }

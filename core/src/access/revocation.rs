@@ -3,9 +3,10 @@
 //!
 //! | what | ends when |
 //! |---|---|
-//! | session, method on trial, remembered login, burst | its user is blocked, disabled or deleted |
+//! | session, method on trial, remembered login or browser, burst | its user is blocked, disabled or deleted |
 //! | method on trial | the portal closes for its user |
-//! | remembered login, burst | its user reports a fraud |
+//! | remembered login or browser, burst | its user reports a fraud |
+//! | remembered browser | its user loses a device or gets another password, or its client shortens the time |
 //! | invitation, bypass | its user is blocked, disabled or deleted, or its [`Issuer`] could no longer issue it |
 //! | join token | its issuer could no longer issue it |
 //! | recovery codes | their user gets a first role, and their issuer may not change administrators |
@@ -25,6 +26,7 @@ use crate::command::{CreateToken, GrantBypass, InviteApp, ReplaceCodes, revoke_d
 use crate::id::{AccessId, UserId};
 use crate::login::burst::BurstAnswers;
 use crate::login::remembered::RecentLogins;
+use crate::login::remembered_browser::RememberedBrowsers;
 use crate::mutant::Mutant;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
@@ -81,18 +83,20 @@ impl State {
         self.accesses.end_all_of(id, self.time);
         self.enrolments.end_all_of(id);
         self.recent_logins.forget_user(id);
+        self.browsers.end_all_of(id);
         self.burst_answers.forget_user(id);
         self.activations.withdraw(id);
         self.remove_bypass(id);
     }
 
     /// The same for a user who has reported an intruder, if such a report `blocks`. Otherwise only the
-    /// remembered logins and bursts end, with which the intruder would need no second factor.
+    /// remembered logins, browsers and bursts end, with which the intruder would need no second factor.
     pub(crate) fn revoke_after_report(&mut self, id: UserId, blocks: bool) {
         if !self.rules().revokes_early {
             return;
         }
         if !blocks {
+            self.browsers.end_all_of(id);
             self.burst_answers.forget_user(id);
             return self.recent_logins.forget_user(id);
         }
@@ -108,6 +112,7 @@ impl State {
         self.accesses.end_all_sessions();
         self.enrolments = Enrolments::default();
         self.recent_logins = RecentLogins::default();
+        self.browsers = RememberedBrowsers::default();
         self.burst_answers = BurstAnswers::default();
         self.activations = Activations::default();
         self.nodes.tokens = OrdMap::default();

@@ -87,6 +87,10 @@ pub struct ClientPolicy {
     pub number_matching: bool,
     /// The users who need no second factor nevertheless.
     pub exemptions: Exemptions,
+    /// Whether a passkey that verifies its user needs no password.
+    pub passkey_alone: bool,
+    /// How long a browser may replace the second factor, in milliseconds. Zero: not at all.
+    pub remember_browser_ms: u64,
 }
 
 /// The users who need only the first factor although the client demands a second one.
@@ -176,6 +180,8 @@ impl ClientPolicy {
 
             number_matching: false,
             exemptions: Exemptions::default(),
+            passkey_alone: false,
+            remember_browser_ms: 0,
         }
     }
 
@@ -204,6 +210,7 @@ impl ClientPolicy {
             || !self.require_user_match
             || !self.trusted_networks.is_empty()
             || self.remembering.is_some()
+            || self.remember_browser_ms > 0
             || self.exemptions != Exemptions::default()
     }
 

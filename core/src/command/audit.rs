@@ -9,7 +9,8 @@ use crate::access::actor::Actor;
 use crate::format::Fields;
 use crate::history::record::{Event, Record};
 use crate::id::{
-    AccessId, ClientId, DeviceId, DirectoryId, ObjectId, ProviderId, SourceId, TokenId, UserId,
+    AccessId, BrowserId, ClientId, DeviceId, DirectoryId, ObjectId, ProviderId, SourceId, TokenId,
+    UserId,
 };
 use crate::node::NodeId;
 use crate::recording::PromptKey;
@@ -76,6 +77,8 @@ pub(super) enum Target {
     Token(TokenId),
     Role(Arc<str>),
     Access(AccessId),
+    /// One remembered browser of a user, or all.
+    Browsers(UserId, Option<BrowserId>),
     Source(SourceId),
     WaitingLeavers(SourceId),
     ScimGroup(SourceId, ObjectId),
@@ -198,6 +201,17 @@ impl Subject {
                     fields.add("label", &access.label);
                     fields.add("until", &access.until);
                     fields.add("holder", &access.holder);
+                }
+            }
+            Target::Browsers(user, None) => {
+                fields.add_texts("browsers", [state.browsers.of(*user).count()]);
+            }
+            Target::Browsers(user, Some(id)) => {
+                if let Some(one) = state.browsers.of(*user).find(|one| one.id == *id) {
+                    fields.add("id", id);
+                    fields.add_texts("client", [client_name(state, one.client)]);
+                    fields.add_texts("browser", one.browser.joined_by("on"));
+                    fields.add("until", &one.until);
                 }
             }
             Target::Source(id) => state.source(*id).into_iter().for_each(|it| fields.add("", it)),

@@ -13,12 +13,14 @@ mod access {
     pub(super) mod add_key;
     pub(super) mod end_access;
     pub(super) mod end_sessions;
+    pub(super) mod forget_browsers;
     pub(super) mod grant_roles;
     pub(super) mod keep_answer;
     pub(super) mod note_use;
     pub(super) mod open_request;
     pub(super) mod open_session;
     pub(super) mod put_role;
+    pub(super) mod remember_browser;
     pub(super) mod remove_role;
     pub(super) mod step_up;
 }
@@ -95,6 +97,7 @@ mod login {
     pub(super) mod expired_password;
     pub(super) mod follow_up;
     pub(super) mod hold_reply;
+    pub(super) mod passkey_alone;
     pub(super) mod redeem_login;
     pub(super) mod start_challenge;
     pub(super) mod verdict;
@@ -226,8 +229,10 @@ commands! {
         access::add_key::AddKey,
         access::end_access::EndAccess,
         access::end_sessions::EndSessions,
+        access::forget_browsers::ForgetBrowsers,
         access::grant_roles::GrantRoles,
         access::put_role::PutRole,
+        access::remember_browser::RememberBrowser,
         access::remove_role::RemoveRole,
         client::add_client::AddClient,
         client::edit_client::EditClient,

@@ -402,6 +402,18 @@ pub enum Refusal {
     /// The attempt is no recent accept of this user at this client.
     #[error("this application has no such accepted login of this user in the last five minutes")]
     NotRedeemable,
+    /// A client cannot have this rule for passkeys or browsers.
+    #[error("{0}")]
+    BrowserPolicyInvalid(Arc<str>),
+    /// The user has no remembered browser with this id.
+    #[error("no such browser is remembered")]
+    BrowserUnknown,
+    /// The client remembers no browsers, or the session has not just begun with an everyday method.
+    #[error(
+        "a browser is remembered only where the application allows it, right after a sign-in with \
+         a second factor other than recovery codes or questions"
+    )]
+    BrowserNotRemembered,
     /// Two nodes cannot share a name.
     #[error("node {node} is called {name} already; choose another name, or first remove that node")]
     NodeNameTaken {

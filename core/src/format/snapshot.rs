@@ -27,6 +27,7 @@ use crate::login::open_challenge::OpenChallenges;
 use crate::login::recent_accepts::AcceptedLogins;
 use crate::login::redemption::Redemptions;
 use crate::login::remembered::RecentLogins;
+use crate::login::remembered_browser::RememberedBrowsers;
 use crate::login::sms_dedup::SmsDedup;
 use crate::login::unfinished::UnfinishedLogins;
 use crate::mutant::Mutant;
@@ -88,6 +89,7 @@ parts! { |state, side|
     3.. => state.history.salt_source, state.history.unsalted_until, state.history.unsealed_until;
     3.. => state.attempts.expired, state.attempts.awaited;
     3.. => state.sources.records, state.notices.next, state.burst_answers, state.redemptions;
+    3.. => state.browsers;
 }
 
 /// Makes the compiler ask about each new part of the state: list it above, unless it is derived.
@@ -111,6 +113,7 @@ const _: fn(State) = |state| {
         activations: _,
         held_replies: _,
         recent_logins: _,
+        browsers: _,
         attempts: _,
         events: _,
         nodes: _,
@@ -241,6 +244,7 @@ macro_rules! sequences {
 
 sequences!(AnsweredChallenges, OpenChallenges, Activations, HeldReplies, RecentLogins, Events);
 sequences!(UnfinishedLogins, SmsDedup, AcceptedLogins, CapabilityTable, BurstAnswers, Redemptions);
+sequences!(RememberedBrowsers);
 
 tables! {
     <K: Ord, V: Sized> for OrdMap<K, V> {

@@ -12,8 +12,8 @@ use super::bytes::{Malformed, Reader, Writer};
 use super::description::Description;
 use crate::history::Digest;
 use crate::id::{
-    AccessId, ChallengeId, ClientId, ClusterId, DeviceId, DirectoryId, EnrolmentId, ObjectId,
-    ProviderId, RequestId, SourceId, TokenId, UserId,
+    AccessId, BrowserId, ChallengeId, ClientId, ClusterId, DeviceId, DirectoryId, EnrolmentId,
+    ObjectId, ProviderId, RequestId, SourceId, TokenId, UserId,
 };
 use crate::language::Language;
 use crate::recording::Recording;
@@ -242,7 +242,8 @@ macro_rules! wrappers {
 
 wrappers! {
     UserId | DeviceId | ClientId | AccessId | DirectoryId | ProviderId | RequestId | ClusterId
-        | TokenId | ChallengeId | EnrolmentId | SourceId | ObjectId ([u8; 16]) => Stored::describe,
+        | TokenId | ChallengeId | EnrolmentId | SourceId | ObjectId
+        | BrowserId ([u8; 16]) => Stored::describe,
     KeyId([u8; 4]) => Stored::describe,
     Digest([u8; 32]) => Stored::describe,
     PublicKey(Arc<[u8]>) => Stored::describe,

@@ -21,8 +21,8 @@ use crate::access::revocation::Issuer;
 use crate::client::capabilities::AddressCapabilities;
 use crate::client::reply_rule::{ReplyFilter, ReplyPolicy, ReplyRule};
 use crate::client::{
-    AdfsClient, Client, ClientKind, LdapClient, LookupAccount, PrivacyIdeaClient, RadiusClient,
-    RadsecClient,
+    AdfsClient, Client, ClientKind, ClientPolicy, LdapClient, LookupAccount, PrivacyIdeaClient,
+    RadiusClient, RadsecClient, Source,
 };
 use crate::command::{
     AddSource, AddUser, AdmitNode, AnswerChallenge, Applied, ApproveLeavers, ClientFields, Command,
@@ -33,13 +33,18 @@ use crate::command::{
     SweepLeavers, SyncPeople, Text, UnlinkUser, UseKey,
 };
 use crate::command::{ChangePassword, NewPassword, RenewPassword};
+use crate::command::{ForgetBrowsers, Proof, RememberBrowser};
 use crate::directory::{Ldap, Trust};
-use crate::id::{AccessId, ClientId, DeviceId, DirectoryId, ObjectId, RequestId, SourceId, UserId};
+use crate::factor::Factor;
+use crate::id::{
+    AccessId, BrowserId, ClientId, DeviceId, DirectoryId, ObjectId, RequestId, SourceId, UserId,
+};
 use crate::login::attempt::{Acceptance, Attempt, Reason};
 use crate::login::browser::{Browser, BrowserName, System};
 use crate::login::burst::{BurstAnswer, Follower};
 use crate::login::open_challenge::{LoginMark, OpenChallenge, SmsDigest};
 use crate::login::redemption::Redemption;
+use crate::login::remembered_browser::{BrowserDigest, RememberedBrowser};
 use crate::login::unfinished::{LoginProgress, PasswordDue};
 use crate::node::{JoinToken, Node, NodeId, VotePolicy};
 use crate::provider::{Gateway, MailOptions, OAuth, OAuthGrant, ProviderFields, WebhookFormat};
@@ -70,6 +75,7 @@ additions! { V3:
     }
     enum FirstProof {
         109 => Expired { directory: DirectoryId, revision: u64, is_reset: bool },
+        113 => Passkey { source: Source, revision: u64 },
     }
     enum LoginProgress {
         109 => PasswordDue(PasswordDue),
@@ -84,6 +90,15 @@ additions! { V3:
     }
     enum Acceptance {
         16 => Burst,
+        113 => PasskeyAlone(DeviceId),
+        114 => Browser,
+    }
+    enum Proof {
+        113 => Browser { digest: BrowserDigest },
+    }
+    struct ClientPolicy {
+        passkey_alone: bool,
+        remember_browser_ms: u64,
     }
     enum ClientKind {
         3 => Ldap(LdapClient),
@@ -218,6 +233,9 @@ additions! { V3:
         112 => NotRedeemable,
         113 => NodeNameTaken { name: Arc<str>, node: NodeId },
         114 => NodeInvalid(Arc<str>),
+        115 => BrowserPolicyInvalid(Arc<str>),
+        116 => BrowserUnknown,
+        117 => BrowserNotRemembered,
     }
     enum Text {
         18 => SourceName,
@@ -263,6 +281,8 @@ additions! { V3:
         93 => PutScimGroup(PutScimGroup),
         94 => RemoveScimGroup(RemoveScimGroup),
         100 => RedeemLogin(RedeemLogin),
+        113 => RememberBrowser(RememberBrowser),
+        114 => ForgetBrowsers(ForgetBrowsers),
         109 => RenewPassword(RenewPassword),
         110 => ChangePassword(ChangePassword),
         119 => RemoveApp(RemoveApp),
@@ -388,6 +408,29 @@ layouts! { V3:
         attempt: u64,
         sign_in: RequestId,
         request: RequestId,
+    }
+    struct RememberBrowser {
+        id: BrowserId,
+        digest: BrowserDigest,
+        user: UserId,
+        session: AccessId,
+    }
+    struct ForgetBrowsers {
+        user: UserId,
+        browser: Option<BrowserId>,
+    }
+    struct RememberedBrowser {
+        id: BrowserId,
+        user: UserId,
+        client: ClientId,
+        digest: BrowserDigest,
+        attempt: u64,
+        factor: Factor,
+        browser: Browser,
+        from: Arc<str>,
+        since: Timestamp,
+        until: Timestamp,
+        used: Option<Timestamp>,
     }
     struct Follower {
         unanswered: LoginClaim,

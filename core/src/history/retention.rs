@@ -47,6 +47,7 @@ impl State {
         self.notices.forget_expired(self.time);
         self.receipts.forget_expired(self.time);
         self.recent_logins.forget_old(since);
+        self.browsers.forget_expired(self.time);
         self.burst_answers.forget_old(self.time);
         self.accesses.forget_old(since);
         self.held_replies.forget_old(since);

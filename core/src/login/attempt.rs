@@ -141,6 +141,10 @@ pub enum Acceptance {
     Invited,
     /// The user has approved another bind of the same [burst](crate::login::burst).
     Burst,
+    /// A passkey that has verified its user, without a password.
+    PasskeyAlone(DeviceId),
+    /// The first factor, in a browser that is remembered.
+    Browser,
 }
 
 /// Why a user was exempt from the second factor.
@@ -164,6 +168,7 @@ impl fmt::Display for Acceptance {
             Self::Texted(device) => write!(f, "passcode texted to {device}"),
             Self::Recovery(device) => write!(f, "recovery code of {device}"),
             Self::Passkey(device) => write!(f, "passkey {device}"),
+            Self::PasskeyAlone(device) => write!(f, "passkey {device} alone"),
             other => f.write_str(other.name()),
         }
     }
@@ -196,6 +201,8 @@ impl Acceptance {
             Self::Passkey(_) => "passkey",
             Self::Invited => "code of an invitation",
             Self::Burst => "approved together with another bind",
+            Self::PasskeyAlone(_) => "passkey alone",
+            Self::Browser => "first factor, in a remembered browser",
         }
     }
 
@@ -209,12 +216,14 @@ impl Acceptance {
             | Self::Replied(device)
             | Self::Recovery(device)
             | Self::Answered(device)
-            | Self::Passkey(device) => Some(device),
+            | Self::Passkey(device)
+            | Self::PasskeyAlone(device) => Some(device),
             Self::Bypass
             | Self::UnknownUser
             | Self::FirstFactor
             | Self::TrustedNetwork
             | Self::Remembered
+            | Self::Browser
             | Self::Exempt(_)
             | Self::NewPin
             | Self::Invited

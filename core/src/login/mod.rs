@@ -12,5 +12,6 @@ pub mod policy;
 pub mod recent_accepts;
 pub mod redemption;
 pub mod remembered;
+pub mod remembered_browser;
 pub(crate) mod sms_dedup;
 pub mod unfinished;

@@ -3,7 +3,7 @@
 //! Two places apply these rules: the node that handles a request, to refuse early, and `apply`, the
 //! only one that may accept.
 
-use crate::client::{CONSOLE, ClientPolicy, Exemptions, FirstFactor, PORTAL, Source};
+use crate::client::{CONSOLE, ClientPolicy, Exemptions, FirstFactor, PORTAL};
 use crate::command::FirstProof;
 use crate::id::{ClientId, UserId};
 use crate::login::attempt::{Asker, Exemption, Reason};
@@ -62,15 +62,9 @@ pub fn needs_second(state: &State, asker: Asker) -> bool {
 /// test from the console has no policy, and may use any first factor.
 pub fn takes_first(policy: Option<&ClientPolicy>, shown: FirstProof, present: Option<u64>) -> bool {
     let asks = |source| policy.is_none_or(|policy| policy.first_factor.sources().contains(&source));
-    match shown {
-        FirstProof::Client | FirstProof::Signed => {
-            policy.is_none_or(|policy| policy.first_factor == FirstFactor::None)
-        }
-        FirstProof::Password { revision } => present == Some(revision) && asks(Source::Local),
-        FirstProof::Directory { directory, revision }
-        | FirstProof::Expired { directory, revision, .. } => {
-            present == Some(revision) && asks(Source::Directory(directory))
-        }
+    match shown.source() {
+        None => policy.is_none_or(|policy| policy.first_factor == FirstFactor::None),
+        Some((source, revision)) => present == Some(revision) && asks(source),
     }
 }
 

@@ -195,6 +195,10 @@ impl State {
     pub(crate) fn proves_second(&self, user: UserId, accepted: Acceptance) -> bool {
         match accepted {
             Acceptance::Invited => true,
+            // These are for a quick sign-in. Somebody who wants to change a method is asked again.
+            Acceptance::Browser | Acceptance::PasskeyAlone(_) => {
+                Mutant::ChangeWithoutFactor.is_active()
+            }
             Acceptance::NewPin => self.grants(user).is_empty(),
             _ => self.shown_by(accepted).is_some_and(|device| {
                 let console = self.client(CONSOLE).zip(self.user(user));

@@ -36,6 +36,7 @@ impl Handler<api::AddApplication> for Admin {
         let state = self.state().await?;
         let id = ClientId(self.draw()?);
         let (policy, pace) = policy::of_new_client(&state, spec.protocol.kind(), &spec.policy)?;
+        policy::check_browser_rules(id, &policy)?;
         let fields = self.new_protocol(&state, id, &policy, &spec.protocol).await?;
         let put = PutClient {
             id,
@@ -61,6 +62,7 @@ impl Handler<api::EditApplication> for Admin {
         self.change(|state| {
             let (id, client) = find_client(state, name)?;
             let policy = policy::of_edited_client(state, client, &edit.policy)?;
+            policy::check_browser_rules(id, &policy)?;
             let mut fields = self.changed_protocol(state, id, client, edit.protocol.as_ref())?;
             if let (ClientFields::Ldap(ldap), Some(accounts)) = (&mut fields, &accounts) {
                 ldap.lookup_accounts = accounts.clone();

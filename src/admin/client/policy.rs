@@ -13,6 +13,8 @@ use watchword_core::client::{
 };
 use watchword_core::command::ClientFields;
 use watchword_core::factor::Factor;
+use watchword_core::id::ClientId;
+use watchword_core::login::attempt::Asker;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
@@ -90,6 +92,19 @@ fn fitted(
     }
 }
 
+/// Refuses what only works where people sign in on our own pages, for a client whose people do not.
+pub(super) fn check_browser_rules(id: ClientId, policy: &ClientPolicy) -> Result<(), AdminError> {
+    let has_rules = policy.passkey_alone || policy.remember_browser_ms > 0;
+    match has_rules && !Asker::Client(id).is_at_own_pages() {
+        true => Err(AdminError::Invalid(
+            "a passkey alone and remembered browsers need Watchword's own sign-in page, which this \
+             application does not show; the portal does"
+                .to_owned(),
+        )),
+        false => Ok(()),
+    }
+}
+
 fn refuse_reply(change: &PolicyChange, who: &str) -> Result<(), AdminError> {
     let has_rules = change.reply.as_ref().is_some_and(|rules| !rules.is_empty());
     let filters = change.reply_filter.as_ref().is_some_and(|filter| filter.trim() != "all");
@@ -136,6 +151,11 @@ fn changed(
             None => old.trusted_networks.clone(),
         },
         remembering: remembering(change, old.remembering),
+        passkey_alone: change.passkey_alone.unwrap_or(old.passkey_alone),
+        remember_browser_ms: match change.remember_browser_seconds {
+            Some(seconds) => seconds.saturating_mul(1000),
+            None => old.remember_browser_ms,
+        },
     })
 }
 
@@ -278,6 +298,8 @@ pub(super) fn view(state: &State, names: &Dictionary, client: &Client) -> Client
         trusted_networks: policy.trusted_networks.iter().map(ToString::to_string).collect(),
         remember_seconds: policy.remembering.map_or(0, |rule| rule.for_ms / 1000),
         remember_scope: policy.remembering.map(|rule| rule.scope),
+        passkey_alone: policy.passkey_alone,
+        remember_browser_seconds: policy.remember_browser_ms / 1000,
         reply: rules_text(names, &reply.rules),
         reply_filter: filter_text(names, &reply.filter),
         ..ClientView::default()

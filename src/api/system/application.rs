@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use watchword_core::client::{LdapClient, Pace, PasscodeInput, Requirement, Scope};
-pub use watchword_core::limits::{BURST_MS_MAX, CLIENT_TIMEOUT_MS, REMEMBERING_MS};
+pub use watchword_core::limits::{BROWSER_MS_MAX, BURST_MS_MAX, CLIENT_TIMEOUT_MS, REMEMBERING_MS};
 
 use crate::openapi::schema;
 use crate::operation::operations;
@@ -188,6 +188,12 @@ pub struct ClientView {
     /// The clients at which a login is remembered, if it is.
     #[schemars(with = "Option<schema::Scope>")]
     pub remember_scope: Option<Scope>,
+    /// Whether a passkey that verifies its user signs in without a password.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub passkey_alone: bool,
+    /// For how many seconds a browser may replace the second factor; absent: not at all.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub remember_browser_seconds: u64,
     /// Milliseconds that the client waits for an answer.
     pub timeout_ms: u64,
     /// Requests per second that one node takes from it; zero: no limit.
@@ -206,6 +212,10 @@ pub struct ClientView {
     /// A warning if a value does not fit the cluster's settings, with the command that corrects it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub advice: Option<String>,
+}
+
+fn is_zero(number: &u64) -> bool {
+    *number == 0
 }
 
 state_words! {
@@ -291,6 +301,15 @@ pub struct PolicyChange {
     /// Where it is remembered.
     #[schemars(with = "Option<schema::Scope>")]
     pub remember_scope: Option<Scope>,
+    /// Whether a passkey that verifies its user signs in without a password. Only for `portal` and
+    /// `console`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub passkey_alone: Option<bool>,
+    /// For how many seconds a browser may replace the second factor; zero: not at all. A shorter time
+    /// ends all browsers that are remembered. Only for `portal`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(max = BROWSER_MS_MAX / 1000))]
+    pub remember_browser_seconds: Option<u64>,
     /// Milliseconds that the client waits for an answer.
     #[schemars(range(min = *CLIENT_TIMEOUT_MS.start(), max = *CLIENT_TIMEOUT_MS.end()))]
     pub timeout_ms: Option<u64>,
@@ -319,6 +338,8 @@ impl Blank for PolicyChange {
             trusted_networks: Some(Vec::new()),
             remember_seconds: Some(0),
             remember_scope: None,
+            passkey_alone: Some(false),
+            remember_browser_seconds: Some(0),
             timeout_ms: Some(Pace::default().timeout_ms),
             rate: Some(0),
             reply: Some(Vec::new()),

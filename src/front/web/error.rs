@@ -171,6 +171,7 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::NodeUnknown(_)
         | Refusal::TokenUnknown
         | Refusal::AccessUnknown
+        | Refusal::BrowserUnknown
         | Refusal::EnrolmentUnknown
         | Refusal::NoticeUnknown
         | Refusal::SourceUnknown
@@ -231,6 +232,7 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::GroupExists(_)
         | Refusal::RedeemedAlready
         | Refusal::NotRedeemable
+        | Refusal::BrowserNotRemembered
         | Refusal::FeatureDisabled(_) => (StatusCode::CONFLICT, "conflict"),
         Refusal::ChangedMeanwhile => (StatusCode::CONFLICT, "changed"),
         Refusal::SecondFactorNeeded => (StatusCode::CONFLICT, "second_factor"),
@@ -242,6 +244,7 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::ClientMalformed
         | Refusal::NothingDemanded
         | Refusal::RememberingTooLong
+        | Refusal::BrowserPolicyInvalid(_)
         | Refusal::ClientPace
         | Refusal::LdapClientInvalid(_)
         | Refusal::AdfsClientInvalid(_)

@@ -49,13 +49,15 @@ impl Audited for EndSessions {
 }
 
 /// A password or a device of `user` has ended. The sessions that it may have opened end, too: a thief
-/// could add another method there. Only the session that made the change stays.
+/// could add another method there. Only the session that made the change stays. No remembered
+/// browser does.
 pub(in crate::command) fn end_other_sessions(
     state: &mut State,
     at: Moment,
     user: UserId,
     by: Option<AccessId>,
 ) {
+    state.browsers.end_all_of(user);
     if !Mutant::KeepSessions.is_active() {
         state.accesses.end_others_of(user, by, at.now);
     }

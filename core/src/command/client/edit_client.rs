@@ -33,6 +33,9 @@ impl Apply for EditClient {
         };
         let old = client.clone();
         store_client(state, at, put, capabilities)?;
+        if put.policy.remember_browser_ms < old.policy.remember_browser_ms {
+            state.browsers.end_all_at(put.id);
+        }
         state
             .capabilities
             .retain(put.id, |address| ranges.iter().any(|range| range.contains(&address)));

@@ -19,10 +19,10 @@ use crate::directory::DirectoryKind;
 use crate::factor::Factor;
 use crate::id::ClientId;
 use crate::limits::{
-    BURST_MS_MAX, CLIENT_ADDRESSES_MAX, CLIENT_SOURCES_MAX, CLIENT_TIMEOUT_MS, FACTOR_GROUPS_MAX,
-    KEY_BYTES_MAX, LOOKUP_ACCOUNTS_MAX, LOOKUP_DN_BYTES_MAX, NAS_IDENTIFIERS_MAX,
-    PREVIOUS_SECRET_MS_MAX, REMEMBERING_MS, REPLY_FILTER_MAX, REPLY_RULES_BYTES_MAX,
-    REPLY_RULES_MAX, SEALED_BYTES_MAX, TRUSTED_MAX, TRUSTED_NETWORKS_MAX,
+    BROWSER_MS_MAX, BURST_MS_MAX, CLIENT_ADDRESSES_MAX, CLIENT_SOURCES_MAX, CLIENT_TIMEOUT_MS,
+    FACTOR_GROUPS_MAX, KEY_BYTES_MAX, LOOKUP_ACCOUNTS_MAX, LOOKUP_DN_BYTES_MAX,
+    NAS_IDENTIFIERS_MAX, PREVIOUS_SECRET_MS_MAX, REMEMBERING_MS, REPLY_FILTER_MAX,
+    REPLY_RULES_BYTES_MAX, REPLY_RULES_MAX, SEALED_BYTES_MAX, TRUSTED_MAX, TRUSTED_NETWORKS_MAX,
 };
 use crate::sealed::Sealed;
 use crate::state::State;
@@ -225,6 +225,13 @@ fn check_policy(PutClient { policy, fields, .. }: &PutClient) -> Result<(), Refu
             }
             SecondFactor::None | SecondFactor::Any | SecondFactor::Only(_) => {}
         }
+    }
+    let invalid = |why: &str| Err(Refusal::BrowserPolicyInvalid(why.into()));
+    if policy.remember_browser_ms > BROWSER_MS_MAX {
+        return invalid("a browser can be remembered for 90 days at most");
+    }
+    if policy.passkey_alone && policy.first_factor == FirstFactor::None {
+        return invalid("a passkey can replace only a password that Watchword checks");
     }
     match policy.remembering {
         Some(rule) if !REMEMBERING_MS.contains(&rule.for_ms) => Err(Refusal::RememberingTooLong),

@@ -98,6 +98,8 @@ pub(super) fn replace_devices(
 }
 
 fn take_away(state: &mut State, id: DeviceId, owner: UserId) {
+    // Somebody who had the device may have had a browser remembered with it.
+    state.browsers.end_all_of(owner);
     let next_attempt = state.attempts.next();
     if let Some(owner) = state.user_mut(owner) {
         if let Some(pin) = &mut owner.pin {

@@ -8,6 +8,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use super::expired_password::{device_shown_before, refuse_expired};
+use super::passkey_alone::check_passkey_alone;
 use super::verdict::Stale;
 use crate::client::{ClientPolicy, PORTAL, SecondFactor, Source};
 use crate::command::{Finding, FirstProof, LoginClaim, Moment, Proof};
@@ -68,6 +69,9 @@ pub(super) fn decide(
                 return Ok(check_again(state, command, policy, before));
             }
             let accepted = match check_second(state, at, command, policy, second)? {
+                Verdict::Accepted(Acceptance::Passkey(device)) if first.is_passkey() => {
+                    Acceptance::PasskeyAlone(device)
+                }
                 Verdict::Accepted(accepted) => accepted,
                 refused @ Verdict::Refused(_) => return Ok(refused.into()),
             };
@@ -104,6 +108,9 @@ fn check_rest(
         return Err(Stale);
     }
     check_first(state, command, policy, first)?;
+    if first.is_passkey() {
+        check_passkey_alone(state, command, policy, second)?;
+    }
     check_name(state, command, policy, first, second)?;
     check_pin(state, command, second, pin)
 }
@@ -189,11 +196,12 @@ fn check_name(
 ) -> Result<(), Stale> {
     let is_signed = match first {
         FirstProof::Client => command.is_remote_signed,
-        // The client has signed the name, or the password belongs to it.
+        // The client has signed the name, or the password or the passkey belongs to it.
         FirstProof::Signed
         | FirstProof::Password { .. }
         | FirstProof::Directory { .. }
-        | FirstProof::Expired { .. } => true,
+        | FirstProof::Expired { .. }
+        | FirstProof::Passkey { .. } => true,
     };
     // A test in the console lets nobody in.
     let trusts = !state.rules().distrusts_unsigned_names
@@ -391,13 +399,13 @@ pub(super) fn check_first(
     policy: Option<&ClientPolicy>,
     first: FirstProof,
 ) -> Result<(), Stale> {
-    let (present, is_trusted) = match first {
-        FirstProof::Client | FirstProof::Signed => (None, false),
-        FirstProof::Directory { directory, .. } | FirstProof::Expired { directory, .. } => {
+    let (present, is_trusted) = match first.source() {
+        None => (None, false),
+        Some((Source::Directory(directory), _)) => {
             let directory = state.directory(directory).ok_or(Stale)?;
             (Some(directory.revision), Mutant::TrustOldDirectory.is_active())
         }
-        FirstProof::Password { .. } => {
+        Some((Source::Local, _)) => {
             let user = command.user.and_then(|user| state.user(user)).ok_or(Stale)?;
             let password = user.password.as_ref().ok_or(Stale)?;
             (Some(password.revision), Mutant::TrustOldPassword.is_active())
@@ -427,6 +435,7 @@ fn check_pin(
         | Proof::NotDemanded
         | Proof::TrustedNetwork
         | Proof::Remembered
+        | Proof::Browser { .. }
         | Proof::Exempt(_)
         | Proof::OutOfReach => false,
     };
@@ -521,6 +530,16 @@ fn check_second(
             let knows = policy::remembers(state, at.now, policy, user, client, command.place());
             match knows || Mutant::RememberAnybody.is_active() {
                 true => Ok(Verdict::Accepted(Acceptance::Remembered)),
+                false => Err(Stale),
+            }
+        }
+        Proof::Browser { digest } => {
+            let (Some(user), Asker::Client(client)) = (command.user, command.asker) else {
+                return Err(Stale);
+            };
+            let knows = state.remembers_browser((user, client), &digest, at.now);
+            match knows || Mutant::TrustAnyBrowser.is_active() {
+                true => Ok(Verdict::Accepted(Acceptance::Browser)),
                 false => Err(Stale),
             }
         }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use smol_str::SmolStr;
 
 use super::follow_up::FollowUp;
+use crate::client::Source;
 use crate::factor::recovery::RecoveryDigest;
 use crate::id::{DeviceId, DirectoryId, RequestId, UserId};
 use crate::login::attempt::{Asker, Exemption, Reason};
@@ -15,6 +16,7 @@ use crate::login::browser::Browser;
 use crate::login::challenge::ChallengeRef;
 use crate::login::open_challenge::SmsDigest;
 use crate::login::policy;
+use crate::login::remembered_browser::BrowserDigest;
 use crate::user::activation::CodeDigest;
 
 /// What a node found out about one request.
@@ -113,6 +115,14 @@ pub enum FirstProof {
     },
     /// As `Client`, but in a request that the client has signed.
     Signed,
+    /// No password: the passkey that is the second factor has verified its user. The node has also
+    /// found that the source which would have checked the password has an account that may be used.
+    Passkey {
+        /// That source.
+        source: Source,
+        /// Revision of the local password, or of the directory when it was asked.
+        revision: u64,
+    },
     /// A directory has found the password right, but it must be changed. That lets nobody in.
     Expired {
         /// The directory.
@@ -128,6 +138,23 @@ impl FirstProof {
     /// Whether only the client has checked the factor.
     pub fn is_vouched(self) -> bool {
         matches!(self, Self::Client | Self::Signed)
+    }
+
+    /// Whether a passkey has replaced the password.
+    pub fn is_passkey(self) -> bool {
+        matches!(self, Self::Passkey { .. })
+    }
+
+    /// The source that the proof relies on, with its revision. `None`: the client has checked it.
+    pub fn source(self) -> Option<(Source, u64)> {
+        match self {
+            Self::Client | Self::Signed => None,
+            Self::Password { revision } => Some((Source::Local, revision)),
+            Self::Directory { directory, revision } | Self::Expired { directory, revision, .. } => {
+                Some((Source::Directory(directory), revision))
+            }
+            Self::Passkey { source, revision } => Some((source, revision)),
+        }
     }
 }
 
@@ -195,6 +222,11 @@ pub enum Proof {
         /// Digest of the code.
         code: CodeDigest,
     },
+    /// The secret of a remembered browser replaces it.
+    Browser {
+        /// Digest of the secret.
+        digest: BrowserDigest,
+    },
 }
 
 impl Proof {
@@ -214,6 +246,7 @@ impl Proof {
             | Self::NotDemanded
             | Self::TrustedNetwork
             | Self::Remembered
+            | Self::Browser { .. }
             | Self::Exempt(_)
             | Self::OutOfReach => false,
         }
@@ -234,6 +267,7 @@ impl Proof {
             | Self::NotDemanded
             | Self::TrustedNetwork
             | Self::Remembered
+            | Self::Browser { .. }
             | Self::Exempt(_)
             | Self::OutOfReach => false,
         }

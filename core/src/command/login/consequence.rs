@@ -63,6 +63,9 @@ pub(super) fn settle(state: &mut State, at: Moment, command: &LoginClaim, verdic
                 remember(state, at, command, user, device);
             }
             forgive(state, user, accepted, command.finding);
+            if let Finding::Proven { second: Proof::Browser { digest }, .. } = command.finding {
+                state.browsers.note_use(user, &digest, at.now);
+            }
             if accepted == Acceptance::Bypass {
                 let subject = Subject::user(state, user);
                 let unchanged = subject.fields(state);
@@ -249,7 +252,8 @@ fn forgive(state: &mut State, user: UserId, accepted: Acceptance, finding: Findi
     let without_device = [Acceptance::NewPin, Acceptance::Invited].contains(&accepted);
     let shows_second = by_bypass || accepted.device().is_some() || without_device;
     let vouched = matches!(finding, Finding::Proven { first, .. } if first.is_vouched());
-    let shows_first = shows_second || !vouched;
+    let shows_first =
+        (shows_second || !vouched) && !matches!(accepted, Acceptance::PasskeyAlone(_));
     let nothing_to_do = state.user(user).is_none_or(|user| {
         !by_bypass
             && (!shows_first || user.password_lockout.is_clear())

@@ -49,7 +49,15 @@ pub(super) fn show(client: &ClientView) -> Listing {
         ClientType::Ldap => client.ldap.iter().flat_map(ldap::rows).collect(),
         ClientType::Adfs => client.adfs.iter().flat_map(adfs::rows).collect(),
     };
-    properties(common.into_iter().chain(own))
+    properties(common.into_iter().chain(browser_rows(client)).chain(own))
+}
+
+/// The rules of a sign-in page, which few clients have.
+fn browser_rows(client: &ClientView) -> impl Iterator<Item = Row> {
+    let time = Duration::from_secs(client.remember_browser_seconds);
+    let remembers = ("remembers browsers", humantime::format_duration(time).to_string());
+    let alone = ("a passkey alone signs in", yes_or_no_text(true));
+    client.passkey_alone.then_some(alone).into_iter().chain((!time.is_zero()).then_some(remembers))
 }
 
 /// What to enter in the application.

@@ -1,0 +1,189 @@
+//! Browsers in which a user need not show the second factor again.
+//!
+//! Such a browser has a random secret in a cookie, and the state has its digest. It replaces the
+//! second factor of one user at one client, and nothing else. [`crate::access::revocation`] says when
+//! it ends early.
+
+use std::ops::Bound::Included;
+use std::sync::Arc;
+
+use crate::factor::Factor;
+use crate::id::{BrowserId, ClientId, UserId};
+use crate::limits::USER_BROWSERS_MAX;
+use crate::login::browser::Browser;
+use crate::mutant::Mutant;
+use crate::persistent_map::OrdMap;
+use crate::state::State;
+use crate::time::Timestamp;
+use crate::time_correction::Shift;
+
+/// SHA-256 of a browser's secret. It is not keyed, so it outlasts a new data key.
+pub type BrowserDigest = [u8; 32];
+
+/// One remembered browser.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RememberedBrowser {
+    /// Its id.
+    pub id: BrowserId,
+    /// For whom it counts.
+    pub user: UserId,
+    /// Where it counts.
+    pub client: ClientId,
+    /// The digest of its secret.
+    pub digest: BrowserDigest,
+    /// Number of the attempt in which the user showed the second factor.
+    pub attempt: u64,
+    /// That factor. The browser counts only while the client takes it.
+    pub factor: Factor,
+    /// What the browser said about itself then.
+    pub browser: Browser,
+    /// The address from which it came then.
+    pub from: Arc<str>,
+    /// When it was remembered.
+    pub since: Timestamp,
+    /// When it ends. Logins do not extend this.
+    pub until: Timestamp,
+    /// When it last replaced a second factor.
+    pub used: Option<Timestamp>,
+}
+
+/// All remembered browsers.
+#[derive(Clone, Default)]
+pub struct RememberedBrowsers {
+    by_user: OrdMap<(UserId, BrowserId), Arc<RememberedBrowser>>,
+    by_end: OrdMap<(Timestamp, UserId, BrowserId), ()>,
+}
+
+impl RememberedBrowsers {
+    /// All of them, by user. Some may have expired.
+    pub fn iter(&self) -> impl Iterator<Item = &RememberedBrowser> {
+        self.by_user.iter().map(|(_, browser)| browser.as_ref())
+    }
+
+    /// Those of `user`. Some may have expired.
+    pub(crate) fn of(&self, user: UserId) -> impl Iterator<Item = &RememberedBrowser> {
+        let all = self.by_user.range_from(Included(&(user, BrowserId([0; 16]))));
+        all.map(|(_, browser)| browser.as_ref()).take_while(move |browser| browser.user == user)
+    }
+
+    /// Adds `new`, in place of any that the same login has added. If its user has too many then, the
+    /// one goes that was idle longest.
+    pub(crate) fn remember(&mut self, new: RememberedBrowser) {
+        self.forget_expired(new.since);
+        self.forget_of(new.user, |earlier| earlier.attempt == new.attempt);
+        let idlest = self.of(new.user).min_by_key(|one| one.used.unwrap_or(one.since));
+        if let Some(id) = idlest.map(|one| one.id)
+            && self.of(new.user).count() >= USER_BROWSERS_MAX
+        {
+            self.remove(new.user, id);
+        }
+        self.insert(new);
+    }
+
+    /// Records that the browser with this digest has replaced a second factor.
+    pub(crate) fn note_use(&mut self, user: UserId, digest: &BrowserDigest, now: Timestamp) {
+        let id = self.of(user).find(|one| one.digest == *digest).map(|one| one.id);
+        if let Some(browser) = id.and_then(|id| self.by_user.get_mut(&(user, id))) {
+            Arc::make_mut(browser).used = Some(now);
+        }
+    }
+
+    /// Ends all browsers of `user`.
+    pub(crate) fn end_all_of(&mut self, user: UserId) {
+        if !Mutant::KeepBrowsers.is_active() {
+            self.forget_of(user, |_| true);
+        }
+    }
+
+    /// Ends all browsers that count at `client`.
+    pub(crate) fn end_all_at(&mut self, client: ClientId) {
+        if !Mutant::KeepBrowsers.is_active() {
+            self.retain(|browser| browser.client != client);
+        }
+    }
+
+    /// Removes those browsers of `user` that `is_meant` picks.
+    pub(crate) fn forget_of(
+        &mut self,
+        user: UserId,
+        is_meant: impl Fn(&RememberedBrowser) -> bool,
+    ) {
+        let meant: Vec<_> = self.of(user).filter(|one| is_meant(one)).map(|one| one.id).collect();
+        meant.into_iter().for_each(|id| self.remove(user, id));
+    }
+
+    /// Removes those that have expired at `now`.
+    pub(crate) fn forget_expired(&mut self, now: Timestamp) {
+        while let Some(&(until, user, id)) = self.by_end.first().map(|(key, ())| key)
+            && until <= now
+        {
+            self.remove(user, id);
+        }
+    }
+
+    /// Ends those that a clock has dated while it ran ahead: they would last too long.
+    pub(crate) fn correct_time(&mut self, shift: Shift) {
+        let kept = self.iter().filter(|one| shift.moment(one.since) == one.since);
+        let kept = kept.map(|one| RememberedBrowser {
+            used: one.used.map(|used| shift.moment(used)),
+            ..one.clone()
+        });
+        *self = Self::from_records(kept.collect());
+    }
+
+    fn retain(&mut self, stays: impl Fn(&RememberedBrowser) -> bool) {
+        let gone: Vec<_> =
+            self.iter().filter(|one| !stays(one)).map(|one| (one.user, one.id)).collect();
+        gone.into_iter().for_each(|(user, id)| self.remove(user, id));
+    }
+
+    fn insert(&mut self, browser: RememberedBrowser) {
+        self.remove(browser.user, browser.id);
+        self.by_end.insert((browser.until, browser.user, browser.id), ());
+        self.by_user.insert((browser.user, browser.id), Arc::new(browser));
+    }
+
+    fn remove(&mut self, user: UserId, id: BrowserId) {
+        if let Some(browser) = self.by_user.remove(&(user, id)) {
+            self.by_end.remove(&(browser.until, user, id));
+        }
+    }
+
+    pub(crate) fn from_records(records: Vec<RememberedBrowser>) -> Self {
+        let mut all = Self::default();
+        records.into_iter().for_each(|browser| all.insert(browser));
+        all
+    }
+}
+
+impl State {
+    /// The browsers that are remembered.
+    pub fn remembered_browsers(&self) -> &RememberedBrowsers {
+        &self.browsers
+    }
+
+    /// The browsers that replace the second factor of `user` at `now`, each at its client.
+    pub fn browsers_of(
+        &self,
+        user: UserId,
+        now: Timestamp,
+    ) -> impl Iterator<Item = &RememberedBrowser> {
+        self.browsers.of(user).filter(move |browser| {
+            let both = self.client(browser.client).zip(self.user(user));
+            browser.until > now
+                && both.is_some_and(|(client, user)| {
+                    client.policy.second_factor_for(user).allows(browser.factor)
+                })
+        })
+    }
+
+    /// Whether the browser with this digest replaces the second factor of `user` at `client`.
+    pub fn remembers_browser(
+        &self,
+        (user, client): (UserId, ClientId),
+        digest: &BrowserDigest,
+        now: Timestamp,
+    ) -> bool {
+        self.browsers_of(user, now).any(|one| one.client == client && one.digest == *digest)
+    }
+}
