@@ -17,6 +17,22 @@ impl Language {
     pub const ENGLISH: Self = Self(*b"en");
     /// German. All built-in texts exist in it.
     pub const GERMAN: Self = Self(*b"de");
+    /// Spanish. All built-in texts exist in it.
+    pub const SPANISH: Self = Self(*b"es");
+    /// French. All built-in texts exist in it.
+    pub const FRENCH: Self = Self(*b"fr");
+    /// The languages of the built-in texts, in the order in which tables of texts list them.
+    pub const BUILT_IN: [Self; 4] = [Self::ENGLISH, Self::GERMAN, Self::SPANISH, Self::FRENCH];
+
+    /// Takes this language's item from a row of such a table. Other languages get the English one.
+    pub fn pick<T>(self, [english, german, spanish, french]: [T; 4]) -> T {
+        match self {
+            Self::GERMAN => german,
+            Self::SPANISH => spanish,
+            Self::FRENCH => french,
+            _ => english,
+        }
+    }
 }
 
 impl FromStr for Language {

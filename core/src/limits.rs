@@ -173,8 +173,9 @@ pub const OPEN_CHALLENGES_MAX: usize = 65_536;
 pub const USER_OPEN_CHALLENGES_MAX: usize = 3;
 /// Codes by which apps can be enrolled.
 pub const ACTIVATIONS_MAX: usize = 65_536;
-/// How long such a code may be valid, in milliseconds: up to a day.
-pub const ACTIVATION_MS: RangeInclusive<u64> = 60_000..=24 * 60 * 60 * 1000;
+/// How long such a code may be valid, in milliseconds: up to 30 days. See also
+/// [`State::invitation_ms`](crate::state::State::invitation_ms).
+pub const ACTIVATION_MS: RangeInclusive<u64> = 60_000..=30 * 24 * 60 * 60 * 1000;
 /// Methods that one user tries at once.
 pub const USER_ENROLMENTS_MAX: usize = 4;
 /// Methods that users are trying.

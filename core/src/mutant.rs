@@ -95,6 +95,8 @@ pub enum Mutant {
     OverwriteProved,
     EditLinked,
     InviteAgain,
+    RemindAgain,
+    RemindLeavers,
     DismissEarly,
     TrustEmptyDirectory,
     ForgetUnsent,

@@ -7,7 +7,7 @@
 //! | method on trial | the portal closes for its user |
 //! | remembered login or browser, burst | its user reports a fraud |
 //! | remembered browser | its user loses a device or gets another password, or its client shortens the time |
-//! | invitation, bypass | its user is blocked, disabled or deleted, or its [`Issuer`] could no longer issue it |
+//! | invitation, its reminders, bypass | its user is blocked, disabled or deleted, or its [`Issuer`] could no longer issue it |
 //! | join token | its issuer could no longer issue it |
 //! | recovery codes | their user gets a first role, and their issuer may not change administrators |
 //! | all but recovery codes | entries may be lost, because of a restore or `recover` |
@@ -192,7 +192,12 @@ impl State {
     }
 
     /// Whether `issuer` has `permission` now, for the user `about`.
-    fn permits(&self, issuer: Issuer, permission: Permission, about: Option<UserId>) -> bool {
+    pub(crate) fn permits(
+        &self,
+        issuer: Issuer,
+        permission: Permission,
+        about: Option<UserId>,
+    ) -> bool {
         let actor = match issuer {
             _ if Mutant::OutliveRight.is_active() => return true,
             Issuer::Host => return true,

@@ -17,7 +17,7 @@ use crate::id::{RequestId, UserId};
 use crate::mutant::Mutant;
 use crate::sealed::Sealed;
 use crate::state::State;
-use crate::user::notice::NoticeKind;
+use crate::user::notice::{NoticeAuthor, NoticeKind};
 
 /// Makes a change for somebody, once.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -76,11 +76,17 @@ impl Apply<Applied> for Change {
                 if let Actor::Session { session, .. } = actor { Some(*session) } else { None };
             end_other_sessions(state, at, user, own);
         }
+        let author = match *actor {
+            Actor::Session { user, session } if subject.user == Some(user) => {
+                state.author_in(session, from)
+            }
+            _ => NoticeAuthor::Administrator,
+        };
         match (account, own_news) {
             (Some(account), Some(Some(news))) => {
-                state.add_notice(at.index, account.notice(at.now, news));
+                state.add_notice(at.index, account.notice(at.now, news).by(author));
             }
-            (Some(account), None) => state.announce_change(at.index, &account),
+            (Some(account), None) => state.announce_change(at.index, &account, author),
             (Some(_), Some(None)) | (None, _) => {}
         }
         let mut changes = before.changes(&subject.fields(state));

@@ -136,6 +136,7 @@ mod user {
     pub(super) mod change_names;
     pub(super) mod change_password;
     pub(super) mod change_user;
+    pub(super) mod claim_reminder;
     pub(super) mod credentials;
     pub(super) mod delete_user;
     pub(super) mod disown_login;
@@ -145,6 +146,7 @@ mod user {
     pub(super) mod note_notified;
     pub(super) mod renew_password;
     pub(super) mod renew_pin;
+    pub(super) mod start_reminders;
     pub(super) mod unblock_user;
     pub(super) mod validation;
 }
@@ -319,8 +321,10 @@ commands! {
         sync::note_invited::NoteInvited,
         sync::sweep_leavers::SweepLeavers,
         sync::sync_people::SyncPeople,
+        user::claim_reminder::ClaimReminder,
         user::dispute_change::DisputeChange,
         user::note_notified::NoteNotified,
+        user::start_reminders::StartReminders,
         user::renew_password::RenewPassword,
         user::renew_pin::RenewPin,
     }

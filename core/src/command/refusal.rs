@@ -131,7 +131,9 @@ pub enum Refusal {
     #[error("the activation code is wrong, was used already, or has expired")]
     ActivationUnknown,
     /// An activation code would be valid for too short or too long a time.
-    #[error("an activation code is valid for one minute to one day")]
+    #[error(
+        "an invitation lasts from one minute to 30 days, or to one day until an upgrade is finished"
+    )]
     ActivationTooLong,
     /// No login waits for this answer.
     #[error("the login was answered already, or is over")]

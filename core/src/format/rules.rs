@@ -116,6 +116,11 @@ rules! {
         marks_proved_phones,
         /// Each notice has a number of its own, so one entry can notify several people.
         numbers_notices,
+        /// A notice says who has made the change, and what was removed or replaced.
+        describes_notices,
+        /// Invitations last up to 30 days, lead to the portal, and count until the first method is
+        /// there. Reminders follow them.
+        invites_to_portal,
         /// Nodes have names and sites, and the leader may take a vote from a node that stays.
         has_sites,
         /// Logins and sessions name their browser.

@@ -85,7 +85,7 @@ parts! { |state, side|
     2.. => state.attempts.explanations, state.enrolments, state.notices;
     2 => side.app_tokens, side.replaces;
     2.. => state.forwarded;
-    3.. => state.receipts;
+    3.. => state.receipts, state.activations.reminders;
     3.. => state.history.salt_source, state.history.unsalted_until, state.history.unsealed_until;
     3.. => state.attempts.expired, state.attempts.awaited;
     3.. => state.sources.records, state.notices.next, state.burst_answers, state.redemptions;

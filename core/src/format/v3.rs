@@ -4,6 +4,7 @@
 //! variant takes the next free tag. [`super::layout`] explains both macros. A new field is never
 //! `#[moved]`: that marks the fields that format 2 keeps in twins and side tables.
 
+mod mail;
 mod password;
 mod sync;
 mod vote;
@@ -33,6 +34,7 @@ use crate::command::{
     SweepLeavers, SyncPeople, Text, UnlinkUser, UseKey,
 };
 use crate::command::{ChangePassword, NewPassword, RenewPassword};
+use crate::command::{ClaimReminder, StartReminders};
 use crate::command::{ForgetBrowsers, Proof, RememberBrowser};
 use crate::directory::{Ldap, Trust};
 use crate::factor::Factor;
@@ -54,7 +56,7 @@ use crate::time::Timestamp;
 use crate::user::activation::Activation;
 use crate::user::device::{Device, Passkey, PhoneOrigin};
 use crate::user::name_index::FullName;
-use crate::user::notice::{Notice, NoticeKind};
+use crate::user::notice::{Notice, NoticeAuthor, NoticeKind, RemovedMethod};
 use crate::user::{Bypass, Password, User};
 
 additions! { V3:
@@ -125,6 +127,8 @@ additions! { V3:
     }
     struct Notice {
         more: Arc<[NoticeKind]>,
+        author: Option<NoticeAuthor>,
+        removed: Arc<[RemovedMethod]>,
     }
     enum NoticeKind {
         4 => PinRemoved,
@@ -287,6 +291,8 @@ additions! { V3:
         110 => ChangePassword(ChangePassword),
         119 => RemoveApp(RemoveApp),
         129 => RenameDevice(RenameDevice),
+        123 => StartReminders(StartReminders),
+        124 => ClaimReminder(ClaimReminder),
     }
 }
 

@@ -165,6 +165,10 @@ integer_settings! {
         "Days for which users are blocked after they report a fraud; 0: not blocked.";
     notify_changes_by_others, "notify.changes_by_others", 0, 1, 1,
         "1 tells users by mail and SMS when somebody else changes how they sign in; 0 does not, for example during a migration.";
+    invitation_days, "invitation.days", 1, 14, 30,
+        "Days that an invitation by mail lasts, unless the administrator gives another time. Sources always use this.";
+    reminder_days, "reminder.days", 0, 7, 90,
+        "Days between reminders to people who were invited by mail and have not enrolled; more follow as an application's period of grace ends. 0: no reminders at all.";
     pin_digits_min, "pin.digits_min", 4, 4, 16,
         "Fewest digits of a PIN.";
     pin_weak, "pin.weak", 0, 0, 1,
@@ -257,6 +261,11 @@ const TEXTS: &[Setting] = &[
         key: "user.language",
         kind: Kind::Language,
         doc: "Language of messages and calls to users who have not chosen one.",
+    },
+    Setting {
+        key: "user.time_zone",
+        kind: Kind::Text { default: "" },
+        doc: "Time zone of the times in mails, such as Europe/Berlin; empty: that of the node that sends the mail.",
     },
 ];
 
@@ -585,6 +594,11 @@ impl Settings {
     /// The language for users who have none of their own.
     pub fn user_language(&self) -> Language {
         self.text("user.language").parse().unwrap_or(Language::ENGLISH)
+    }
+
+    /// The time zone of the times in mails, by its IANA name. Empty: that of the node.
+    pub fn user_time_zone(&self) -> Arc<str> {
+        self.text("user.time_zone")
     }
 
     /// The language of messages and calls to `user`.

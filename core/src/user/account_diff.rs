@@ -10,7 +10,7 @@ use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::User;
 use crate::user::device::Device;
-use crate::user::notice::{Notice, NoticeKind};
+use crate::user::notice::{Notice, NoticeAuthor, NoticeKind, RemovedMethod};
 
 /// A user with all devices, at one moment.
 pub(crate) struct Account {
@@ -22,12 +22,40 @@ pub(crate) struct Account {
 impl Account {
     /// A notice to the addresses of this account.
     pub(crate) fn notice(&self, time: Timestamp, news: NoticeKind) -> Notice {
+        self.notice_of_all(time, news, Vec::new())
+    }
+
+    /// The same for a method that was added, with those that it has replaced in `state`.
+    pub(crate) fn notice_of_replacement(&self, state: &State, added: NoticeKind) -> Notice {
+        let gone = state.account(self.id).map(|now| self.devices_not_in(&now)).unwrap_or_default();
+        let more = gone.into_iter().map(|(_, label)| NoticeKind::Removed { label });
+        self.notice_of_all(state.time(), added, more.collect())
+    }
+
+    fn notice_of_all(&self, time: Timestamp, news: NoticeKind, more: Vec<NoticeKind>) -> Notice {
+        let removed = std::iter::once(&news).chain(&more).filter_map(|news| match news {
+            NoticeKind::Removed { label } => self.method_named(label),
+            _ => None,
+        });
+        let removed = removed.collect();
         let phones = self.devices.iter().filter_map(|(_, device)| device.phone());
         let mut phones: Vec<_> = phones.map(|phone| phone.number.clone()).collect();
         phones.sort_unstable();
         phones.dedup();
         let (mail, phones) = (self.user.profile.mail.clone(), phones.into());
-        Notice { user: self.id, time, news, more: Arc::default(), mail, phones, is_sent: false }
+        let (user, more) = (self.id, more.into());
+        Notice { user, time, news, more, mail, phones, is_sent: false, author: None, removed }
+    }
+
+    /// The method with this name. `None` also if there are several: a wrong date would mislead.
+    fn method_named(&self, label: &Arc<str>) -> Option<RemovedMethod> {
+        let mut named = self.devices.iter().filter(|(_, device)| device.shown_name() == *label);
+        let (_, device) = named.next().filter(|_| named.next().is_none())?;
+        Some(RemovedMethod {
+            label: label.clone(),
+            factor: device.factor(),
+            created: device.created,
+        })
     }
 
     /// How the ways in differ from those of the account `before`.
@@ -77,14 +105,14 @@ impl State {
     }
 
     /// Tells a person what somebody else has changed since the account was as `before`.
-    pub(crate) fn announce_change(&mut self, number: u64, before: &Account) {
+    pub(crate) fn announce_change(&mut self, number: u64, before: &Account, author: NoticeAuthor) {
         let is_wanted = self.rules().announces_all_changes
             && self.settings.notify_changes_by_others() == 1
             && !Mutant::TellNobody.is_active();
         let Some(notice) = self.notice_since(before).filter(|_| is_wanted) else { return };
         // An objection to an earlier notice also removes the methods of all later ones.
         if self.can_deliver(&notice) || self.notices.of_user(before.id).next().is_some() {
-            self.add_notice(number, notice);
+            self.add_notice(number, notice.by(author));
         }
     }
 
@@ -103,8 +131,8 @@ impl State {
 
     fn notice_since(&self, before: &Account) -> Option<Notice> {
         let mut news = self.account(before.id)?.news_since(before, self.time).into_iter();
-        let notice = before.notice(self.time, news.next()?);
-        Some(Notice { more: news.collect(), ..notice })
+        let first = news.next()?;
+        Some(before.notice_of_all(self.time, first, news.collect()))
     }
 
     fn can_deliver(&self, notice: &Notice) -> bool {

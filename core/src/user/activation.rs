@@ -1,13 +1,17 @@
-//! Codes by which users enrol apps.
+//! The codes of invitations, by which users enrol an app, or sign in to the portal to add any method.
 //!
-//! Only the user gets the code itself; the state keeps a digest. A code works once, and for the
-//! time that [`crate::limits::ACTIVATION_MS`] allows.
+//! Only the user gets the code itself; the state keeps a digest. A code adds one method, within the
+//! time that [`State::invitation_ms`] allows.
+
+use std::ops::RangeInclusive;
 
 use crate::access::revocation::Issuer;
 use crate::id::{DeviceId, UserId};
-use crate::limits::ACTIVATIONS_MAX;
+use crate::limits::{ACTIVATION_MS, ACTIVATIONS_MAX};
 use crate::persistent_map::OrdMap;
+use crate::state::State;
 use crate::time::Timestamp;
+use crate::user::reminder::{DAY_MS, Reminder};
 
 /// A digest of a code. Only nodes can make it.
 pub type CodeDigest = [u8; 32];
@@ -33,6 +37,8 @@ pub struct Activations {
     by_digest: OrdMap<CodeDigest, Activation>,
     by_user: OrdMap<UserId, CodeDigest>,
     by_expiry: OrdMap<(Timestamp, CodeDigest), ()>,
+    /// They outlast the codes, but end with each withdrawal.
+    pub(crate) reminders: OrdMap<UserId, Reminder>,
 }
 
 impl Activations {
@@ -60,7 +66,7 @@ impl Activations {
     /// Adds a code in place of the user's earlier one. Removes the codes that have expired at
     /// `now`; if there are still too many, also those that expire first.
     pub(crate) fn invite(&mut self, activation: Activation, now: Timestamp) {
-        self.withdraw(activation.user);
+        self.forget_code_of(activation.user);
         self.insert(activation);
         while let Some(&(expires, digest)) = self.by_expiry.first().map(|(key, ())| key) {
             if expires > now && self.by_digest.len() <= ACTIVATIONS_MAX {
@@ -72,8 +78,18 @@ impl Activations {
         }
     }
 
-    /// Ends the code of `user`.
+    /// Ends the code and the reminders of `user`.
     pub(crate) fn withdraw(&mut self, user: UserId) {
+        self.forget_code_of(user);
+        self.end_reminders(user);
+    }
+
+    /// Ends the reminders of `user`.
+    pub(crate) fn end_reminders(&mut self, user: UserId) {
+        self.reminders.remove(&user);
+    }
+
+    fn forget_code_of(&mut self, user: UserId) {
         if let Some(&digest) = self.by_user.get(&user) {
             self.forget(&digest);
         }
@@ -111,6 +127,22 @@ impl Activations {
             activations.insert(activation);
         }
         activations
+    }
+}
+
+impl State {
+    /// How long an invitation may last, in milliseconds.
+    pub fn invitation_ms(&self) -> RangeInclusive<u64> {
+        match self.rules().invites_to_portal {
+            true => ACTIVATION_MS,
+            false => *ACTIVATION_MS.start()..=DAY_MS,
+        }
+    }
+
+    /// Whether the invitation of `user` outlasts a sign-in to the portal. It does until the first
+    /// method is there, so that somebody who is interrupted can open the link again.
+    pub(crate) fn invitation_lasts(&self, user: UserId) -> bool {
+        self.rules().invites_to_portal && self.needs_method(user)
     }
 }
 

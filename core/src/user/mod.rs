@@ -10,6 +10,7 @@ mod erasure;
 pub mod name;
 pub mod name_index;
 pub mod notice;
+pub mod reminder;
 pub mod self_service;
 
 use std::sync::Arc;

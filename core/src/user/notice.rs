@@ -8,8 +8,10 @@
 use std::ops::Bound::Included;
 use std::sync::Arc;
 
-use crate::id::{DeviceId, UserId};
+use crate::factor::Factor;
+use crate::id::{AccessId, DeviceId, UserId};
 use crate::limits::{NOTICE_MS, NOTICES_MAX, USER_NOTICES_MAX};
+use crate::login::browser::Browser;
 use crate::mutant::Mutant;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
@@ -34,6 +36,41 @@ pub struct Notice {
     pub phones: Arc<[Arc<str>]>,
     /// Whether it was sent.
     pub is_sent: bool,
+    /// Who has made the change, if that is known.
+    pub author: Option<NoticeAuthor>,
+    /// The methods that are gone. The news has only their names.
+    pub removed: Arc<[RemovedMethod]>,
+}
+
+/// Who has made a change, as far as its person needs to know.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum NoticeAuthor {
+    /// Somebody who has signed in as the person.
+    Person {
+        /// The browser of that session.
+        browser: Browser,
+        /// The address that the change came from. May be empty.
+        address: Arc<str>,
+    },
+    /// Somebody who has the code of an invitation.
+    Invited,
+    /// An administrator, or a program with a key.
+    Administrator,
+    /// The person's source.
+    Source,
+    /// Somebody who holds the phone with the app.
+    App,
+}
+
+/// A method that a change has removed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RemovedMethod {
+    /// Its name, as in [`NoticeKind::Removed`].
+    pub label: Arc<str>,
+    /// What it was.
+    pub factor: Factor,
+    /// When it had been added.
+    pub created: Timestamp,
 }
 
 /// What was changed about an account.
@@ -72,6 +109,11 @@ impl Notice {
     /// Everything that was changed.
     pub fn all_news(&self) -> impl Iterator<Item = &NoticeKind> {
         std::iter::once(&self.news).chain(self.more.iter())
+    }
+
+    /// The same notice, with its author.
+    pub(crate) fn by(self, author: NoticeAuthor) -> Self {
+        Self { author: Some(author), ..self }
     }
 
     /// The methods that were added.
@@ -136,7 +178,11 @@ impl Notices {
 
     pub(crate) fn correct_time(&mut self, shift: Shift) {
         let moved = |(&number, notice): (&u64, &Arc<Notice>)| {
-            (number, Arc::new(Notice { time: shift.moment(notice.time), ..Notice::clone(notice) }))
+            let removed = notice.removed.iter().cloned();
+            let removed =
+                removed.map(|it| RemovedMethod { created: shift.moment(it.created), ..it });
+            let (time, removed) = (shift.moment(notice.time), removed.collect());
+            (number, Arc::new(Notice { time, removed, ..Notice::clone(notice) }))
         };
         *self = Self {
             next: self.next,
@@ -178,7 +224,7 @@ impl Notices {
 
 impl Device {
     /// What a notice calls it. Administrators often give a device no label.
-    pub(crate) fn shown_name(&self) -> Arc<str> {
+    pub fn shown_name(&self) -> Arc<str> {
         match self.phone() {
             _ if !self.serial.is_empty() => self.serial.clone(),
             _ if !self.label.is_empty() => self.label.clone(),
@@ -205,8 +251,44 @@ impl State {
         })
     }
 
+    /// The notice with this number, if its person can still object at `now`.
+    pub fn disputable_notice(&self, number: u64, now: Timestamp) -> Option<&Arc<Notice>> {
+        self.notices.get(number).filter(|notice| now.ms_since(notice.time) < NOTICE_MS)
+    }
+
+    /// The methods that `user` loses by objecting to a notice: those that this change or a later one
+    /// has added.
+    pub fn disputed_methods(&self, number: u64, user: UserId) -> Vec<DeviceId> {
+        let later = self.notices.of_user(user).filter(|later| *later >= number);
+        let notices = later.filter_map(|number| self.notices.get(number));
+        let added: Vec<_> = notices.flat_map(|notice| notice.added()).collect();
+        let held = self.user(user).into_iter().flat_map(|user| user.devices.iter().copied());
+        held.filter(|device| added.contains(device)).collect()
+    }
+
+    /// Whether an objection blocks `user`. Nobody could unblock the last owner.
+    pub fn dispute_blocks(&self, user: UserId) -> bool {
+        match self.rules().keeps_owner {
+            true => !self.is_last_owner(user),
+            false => self.check_owner_stays(user).is_ok(),
+        }
+    }
+
+    /// Somebody who acts in this session, from the address `from`. Empty: that of the sign-in.
+    pub(crate) fn author_in(&self, session: AccessId, from: &str) -> NoticeAuthor {
+        let session = self.accesses.get(session);
+        let address = match (from, session) {
+            ("", Some(session)) => session.label.clone(),
+            _ => from.into(),
+        };
+        NoticeAuthor::Person { browser: session.map(|it| it.browser).unwrap_or_default(), address }
+    }
+
     /// Keeps a notice for a week, and forgets older ones.
-    pub(crate) fn add_notice(&mut self, index: u64, notice: Notice) {
+    pub(crate) fn add_notice(&mut self, index: u64, mut notice: Notice) {
+        if !self.rules().describes_notices {
+            (notice.author, notice.more, notice.removed) = Default::default();
+        }
         let number = index.max(self.notices.next);
         if self.rules().numbers_notices {
             // A trial on a copy of the state has the highest index.

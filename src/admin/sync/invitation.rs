@@ -15,7 +15,6 @@ use watchword_base::error_chain::chain;
 use watchword_base::{clock, log_throttle, random};
 use watchword_core::command::{InvitePeople, NoteInvited};
 use watchword_core::id::{SourceId, UserId};
-use watchword_core::limits::ACTIVATION_MS;
 use watchword_core::mutant::Mutant;
 use watchword_core::provider::Medium;
 use watchword_core::state::State;
@@ -31,7 +30,7 @@ use crate::{Admin, AdminError};
 /// Mails that are sent at the same time. Exchange Online allows a sender three connections.
 const MAILS_AT_ONCE: usize = 3;
 /// How long a code is valid, in milliseconds.
-const VALID_MS: u64 = *ACTIVATION_MS.end();
+const VALID_MS: u64 = watchword_core::user::reminder::DAY_MS;
 /// Pause after a round in which there was nothing to send.
 const LOOK: Duration = Duration::from_secs(1);
 /// Pause while no mail server takes mail. A refused recipient waits this long at first, and twice as

@@ -13,6 +13,7 @@ use crate::id::DeviceId;
 use crate::state::State;
 use crate::user::activation::CodeDigest;
 use crate::user::device::{Device, Kind, PublicKey};
+use crate::user::notice::NoticeAuthor;
 
 /// Enrols an app that shows an activation code. The code is used up.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -64,8 +65,9 @@ impl Apply for ActivateApp {
         replace_devices(state, at, user, old.as_slice(), None);
         record_own_change(state, at, user, "device.add", subject, &before);
         state.activations.forget(&self.digest);
+        state.activations.end_reminders(user);
         // The issuer has seen the code, and so has anybody who has read the mail.
-        state.announce_change(at.index, &account);
+        state.announce_change(at.index, &account, NoticeAuthor::Invited);
         state.record_event(
             at.now,
             user,

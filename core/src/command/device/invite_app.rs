@@ -8,7 +8,6 @@ use crate::command::audit::{Audited, Subject};
 use crate::command::{Apply, Moment, Refusal};
 use crate::history::event::UserEventKind;
 use crate::id::{DeviceId, UserId};
-use crate::limits::ACTIVATION_MS;
 use crate::state::State;
 use crate::user::activation::{Activation, CodeDigest};
 
@@ -39,7 +38,7 @@ impl Apply for InviteApp {
         if replaces.is_some_and(|old| !record.devices.contains(&old)) {
             return Err(Refusal::DeviceUnknown);
         }
-        if !ACTIVATION_MS.contains(&for_ms) {
+        if !state.invitation_ms().contains(&for_ms) {
             return Err(Refusal::ActivationTooLong);
         }
         let expires = state.capped_expiry(at.issuer, at.now.plus_ms(for_ms));

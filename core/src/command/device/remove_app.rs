@@ -8,7 +8,7 @@ use crate::id::DeviceId;
 use crate::mutant::Mutant;
 use crate::state::State;
 use crate::user::device::Kind;
-use crate::user::notice::NoticeKind;
+use crate::user::notice::{NoticeAuthor, NoticeKind};
 
 /// Removes an app whose user takes the account off the phone. The node has checked the app's
 /// signature. The user stays enrolled, so the password alone is no more enough than before.
@@ -49,7 +49,8 @@ impl Apply for RemoveApp {
         end_other_sessions(state, at, user, None);
         record_own_change(state, at, user, "device.revoke", subject, &before);
         // Whoever holds the phone can do this.
-        state.add_notice(at.index, account.notice(at.now, NoticeKind::Removed { label }));
+        let notice = account.notice(at.now, NoticeKind::Removed { label });
+        state.add_notice(at.index, notice.by(NoticeAuthor::App));
         Ok(())
     }
 }

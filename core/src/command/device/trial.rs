@@ -30,7 +30,10 @@ pub(in crate::command) fn complete_trial(state: &mut State, at: Moment, id: Enro
     let Some((device, added)) = &enrolment.method else { return };
     let user = enrolment.user;
     let news = NoticeKind::Added { device: *device, label: added.shown_name() };
-    let notice = state.account(user).map(|account| account.notice(at.now, news));
+    let (account, author) = (state.account(user), state.author_in(enrolment.session, ""));
+    if state.invitation_lasts(user) {
+        state.activations.withdraw(user);
+    }
     replace_devices(state, at, user, &enrolment.replaces, Some(enrolment.session));
     let is_proved = added.phone().is_some() && state.rules().marks_proved_phones;
     let origin = is_proved.then_some(PhoneOrigin::Proved);
@@ -39,7 +42,10 @@ pub(in crate::command) fn complete_trial(state: &mut State, at: Moment, id: Enro
     state.accesses.note_shown(enrolment.session, at.now);
     let subject = Subject::device_of(state, user, *device);
     record_own_change(state, at, user, "device.add", subject, &Fields::new(state.format()));
-    notice.into_iter().for_each(|notice| state.add_notice(at.index, notice));
+    if let Some(account) = account {
+        let notice = account.notice_of_replacement(state, news);
+        state.add_notice(at.index, notice.by(author));
+    }
     let (added, replaces) = (Some(*device), Arc::default());
     let done = Enrolment { method: None, added, replaces, ..Enrolment::clone(&enrolment) };
     state.enrolments.put(id, done);

@@ -193,7 +193,12 @@ fn use_up(state: &mut State, at: Moment, finding: Finding) {
                 passkey.counter = counter;
             }
         }
-        Finding::Proven { second: Proof::Invited { code }, .. } => state.activations.forget(&code),
+        Finding::Proven { second: Proof::Invited { code }, .. } => {
+            let invited = state.activations.get(&code, at.now);
+            if !invited.is_some_and(|invitation| state.invitation_lasts(invitation.user)) {
+                state.activations.forget(&code);
+            }
+        }
         Finding::Proven { .. } | Finding::Failed(_) | Finding::Renewed { .. } => {}
     }
 }

@@ -22,6 +22,7 @@ use crate::sync::{
 };
 use crate::user::User;
 use crate::user::device::{Device, Kind, PhoneOrigin};
+use crate::user::notice::NoticeAuthor;
 
 /// Applies what a source reports about some of its people. A bad report stops no other, and a batch
 /// that is applied twice changes nothing more. The result is [`Applied::Synchronised`].
@@ -192,7 +193,7 @@ impl BatchInProgress<'_> {
         state.set_link(id, Some(link));
         if let Some(account) = account {
             state.revoke_unauthorised_of(id, false);
-            state.announce_change(index, &account);
+            state.announce_change(index, &account, NoticeAuthor::Source);
         }
         let action = match effect {
             SyncEffect::Added => "user.add",

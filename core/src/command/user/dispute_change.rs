@@ -6,7 +6,6 @@ use crate::command::audit::{Subject, record_own_change};
 use crate::command::device::ownership::retire;
 use crate::command::{Apply, Moment, Refusal};
 use crate::history::event::{BY_USER, UserEventKind};
-use crate::limits::NOTICE_MS;
 use crate::state::State;
 use crate::user::Block;
 
@@ -21,15 +20,10 @@ pub struct DisputeChange {
 impl Apply for DisputeChange {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
         let Self { notice: number } = *self;
-        let notice = state.notices.get(number).filter(|one| at.now.ms_since(one.time) < NOTICE_MS);
-        let user = notice.ok_or(Refusal::NoticeUnknown)?.user;
+        let user = state.disputable_notice(number, at.now).ok_or(Refusal::NoticeUnknown)?.user;
         let subject = Subject::user(state, user);
         let before = subject.fields(state);
-        // Nobody could unblock the last owner.
-        let is_last_owner = match state.rules().keeps_owner {
-            true => state.is_last_owner(user),
-            false => state.check_owner_stays(user).is_err(),
-        };
+        let blocks = state.dispute_blocks(user);
         for notice in state.notices.take_from(number, user) {
             for added in notice.added() {
                 if state.owner_of(added) == Some(user) {
@@ -42,7 +36,7 @@ impl Apply for DisputeChange {
         // An administrator's block without an end keeps its reason.
         if let Some(record) = state.user_mut(user) {
             record.bypass = None;
-            if !is_last_owner && record.block.as_ref().is_none_or(|block| block.until.is_some()) {
+            if blocks && record.block.as_ref().is_none_or(|block| block.until.is_some()) {
                 let (reason, by): (Arc<str>, _) = ("did not make a change".into(), BY_USER.into());
                 let kind = UserEventKind::Blocked { until: None, reason: reason.clone() };
                 record.block = Some(Box::new(Block { reason, by, since: at.now, until: None }));

@@ -11,7 +11,7 @@ use crate::command::{
 use crate::login::attempt::Reason;
 use crate::sealed::Sealed;
 use crate::state::State;
-use crate::user::notice::NoticeKind;
+use crate::user::notice::{NoticeAuthor, NoticeKind};
 
 /// Goes on with a login that was refused only because its password had to be changed. One entry
 /// changes the password and accepts the login, so nobody ends up with one but not the other.
@@ -54,7 +54,9 @@ impl RenewPassword {
         };
         end_other_sessions(state, at, id, None);
         record_own_change(state, at, id, "user.password", subject, &before);
-        state.add_notice(at.index, account.notice(at.now, NoticeKind::Password));
+        let address = self.claim.remote.as_str().into();
+        let author = NoticeAuthor::Person { browser: self.claim.browser, address };
+        state.add_notice(at.index, account.notice(at.now, NoticeKind::Password).by(author));
         Some(Finding::Proven { first, second: due.second, pin: due.pin })
     }
 }

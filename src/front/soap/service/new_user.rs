@@ -5,8 +5,8 @@ use watchword_api::{
     self as api, DryRun, ImportRow, InvitationSpec, PhoneSpec, PinSpec, RowOutcome, UserEdit,
     UserSpec,
 };
-use watchword_core::limits::ACTIVATION_MS;
 use watchword_core::user::device::Contact;
+use watchword_core::user::reminder::DAY_MS;
 
 use super::phone::Number;
 use super::{edit_user, full_name, mode, required, split_groups};
@@ -52,7 +52,7 @@ pub(crate) async fn add(caller: &SoapCaller, arguments: AddUser) -> SoapResult<A
 
 /// Mails the user a link to the app.
 pub(super) async fn invite(caller: &SoapCaller, user: String) -> SoapResult<()> {
-    let body = InvitationSpec { seconds: *ACTIVATION_MS.end() / 1000, mail: true, replaces: None };
+    let body = InvitationSpec { seconds: DAY_MS / 1000, mail: true, replaces: None };
     let failure = match caller.call(api::InviteUser { user, body }).await.map(|sent| sent.unsent) {
         Ok(None) => return Ok(()),
         Ok(Some(reason)) => Failure::new(StatusCode::BAD_GATEWAY, reason),

@@ -1,0 +1,110 @@
+//! Reminders to people who were invited by mail, and have not enrolled yet.
+//!
+//! Only a mailed invitation starts them. So an upgrade, an import or a new application mails nobody.
+
+use std::sync::Arc;
+
+use crate::access::revocation::Issuer;
+use crate::client::{SecondFactor, built_in};
+use crate::command::InviteApp;
+use crate::id::UserId;
+use crate::mutant::Mutant;
+use crate::state::State;
+use crate::sync::Standing;
+use crate::time::Timestamp;
+use crate::user::User;
+
+/// A day, in milliseconds.
+pub const DAY_MS: u64 = 24 * 60 * 60 * 1000;
+/// People are also reminded so many days before a period of grace ends.
+const DAYS_BEFORE_END: [u64; 4] = [14, 7, 3, 1];
+/// A period of grace that ends later than this gives nobody a reason to act.
+const GRACE_MS_MAX: u64 = 366 * DAY_MS;
+
+/// The nodes derive the code of an invitation from this and the data key. So a reminder can repeat
+/// the code, although the state does not have it.
+pub type CodeSeed = [u8; 16];
+
+/// What is needed to remind one person.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Reminder {
+    /// Of the code that was mailed last.
+    pub seed: CodeSeed,
+    /// How long the invitation lasted, in milliseconds. A new code lasts as long.
+    pub for_ms: u64,
+    /// Whose right the invitation depends on.
+    pub issuer: Option<Issuer>,
+    /// When the latest mail went out.
+    pub mailed: Timestamp,
+    /// How many reminders there were.
+    pub count: u32,
+}
+
+/// The time until which applications let somebody in without a second factor.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Grace {
+    /// The first such time.
+    pub until: Timestamp,
+    /// The applications whose grace ends then, by the names that people know.
+    pub applications: Vec<Arc<str>>,
+}
+
+impl State {
+    /// What is needed to remind `user`.
+    pub fn reminder(&self, user: UserId) -> Option<&Reminder> {
+        self.activations.reminders.get(&user)
+    }
+
+    /// The people who are to be reminded at `now`.
+    pub fn reminders_due(&self, now: Timestamp) -> impl Iterator<Item = UserId> {
+        let invited = self.activations.reminders.iter().map(|(&user, _)| user);
+        invited.filter(move |&user| self.next_reminder(user, now).is_some_and(|due| due <= now))
+    }
+
+    /// When `id` gets the next reminder, as things are at `now`. `None`: there will be none.
+    pub fn next_reminder(&self, id: UserId, now: Timestamp) -> Option<Timestamp> {
+        let (reminder, user) = (self.reminder(id)?, self.user(id)?);
+        let days = self.settings.reminder_days();
+        let may_invite = |issuer| self.permits(issuer, InviteApp::PERMISSION, Some(id));
+        // A leaver who waits for an approval is still enabled.
+        let is_there = user.link.as_ref().is_none_or(|link| link.standing == Standing::Present);
+        let is_wanted = days > 0
+            && !user.profile.mail.is_empty()
+            && self.needs_method(id)
+            && reminder.issuer.is_none_or(may_invite)
+            && (is_there && self.is_admitted(id) || Mutant::RemindLeavers.is_active());
+        if !is_wanted {
+            return None;
+        }
+        let grace = self.grace_of(user, now).into_iter().flat_map(|grace| {
+            DAYS_BEFORE_END.map(|days| Timestamp(grace.until.0.saturating_sub(days * DAY_MS)))
+        });
+        let early = grace.filter(|at| at.ms_since(reminder.mailed) >= DAY_MS / 2);
+        let due = early.fold(reminder.mailed.plus_ms(days * DAY_MS), Timestamp::min);
+        // A link that is about to expire would be useless, and a new one must not end it early.
+        let expires = self.activations.of_user(id, now).map(|invitation| invitation.expires);
+        let is_near = |expires: &Timestamp| expires.ms_since(due.max(now)) < DAY_MS / 4;
+        Some(expires.filter(is_near).map_or(due, |expires| expires.max(due)))
+    }
+
+    /// The period of grace of `user` that ends first after `now`.
+    pub fn grace_of(&self, user: &User, now: Timestamp) -> Option<Grace> {
+        let clients =
+            self.clients().filter(|(id, _)| built_in(*id).is_none() && !user.has_enrolled);
+        let periods = clients.filter_map(|(_, client)| {
+            let policy = &client.policy;
+            let until = policy.exemptions.unenrolled_until?;
+            let name =
+                if policy.application.is_empty() { &client.name } else { &policy.application };
+            let counts = (1..=GRACE_MS_MAX).contains(&until.ms_since(now))
+                && *policy.second_factor_for(user) != SecondFactor::None;
+            counts.then(|| (until, Arc::<str>::from(&**name)))
+        });
+        let mut periods: Vec<_> = periods.collect();
+        periods.sort_unstable();
+        periods.dedup();
+        let until = periods.first()?.0;
+        let first = periods.into_iter().take_while(|(end, _)| *end == until);
+        Some(Grace { until, applications: first.map(|(_, name)| name).collect() })
+    }
+}
