@@ -60,9 +60,10 @@ pub use factor::pin::PinError;
 pub use newcomer::FetchUser;
 pub use out_of_band::app::{APP_PAGE, in_groups, new_activation};
 pub use out_of_band::app::{
-    AppAnswer, AppError, ApprovalRequest, EnrolledApp, answer_text, question_text,
-    subscription_text,
+    AppAnswer, AppError, EnrolledApp, answer_text, question_text, removal_text, subscription_text,
+    test_push_text,
 };
+pub use out_of_band::app_question::{ApprovalRequest, StandardQuestion, help_desk_question};
 pub use out_of_band::provider_callback::ProviderCallback;
 pub use out_of_band::voice_webhook::test_call_url;
 pub use recent_errors::{RecentError, RecentErrors};

@@ -123,6 +123,12 @@ fn accepted(headers: &HeaderMap) -> Option<&'static Translation> {
 }
 
 impl Visitor {
+    /// Whether the browser is that of a phone, which cannot scan its own screen.
+    pub fn is_on_phone(&self) -> bool {
+        let agent = self.user_agent.as_ref().and_then(|agent| agent.to_str().ok());
+        agent.is_some_and(|agent| agent.contains("Mobile"))
+    }
+
     pub(crate) fn root(&self) -> &'static str {
         self.site.profile.root()
     }

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use watchword_api::UserState;
-use watchword_auth::AppAnswer;
+use watchword_auth::{AppAnswer, AppError};
+use watchword_core::Refusal;
 use watchword_core::user::device::Contact;
 use watchword_radius::attribute::AttributeType;
 
@@ -53,6 +54,25 @@ fn a_login_that_waits_is_approved_at_the_last_moment() {
         at.wait(Duration::from_secs(55)).await;
         app.say(AppAnswer::Approve).await.done();
         assert_eq!(vpn.receive(&sent).await.code, Accepted);
+    });
+}
+
+#[test]
+fn an_app_removes_itself_by_its_signature_and_the_password_alone_lets_nobody_in() {
+    flow(async |at| {
+        let vpn = vpn_and_jo(&at).await;
+        let (first, last) = (at.app("jo").await, at.app("jo").await);
+        first.remove(false, false).await.done();
+        first.username().await.refused();
+        let warning = last.remove(false, false).await;
+        assert!(matches!(warning, Err(AppError::Refused(Refusal::LastMethod))), "{warning:?}");
+        let unsigned = last.remove(true, false).await;
+        assert!(matches!(unsigned, Err(AppError::Unknown)), "{unsigned:?}");
+        assert_eq!(last.username().await.done(), "jo");
+        last.remove(true, true).await.done();
+        assert!(at.view("jo").await.devices.is_empty());
+        let sent = vpn.send(&Question::login("jo", PASSWORD));
+        assert_ne!(vpn.receive(&sent).await.code, Accepted);
     });
 }
 

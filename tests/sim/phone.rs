@@ -13,7 +13,7 @@ use tokio::time::timeout;
 use watchword_api::{self as api, InvitationSpec};
 use watchword_auth::{
     AppAnswer, AppError, ApprovalRequest, EnrolledApp, ProviderCallback, Subscription,
-    SubscriptionKeys, answer_text, app_key_text, question_text, subscription_text,
+    SubscriptionKeys, answer_text, app_key_text, question_text, removal_text, subscription_text,
 };
 use watchword_base::clock;
 use watchword_core::id::{ChallengeId, DeviceId};
@@ -111,6 +111,21 @@ impl Phone {
     pub async fn account(&self, node: &Handles) -> Result<EnrolledApp, AppError> {
         let (device, time) = (self.app.device, clock::now());
         node.logins.app_account(device, time, &self.sign(&question_text(device, time))).await
+    }
+
+    /// Takes the account off the phone. `signed` is what the signature says about `even_if_last`.
+    ///
+    /// # Errors
+    /// When the node refuses.
+    pub async fn remove(
+        &self,
+        node: &Handles,
+        even_if_last: bool,
+        signed: bool,
+    ) -> Result<(), AppError> {
+        let (device, time) = (self.app.device, clock::now());
+        let signature = self.sign(&removal_text(device, time, signed));
+        node.logins.remove_app(device, time, even_if_last, &signature).await
     }
 
     fn sign(&self, text: &str) -> Vec<u8> {

@@ -8,6 +8,7 @@
 )]
 
 mod access;
+mod app_removal;
 mod challenge;
 mod change;
 mod client_capabilities;

@@ -90,7 +90,7 @@ impl Handler<api::VerifyCaller> for Admin {
             username: state.own_name(user).to_string().into(),
             remote: Default::default(),
             browser: Default::default(),
-            text: checked_text(&format!("Are you speaking to {asker} of the help desk?"))?,
+            text: checked_text(&watchword_auth::help_desk_question(&asker))?,
         };
         Ok(self.shown_event(&self.logins.begin_api_login(&event, LoginInput::default()).await?))
     }

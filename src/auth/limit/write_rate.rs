@@ -53,7 +53,7 @@ impl Default for WriteLimits {
 }
 
 impl WriteLimits {
-    /// Counts a change of an app's push address.
+    /// Counts a change of an app's push address, or a test of it.
     pub(crate) fn admit_push_change(&self, device: DeviceId) -> Result<(), AppError> {
         let may = self.push_changes.admits(device, clock::monotonic());
         if may { Ok(()) } else { Err(AppError::RateLimited) }

@@ -13,10 +13,10 @@ use smol_str::SmolStr;
 use watchword_base::random::RandomError;
 use watchword_base::{clock, compiled_here};
 use watchword_cluster::{ProposeError, ReadError};
-use watchword_core::command::{ActivateApp, ChallengeReport, Decision};
+use watchword_core::command::{ActivateApp, ChallengeReport, Decision, RemoveApp};
 use watchword_core::factor::digits;
 use watchword_core::id::{ChallengeId, DeviceId, UserId};
-use watchword_core::login::attempt::{Asker, Reason, Verdict};
+use watchword_core::login::attempt::{Reason, Verdict};
 use watchword_core::login::open_challenge::{Approval, ChallengeMethod, OpenChallenge};
 use watchword_core::mutant::Mutant;
 use watchword_core::provider::{Medium, ProviderEntry};
@@ -30,7 +30,7 @@ use watchword_keys::{KeyError, Keyring};
 use zeroize::Zeroizing;
 
 use crate::factor::passcode::TypedPin;
-use crate::out_of_band::application;
+use crate::out_of_band::app_question::{ApprovalRequest, may_answer, needs_pin, questions};
 use crate::{Error, Logins};
 
 /// Where nodes serve the app for phones.
@@ -63,6 +63,12 @@ pub enum AppError {
     /// The PIN is wrong or missing.
     #[error("this is not your PIN")]
     Pin,
+    /// The app has no push subscription, or its push service has ended it.
+    #[error("the app has no push subscription; send a new one")]
+    NotSubscribed,
+    /// The push service has not taken a test push.
+    #[error("the push service has not taken the push")]
+    NotPushed,
     /// The PIN cannot be compared, or the answer by text cannot be processed.
     #[error("cannot check the answer")]
     Internal(#[source] Box<Error>),
@@ -101,31 +107,10 @@ pub struct EnrolledApp {
     pub username: SmolStr,
     /// The issuer from the settings, which users know from their apps.
     pub issuer: Arc<str>,
-}
-
-/// A login that a user may approve.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ApprovalRequest {
-    /// Its challenge.
-    pub challenge: ChallengeId,
-    /// What the user is about to log in to, or the program that wants something confirmed.
-    pub application: SmolStr,
-    /// What the program says about it. May be empty. The app signs it with the answer.
-    pub text: Arc<str>,
-    /// Whether it is something else than a login, such as a payment.
-    pub is_event: bool,
-    /// Where the login comes from.
-    pub remote: SmolStr,
-    /// The time since which it waits.
-    pub opened: Timestamp,
-    /// The time until which the user can answer.
-    pub expires: Timestamp,
-    /// Whether an approval needs the number that the login shows.
-    pub needs_number: bool,
-    /// Whether it needs the user's PIN.
-    pub needs_pin: bool,
-    /// How many days a report of fraud blocks the user. Zero: it does not.
-    pub block_days: u64,
+    /// Whether its user is only trying it. It counts once it has approved the trial.
+    pub is_on_trial: bool,
+    /// Whether the nodes know where to send its pushes.
+    pub has_push: bool,
 }
 
 /// A user's answer in an app.
@@ -161,6 +146,16 @@ pub fn subscription_text(device: DeviceId, time: Timestamp, subscription: &Subsc
     let Subscription { endpoint, keys } = subscription;
     let (p256dh, auth) = keys.as_ref().map_or(("", ""), |keys| (&*keys.p256dh, &*keys.auth));
     format!("watchword app 1\nwake\n{device}\n{}\n{endpoint}\n{p256dh}\n{auth}", time.0)
+}
+
+/// What an app signs when it asks at `time` for a test push.
+pub fn test_push_text(device: DeviceId, time: Timestamp) -> String {
+    format!("watchword app 1\ntest\n{device}\n{}", time.0)
+}
+
+/// What an app signs when its user removes the account from the phone at `time`.
+pub fn removal_text(device: DeviceId, time: Timestamp, even_if_last: bool) -> String {
+    format!("watchword app 1\nremove\n{device}\n{}\n{even_if_last}", time.0)
 }
 
 /// What an app signs when its user answers. The text contains the challenge's expiry, so the answer
@@ -270,13 +265,39 @@ impl Logins {
         self.enrolled_app(device)
     }
 
+    /// Removes an app whose user takes the account off the phone.
+    ///
+    /// # Errors
+    /// When the app is unknown or has not signed this, or its user needs it: see [`RemoveApp`].
+    #[compiled_here]
+    pub async fn remove_app(
+        &self,
+        device: DeviceId,
+        time: Timestamp,
+        even_if_last: bool,
+        signature: &[u8],
+    ) -> Result<(), AppError> {
+        check_time(time)?;
+        let text = removal_text(device, time, even_if_last);
+        self.verify_app_signature(device, signature, &text).await?;
+        match self.propose_unless_refused(RemoveApp { device, even_if_last }.into()).await? {
+            // A copy of the request may have been quicker.
+            Applied::Done | Applied::Refused(Refusal::DeviceUnknown) => Ok(()),
+            Applied::Refused(refusal) => Err(AppError::Refused(refusal)),
+            _ => Err(AppError::UnexpectedResult),
+        }
+    }
+
     fn enrolled_app(&self, device: DeviceId) -> Result<EnrolledApp, AppError> {
         let enrolled = self.cluster.look(|state| {
-            let user = state.user(state.app(device)?.user?)?;
+            let app = state.app(device)?;
+            let user = state.user(app.user?)?;
             Some(EnrolledApp {
                 device,
                 username: user.name.text(),
                 issuer: state.settings().oath_issuer(),
+                is_on_trial: state.device(device).is_none(),
+                has_push: matches!(app.kind, Kind::App { push: Some(_), .. }),
             })
         });
         enrolled.ok_or(AppError::Unknown)
@@ -450,39 +471,4 @@ pub(crate) fn check_time(time: Timestamp) -> Result<(), AppError> {
         true => Err(AppError::Clock),
         false => Ok(()),
     }
-}
-
-/// The logins that `user` may answer in the app `device`.
-fn questions(state: &State, user: UserId, device: DeviceId) -> Vec<ApprovalRequest> {
-    let now = clock::now();
-    let waiting = state.open_challenges().asking(user);
-    let waiting = waiting.filter(|open| open.expires > now && may_answer(state, open, device));
-    let has_pin = state.user(user).is_some_and(|user| user.pin.is_some());
-    waiting.filter_map(|open| question(state, open, has_pin && needs_pin(open))).collect()
-}
-
-/// Whether the app `device` may answer this login. An app that is being tried answers only that.
-fn may_answer(state: &State, open: &OpenChallenge, device: DeviceId) -> bool {
-    state.device_for(open.unanswered.asker, device).is_some()
-}
-
-/// Whether an approval needs the user's PIN, if there is one.
-fn needs_pin(open: &OpenChallenge) -> bool {
-    !matches!(open.unanswered.asker, Asker::Trial(_))
-}
-
-fn question(state: &State, open: &OpenChallenge, needs_pin: bool) -> Option<ApprovalRequest> {
-    let ChallengeMethod::App { number } = open.asked else { return None };
-    Some(ApprovalRequest {
-        challenge: open.id,
-        application: application(state, open.unanswered.asker),
-        text: open.explanation.clone().unwrap_or_default(),
-        is_event: matches!(open.unanswered.asker, Asker::Event(_) | Asker::Trial(_)),
-        remote: open.unanswered.remote.clone(),
-        opened: open.opened,
-        expires: open.expires,
-        needs_number: number.is_some(),
-        needs_pin,
-        block_days: state.settings().fraud_block_days(),
-    })
 }

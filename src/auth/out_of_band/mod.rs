@@ -4,6 +4,7 @@
 //! user. Other requests of the login, such as a copy at another node, wait for the same answer.
 
 pub(crate) mod app;
+pub(crate) mod app_question;
 pub(crate) mod call;
 pub(crate) mod call_dialogue;
 mod challenge_result;

@@ -7,23 +7,35 @@
 use std::time::Duration;
 
 use futures::future::join_all;
-use watchword_base::clock;
 use watchword_base::error_chain::chain;
+use watchword_base::{clock, compiled_here};
 use watchword_core::Applied;
 use watchword_core::command::{SubscribeApp, UnsubscribeApp};
 use watchword_core::format::codec;
 use watchword_core::id::{ChallengeId, DeviceId};
 use watchword_core::provider::{Medium, ProviderEntry};
 use watchword_core::sealed::Sealed;
+use watchword_core::time::Timestamp;
 use watchword_core::user::device::Kind;
 use watchword_delivery::{Message, ProviderError, Subscription};
 use watchword_keys::{KeyError, Owner};
 use zeroize::Zeroizing;
 
+use crate::out_of_band::app::{check_time, test_push_text};
 use crate::{AppError, Logins};
 
 /// How many bytes a subscription may take when it is decoded.
 const SUBSCRIPTION_BYTES_MAX: usize = 4_096;
+/// How long a test push may take. The app waits ten seconds for an answer.
+const TEST_TIMEOUT: Duration = Duration::from_secs(8);
+
+/// What has become of a push.
+enum Pushed {
+    Sent,
+    /// The push service knows the subscription no more.
+    Gone,
+    Failed,
+}
 
 impl Logins {
     /// The key with which browsers check this cluster's pushes, in base64url. `None` if no provider
@@ -62,6 +74,35 @@ impl Logins {
         }
     }
 
+    /// Sends an app a push that belongs to no login, so that its user sees whether pushes arrive.
+    ///
+    /// # Errors
+    /// When the app is unknown or has not signed this, or no push service takes the push.
+    #[compiled_here]
+    pub async fn test_push(
+        &self,
+        device: DeviceId,
+        time: Timestamp,
+        signature: &[u8],
+    ) -> Result<(), AppError> {
+        check_time(time)?;
+        self.verify_app_signature(device, signature, &test_push_text(device, time)).await?;
+        self.write_limits.admit_push_change(device)?;
+        // The app may have subscribed a moment ago, at another node.
+        self.cluster.catch_up().await?;
+        let found = self.cluster.look(|state| match &state.app(device)?.kind {
+            Kind::App { push, .. } => Some((state.carriers(Medium::Push), push.clone()?)),
+            _ => None,
+        });
+        let (carriers, push) = found.ok_or(AppError::NotSubscribed)?;
+        let text = serde_json::json!({ "test": true }).to_string();
+        match self.wake(&carriers, device, push, &text, TEST_TIMEOUT).await {
+            Pushed::Sent => Ok(()),
+            Pushed::Gone => Err(AppError::NotSubscribed),
+            Pushed::Failed => Err(AppError::NotPushed),
+        }
+    }
+
     /// Wakes the apps of the user whom `challenge` asks.
     pub(crate) async fn wake_apps(self, challenge: ChallengeId) {
         let found = self.cluster.look(|state| {
@@ -91,7 +132,7 @@ impl Logins {
         push: Sealed,
         text: &str,
         timeout: Duration,
-    ) {
+    ) -> Pushed {
         let pushed = match self.subscription(device, &push) {
             Ok(to) => {
                 let mut carriers = carriers.to_vec();
@@ -102,12 +143,14 @@ impl Logins {
                 tokio::time::timeout(timeout, sending).await
             }
             Err(error) => {
-                return tracing::error!(%device, error = chain(&error), "cannot send a push to an app");
+                tracing::error!(%device, error = chain(&error), "cannot send a push to an app");
+                return Pushed::Failed;
             }
         };
         match pushed {
-            // Sent, or the login is over.
-            Ok(Ok(_)) | Err(_) => {}
+            Ok(Ok(_)) => Pushed::Sent,
+            // The time is over.
+            Err(_) => Pushed::Failed,
             Ok(Err(error)) if error.is_gone() => {
                 match self.propose(UnsubscribeApp { device, push }.into()).await {
                     Ok(_) => tracing::info!(%device, "the push subscription of an app has ended"),
@@ -118,9 +161,11 @@ impl Logins {
                         );
                     }
                 }
+                Pushed::Gone
             }
             Ok(Err(error)) => {
                 tracing::warn!(%device, error = chain(&error), "cannot send a push to an app");
+                Pushed::Failed
             }
         }
     }

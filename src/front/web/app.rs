@@ -20,6 +20,7 @@ use watchword_base::clock::rfc3339;
 use watchword_base::output::plain;
 use watchword_core::Refusal;
 use watchword_core::id::{ChallengeId, DeviceId};
+use watchword_core::login::browser::{BrowserName, System};
 use watchword_core::recording::Prompt;
 use watchword_core::time::Timestamp;
 use zeroize::Zeroizing;
@@ -31,7 +32,9 @@ use super::request::{AnyInput, Json, Path, ProviderForm};
 use super::route::{BodyLimits, Origins, Routes, get, post};
 use super::sdk;
 use watchword_admin::Admin;
-use watchword_auth::{AppAnswer, AppError, EnrolledApp, Logins, ProviderCallback, Subscription};
+use watchword_auth::{
+    AppAnswer, AppError, EnrolledApp, Logins, ProviderCallback, StandardQuestion, Subscription,
+};
 use watchword_base::log_throttle;
 use watchword_base::sender::Sender;
 use watchword_keys::certificate::ServerCertificate;
@@ -71,6 +74,11 @@ impl AppRequest for PushRequest {
     type Answer = ();
 }
 
+impl AppRequest for RemovalRequest {
+    const PATH: &str = "/remove";
+    type Answer = ();
+}
+
 /// Enrols an app.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -93,6 +101,12 @@ pub struct Activated {
     pub username: String,
     /// The issuer from the settings, which users know from their apps.
     pub issuer: String,
+    /// Whether its user is only trying it.
+    #[serde(default)]
+    pub on_trial: bool,
+    /// Whether the nodes know where to send its pushes.
+    #[serde(default)]
+    pub has_push: bool,
 }
 
 /// Asks for the logins that wait for the app's user, or for the name of that user.
@@ -123,8 +137,17 @@ pub struct WaitingLogin {
     /// Whether it is something else than a login, such as a payment.
     #[serde(default)]
     pub event: bool,
+    /// The question, if it is one of the nodes' own, which an app can ask in its own language.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub standard: Option<StandardQuestion>,
     /// Where the login comes from, as far as it is known.
     pub remote: String,
+    /// The user's browser, such as Firefox. Empty if it is not known.
+    #[serde(default)]
+    pub browser: String,
+    /// The system that it runs on, such as Windows. Empty if it is not known.
+    #[serde(default)]
+    pub system: String,
     /// The time since which it waits.
     pub since: String,
     /// The time until which the user can answer, in milliseconds since 1970. The app signs it with
@@ -134,6 +157,12 @@ pub struct WaitingLogin {
     pub needs_number: bool,
     /// Whether it needs the user's PIN.
     pub needs_pin: bool,
+    /// Whether the login goes on only when its user presses Enter there.
+    #[serde(default)]
+    pub needs_enter: bool,
+    /// Whether it was approved, and has not gone on yet.
+    #[serde(default)]
+    pub approved: bool,
     /// How many days a report of fraud blocks the user. Zero: it does not.
     #[serde(default)]
     pub block_days: u64,
@@ -174,6 +203,33 @@ pub struct PushRequest {
     pub signature: String,
 }
 
+/// Asks for a push that belongs to no login.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct TestPushRequest {
+    /// Id of the device.
+    device: String,
+    /// The app's time, in milliseconds since 1970.
+    time: u64,
+    /// Of [`watchword_auth::test_push_text`], in base64: r and s, 32 bytes each.
+    signature: String,
+}
+
+/// Removes the app from its user's methods.
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct RemovalRequest {
+    /// Id of the device.
+    pub device: String,
+    /// The app's time, in milliseconds since 1970.
+    pub time: u64,
+    /// Whether the user was warned that it is the last method, and still wants it.
+    #[serde(default)]
+    pub even_if_last: bool,
+    /// Of [`watchword_auth::removal_text`], in base64: r and s, 32 bytes each.
+    pub signature: String,
+}
+
 /// Hands over the key of the passcodes that the app shows.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -203,6 +259,8 @@ pub fn router(logins: Logins, certificate: Arc<ServerCertificate>) -> Router {
         .route(LoginsRequest::PATH, post(waiting_logins))
         .route(AnswerRequest::PATH, post(answer))
         .route(PushRequest::PATH, get(push_key).post(wake))
+        .route("/push/test", post(test_push))
+        .route(RemovalRequest::PATH, post(remove))
         .route("/passcodes", post(take_key))
         .route("/text", post(process_sms_callback))
         .route("/text/{login}/{proof}", get(note_lost_sms).post(note_lost_sms))
@@ -213,8 +271,8 @@ pub fn router(logins: Logins, certificate: Arc<ServerCertificate>) -> Router {
     let (state, origins) = (logins.clone(), own_pages(logins, certificate));
     let routes = Router::new()
         .nest(APP_PATH, routes.into_router())
-        .with_state(state)
         .merge(page::router())
+        .with_state(state)
         .layer(Extension(origins));
     BodyLimits { bytes_max: BODY_BYTES_MAX, timeout: Some(BODY_TIMEOUT) }.of(routes)
 }
@@ -273,6 +331,8 @@ fn activated(app: &EnrolledApp) -> Activated {
         device: app.device.to_string(),
         username: app.username.to_string(),
         issuer: app.issuer.to_string(),
+        on_trial: app.is_on_trial,
+        has_push: app.has_push,
     }
 }
 
@@ -289,11 +349,16 @@ async fn waiting_logins(
         application: plain(&question.application).into_owned(),
         text: question.text.to_string(),
         event: question.is_event,
+        standard: question.standard,
         remote: plain(&question.remote).into_owned(),
+        browser: question.browser.name.map_or("", BrowserName::as_str).to_owned(),
+        system: question.browser.system.map_or("", System::as_str).to_owned(),
         since: rfc3339(question.opened),
         expires: question.expires.0,
         needs_number: question.needs_number,
         needs_pin: question.needs_pin,
+        needs_enter: question.needs_enter,
+        approved: question.is_approved,
         block_days: question.block_days,
     });
     Ok(Json(waiting.collect()))
@@ -324,6 +389,25 @@ async fn wake(
     let device = request.device.parse().map_err(|_| AppError::Unknown)?;
     let (time, signature) = (Timestamp(request.time), bytes(&request.signature)?);
     logins.wake_app(device, time, &request.subscription, &signature).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+async fn test_push(
+    State(logins): State<Logins>,
+    Json(request): Json<TestPushRequest>,
+) -> Result<StatusCode, ApiError> {
+    let device = request.device.parse().map_err(|_| AppError::Unknown)?;
+    logins.test_push(device, Timestamp(request.time), &bytes(&request.signature)?).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+async fn remove(
+    State(logins): State<Logins>,
+    Json(request): Json<RemovalRequest>,
+) -> Result<StatusCode, ApiError> {
+    let device = request.device.parse().map_err(|_| AppError::Unknown)?;
+    let (time, signature) = (Timestamp(request.time), bytes(&request.signature)?);
+    logins.remove_app(device, time, request.even_if_last, &signature).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

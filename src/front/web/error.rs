@@ -146,6 +146,10 @@ fn classify_app(error: &AppError) -> (StatusCode, &'static str) {
         AppError::Number => (StatusCode::BAD_REQUEST, "wrong_number"),
         AppError::Pin => (StatusCode::BAD_REQUEST, "wrong_pin"),
         AppError::Malformed(_) => (StatusCode::BAD_REQUEST, "invalid"),
+        AppError::NotSubscribed => (StatusCode::CONFLICT, "not_subscribed"),
+        AppError::NotPushed => (StatusCode::CONFLICT, "not_pushed"),
+        AppError::Refused(Refusal::LastMethod) => (StatusCode::CONFLICT, "last_method"),
+        AppError::Refused(Refusal::OwnersShutOut) => (StatusCode::CONFLICT, "owner"),
         AppError::Refused(refusal) => classify_refusal(refusal),
         AppError::Propose(_) | AppError::Read(_) | AppError::Internal(_) => {
             (StatusCode::SERVICE_UNAVAILABLE, "unavailable")

@@ -24,7 +24,7 @@ mod witness;
 
 pub use app::{
     APP_PATH, Activated, Activation, AnswerRequest, AppRequest, LoginsRequest, PushRequest,
-    WaitingLogin,
+    RemovalRequest, WaitingLogin,
 };
 pub use app::{router as app_router, with_pages, with_sdk};
 pub use browser::for_browsers;

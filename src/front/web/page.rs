@@ -1,34 +1,57 @@
 //! The app for phones: a page that users can add to their home screens.
 //!
 //! The nodes serve it themselves, so that a phone need not trust anybody else. The page uses only
-//! the API in [`super::app`].
+//! the API in [`super::app`], and the portal's colour and logo.
+
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::LazyLock;
 
 use axum::Router;
+use axum::extract::State;
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, HeaderName};
-use axum::response::{IntoResponse, Redirect};
+use axum::response::Redirect;
 use axum::routing::get;
-
+use serde_json::json;
 use watchword_api::PORTAL_PAGE;
-use watchword_auth::APP_PAGE;
+use watchword_auth::{APP_PAGE, Logins};
+use watchword_base::output::fill;
+use watchword_core::settings::Settings;
 
 const SCRIPT: &str = "text/javascript; charset=utf-8";
-/// The name, the content type and the content of each file.
-const FILES: [(&str, &str, &[u8]); 13] = [
-    ("", "text/html; charset=utf-8", include_bytes!("page/index.html")),
-    ("app.css", "text/css; charset=utf-8", include_bytes!("page/app.css")),
-    ("words.js", SCRIPT, include_bytes!("page/words.js")),
-    ("words/de.js", SCRIPT, include_bytes!("page/words/de.js")),
-    ("words/es.js", SCRIPT, include_bytes!("page/words/es.js")),
-    ("words/fr.js", SCRIPT, include_bytes!("page/words/fr.js")),
-    ("app.js", SCRIPT, include_bytes!("page/app.js")),
-    ("login.js", SCRIPT, include_bytes!("page/login.js")),
-    ("phone.js", SCRIPT, include_bytes!("page/phone.js")),
-    ("worker.js", SCRIPT, include_bytes!("page/worker.js")),
-    ("app.webmanifest", "application/manifest+json", include_bytes!("page/app.webmanifest")),
+const PAGE: &str = include_str!("page/index.html");
+const WORKER: &str = include_str!("page/worker.js");
+/// The page's scripts and its style sheet, which are served below [`VERSION`].
+const FILES: [(&str, &str); 14] = [
+    ("app.css", include_str!("page/app.css")),
+    ("accounts.js", include_str!("page/accounts.js")),
+    ("app.js", include_str!("page/app.js")),
+    ("keys.js", include_str!("page/keys.js")),
+    ("login.js", include_str!("page/login.js")),
+    ("nodes.js", include_str!("page/nodes.js")),
+    ("push.js", include_str!("page/push.js")),
+    ("setup.js", include_str!("page/setup.js")),
+    ("store.js", include_str!("page/store.js")),
+    ("view.js", include_str!("page/view.js")),
+    ("words.js", include_str!("page/words.js")),
+    ("words/de.js", include_str!("page/words/de.js")),
+    ("words/es.js", include_str!("page/words/es.js")),
+    ("words/fr.js", include_str!("page/words/fr.js")),
+];
+/// The product's icons. Home screens and notifications of iPhones do not show SVG.
+const ICONS: [(&str, &str, &[u8]); 2] = [
     ("icon.svg", "image/svg+xml", include_bytes!("page/icon.svg")),
-    // Home screens and notifications of iPhones do not show SVG.
     ("icon.png", "image/png", include_bytes!("page/icon.png")),
 ];
+/// The product's logo, as the portal draws it.
+const OWN_LOGO: &str = r#"<svg viewBox="0 0 24 24" aria-hidden="true"><path d="M12 3l8 3v6c0 4.6-3.2 7.7-8 9-4.8-1.3-8-4.4-8-9V6zM8 11l2 4 2-4 2 4 2-4"/></svg>"#;
+
+/// Differs as soon as a file differs. So no phone runs scripts of two releases together, although
+/// nodes of both may answer it.
+static VERSION: LazyLock<String> = LazyLock::new(|| {
+    let mut hasher = DefaultHasher::new();
+    (PAGE, WORKER, FILES).hash(&mut hasher);
+    format!("{:016x}", hasher.finish())
+});
 
 /// Headers that protect the page. It runs only scripts from this node, and no other page can
 /// contain it.
@@ -43,106 +66,156 @@ const HEADERS: [(HeaderName, &str); 4] = [
     (CACHE_CONTROL, "no-cache"),
 ];
 
+/// Makes a file that shows the organisation.
+type Branded = fn(&Settings) -> String;
+
 /// The routes of the page and its files.
-pub(super) fn router() -> Router {
+pub(super) fn router() -> Router<Logins> {
     let to_page = || async { Redirect::to(APP_PAGE) };
     let to_portal = || async { Redirect::to(PORTAL_PAGE) };
     let mut router = Router::new()
         // Without a path, HAProxy checks a server by `OPTIONS /`.
         .route("/", get(to_portal).options(to_portal))
         .route(APP_PAGE.trim_end_matches('/'), get(to_page));
-    for (name, kind, content) in FILES {
-        let file =
-            move || async move { (HEADERS, [(CONTENT_TYPE, kind)], content).into_response() };
+    let branded: [(&str, &'static str, Branded); 3] = [
+        ("", "text/html; charset=utf-8", page),
+        ("worker.js", SCRIPT, worker),
+        ("app.webmanifest", "application/manifest+json", manifest),
+    ];
+    for (name, kind, make) in branded {
+        let file = move |State(logins): State<Logins>| async move {
+            (HEADERS, [(CONTENT_TYPE, kind)], logins.look(|state| make(state.settings())))
+        };
+        router = router.route(&format!("{APP_PAGE}{name}"), get(file));
+    }
+    let versioned = FILES.map(|(name, content)| {
+        let kind = if name == "app.css" { "text/css; charset=utf-8" } else { SCRIPT };
+        (format!("{}/{name}", *VERSION), kind, content.as_bytes())
+    });
+    let icons = ICONS.map(|(name, kind, content)| (name.to_owned(), kind, content));
+    for (name, kind, content) in versioned.into_iter().chain(icons) {
+        let file = move || async move { (HEADERS, [(CONTENT_TYPE, kind)], content) };
         router = router.route(&format!("{APP_PAGE}{name}"), get(file));
     }
     router
 }
 
+fn page(settings: &Settings) -> String {
+    let logo = match settings.portal_logo().is_empty() {
+        true => OWN_LOGO.to_owned(),
+        false => format!(r#"<img src="{PORTAL_PAGE}logo" alt="">"#),
+    };
+    let [name, help] = [settings.portal_name(), settings.portal_help()]
+        .map(|text| text.replace('&', "&amp;").replace('<', "&lt;"));
+    let picture = picture(settings);
+    let values = [
+        ("{{version}}", VERSION.as_str()),
+        ("{{portal}}", PORTAL_PAGE),
+        ("{{picture}}", picture.as_str()),
+        ("{{logo}}", logo.as_str()),
+        ("{{name}}", name.as_str()),
+        ("{{help}}", help.as_str()),
+    ];
+    fill(PAGE, &values)
+}
+
+fn worker(settings: &Settings) -> String {
+    let (files, picture) = (FILES.map(|(name, _)| name).join(" "), picture(settings));
+    let values = [
+        ("{{version}}", VERSION.as_str()),
+        ("{{portal}}", PORTAL_PAGE),
+        ("{{picture}}", picture.as_str()),
+        ("{{files}}", files.as_str()),
+    ];
+    fill(WORKER, &values)
+}
+
+fn manifest(settings: &Settings) -> String {
+    let icons = match settings.portal_logo().is_empty() {
+        true => json!([
+            { "src": "icon.svg", "sizes": "any", "type": "image/svg+xml" },
+            { "src": "icon.png", "sizes": "512x512", "type": "image/png", "purpose": "maskable" },
+        ]),
+        false => json!([{ "src": format!("{PORTAL_PAGE}logo"), "sizes": "any" }]),
+    };
+    let name = settings.portal_name().to_string();
+    let manifest = json!({
+        "name": name,
+        "short_name": name,
+        "id": APP_PAGE,
+        "start_url": "./",
+        "scope": "./",
+        "display": "standalone",
+        "theme_color": "#ffffff",
+        "background_color": "#f3f5f7",
+        "icons": icons,
+    });
+    manifest.to_string()
+}
+
+/// The address of the picture for notifications and the home screens of iPhones.
+fn picture(settings: &Settings) -> String {
+    let logo = settings.portal_logo();
+    match logo.is_empty() || logo.starts_with("data:image/svg") {
+        true => "icon.png".to_owned(),
+        false => format!("{PORTAL_PAGE}logo"),
+    }
+}
+
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
-
-    use watchword_core::Refusal;
+    use std::collections::{BTreeMap, BTreeSet};
 
     use super::*;
-    use watchword_auth::AppError;
 
-    fn file(name: &str) -> &'static str {
-        let found = FILES.iter().find(|(known, ..)| *known == name).expect("it is served");
-        std::str::from_utf8(found.2).expect("text")
+    /// The files with translations, each with its language.
+    fn languages() -> Vec<(&'static str, &'static str)> {
+        let language = |name: &'static str| name.strip_prefix("words/")?.strip_suffix(".js");
+        FILES.iter().filter_map(|&(name, content)| Some((language(name)?, content))).collect()
     }
 
-    /// The text for `key` in the table of words in the file `name`.
-    fn word(name: &str, key: &str) -> Option<&'static str> {
-        let table = file(name).split_once(" = {\n")?.1;
-        let (table, _) = table.split_once("\n};")?;
-        let behind = |quote| table.split_once(&format!("  {quote}{key}{quote}:"));
-        let value = ["'", "\"", ""].into_iter().find_map(behind)?.1.trim_start();
-        value.strip_prefix('\'')?.split_once('\'').map(|(value, _)| value)
-    }
-
-    /// The names of the files with translations.
-    fn languages() -> Vec<&'static str> {
-        FILES.iter().map(|(name, ..)| *name).filter(|name| name.starts_with("words/")).collect()
+    /// All texts that the page, its scripts and the worker say.
+    fn said() -> BTreeSet<&'static str> {
+        let body = PAGE.split_once("<body>").expect("a body").1;
+        let parts = body.split('<').filter_map(|part| part.split_once('>'));
+        let written = parts.filter(|(tag, _)| !tag.contains("translate=\"no\""));
+        let written = written.map(|(_, text)| text.trim()).filter(|text| !text.is_empty());
+        let scripts = FILES.iter().map(|(_, content)| *content).chain([WORKER]);
+        let said = scripts.flat_map(|script| script.split("say('").skip(1));
+        written.chain(said.filter_map(|rest| Some(rest.split_once('\'')?.0))).collect()
     }
 
     fn placeholders(text: &str) -> BTreeSet<&str> {
         text.split(['{', '}']).skip(1).step_by(2).collect()
     }
 
-    fn assert_translated(text: &str) {
-        for name in languages() {
-            let said = word(name, text).unwrap_or_default();
-            assert!(!said.is_empty(), "{name} lacks: {text}");
-            assert_eq!(placeholders(said), placeholders(text), "{name}: {text}");
+    #[test]
+    fn the_page_and_the_worker_know_every_language() {
+        assert_eq!(languages().len(), 3);
+        let (_, words) = FILES.iter().find(|(name, _)| *name == "words.js").expect("it is served");
+        for (code, content) in languages() {
+            assert!(content.contains(&format!("LANGUAGES.{code} = ")), "{code}");
+            assert!(words.contains(&format!("{code}: {{}}")), "{code}");
+            assert!(WORKER.contains(&format!("'words/{code}.js'")), "{code}");
         }
     }
 
     #[test]
-    fn the_page_and_the_worker_load_every_language() {
-        assert!(!languages().is_empty());
-        for name in languages() {
-            let code = name.trim_start_matches("words/").trim_end_matches(".js");
-            assert!(file(name).contains(&format!("LANGUAGES.{code} = ")), "{name}");
-            assert!(file("").contains(&format!("<script src=\"{name}\">")), "{name}");
-            assert!(file("worker.js").contains(&format!("'{name}'")), "{name}");
+    fn every_language_has_what_the_app_says_and_nothing_else() {
+        let (said, mut gaps) = (said(), Vec::new());
+        assert!(said.len() > 60, "{said:?}");
+        for (code, content) in languages() {
+            let quoted: Vec<_> = content.split('\'').skip(1).step_by(2).collect();
+            let table: BTreeMap<_, _> = quoted.chunks(2).map(|pair| (pair[0], pair[1])).collect();
+            let known: BTreeSet<_> = table.keys().copied().collect();
+            gaps.extend(said.difference(&known).map(|text| format!("{code} lacks {text:?}")));
+            gaps.extend(
+                known.difference(&said).map(|text| format!("{code}: nobody says {text:?}")),
+            );
+            let differs =
+                table.iter().filter(|(one, other)| placeholders(one) != placeholders(other));
+            gaps.extend(differs.map(|(text, _)| format!("{code}: other parts in {text:?}")));
         }
-    }
-
-    #[test]
-    fn whatever_the_app_says_it_can_say_in_every_language() {
-        let html = file("").split_once("<body>").expect("a body").1;
-        let written = html.split(['<', '>']).step_by(2).map(str::trim);
-        let written = written.filter(|text| !["", "Watchword"].contains(text));
-        let scripts = ["app.js", "login.js", "phone.js", "worker.js"].into_iter().map(file);
-        let said = scripts.flat_map(|script| script.split("say('").skip(1));
-        let said = said.filter_map(|rest| Some(rest.split_once('\'')?.0));
-        let texts: Vec<_> = written.chain(said).collect();
-        assert!(texts.len() > 30, "{texts:?}");
-        for text in texts {
-            assert_translated(text);
-        }
-    }
-
-    #[test]
-    fn what_nodes_refuse_is_said_in_the_words_of_the_app() {
-        for error in [
-            AppError::Unknown,
-            AppError::Clock,
-            AppError::TooManyCodes,
-            AppError::RateLimited,
-            AppError::Number,
-            AppError::Pin,
-            AppError::Refused(Refusal::ActivationUnknown),
-            AppError::Refused(Refusal::ChallengeUnknown),
-        ] {
-            assert!(word("words.js", &error.to_string()).is_some(), "{error}");
-        }
-        let table = file("words.js").split_once("const FOR_PEOPLE").expect("a table").1;
-        let table = table.split_once("\n};").expect("its end").0;
-        for line in table.lines().filter_map(|line| line.strip_suffix("',")) {
-            assert_translated(line.rsplit_once('\'').expect("a text").1);
-        }
+        assert!(gaps.is_empty(), "{}", gaps.join("\n"));
     }
 }

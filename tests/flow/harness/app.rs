@@ -79,6 +79,12 @@ impl App {
         self.scene.run(async move |node| phone.give_key(&node, &KEY).await).await
     }
 
+    /// Takes the account off the phone. `signed` is what the signature says about `even_if_last`.
+    pub(crate) async fn remove(&self, even_if_last: bool, signed: bool) -> Result<(), AppError> {
+        let phone = self.phone.clone();
+        self.scene.run(async move |node| phone.remove(&node, even_if_last, signed).await).await
+    }
+
     /// The passcode that it shows now, without asking anybody.
     pub(crate) async fn passcode(&self) -> String {
         let now = self.scene.run(async move |_| clock::now()).await;

@@ -115,9 +115,9 @@ module.exports = {
       await go(me, 'Verify caller', 'Read this number to the caller', 'verify-caller');
       const [number] = await me.read('.big');
       await scene.phone.page.bringToFront();
-      await scene.phone.see('Are you speaking to desk of the help desk?');
+      await scene.phone.see('Are you speaking to desk from the help desk?');
       await scene.phone.type('Number from', isRight ? number : String(number === '99' ? 10 : Number(number) + 1));
-      await pressUntil(scene.phone, 'Approve', 'No sign-in waits');
+      await pressUntil(scene.phone, 'Approve', 'No sign-in requests');
       await me.page.bringToFront();
       if (!me.hasScript) await me.press('Look again');
       await me.see(verdict);
@@ -135,7 +135,7 @@ module.exports = {
     await go(me, 'Replace phone', 'The old one works until then', 'replace-phone');
     await go(me, 'Send the link', 'The old phone is switched off when');
     await old.page.reload();
-    await old.see('No sign-in waits');
+    await old.see('No sign-in requests');
     await (await setUp(scene, await codeOf(me))).page.close();
     await old.page.reload();
     await old.see('This phone was removed');

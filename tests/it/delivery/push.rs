@@ -133,9 +133,9 @@ fn the_app_in_firefox_is_woken_and_approves() {
     let invited = node.cli(&["device", "invite", "jo", "--format", "json"]).json();
     browser.does(&format!("open {}", invited["url"].as_str().expect("a link")));
     browser.does("twice Activate");
-    browser.does("see jo at Watchword");
-    browser.does("click Tell me when a sign-in waits");
-    browser.does("see You will be told when a sign-in waits.");
+    browser.does("see This phone is set up.");
+    browser.does("click Turn on and send a test");
+    browser.does("see The test notification has arrived.");
     browser.does("once v1/activate");
     browser.does("listen");
     let mut nas = Nas::new(&node);
@@ -143,26 +143,26 @@ fn the_app_in_firefox_is_woken_and_approves() {
     browser.does("see The worker was woken.");
     browser.does("see vpn");
     browser.does("click Approve");
-    browser.does("see Enter the two digits that the sign-in shows.");
+    browser.does("see Enter the two-digit number.");
     // The number has blanks around it, as after copying.
     browser.does(&format!("type number  {} ", challenge.number()));
     browser.does("click Approve");
-    browser.does("see Approved: vpn. Now press Enter where you sign in.");
+    browser.does("see Approved. Now press Enter where you are signing in.");
     let empty = Question::login("jo", "").answering(&challenge);
     assert_eq!(code_of(&mut nas, &empty), Code::AccessAccept);
-    assert_eq!(browser.pushes(), 1);
+    assert_eq!(browser.pushes(), 2, "the test and the login");
     // Somebody else tries to log in. Only the user may report this, and one tap must not block the
     // user.
     node.cli(&["settings", "set", "fraud.block_days", "3"]).done();
     let challenge = nas.ask(&Question::login("jo", PASSWORD));
-    browser.does("see from 127.0.0.1");
+    browser.does("see 127.0.0.1");
     browser.does("miss Approved");
     for button in ["go back", "Yes"] {
-        browser.does("click It is not me");
-        browser.does("see nobody can sign in as you for 3 days");
+        browser.does("click This is not me");
+        browser.does("see your account is blocked for 3 days");
         browser.does(&format!("click {button}"));
     }
-    browser.does("see Nobody was let in.");
+    browser.does("see Nobody was signed in.");
     assert_eq!(node.last_reason(), "reported as fraud");
     assert_eq!(node.user("jo")["state"], "blocked");
     let empty = Question::login("jo", "").answering(&challenge);
@@ -185,24 +185,25 @@ fn the_app_goes_on_with_a_renamed_user_and_by_a_new_invitation() {
     browser.does("see Set up this phone");
     browser.does(&link("jo"));
     browser.does("click Activate");
-    browser.does("see jo at Watchword");
+    browser.does("see This phone is set up.");
     node.cli(&["user", "edit", "jo", "--rename", "joan"]).done();
     browser.does(&page);
-    browser.does("see joan at Watchword");
+    browser.does("see joan");
     let device = node.user("joan")["devices"][0]["id"].as_str().expect("an id").to_owned();
     node.cli(&["device", "revoke", &device]).done();
     browser.does(&page);
-    browser.does("see This phone was removed.");
+    browser.does("see This phone was removed");
     browser.does(&link("joan"));
     browser.does("click Activate");
     browser.does("see This phone is set up.");
-    browser.does("see joan at Watchword");
+    browser.does("see joan");
     let mut nas = Nas::new(&node);
     let sent = nas.sealed(&Question::login("joan", PASSWORD));
     nas.send(&sent.bytes);
-    browser.does("see from 127.0.0.1");
+    browser.does("see 127.0.0.1");
     browser.does("click Approve");
-    browser.does("see Approved: vpn.");
+    browser.does("see Approved.");
+    browser.does("miss press Enter");
     assert_eq!(nas.receive(&sent).code, Code::AccessAccept);
 }
 
@@ -215,18 +216,15 @@ fn a_german_firefox_is_set_up_by_a_typed_code_and_asks_for_the_pin() {
     let code = invite(&node, "jo").to_lowercase();
     browser.does(&format!("open {}/", address(&node)));
     browser.does("click App mit einem Code einrichten");
-    for (code, said) in [("0000", "Dieser Code ist falsch"), (&code, "jo bei Watchword")] {
+    for (code, said) in [("0000", "Dieser Code ist falsch"), (&code, "ist eingerichtet")] {
         browser.does(&format!("type code {code}"));
         browser.does("click Aktivieren");
         browser.does(&format!("see {said}"));
     }
     let mut nas = Nas::new(&node);
     let [approved, declined] = [
-        [
-            ("0815", "Bestätigen", "Das ist nicht Ihre PIN."),
-            (" ٤٧١١", "Bestätigen", "Bestätigt: vpn."),
-        ],
-        [("", "Bestätigen", "Geben Sie Ihre PIN ein."), ("", "Ablehnen", "Abgelehnt: vpn.")],
+        [("0815", "Bestätigen", "Die PIN ist falsch."), (" ٤٧١١", "Bestätigen", "Bestätigt.")],
+        [("", "Bestätigen", "Geben Sie Ihre PIN ein."), ("", "Ablehnen", "Abgelehnt.")],
     ];
     for (steps, code) in [(approved, Code::AccessAccept), (declined, Code::AccessReject)] {
         let sent = nas.sealed(&Question::login("jo", PASSWORD));

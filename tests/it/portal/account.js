@@ -50,8 +50,8 @@ module.exports = {
     await me.press('Ask me now');
     await me.see('Confirm on your phone');
     await phone.page.bringToFront();
-    await phone.see('It is not me');
-    await pressUntil(phone, 'Decline', 'No sign-in waits');
+    await phone.see('This is not me');
+    await pressUntil(phone, 'Decline', 'No sign-in requests');
     await goOn(me);
     await me.see('That did not work');
     await me.press('Continue');

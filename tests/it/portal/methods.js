@@ -65,12 +65,12 @@ module.exports = {
 
   async 'a phone without a connection'(scene) {
     const { company, phone } = scene;
-    await phone.see('Show a passcode');
+    await phone.see('Show a code');
     await phone.page.bringToFront();
     const [digits] = await company.cutOff(async () => {
       await phone.page.reload();
-      await phone.see('It changes in');
-      return phone.read('#digits');
+      await phone.see('New code in');
+      return phone.read('.digits');
     });
     await signInByCode(scene, digits);
   },

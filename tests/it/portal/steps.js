@@ -22,10 +22,10 @@ async function approve({ me, phone, pin }) {
   await me.see('Confirm on your phone');
   const [number] = await me.read('#number');
   await phone.page.bringToFront();
-  await phone.see('It is not me');
+  await phone.see('This is not me');
   if (number) await phone.type('Number from the sign-in', number);
   if (pin) await phone.type('Your PIN', pin);
-  await pressUntil(phone, 'Approve', 'No sign-in waits');
+  await pressUntil(phone, 'Approve', 'No sign-in requests', 'Almost done');
   await goOn(me);
 }
 
@@ -67,8 +67,8 @@ async function connect(scene) {
   const link = await me.page.evaluate(() => document.querySelector('a[href*="MultiFactorAuthMobile"]').href);
   scene.phone = await browser.person();
   await scene.phone.open(link);
-  // The first question may come before anybody has read that the phone is set up.
-  await pressUntil(scene.phone, 'Activate', 'This phone is set up', 'Decline');
+  // The first question may come at once.
+  await pressUntil(scene.phone, 'Activate', 'Almost done', 'Decline');
   await goOn(me);
   await approve(scene);
   await me.see('Your new sign-in method is ready to use');

@@ -22,6 +22,7 @@ use crate::portal::signed_in_user::{AccountExt, PortalUser};
 #[template(path = "portal/connect.html")]
 struct ConnectPage {
     page: Page,
+    is_on_phone: bool,
     enrolment: EnrolmentView,
     picture: Option<Qr>,
 }
@@ -119,6 +120,7 @@ async fn next_page(
         }
         (EnrolmentStep::Connect, _) => render(&ConnectPage {
             page,
+            is_on_phone: visitor.is_on_phone(),
             picture: enrolment.url.as_deref().and_then(Qr::of),
             enrolment,
         }),

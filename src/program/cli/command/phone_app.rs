@@ -12,14 +12,14 @@ use data_encoding::BASE64;
 use serde::{Deserialize, Serialize};
 use watchword_api::WAIT_SECONDS_MAX;
 use watchword_auth::{
-    APP_PAGE, AppAnswer, Subscription, answer_text, question_text, subscription_text,
+    APP_PAGE, AppAnswer, Subscription, answer_text, question_text, removal_text, subscription_text,
 };
 use watchword_base::clock;
 use watchword_base::random;
 use watchword_core::id::DeviceId;
 use watchword_core::time::Timestamp;
 use watchword_front_web::{
-    Activated, Activation, AnswerRequest, LoginsRequest, PushRequest, WaitingLogin,
+    Activated, Activation, AnswerRequest, LoginsRequest, PushRequest, RemovalRequest, WaitingLogin,
 };
 use watchword_keys::{read_private, replace_private};
 use zeroize::Zeroizing;
@@ -42,6 +42,8 @@ pub(crate) enum PhoneCommand {
     Decline(DeclineArgs),
     /// Tell the nodes how to wake the phone when a login waits
     Wake(WakeArgs),
+    /// Remove the phone from its user's methods
+    Remove(RemoveArgs),
 }
 
 /// Which phone, and whom it asks.
@@ -123,6 +125,16 @@ pub(crate) struct WakeArgs {
     phone: PhoneArgs,
 }
 
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword phone remove")]
+pub(crate) struct RemoveArgs {
+    /// Remove it even if its user has no other method
+    #[arg(long)]
+    even_if_last: bool,
+    #[command(flatten)]
+    phone: PhoneArgs,
+}
+
 /// Which login is answered.
 #[derive(Args)]
 struct WhichArgs {
@@ -178,6 +190,11 @@ pub(crate) fn run(command: PhoneCommand) -> Done {
             };
             Phone::open(args.phone)?.wake(subscription)?;
             print_line("the nodes will wake it when a login waits, if a provider reaches it")
+        }
+        PhoneCommand::Remove(args) => {
+            let file = args.phone.file.clone();
+            Phone::open(args.phone)?.remove(args.even_if_last)?;
+            print_line(&format!("removed; the key in {} is of no use any more", file.display()))
         }
     }
 }
@@ -317,6 +334,13 @@ impl Phone {
         let waking =
             PushRequest { device: self.device.to_string(), time: time.0, subscription, signature };
         self.node.call_as_app(&waking)
+    }
+
+    fn remove(&self, even_if_last: bool) -> Done {
+        let time = clock::now();
+        let signature = self.sign(&removal_text(self.device, time, even_if_last))?;
+        let device = self.device.to_string();
+        self.node.call_as_app(&RemovalRequest { device, time: time.0, even_if_last, signature })
     }
 
     fn sign(&self, text: &str) -> Result<String, Failure> {

@@ -112,8 +112,8 @@ travel({
     await pressUntil(phone, 'Activate', 'This phone is set up');
     const login = promisify(execFile)('radclient', ['-r', '1', '-t', '50', company.radius, 'auth', SECRET]);
     login.child.stdin.end(`User-Name = alice, User-Password = "${passwordOf('alice')}", Message-Authenticator = 0x00`);
-    await phone.see('It is not me');
-    await pressUntil(phone, 'Approve', 'No sign-in waits');
+    await phone.see('This is not me');
+    await pressUntil(phone, 'Approve', 'No sign-in requests');
     assert.match((await login).stdout, /Received Access-Accept/);
     await phone.page.close();
     console.log(`typed ${typed.length} fields: ${typed.join(', ')}`);

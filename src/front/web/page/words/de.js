@@ -1,80 +1,140 @@
 // The words of the app in German.
 
 LANGUAGES.de = {
-  'This app needs JavaScript: it signs your answers on this phone.':
-    'Diese App braucht JavaScript: Sie unterschreibt Ihre Antworten auf diesem Telefon.',
-  'Set up this phone': 'Dieses Telefon einrichten',
-  'It is set up already. Go on only if you were given a new code for it.':
-    'Es ist schon eingerichtet. Fahren Sie nur fort, wenn Sie einen neuen Code dafür bekommen haben.',
-  'First add this page to your home screen: tap Share, then “Add to Home Screen”. Open it from there, and enter the code there.':
-    'Legen Sie diese Seite zuerst auf den Home-Bildschirm: Tippen Sie auf „Teilen“, dann auf „Zum Home-Bildschirm“. Öffnen Sie sie von dort, und geben Sie dort den Code ein.',
-  'Your code': 'Ihr Code',
-  'Name of this phone': 'Name dieses Telefons',
-  Phone: 'Telefon',
-  Activate: 'Aktivieren',
-  'Leave it as it is': 'Alles lassen, wie es ist',
-  'Enter the code that you were given.': 'Geben Sie den Code ein, den Sie bekommen haben.',
-  'One moment…': 'Einen Moment…',
-  'This phone is set up. Keep the page on your home screen.':
-    'Dieses Telefon ist eingerichtet. Behalten Sie die Seite auf dem Home-Bildschirm.',
-  'No sign-in waits for you.': 'Keine Anmeldung wartet auf Sie.',
-  'Tell me when a sign-in waits': 'Melden, wenn eine Anmeldung wartet',
-  'You will be told when a sign-in waits.': 'Wenn eine Anmeldung wartet, wird es Ihnen gemeldet.',
-  'Notifications are not allowed for this page. Allow them in the settings of your phone.':
-    'Mitteilungen sind für diese Seite nicht erlaubt. Erlauben Sie sie in den Einstellungen Ihres Telefons.',
-  'Show a passcode': 'Einen Passcode zeigen',
-  'When this phone has no connection, type this where you sign in: in the field for a code, or behind your password and a comma.':
-    'Wenn dieses Telefon keine Verbindung hat, geben Sie das bei der Anmeldung ein: in das Feld für einen Code, oder hinter Ihrem Passwort und einem Komma.',
-  'It changes in {seconds} s.': 'Er wechselt in {seconds} s.',
-  'Remove my account from this phone': 'Mein Konto von diesem Telefon entfernen',
-  'The account is gone from this phone. Tell your administrator, who can remove it for good.':
-    'Das Konto ist von diesem Telefon entfernt. Sagen Sie es Ihrer Administration, die es ganz löschen kann.',
-  '{username} at {issuer}': '{username} bei {issuer}',
-  '{since}, from {place}': '{since}, von {place}',
-  '{application} asks you to confirm': '{application} bittet um Ihre Bestätigung',
-  'an unknown place': 'einem unbekannten Ort',
-  'Number from the sign-in': 'Zahl aus der Anmeldung',
-  'Enter the two digits that the sign-in shows.': 'Geben Sie die zwei Ziffern ein, die bei der Anmeldung stehen.',
-  'Your PIN': 'Ihre PIN',
+  'Account': 'Konto',
+  'Accounts': 'Konten',
+  'Activate': 'Aktivieren',
+  'Activate here, without notifications': 'Hier aktivieren, ohne Mitteilungen',
+  'Activation code': 'Aktivierungscode',
+  'Add an account': 'Konto hinzufügen',
+  'Add this phone to your account?': 'Dieses Smartphone zu Ihrem Konto hinzufügen?',
+  'Address': 'Adresse',
+  'Allow notifications for this app in the settings of your phone, or for this site in your browser. Then come back here.':
+    'Erlauben Sie Benachrichtigungen für diese App in den Einstellungen Ihres Smartphones oder für diese Website im Browser. Kehren Sie dann hierher zurück.',
+  'Almost done': 'Fast fertig',
+  'An administrator is testing your sign-in.': 'Ihre IT testet Ihre Anmeldung.',
+  'Approve': 'Bestätigen',
+  'Approve a test sign-in?': 'Testanmeldung bestätigen?',
+  'Approved.': 'Bestätigt.',
+  'Approved. Go back to the page where you started.': 'Bestätigt. Kehren Sie zu der Seite zurück, auf der Sie begonnen haben.',
+  'Approved. Now press Enter where you are signing in.': 'Bestätigt. Drücken Sie jetzt im Anmeldefenster die Eingabetaste.',
+  'Are you speaking to {name} from the help desk?': 'Sprechen Sie gerade mit {name} vom Helpdesk?',
+  'Browser': 'Browser',
+  'Cancel': 'Abbrechen',
+  'Check your connection, and turn off battery saving for this app or browser.':
+    'Prüfen Sie Ihre Verbindung und schalten Sie den Energiesparmodus für diese App oder den Browser aus.',
+  'Choose a shorter name for this phone.': 'Wählen Sie einen kürzeren Namen für dieses Smartphone.',
+  'Copied': 'Kopiert',
+  'Copy code': 'Code kopieren',
+  'Copy the activation code.': 'Kopieren Sie den Aktivierungscode.',
+  'Decline': 'Ablehnen',
+  'Declined.': 'Abgelehnt.',
+  'Dismiss': 'Schließen',
+  'Enter the two-digit number.': 'Geben Sie die zweistellige Zahl ein.',
   'Enter your PIN.': 'Geben Sie Ihre PIN ein.',
-  Approve: 'Bestätigen',
-  'Approved: {application}.': 'Bestätigt: {application}.',
-  'Approved: {application}. Now press Enter where you sign in.':
-    'Bestätigt: {application}. Drücken Sie jetzt Enter, wo Sie sich anmelden.',
-  Decline: 'Ablehnen',
-  'Declined: {application}.': 'Abgelehnt: {application}.',
-  'It is not me': 'Das bin ich nicht',
-  'Is somebody else trying to sign in as you?': 'Will sich jemand anderes als Sie anmelden?',
-  'If you report it, nobody can sign in as you for {time}, not even you.':
-    'Wenn Sie es melden, kann sich {time} lang niemand mehr als Sie anmelden, auch Sie selbst nicht.',
-  'a day': 'einen Tag',
-  '{days} days': '{days} Tage',
-  'Yes, report it': 'Ja, melden',
+  'Enter your activation code.': 'Geben Sie Ihren Aktivierungscode ein.',
+  'Go back to the page where you started. It will ask you to approve a request here.':
+    'Kehren Sie zu der Seite zurück, auf der Sie begonnen haben. Sie werden dann gebeten, hier eine Anfrage zu bestätigen.',
+  'If you report this, your account is blocked for a day.': 'Wenn Sie das melden, wird Ihr Konto für einen Tag gesperrt.',
+  'If you report this, your account is blocked for {days} days.':
+    'Wenn Sie das melden, wird Ihr Konto für {days} Tage gesperrt.',
+  'Is someone else trying to sign in as you?': 'Versucht jemand anderes, sich mit Ihrem Konto anzumelden?',
+  'It can no longer approve sign-ins for {username}. You can set it up again in the portal.':
+    'Es kann keine Anmeldungen für {username} mehr bestätigen. Im Portal können Sie es neu einrichten.',
+  'Name of this phone': 'Name dieses Smartphones',
+  'New code in {seconds} s': 'Neuer Code in {seconds} s',
+  'No connection. Trying again…': 'Keine Verbindung. Neuer Versuch läuft …',
+  'No sign-in requests right now.': 'Zurzeit keine Anmeldeanfragen.',
   'No, go back': 'Nein, zurück',
-  'Reported. Nobody was let in. Change your password now: somebody else knows it.':
-    'Gemeldet. Niemand wurde angemeldet. Ändern Sie jetzt Ihr Passwort: Jemand anderes kennt es.',
-  'That did not work. Check your connection, and try again.':
-    'Das ging nicht. Prüfen Sie Ihre Verbindung, und versuchen Sie es noch einmal.',
-  'No connection. This page tries again by itself.': 'Keine Verbindung. Diese Seite versucht es von selbst wieder.',
-  'Open the app once': 'Öffnen Sie die App einmal',
-  'Else you are not told of sign-ins any more.': 'Sonst werden Ihnen keine Anmeldungen mehr gemeldet.',
-  'A sign-in waits for you': 'Eine Anmeldung wartet auf Sie',
-  'Open to approve or decline it.': 'Öffnen Sie die App, um sie zu bestätigen oder abzulehnen.',
-  // What the nodes refuse: see FOR_PEOPLE in words.js.
-  'This code is wrong, was used already, or has expired. Ask for a new one.':
-    'Dieser Code ist falsch, schon benutzt oder abgelaufen. Lassen Sie sich einen neuen geben.',
-  'Too many codes were tried. Wait a moment, and try again.':
-    'Es wurden zu viele Codes probiert. Warten Sie einen Moment, und versuchen Sie es noch einmal.',
-  'This phone asks too often. Wait a minute, and try again.':
-    'Dieses Telefon fragt zu oft. Warten Sie eine Minute, und versuchen Sie es noch einmal.',
-  'This sign-in was answered already, or is over.': 'Diese Anmeldung ist schon beantwortet oder vorbei.',
-  'This is not the number that the sign-in shows. Sign in anew.':
-    'Das ist nicht die Zahl, die bei der Anmeldung steht. Melden Sie sich neu an.',
-  'This is not your PIN.': 'Das ist nicht Ihre PIN.',
-  'This phone was removed. To use it again, ask your administrator for a new code.':
-    'Dieses Telefon wurde entfernt. Um es wieder zu benutzen, lassen Sie sich von Ihrer Administration einen neuen Code geben.',
-  'The clock of this phone is wrong. Have it set by the network.':
-    'Die Uhr dieses Telefons geht falsch. Lassen Sie sie vom Netz stellen.',
-  'This browser cannot be notified here. Tell your administrator.':
-    'Dieser Browser kann hier nicht benachrichtigt werden. Sagen Sie es Ihrer Administration.',
+  'Nothing has changed: {username} still works on this phone.':
+    'Es hat sich nichts geändert: {username} funktioniert weiterhin auf diesem Smartphone.',
+  'Notifications are blocked': 'Benachrichtigungen sind blockiert',
+  'Notifications are not working': 'Benachrichtigungen funktionieren nicht',
+  'Notifications are on. The test notification has arrived.':
+    'Benachrichtigungen sind aktiviert. Die Testbenachrichtigung ist angekommen.',
+  'Notifications are working': 'Benachrichtigungen funktionieren',
+  'Notifications had stopped. They are on again.': 'Benachrichtigungen waren unterbrochen. Sie sind wieder aktiviert.',
+  'Notifications have stopped': 'Benachrichtigungen sind unterbrochen',
+  'Notifications need the Home Screen': 'Mitteilungen gibt es nur vom Home-Bildschirm',
+  'Number from the sign-in': 'Zahl aus der Anmeldung',
+  'One moment…': 'Einen Moment …',
+  'Open Settings, tap Notifications, choose this app and turn on Allow Notifications.':
+    'Öffnen Sie „Einstellungen“, tippen Sie auf „Mitteilungen“, wählen Sie diese App und aktivieren Sie „Mitteilungen erlauben“.',
+  'Open the app from your Home Screen, and paste the code there.':
+    'Öffnen Sie die App vom Home-Bildschirm und setzen Sie dort den Code ein.',
+  'Open the app to turn them on again.': 'Öffnen Sie die App, um sie wieder zu aktivieren.',
+  'Open the portal': 'Portal öffnen',
+  'Open this app whenever you sign in, or set it up in another browser.':
+    'Öffnen Sie diese App bei jeder Anmeldung oder richten Sie sie in einem anderen Browser ein.',
+  'Phone': 'Smartphone',
+  'Remove': 'Entfernen',
+  'Remove anyway': 'Trotzdem entfernen',
+  'Remove from this phone': 'Von diesem Smartphone entfernen',
+  'Remove {username} from this phone?': '{username} von diesem Smartphone entfernen?',
+  'Reported. Nobody was signed in. Change your password now, because someone else may know it.':
+    'Gemeldet. Niemand wurde angemeldet. Ändern Sie jetzt Ihr Passwort, denn jemand anderes könnte es kennen.',
+  'Send a test notification': 'Testbenachrichtigung senden',
+  'Sending a test notification…': 'Testbenachrichtigung wird gesendet …',
+  'Set up this phone': 'Dieses Smartphone einrichten',
+  'Setup was not finished': 'Die Einrichtung wurde nicht abgeschlossen',
+  'Show a code': 'Code anzeigen',
+  'Sign in to {application}?': 'Bei {application} anmelden?',
+  'Sign-in request': 'Anmeldeanfrage',
+  'Sign-in requests will appear like this.': 'So werden Anmeldeanfragen angezeigt.',
+  'Tap Share, then “Add to Home Screen”.': 'Tippen Sie auf „Teilen“, dann auf „Zum Home-Bildschirm“.',
+  'Tap Share, then “Add to Home Screen”. Open the app from there, and set it up with a new code from the portal.':
+    'Tippen Sie auf „Teilen“, dann auf „Zum Home-Bildschirm“. Öffnen Sie die App von dort und richten Sie sie mit einem neuen Code aus dem Portal ein.',
+  'Tap to approve or decline.': 'Tippen Sie zum Bestätigen oder Ablehnen.',
+  'That did not work. Check your connection and try again.':
+    'Das hat nicht geklappt. Prüfen Sie Ihre Verbindung und versuchen Sie es erneut.',
+  'That did not work. If it happens again, contact your help desk.':
+    'Das hat nicht geklappt. Wenden Sie sich an Ihren Helpdesk, wenn es wieder passiert.',
+  'That number does not match. Start the sign-in again.': 'Die Zahl stimmt nicht. Starten Sie die Anmeldung neu.',
+  'The PIN is incorrect. Try again.': 'Die PIN ist falsch. Versuchen Sie es erneut.',
+  'The accounts on this phone keep working.': 'Die Konten auf diesem Smartphone funktionieren weiterhin.',
+  'The request has expired, or was answered elsewhere.': 'Die Anfrage ist abgelaufen oder wurde woanders beantwortet.',
+  'The server has not confirmed the removal, so it may go on asking this phone. Continue only if you have another way to sign in.':
+    'Der Server hat das Entfernen nicht bestätigt und sendet womöglich weiter Anfragen an dieses Smartphone. Fahren Sie nur fort, wenn Sie sich auch anders anmelden können.',
+  'The test notification has not arrived': 'Die Testbenachrichtigung ist nicht angekommen',
+  'The time on this phone is wrong. In Settings, set the date and time automatically.':
+    'Die Uhr dieses Smartphones geht falsch. Lassen Sie Datum und Uhrzeit in den Einstellungen automatisch stellen.',
+  'This account cannot be removed yet': 'Dieses Konto kann noch nicht entfernt werden',
+  'This browser cannot notify you': 'Dieser Browser kann Sie nicht benachrichtigen',
+  'This browser does not let the app save its key. Turn off private browsing, or use another browser.':
+    'In diesem Browser kann die App ihren Schlüssel nicht speichern. Beenden Sie das private Surfen oder verwenden Sie einen anderen Browser.',
+  'This code is incorrect, has expired or was already used. Check it, or get a new one in the portal.':
+    'Dieser Code ist falsch, abgelaufen oder wurde schon verwendet. Prüfen Sie ihn oder holen Sie sich im Portal einen neuen.',
+  'This is not me': 'Das bin ich nicht',
+  'This phone is set up.': 'Dieses Smartphone ist eingerichtet.',
+  'This phone is your only way to sign in. Add another method in the portal first, or you will need a recovery code or your help desk.':
+    'Sie können sich nur mit diesem Smartphone anmelden. Fügen Sie zuerst im Portal eine weitere Methode hinzu. Sonst brauchen Sie einen Notfallcode oder Ihren Helpdesk.',
+  'This phone was removed': 'Dieses Smartphone wurde entfernt',
+  'Time': 'Uhrzeit',
+  'To add {username} to this phone, start again in the portal.':
+    'Beginnen Sie im Portal von vorn, um {username} zu diesem Smartphone hinzuzufügen.',
+  'To get notifications, add this app to your Home Screen first:':
+    'Um Mitteilungen zu erhalten, fügen Sie diese App zuerst zum Home-Bildschirm hinzu:',
+  'Too many attempts. Wait a minute and try again.': 'Zu viele Versuche. Warten Sie eine Minute und versuchen Sie es erneut.',
+  'Try again': 'Erneut versuchen',
+  'Turn on and send a test': 'Aktivieren und testen',
+  'Turn on notifications': 'Benachrichtigungen aktivieren',
+  'Without them, your phone cannot tell you about a sign-in request.':
+    'Sonst kann Ihr Smartphone Sie nicht auf Anmeldeanfragen hinweisen.',
+  'Works without a connection. Enter it where you are asked for a code, or after your password and a comma.':
+    'Funktioniert ohne Verbindung. Geben Sie ihn ein, wo nach einem Code gefragt wird, oder nach Ihrem Passwort und einem Komma.',
+  'Yes, report it': 'Ja, melden',
+  'You are an owner, and need this phone to sign in to the console. Add another method in the portal first.':
+    'Sie verwalten diesen Dienst und brauchen dieses Smartphone für die Anmeldung an der Konsole. Fügen Sie zuerst im Portal eine weitere Methode hinzu.',
+  'You will no longer be able to approve sign-ins for this account on this phone.':
+    'Sie können dann auf diesem Smartphone keine Anmeldungen für dieses Konto mehr bestätigen.',
+  'Your PIN': 'Ihre PIN',
+  'Your organisation cannot send notifications to this browser. Contact your help desk.':
+    'Ihre Organisation kann an diesen Browser keine Benachrichtigungen senden. Wenden Sie sich an Ihren Helpdesk.',
+  'Your organisation does not send notifications. Open this app whenever you sign in.':
+    'Ihre Organisation sendet keine Benachrichtigungen. Öffnen Sie diese App bei jeder Anmeldung.',
+  '{application} asks you to confirm': '{application} bittet um Ihre Bestätigung',
+  '{browser} on {system}': '{browser} auf {system}',
+  '{username} was removed from this phone.': '{username} wurde von diesem Smartphone entfernt.',
+  '{username} was removed from this phone. Remove the phone in the portal, too.':
+    '{username} wurde von diesem Smartphone entfernt. Entfernen Sie das Smartphone auch im Portal.',
 };

@@ -1,80 +1,138 @@
 // The words of the app in Spanish.
 
 LANGUAGES.es = {
-  'This app needs JavaScript: it signs your answers on this phone.':
-    'Esta aplicación necesita JavaScript: firma sus respuestas en este teléfono.',
-  'Set up this phone': 'Configurar este teléfono',
-  'It is set up already. Go on only if you were given a new code for it.':
-    'Ya está configurado. Continúe solo si ha recibido un código nuevo.',
-  'First add this page to your home screen: tap Share, then “Add to Home Screen”. Open it from there, and enter the code there.':
-    'Primero añada esta página a su pantalla de inicio: toque «Compartir» y luego «Añadir a pantalla de inicio». Ábrala desde allí y escriba en ella el código.',
-  'Your code': 'Su código',
+  'Account': 'Cuenta',
+  'Accounts': 'Cuentas',
+  'Activate': 'Activar',
+  'Activate here, without notifications': 'Activar aquí, sin notificaciones',
+  'Activation code': 'Código de activación',
+  'Add an account': 'Añadir una cuenta',
+  'Add this phone to your account?': '¿Añadir este teléfono a su cuenta?',
+  'Address': 'Dirección',
+  'Allow notifications for this app in the settings of your phone, or for this site in your browser. Then come back here.':
+    'Permita las notificaciones de esta aplicación en los ajustes del teléfono, o las de este sitio en el navegador. Después, vuelva aquí.',
+  'Almost done': 'Ya casi está',
+  'An administrator is testing your sign-in.': 'Un administrador está probando su inicio de sesión.',
+  'Approve': 'Aprobar',
+  'Approve a test sign-in?': '¿Aprobar un inicio de sesión de prueba?',
+  'Approved.': 'Aprobado.',
+  'Approved. Go back to the page where you started.': 'Aprobado. Vuelva a la página en la que empezó.',
+  'Approved. Now press Enter where you are signing in.': 'Aprobado. Ahora pulse Intro en la ventana de inicio de sesión.',
+  'Are you speaking to {name} from the help desk?': '¿Está hablando con {name}, del servicio de asistencia?',
+  'Browser': 'Navegador',
+  'Cancel': 'Cancelar',
+  'Check your connection, and turn off battery saving for this app or browser.':
+    'Compruebe la conexión y desactive el ahorro de batería para esta aplicación o este navegador.',
+  'Choose a shorter name for this phone.': 'Elija un nombre más corto para este teléfono.',
+  'Copied': 'Copiado',
+  'Copy code': 'Copiar código',
+  'Copy the activation code.': 'Copie el código de activación.',
+  'Decline': 'Rechazar',
+  'Declined.': 'Rechazado.',
+  'Dismiss': 'Cerrar',
+  'Enter the two-digit number.': 'Introduzca el número de dos cifras.',
+  'Enter your PIN.': 'Introduzca su PIN.',
+  'Enter your activation code.': 'Introduzca su código de activación.',
+  'Go back to the page where you started. It will ask you to approve a request here.':
+    'Vuelva a la página en la que empezó. Se le pedirá que apruebe aquí una solicitud.',
+  'If you report this, your account is blocked for a day.': 'Si lo denuncia, su cuenta se bloqueará durante un día.',
+  'If you report this, your account is blocked for {days} days.': 'Si lo denuncia, su cuenta se bloqueará durante {days} días.',
+  'Is someone else trying to sign in as you?': '¿Otra persona intenta iniciar sesión con su cuenta?',
+  'It can no longer approve sign-ins for {username}. You can set it up again in the portal.':
+    'Ya no puede aprobar inicios de sesión de {username}. Puede volver a configurarlo en el portal.',
   'Name of this phone': 'Nombre de este teléfono',
-  Phone: 'Teléfono',
-  Activate: 'Activar',
-  'Leave it as it is': 'Dejarlo como está',
-  'Enter the code that you were given.': 'Escriba el código que ha recibido.',
-  'One moment…': 'Un momento…',
-  'This phone is set up. Keep the page on your home screen.':
-    'Este teléfono está configurado. Conserve la página en su pantalla de inicio.',
-  'No sign-in waits for you.': 'No hay ningún inicio de sesión pendiente.',
-  'Tell me when a sign-in waits': 'Avisarme de los inicios de sesión pendientes',
-  'You will be told when a sign-in waits.': 'Le avisaremos cuando haya un inicio de sesión pendiente.',
-  'Notifications are not allowed for this page. Allow them in the settings of your phone.':
-    'Las notificaciones no están permitidas para esta página. Permítalas en los ajustes de su teléfono.',
-  'Show a passcode': 'Mostrar un código',
-  'When this phone has no connection, type this where you sign in: in the field for a code, or behind your password and a comma.':
-    'Si este teléfono no tiene conexión, escriba esto donde inicia sesión: en el campo del código, o detrás de su contraseña y una coma.',
-  'It changes in {seconds} s.': 'Cambia en {seconds} s.',
-  'Remove my account from this phone': 'Quitar mi cuenta de este teléfono',
-  'The account is gone from this phone. Tell your administrator, who can remove it for good.':
-    'La cuenta ya no está en este teléfono. Avise a su administrador, que puede quitarla definitivamente.',
-  '{username} at {issuer}': '{username} en {issuer}',
-  '{since}, from {place}': '{since}, desde {place}',
-  '{application} asks you to confirm': '{application} le pide que confirme',
-  'an unknown place': 'un lugar desconocido',
-  'Number from the sign-in': 'Número que aparece al iniciar sesión',
-  'Enter the two digits that the sign-in shows.': 'Escriba las dos cifras que aparecen al iniciar sesión.',
-  'Your PIN': 'Su PIN',
-  'Enter your PIN.': 'Escriba su PIN.',
-  Approve: 'Aprobar',
-  'Approved: {application}.': 'Aprobado: {application}.',
-  'Approved: {application}. Now press Enter where you sign in.':
-    'Aprobado: {application}. Ahora pulse Intro donde inicia sesión.',
-  Decline: 'Rechazar',
-  'Declined: {application}.': 'Rechazado: {application}.',
-  'It is not me': 'No soy yo',
-  'Is somebody else trying to sign in as you?': '¿Otra persona intenta iniciar sesión con su nombre?',
-  'If you report it, nobody can sign in as you for {time}, not even you.':
-    'Si lo denuncia, nadie podrá iniciar sesión con su nombre durante {time}, ni siquiera usted.',
-  'a day': 'un día',
-  '{days} days': '{days} días',
-  'Yes, report it': 'Sí, denunciarlo',
+  'New code in {seconds} s': 'Nuevo código en {seconds} s',
+  'No connection. Trying again…': 'Sin conexión. Reintentando…',
+  'No sign-in requests right now.': 'No hay solicitudes de inicio de sesión.',
   'No, go back': 'No, volver',
-  'Reported. Nobody was let in. Change your password now: somebody else knows it.':
-    'Denunciado. No se ha dejado entrar a nadie. Cambie ahora su contraseña: otra persona la conoce.',
-  'That did not work. Check your connection, and try again.':
-    'No ha funcionado. Compruebe su conexión e inténtelo de nuevo.',
-  'No connection. This page tries again by itself.': 'Sin conexión. Esta página lo reintenta automáticamente.',
-  'Open the app once': 'Abra la aplicación una vez',
-  'Else you are not told of sign-ins any more.': 'Si no, dejará de recibir avisos de inicio de sesión.',
-  'A sign-in waits for you': 'Tiene un inicio de sesión pendiente',
-  'Open to approve or decline it.': 'Abra la aplicación para aprobarlo o rechazarlo.',
-  // What the nodes refuse: see FOR_PEOPLE in words.js.
-  'This code is wrong, was used already, or has expired. Ask for a new one.':
-    'Este código es incorrecto, ya se ha usado o ha caducado. Pida uno nuevo.',
-  'Too many codes were tried. Wait a moment, and try again.':
-    'Se han probado demasiados códigos. Espere un momento e inténtelo de nuevo.',
-  'This phone asks too often. Wait a minute, and try again.':
-    'Este teléfono envía demasiadas solicitudes. Espere un minuto e inténtelo de nuevo.',
-  'This sign-in was answered already, or is over.': 'Este inicio de sesión ya tiene respuesta o ha caducado.',
-  'This is not the number that the sign-in shows. Sign in anew.':
-    'Este no es el número que aparece al iniciar sesión. Inicie sesión de nuevo.',
-  'This is not your PIN.': 'Este no es su PIN.',
-  'This phone was removed. To use it again, ask your administrator for a new code.':
-    'Este teléfono se ha quitado. Para volver a usarlo, pida un código nuevo a su administrador.',
-  'The clock of this phone is wrong. Have it set by the network.':
-    'La hora de este teléfono es incorrecta. Active el ajuste automático de la hora.',
-  'This browser cannot be notified here. Tell your administrator.':
-    'Este navegador no puede recibir notificaciones aquí. Avise a su administrador.',
+  'Nothing has changed: {username} still works on this phone.':
+    'No ha cambiado nada: {username} sigue funcionando en este teléfono.',
+  'Notifications are blocked': 'Las notificaciones están bloqueadas',
+  'Notifications are not working': 'Las notificaciones no funcionan',
+  'Notifications are on. The test notification has arrived.':
+    'Las notificaciones están activadas. Ha llegado la notificación de prueba.',
+  'Notifications are working': 'Las notificaciones funcionan',
+  'Notifications had stopped. They are on again.': 'Las notificaciones se habían interrumpido. Ya están activadas de nuevo.',
+  'Notifications have stopped': 'Las notificaciones se han interrumpido',
+  'Notifications need the Home Screen': 'Las notificaciones requieren la pantalla de inicio',
+  'Number from the sign-in': 'Número del inicio de sesión',
+  'One moment…': 'Un momento…',
+  'Open Settings, tap Notifications, choose this app and turn on Allow Notifications.':
+    'Abra Ajustes, toque Notificaciones, elija esta aplicación y active «Permitir notificaciones».',
+  'Open the app from your Home Screen, and paste the code there.':
+    'Abra la aplicación desde la pantalla de inicio y pegue allí el código.',
+  'Open the app to turn them on again.': 'Abra la aplicación para volver a activarlas.',
+  'Open the portal': 'Abrir el portal',
+  'Open this app whenever you sign in, or set it up in another browser.':
+    'Abra esta aplicación cada vez que inicie sesión, o configúrela en otro navegador.',
+  'Phone': 'Teléfono',
+  'Remove': 'Quitar',
+  'Remove anyway': 'Quitar de todos modos',
+  'Remove from this phone': 'Quitar de este teléfono',
+  'Remove {username} from this phone?': '¿Quitar la cuenta {username} de este teléfono?',
+  'Reported. Nobody was signed in. Change your password now, because someone else may know it.':
+    'Denunciado. Nadie ha iniciado sesión. Cambie ahora su contraseña, porque otra persona podría conocerla.',
+  'Send a test notification': 'Enviar una notificación de prueba',
+  'Sending a test notification…': 'Enviando una notificación de prueba…',
+  'Set up this phone': 'Configurar este teléfono',
+  'Setup was not finished': 'No se ha completado la configuración',
+  'Show a code': 'Mostrar un código',
+  'Sign in to {application}?': '¿Iniciar sesión en {application}?',
+  'Sign-in request': 'Solicitud de inicio de sesión',
+  'Sign-in requests will appear like this.': 'Así aparecerán las solicitudes de inicio de sesión.',
+  'Tap Share, then “Add to Home Screen”.': 'Toque Compartir y luego «Añadir a pantalla de inicio».',
+  'Tap Share, then “Add to Home Screen”. Open the app from there, and set it up with a new code from the portal.':
+    'Toque Compartir y luego «Añadir a pantalla de inicio». Abra la aplicación desde allí y configúrela con un código nuevo del portal.',
+  'Tap to approve or decline.': 'Toque para aprobarla o rechazarla.',
+  'That did not work. Check your connection and try again.': 'No ha funcionado. Compruebe la conexión e inténtelo de nuevo.',
+  'That did not work. If it happens again, contact your help desk.':
+    'No ha funcionado. Si vuelve a ocurrir, contacte con el servicio de asistencia.',
+  'That number does not match. Start the sign-in again.': 'El número no coincide. Vuelva a iniciar sesión.',
+  'The PIN is incorrect. Try again.': 'El PIN es incorrecto. Inténtelo de nuevo.',
+  'The accounts on this phone keep working.': 'Las cuentas de este teléfono seguirán funcionando.',
+  'The request has expired, or was answered elsewhere.': 'La solicitud ha caducado o se ha respondido en otro lugar.',
+  'The server has not confirmed the removal, so it may go on asking this phone. Continue only if you have another way to sign in.':
+    'El servidor no lo ha confirmado y puede seguir enviando solicitudes a este teléfono. Continúe solo si tiene otra forma de iniciar sesión.',
+  'The test notification has not arrived': 'La notificación de prueba no ha llegado',
+  'The time on this phone is wrong. In Settings, set the date and time automatically.':
+    'La hora de este teléfono es incorrecta. Active la fecha y hora automáticas en Ajustes.',
+  'This account cannot be removed yet': 'Todavía no se puede quitar esta cuenta',
+  'This browser cannot notify you': 'Este navegador no admite notificaciones',
+  'This browser does not let the app save its key. Turn off private browsing, or use another browser.':
+    'Este navegador no permite que la aplicación guarde su clave. Desactive la navegación privada o use otro navegador.',
+  'This code is incorrect, has expired or was already used. Check it, or get a new one in the portal.':
+    'Este código es incorrecto, ha caducado o ya se ha usado. Compruébelo u obtenga otro en el portal.',
+  'This is not me': 'No soy yo',
+  'This phone is set up.': 'Este teléfono está configurado.',
+  'This phone is your only way to sign in. Add another method in the portal first, or you will need a recovery code or your help desk.':
+    'Este teléfono es su única forma de iniciar sesión. Añada antes otro método en el portal; si no, necesitará un código de recuperación o al servicio de asistencia.',
+  'This phone was removed': 'Este teléfono se ha quitado',
+  'Time': 'Hora',
+  'To add {username} to this phone, start again in the portal.':
+    'Para añadir la cuenta {username} a este teléfono, vuelva a empezar en el portal.',
+  'To get notifications, add this app to your Home Screen first:':
+    'Para recibir notificaciones, añada primero esta aplicación a la pantalla de inicio:',
+  'Too many attempts. Wait a minute and try again.': 'Demasiados intentos. Espere un minuto e inténtelo de nuevo.',
+  'Try again': 'Reintentar',
+  'Turn on and send a test': 'Activar y enviar una prueba',
+  'Turn on notifications': 'Active las notificaciones',
+  'Without them, your phone cannot tell you about a sign-in request.':
+    'Sin ellas, el teléfono no puede avisarle de las solicitudes de inicio de sesión.',
+  'Works without a connection. Enter it where you are asked for a code, or after your password and a comma.':
+    'Funciona sin conexión. Introdúzcalo donde se le pida un código, o después de su contraseña y una coma.',
+  'Yes, report it': 'Sí, denunciarlo',
+  'You are an owner, and need this phone to sign in to the console. Add another method in the portal first.':
+    'Usted administra este servicio y necesita este teléfono para iniciar sesión en la consola. Añada antes otro método en el portal.',
+  'You will no longer be able to approve sign-ins for this account on this phone.':
+    'Ya no podrá aprobar inicios de sesión de esta cuenta en este teléfono.',
+  'Your PIN': 'Su PIN',
+  'Your organisation cannot send notifications to this browser. Contact your help desk.':
+    'Su organización no puede enviar notificaciones a este navegador. Contacte con el servicio de asistencia.',
+  'Your organisation does not send notifications. Open this app whenever you sign in.':
+    'Su organización no envía notificaciones. Abra esta aplicación cada vez que inicie sesión.',
+  '{application} asks you to confirm': '{application} le pide una confirmación',
+  '{browser} on {system}': '{browser} en {system}',
+  '{username} was removed from this phone.': 'La cuenta {username} se ha quitado de este teléfono.',
+  '{username} was removed from this phone. Remove the phone in the portal, too.':
+    'La cuenta {username} se ha quitado de este teléfono. Quite también el teléfono en el portal.',
 };

@@ -1,80 +1,139 @@
 // The words of the app in French. The spaces before : ? » and after « are no-break spaces.
 
 LANGUAGES.fr = {
-  'This app needs JavaScript: it signs your answers on this phone.':
-    'Cette application a besoin de JavaScript : elle signe vos réponses sur ce téléphone.',
-  'Set up this phone': 'Configurer ce téléphone',
-  'It is set up already. Go on only if you were given a new code for it.':
-    'Il est déjà configuré. Ne continuez que si vous avez reçu un nouveau code.',
-  'First add this page to your home screen: tap Share, then “Add to Home Screen”. Open it from there, and enter the code there.':
-    'Ajoutez d’abord cette page à votre écran d’accueil : touchez « Partager », puis « Sur l’écran d’accueil ». Ouvrez-la depuis cet écran, et saisissez-y le code.',
-  'Your code': 'Votre code',
-  'Name of this phone': 'Nom de ce téléphone',
-  Phone: 'Téléphone',
-  Activate: 'Activer',
-  'Leave it as it is': 'Ne rien changer',
-  'Enter the code that you were given.': 'Saisissez le code que vous avez reçu.',
-  'One moment…': 'Un instant…',
-  'This phone is set up. Keep the page on your home screen.':
-    'Ce téléphone est configuré. Gardez la page sur votre écran d’accueil.',
-  'No sign-in waits for you.': 'Aucune demande de connexion en attente.',
-  'Tell me when a sign-in waits': 'Me prévenir des demandes de connexion',
-  'You will be told when a sign-in waits.': 'Vous recevrez une notification à chaque demande de connexion.',
-  'Notifications are not allowed for this page. Allow them in the settings of your phone.':
-    'Les notifications ne sont pas autorisées pour cette page. Autorisez-les dans les réglages de votre téléphone.',
-  'Show a passcode': 'Afficher un code',
-  'When this phone has no connection, type this where you sign in: in the field for a code, or behind your password and a comma.':
-    'Quand ce téléphone n’a pas de réseau, tapez ceci là où vous vous connectez : dans le champ du code, ou après votre mot de passe et une virgule.',
-  'It changes in {seconds} s.': 'Il change dans {seconds} s.',
-  'Remove my account from this phone': 'Supprimer mon compte de ce téléphone',
-  'The account is gone from this phone. Tell your administrator, who can remove it for good.':
-    'Le compte n’est plus sur ce téléphone. Prévenez votre administrateur, qui peut le supprimer définitivement.',
-  '{username} at {issuer}': '{username} chez {issuer}',
-  '{since}, from {place}': '{since}, depuis {place}',
-  '{application} asks you to confirm': '{application} vous demande de confirmer',
-  'an unknown place': 'un lieu inconnu',
-  'Number from the sign-in': 'Nombre affiché à la connexion',
-  'Enter the two digits that the sign-in shows.': 'Saisissez les deux chiffres affichés à la connexion.',
-  'Your PIN': 'Votre code PIN',
+  'Account': 'Compte',
+  'Accounts': 'Comptes',
+  'Activate': 'Activer',
+  'Activate here, without notifications': 'Activer ici, sans notifications',
+  'Activation code': 'Code d’activation',
+  'Add an account': 'Ajouter un compte',
+  'Add this phone to your account?': 'Ajouter ce téléphone à votre compte ?',
+  'Address': 'Adresse',
+  'Allow notifications for this app in the settings of your phone, or for this site in your browser. Then come back here.':
+    'Autorisez les notifications de cette application dans les paramètres du téléphone, ou celles de ce site dans le navigateur. Revenez ensuite ici.',
+  'Almost done': 'Presque terminé',
+  'An administrator is testing your sign-in.': 'Un administrateur teste votre connexion.',
+  'Approve': 'Approuver',
+  'Approve a test sign-in?': 'Approuver une connexion de test ?',
+  'Approved.': 'Approuvé.',
+  'Approved. Go back to the page where you started.': 'Approuvé. Revenez à la page où vous avez commencé.',
+  'Approved. Now press Enter where you are signing in.': 'Approuvé. Appuyez maintenant sur Entrée dans la fenêtre de connexion.',
+  'Are you speaking to {name} from the help desk?': 'Parlez-vous avec {name}, du service d’assistance ?',
+  'Browser': 'Navigateur',
+  'Cancel': 'Annuler',
+  'Check your connection, and turn off battery saving for this app or browser.':
+    'Vérifiez le réseau et désactivez l’économiseur de batterie pour cette application ou ce navigateur.',
+  'Choose a shorter name for this phone.': 'Choisissez un nom plus court pour ce téléphone.',
+  'Copied': 'Copié',
+  'Copy code': 'Copier le code',
+  'Copy the activation code.': 'Copiez le code d’activation.',
+  'Decline': 'Refuser',
+  'Declined.': 'Refusé.',
+  'Dismiss': 'Fermer',
+  'Enter the two-digit number.': 'Saisissez le nombre à deux chiffres.',
   'Enter your PIN.': 'Saisissez votre code PIN.',
-  Approve: 'Approuver',
-  'Approved: {application}.': 'Approuvé : {application}.',
-  'Approved: {application}. Now press Enter where you sign in.':
-    'Approuvé : {application}. Appuyez maintenant sur Entrée là où vous vous connectez.',
-  Decline: 'Refuser',
-  'Declined: {application}.': 'Refusé : {application}.',
-  'It is not me': 'Ce n’est pas moi',
-  'Is somebody else trying to sign in as you?': 'Quelqu’un d’autre essaie-t-il de se connecter sous votre nom ?',
-  'If you report it, nobody can sign in as you for {time}, not even you.':
-    'Si vous le signalez, personne ne pourra se connecter sous votre nom pendant {time}, pas même vous.',
-  'a day': 'un jour',
-  '{days} days': '{days} jours',
+  'Enter your activation code.': 'Saisissez votre code d’activation.',
+  'Go back to the page where you started. It will ask you to approve a request here.':
+    'Revenez à la page où vous avez commencé. Elle vous demandera d’approuver une demande ici.',
+  'If you report this, your account is blocked for a day.': 'Si vous le signalez, votre compte sera bloqué pendant un jour.',
+  'If you report this, your account is blocked for {days} days.':
+    'Si vous le signalez, votre compte sera bloqué pendant {days} jours.',
+  'Is someone else trying to sign in as you?': 'Quelqu’un d’autre essaie-t-il de se connecter à votre compte ?',
+  'It can no longer approve sign-ins for {username}. You can set it up again in the portal.':
+    'Il ne peut plus approuver les connexions de {username}. Vous pouvez le reconfigurer dans le portail.',
+  'Name of this phone': 'Nom de ce téléphone',
+  'New code in {seconds} s': 'Nouveau code dans {seconds} s',
+  'No connection. Trying again…': 'Pas de réseau. Nouvelle tentative…',
+  'No sign-in requests right now.': 'Aucune demande de connexion pour le moment.',
+  'No, go back': 'Non, revenir',
+  'Nothing has changed: {username} still works on this phone.':
+    'Rien n’a changé : {username} fonctionne toujours sur ce téléphone.',
+  'Notifications are blocked': 'Les notifications sont bloquées',
+  'Notifications are not working': 'Les notifications ne fonctionnent pas',
+  'Notifications are on. The test notification has arrived.':
+    'Les notifications sont activées. La notification de test est arrivée.',
+  'Notifications are working': 'Les notifications fonctionnent',
+  'Notifications had stopped. They are on again.': 'Les notifications étaient interrompues. Elles sont réactivées.',
+  'Notifications have stopped': 'Les notifications sont interrompues',
+  'Notifications need the Home Screen': 'Les notifications nécessitent l’écran d’accueil',
+  'Number from the sign-in': 'Nombre affiché à la connexion',
+  'One moment…': 'Un instant…',
+  'Open Settings, tap Notifications, choose this app and turn on Allow Notifications.':
+    'Ouvrez Réglages, touchez Notifications, choisissez cette application et activez « Autoriser les notifications ».',
+  'Open the app from your Home Screen, and paste the code there.':
+    'Ouvrez l’application depuis l’écran d’accueil et collez-y le code.',
+  'Open the app to turn them on again.': 'Ouvrez l’application pour les réactiver.',
+  'Open the portal': 'Ouvrir le portail',
+  'Open this app whenever you sign in, or set it up in another browser.':
+    'Ouvrez cette application à chaque connexion, ou configurez-la dans un autre navigateur.',
+  'Phone': 'Téléphone',
+  'Remove': 'Supprimer',
+  'Remove anyway': 'Supprimer quand même',
+  'Remove from this phone': 'Supprimer de ce téléphone',
+  'Remove {username} from this phone?': 'Supprimer {username} de ce téléphone ?',
+  'Reported. Nobody was signed in. Change your password now, because someone else may know it.':
+    'Signalé. Personne ne s’est connecté. Changez votre mot de passe maintenant, car quelqu’un d’autre le connaît peut-être.',
+  'Send a test notification': 'Envoyer une notification de test',
+  'Sending a test notification…': 'Envoi d’une notification de test…',
+  'Set up this phone': 'Configurer ce téléphone',
+  'Setup was not finished': 'La configuration n’a pas été terminée',
+  'Show a code': 'Afficher un code',
+  'Sign in to {application}?': 'Se connecter à {application} ?',
+  'Sign-in request': 'Demande de connexion',
+  'Sign-in requests will appear like this.': 'Les demandes de connexion s’afficheront ainsi.',
+  'Tap Share, then “Add to Home Screen”.': 'Touchez Partager, puis « Sur l’écran d’accueil ».',
+  'Tap Share, then “Add to Home Screen”. Open the app from there, and set it up with a new code from the portal.':
+    'Touchez Partager, puis « Sur l’écran d’accueil ». Ouvrez l’application depuis cet écran et configurez-la avec un nouveau code du portail.',
+  'Tap to approve or decline.': 'Touchez pour approuver ou refuser.',
+  'That did not work. Check your connection and try again.': 'Cela n’a pas fonctionné. Vérifiez le réseau et réessayez.',
+  'That did not work. If it happens again, contact your help desk.':
+    'Cela n’a pas fonctionné. Si cela se reproduit, contactez le service d’assistance.',
+  'That number does not match. Start the sign-in again.': 'Le nombre ne correspond pas. Recommencez la connexion.',
+  'The PIN is incorrect. Try again.': 'Le code PIN est incorrect. Réessayez.',
+  'The accounts on this phone keep working.': 'Les comptes de ce téléphone continuent de fonctionner.',
+  'The request has expired, or was answered elsewhere.': 'La demande a expiré ou a été traitée ailleurs.',
+  'The server has not confirmed the removal, so it may go on asking this phone. Continue only if you have another way to sign in.':
+    'Le serveur n’a pas confirmé la suppression et risque d’envoyer encore des demandes à ce téléphone. Ne continuez que si vous avez un autre moyen de vous connecter.',
+  'The test notification has not arrived': 'La notification de test n’est pas arrivée',
+  'The time on this phone is wrong. In Settings, set the date and time automatically.':
+    'Ce téléphone n’est pas à l’heure. Activez le réglage automatique de la date et de l’heure.',
+  'This account cannot be removed yet': 'Ce compte ne peut pas encore être supprimé',
+  'This browser cannot notify you': 'Ce navigateur ne reçoit pas de notifications',
+  'This browser does not let the app save its key. Turn off private browsing, or use another browser.':
+    'Ce navigateur empêche l’application d’enregistrer sa clé. Désactivez la navigation privée ou utilisez un autre navigateur.',
+  'This code is incorrect, has expired or was already used. Check it, or get a new one in the portal.':
+    'Ce code est incorrect, a expiré ou a déjà été utilisé. Vérifiez-le ou obtenez-en un autre dans le portail.',
+  'This is not me': 'Ce n’est pas moi',
+  'This phone is set up.': 'Ce téléphone est configuré.',
+  'This phone is your only way to sign in. Add another method in the portal first, or you will need a recovery code or your help desk.':
+    'Ce téléphone est votre seul moyen de vous connecter. Ajoutez d’abord une autre méthode dans le portail, sinon il vous faudra un code de récupération ou le service d’assistance.',
+  'This phone was removed': 'Ce téléphone a été supprimé',
+  'Time': 'Heure',
+  'To add {username} to this phone, start again in the portal.':
+    'Pour ajouter {username} à ce téléphone, recommencez dans le portail.',
+  'To get notifications, add this app to your Home Screen first:':
+    'Pour recevoir des notifications, ajoutez d’abord cette application à l’écran d’accueil :',
+  'Too many attempts. Wait a minute and try again.': 'Trop de tentatives. Attendez une minute et réessayez.',
+  'Try again': 'Réessayer',
+  'Turn on and send a test': 'Activer et envoyer un test',
+  'Turn on notifications': 'Activez les notifications',
+  'Without them, your phone cannot tell you about a sign-in request.':
+    'Sans elles, votre téléphone ne peut pas vous avertir d’une demande de connexion.',
+  'Works without a connection. Enter it where you are asked for a code, or after your password and a comma.':
+    'Fonctionne sans réseau. Saisissez-le là où un code est demandé, ou après votre mot de passe et une virgule.',
   'Yes, report it': 'Oui, le signaler',
-  'No, go back': 'Non, revenir en arrière',
-  'Reported. Nobody was let in. Change your password now: somebody else knows it.':
-    'Signalé. Personne n’a pu entrer. Changez maintenant votre mot de passe : quelqu’un d’autre le connaît.',
-  'That did not work. Check your connection, and try again.':
-    'Cela n’a pas fonctionné. Vérifiez votre accès au réseau, et réessayez.',
-  'No connection. This page tries again by itself.': 'Pas de réseau. Cette page réessaie automatiquement.',
-  'Open the app once': 'Ouvrez l’application une fois',
-  'Else you are not told of sign-ins any more.': 'Sinon, vous ne recevrez plus les notifications de connexion.',
-  'A sign-in waits for you': 'Une demande de connexion vous attend',
-  'Open to approve or decline it.': 'Ouvrez l’application pour approuver ou refuser.',
-  // What the nodes refuse: see FOR_PEOPLE in words.js.
-  'This code is wrong, was used already, or has expired. Ask for a new one.':
-    'Ce code est incorrect, a déjà servi ou a expiré. Demandez-en un nouveau.',
-  'Too many codes were tried. Wait a moment, and try again.':
-    'Trop de codes ont été essayés. Attendez un instant, et réessayez.',
-  'This phone asks too often. Wait a minute, and try again.':
-    'Ce téléphone envoie trop de demandes. Attendez une minute, et réessayez.',
-  'This sign-in was answered already, or is over.': 'Cette demande de connexion a déjà reçu une réponse, ou a expiré.',
-  'This is not the number that the sign-in shows. Sign in anew.':
-    'Ce n’est pas le nombre affiché à la connexion. Reconnectez-vous.',
-  'This is not your PIN.': 'Ce n’est pas votre code PIN.',
-  'This phone was removed. To use it again, ask your administrator for a new code.':
-    'Ce téléphone a été supprimé. Pour le réutiliser, demandez un nouveau code à votre administrateur.',
-  'The clock of this phone is wrong. Have it set by the network.':
-    'Ce téléphone n’est pas à l’heure. Activez le réglage automatique de l’heure.',
-  'This browser cannot be notified here. Tell your administrator.':
-    'Ce navigateur ne peut pas recevoir de notifications ici. Prévenez votre administrateur.',
+  'You are an owner, and need this phone to sign in to the console. Add another method in the portal first.':
+    'Vous administrez ce service et avez besoin de ce téléphone pour vous connecter à la console. Ajoutez d’abord une autre méthode dans le portail.',
+  'You will no longer be able to approve sign-ins for this account on this phone.':
+    'Vous ne pourrez plus approuver les connexions de ce compte sur ce téléphone.',
+  'Your PIN': 'Votre code PIN',
+  'Your organisation cannot send notifications to this browser. Contact your help desk.':
+    'Votre organisation ne peut pas envoyer de notifications à ce navigateur. Contactez le service d’assistance.',
+  'Your organisation does not send notifications. Open this app whenever you sign in.':
+    'Votre organisation n’envoie pas de notifications. Ouvrez cette application à chaque connexion.',
+  '{application} asks you to confirm': '{application} demande votre confirmation',
+  '{browser} on {system}': '{browser} sur {system}',
+  '{username} was removed from this phone.': 'Le compte {username} a été supprimé de ce téléphone.',
+  '{username} was removed from this phone. Remove the phone in the portal, too.':
+    'Le compte {username} a été supprimé de ce téléphone. Supprimez aussi le téléphone dans le portail.',
 };
