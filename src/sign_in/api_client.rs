@@ -8,13 +8,13 @@ use axum::http::{Request, Response};
 use data_encoding::HEXLOWER;
 use futures::future::BoxFuture;
 use watchword_api::{
-    CallError, Client, IDEMPOTENCY_KEY, LAST_STATE, LAST_STATE_ALLOWED, Operation, PAGE,
-    ProblemKind, Transport,
+    CallError, Client, LAST_STATE, LAST_STATE_ALLOWED, Operation, PAGE, ProblemKind, Transport,
 };
 use watchword_base::random;
 use watchword_base::sender::Sender;
 
 use crate::error_page::PageError;
+use crate::form::FormId;
 use crate::visitor::Visitor;
 
 /// Sends a request to a node, for this sender.
@@ -26,21 +26,22 @@ const ANSWER_BYTES_MAX: usize = 8 * 1024 * 1024;
 
 /// The way to the API of the nodes: in this process, or over HTTPS.
 #[derive(Clone)]
-pub struct NodeApi(Arc<SendRequest>);
+pub struct NodeApi {
+    send: Arc<SendRequest>,
+    /// Whether an answer can be lost on the way, so that another node gets the same request.
+    is_remote: bool,
+}
 
 impl NodeApi {
     /// Sends requests by this function.
     pub fn new(send: Arc<SendRequest>) -> Self {
-        Self(send)
+        Self { send, is_remote: true }
     }
 
-    /// The same for a node in this process. No request is lost on that way, so the log need not keep
-    /// any answer.
+    /// The same for a node in this process. No request is lost on that way, so the log need keep
+    /// only the answers to forms.
     pub fn in_process(send: Arc<SendRequest>) -> Self {
-        Self(Arc::new(move |mut request: Request<Body>, from| {
-            request.headers_mut().remove(IDEMPOTENCY_KEY);
-            send(request, from)
-        }))
+        Self { send, is_remote: false }
     }
 }
 
@@ -57,9 +58,13 @@ impl Transport for VisitorTransport<'_> {
         if site.profile.shows_last_state() {
             request.headers_mut().insert(LAST_STATE, LAST_STATE_ALLOWED);
         }
+        let is_signed_in = self.0.has_session();
         let is_change = !request.method().is_safe();
-        let (head, body) = (site.nodes.0)(request.map(Body::from), *from).await.into_parts();
+        let (head, body) = (site.nodes.send)(request.map(Body::from), *from).await.into_parts();
         calls.note(&head.headers, is_change);
+        if is_change && is_signed_in && head.status.is_success() {
+            calls.note_change();
+        }
         if head.status.is_server_error() {
             return Err(PageError::Unavailable);
         }
@@ -92,6 +97,18 @@ impl Visitor {
         Ok(self.idempotent_client()?.if_match(version).call(operation).await?)
     }
 
+    /// Calls an operation that makes no sense twice, even if the form of another tab asks for it.
+    ///
+    /// # Errors
+    /// As [`Visitor::call`].
+    pub async fn call_unless_done<O: Operation>(
+        &self,
+        operation: O,
+    ) -> Result<O::Answer, PageError> {
+        // The nodes tell requests apart by session, operation and values, too.
+        Ok(self.client().with_idempotency_key("any form").call(operation).await?)
+    }
+
     /// Calls an operation that must reach one node at most.
     pub(crate) async fn call_once<O: Operation>(
         &self,
@@ -108,8 +125,15 @@ impl Visitor {
         }
     }
 
-    /// A client for one change, which is made once however many nodes get it.
+    /// A client for one change, which is made once however many nodes get it, and however often its
+    /// form is sent.
     fn idempotent_client(&self) -> Result<Client<VisitorTransport<'_>>, PageError> {
+        if let Some(FormId(id)) = &self.form {
+            return Ok(self.client().with_idempotency_key(id));
+        }
+        if !self.site.nodes.is_remote {
+            return Ok(self.client());
+        }
         let key = random::bytes::<16>().map_err(PageError::internal)?;
         Ok(self.client().with_idempotency_key(&HEXLOWER.encode(&key)))
     }

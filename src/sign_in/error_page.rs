@@ -18,15 +18,15 @@ use crate::page::{MessagePage, render_as};
 use crate::translation::english;
 use crate::visitor::Visitor;
 
-const UNAVAILABLE: &str = english("This does not work at the moment");
+const UNAVAILABLE: &str = english("Temporarily unavailable");
 /// Titles with their texts.
 const BROKEN_FORM: (&str, &str) = (
     english("That did not work"),
-    english("The form did not arrive whole, so nothing was changed. Try again."),
+    english("We did not receive the whole form, so nothing was changed. Please try again."),
 );
 const NO_SUCH_PAGE: (&str, &str) = (
-    english("There is no such page"),
-    english("The address may be misspelt, or the page has moved."),
+    english("Page not found"),
+    english("Check the address for typos. The page may also have moved."),
 );
 
 /// Why a page cannot be shown.
@@ -50,6 +50,8 @@ pub struct FailedRequest {
     pub page: String,
     /// The page of this site that has led there. May be empty.
     pub referrer: String,
+    /// The page at which the visitor was, or wanted to be: for a form, the page that has it.
+    pub back: String,
     /// Whether a form was sent.
     pub is_form: bool,
     /// The age of the state, if the node is cut off.
@@ -89,14 +91,21 @@ impl PageError {
 }
 
 impl FailedRequest {
-    fn of(request: &Request, root: &str) -> Self {
+    pub(crate) fn of(request: &Request, root: &str) -> Self {
         let page = request.uri().path_and_query().map_or("", |page| page.as_str());
         let referrer = request.headers().get(REFERER).and_then(|referrer| referrer.to_str().ok());
         let referrer = referrer.and_then(|referrer| referrer.split_once(&format!("{root}/")));
+        let (page, referrer) =
+            (page.trim_start_matches('/'), referrer.map_or("", |(_, page)| page));
+        let is_form = request.method() == Method::POST;
+        let is_poll = request.headers().contains_key("hx-request");
+        let back = if is_form || is_poll { referrer } else { page };
         Self {
-            page: page.trim_start_matches('/').to_owned(),
-            referrer: referrer.map_or("", |(_, page)| page).to_owned(),
-            is_form: request.method() == Method::POST,
+            page: page.to_owned(),
+            referrer: referrer.to_owned(),
+            // The query of the first page says what was done before, which is no news any more.
+            back: if back.starts_with('?') { "" } else { back }.to_owned(),
+            is_form,
             state_age: None,
         }
     }
@@ -118,7 +127,11 @@ pub(crate) async fn explain(visitor: Visitor, request: Request, next: Next) -> R
     }
     let failed = FailedRequest { state_age: visitor.state_age(), ..failed };
     match error {
-        Some(error) => explain_error(&visitor, &failed, error, status).await,
+        Some(error) => {
+            let page = explain_error(&visitor, &failed, error.clone(), status).await;
+            // It depends on the error what becomes of a form.
+            (Extension(error), page).into_response()
+        }
         None => explain_status(&visitor, &failed, status).await,
     }
 }
@@ -149,6 +162,15 @@ async fn explain_error(
     match error {
         PageError::SignedOut => visitor.clear_session(profile.ask_to_sign_in(visitor, request)),
         PageError::StepUp => profile.ask_to_step_up(visitor, request),
+        PageError::Unavailable
+            if request.is_form && visitor.form.is_some() && profile.is_self_service() =>
+        {
+            let text = english(
+                "We could not confirm that your change was saved. Reload this page in a minute to try again. It will not be saved twice.",
+            );
+            let message = MessagePage::new(visitor.page().await, UNAVAILABLE, text);
+            render_as(StatusCode::SERVICE_UNAVAILABLE, &message.leading_to(&request.back))
+        }
         PageError::Unavailable => {
             let message =
                 MessagePage::new(visitor.page().await, UNAVAILABLE, profile.unavailable_text());
@@ -177,7 +199,7 @@ async fn explain_status(
     let (status, (title, text)) = match status {
         StatusCode::METHOD_NOT_ALLOWED => return visitor.redirect(""),
         StatusCode::FORBIDDEN => {
-            let text = english("Another site has sent this form, so nothing was changed.");
+            let text = english("This form came from another website, so nothing was changed.");
             (status, (english("That did not work"), text))
         }
         _ if request.is_form => (status, BROKEN_FORM),

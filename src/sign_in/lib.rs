@@ -2,8 +2,9 @@
 //!
 //! A front describes itself by a [`SiteProfile`], and passes its pages to [`Site::serve`]. It gets
 //! the pages for password and second factor, the cookie of the session, the check against forms of
-//! other sites, the pages for errors and the shared files. Its handlers take a [`Visitor`], in
-//! whose name they call the API, and its templates extend `templates/base.html`.
+//! other sites and forms that are sent twice, the pages for errors and the shared files. Its
+//! handlers take a [`Visitor`], in whose name they call the API, and its templates extend
+//! `templates/base.html`.
 //!
 //! This crate keeps nothing and decides nothing: it is a client of the API. So it also runs on a
 //! host in a DMZ. It knows none of the fronts that use it.
@@ -12,6 +13,8 @@ mod api_client;
 mod colour;
 mod csrf;
 mod error_page;
+mod form;
+mod form_id;
 mod page;
 mod page_calls;
 mod second_factor;

@@ -13,6 +13,7 @@ use watchword_api::{AccountView, BrowserView, PortalView, ShowPortal};
 use watchword_base::{clock, output};
 
 use crate::error_page::PageError;
+use crate::form::FormNote;
 use crate::translation::Translation;
 use crate::visitor::Visitor;
 
@@ -54,6 +55,7 @@ pub struct Page {
     pub form_error: Option<String>,
     /// What has just been done.
     pub notice: Option<String>,
+    form_note: Option<FormNote>,
 }
 
 impl Page {
@@ -111,6 +113,11 @@ impl Page {
         left.unwrap_or_default().saturating_sub(since(self.fetched)).as_secs()
     }
 
+    /// Why the form that was sent last has changed nothing.
+    pub fn form_note(&self) -> Option<String> {
+        self.form_note.map(|note| self.say(note.0))
+    }
+
     /// The same page, with what was wrong with a form.
     pub fn with_error(self, english: &str) -> Self {
         Self { form_error: Some(self.say(english)), ..self }
@@ -158,6 +165,7 @@ impl Visitor {
             person: None,
             form_error: None,
             notice: None,
+            form_note: self.form_note,
         }
     }
 
@@ -253,6 +261,7 @@ mod tests {
             person: None,
             form_error: None,
             notice: None,
+            form_note: None,
         };
         assert!((3_000..=3_600).contains(&page.seconds_until("2001-01-01T11:00:00Z")));
         assert_eq!(page.seconds_until("2001-01-01T09:59:00Z"), 0);

@@ -1,5 +1,5 @@
 //! What the calls for one page have in common: the id by which a node reads a fresh state only
-//! once, and the age of the state if the node is cut off.
+//! once, the age of the state if the node is cut off, and whether they have changed something.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -21,6 +21,7 @@ struct Shared {
     /// `None`: the next call draws a new one.
     id: Option<HeaderValue>,
     state_age: Option<Duration>,
+    has_changed: bool,
 }
 
 impl PageCalls {
@@ -43,6 +44,15 @@ impl PageCalls {
         if was_change {
             shared.id = None;
         }
+    }
+
+    /// Takes note that the nodes have done something in the name of a session.
+    pub(crate) fn note_change(&self) {
+        self.lock().has_changed = true;
+    }
+
+    pub(crate) fn has_changed(&self) -> bool {
+        self.lock().has_changed
     }
 
     fn lock(&self) -> MutexGuard<'_, Shared> {

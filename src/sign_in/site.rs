@@ -14,7 +14,7 @@ use crate::page::{BrandingCache, Page, PageResult};
 use crate::static_file::StaticFile;
 use crate::translation::english;
 use crate::visitor::Visitor;
-use crate::{csrf, error_page, session, static_file};
+use crate::{csrf, error_page, form, session, static_file};
 
 /// What differs between sites.
 pub trait SiteProfile: Sync {
@@ -91,7 +91,8 @@ impl Site {
             .route("/error/{status}", get(error_page::of_port))
             .fallback(StatusCode::NOT_FOUND)
             .layer(from_fn(csrf::check))
-            .layer(from_fn_with_state(self.clone(), error_page::explain));
+            .layer(from_fn_with_state(self.clone(), error_page::explain))
+            .layer(from_fn_with_state(self.clone(), form::guard));
         pages.merge(static_file::router(self.profile)).with_state(self)
     }
 }

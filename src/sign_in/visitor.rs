@@ -13,6 +13,7 @@ use data_encoding::BASE64URL_NOPAD;
 use watchword_api::{LoginView, SESSION_MARK};
 use watchword_base::sender::{PlainHttp, Sender};
 
+use crate::form::{FormId, FormNote};
 use crate::page_calls::PageCalls;
 use crate::site::Site;
 use crate::translation::Translation;
@@ -55,6 +56,10 @@ pub struct Visitor {
     pub notice: Option<String>,
     /// The page of an application from which the visitor has come. It is not checked.
     pub way_back: Option<String>,
+    /// The id of the form that was sent.
+    pub(crate) form: Option<FormId>,
+    /// What this page must say about an earlier form.
+    pub(crate) form_note: Option<FormNote>,
     pub(crate) from: Sender,
     /// What the browser says about itself. The nodes read it.
     pub(crate) user_agent: Option<HeaderValue>,
@@ -86,6 +91,8 @@ impl FromRequestParts<Site> for Visitor {
             return_to: text_in(headers, RETURN_TO),
             notice: text_in(headers, NOTICE),
             way_back: text_in(headers, WAY_BACK),
+            form: parts.extensions.get().cloned(),
+            form_note: parts.extensions.get().copied(),
             from: from.unwrap_or(Sender::Behind(Ipv4Addr::LOCALHOST.into())),
             user_agent: headers.get(USER_AGENT).cloned(),
             translation: match site.profile.fixed_language() {
@@ -107,11 +114,11 @@ fn cookies<'a>(headers: &'a HeaderMap, name: &'a str) -> impl Iterator<Item = &'
     pairs.filter(move |(known, value)| *known == name && !value.is_empty()).map(|(_, value)| value)
 }
 
-fn cookie(headers: &HeaderMap, name: &str) -> Option<String> {
+pub(crate) fn cookie(headers: &HeaderMap, name: &str) -> Option<String> {
     cookies(headers, name).next().map(str::to_owned)
 }
 
-fn text_in(headers: &HeaderMap, name: &str) -> Option<String> {
+pub(crate) fn text_in(headers: &HeaderMap, name: &str) -> Option<String> {
     String::from_utf8(BASE64URL_NOPAD.decode(cookie(headers, name)?.as_bytes()).ok()?).ok()
 }
 
@@ -138,7 +145,13 @@ impl Visitor {
         self.secret.is_some()
     }
 
-    fn set_cookie(&self, response: &mut Response, name: &str, value: &str, seconds: Option<u32>) {
+    pub(crate) fn set_cookie(
+        &self,
+        response: &mut Response,
+        name: &str,
+        value: &str,
+        seconds: Option<u32>,
+    ) {
         let lasts = seconds.map(|seconds| format!("; Max-Age={seconds}")).unwrap_or_default();
         let safe = if self.is_plain { "" } else { "; Secure" };
         let root = self.root();
@@ -165,7 +178,7 @@ impl Visitor {
     }
 
     /// Keeps a text for some minutes, or forgets it.
-    fn set_text(&self, response: &mut Response, name: &str, text: Option<&str>) {
+    pub(crate) fn set_text(&self, response: &mut Response, name: &str, text: Option<&str>) {
         match text.filter(|text| text.len() <= TEXT_BYTES_MAX) {
             Some(text) => self.set_cookie(
                 response,

@@ -168,7 +168,7 @@ impl RemoteNodes {
                 }
             }
         }
-        let text = "This does not work at the moment. Try again in a minute.";
+        let text = "Temporarily unavailable. Try again in a minute.";
         (StatusCode::SERVICE_UNAVAILABLE, text).into_response()
     }
 

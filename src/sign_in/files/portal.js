@@ -58,16 +58,21 @@ async function usePasskey(form) {
 
 // Does something with a passkey, then sends the form. If it fails, the page says why.
 async function withPasskey(form, act) {
+  // A second dialog would end the first.
+  if (form.hasAttribute('aria-busy')) return;
+  form.setAttribute('aria-busy', 'true');
   for (const notice of form.querySelectorAll('[role=alert]')) notice.hidden = true;
   try {
     await act(form);
   } catch ({ name }) {
+    form.removeAttribute('aria-busy');
     const known = name === 'InvalidStateError' && form.querySelector('[data-known]');
     const late = timeLeft(form) < 1000 && form.querySelector('[data-late]');
     (known || late || form.querySelector('[data-failed]')).hidden = false;
     return;
   }
   form.submit();
+  setTimeout(() => form.removeAttribute('aria-busy'), BUSY_MS);
 }
 
 // Only the browser knows for sure under which address it shows the page. Nodes of earlier releases name no origins.
@@ -86,6 +91,17 @@ document.addEventListener('submit', event => {
   }
 });
 
+// The nodes do nothing twice in any case. This keeps a double click from starting the wait for the next page anew. The form
+// works again after a while, because people can stop a page that loads.
+const BUSY_MS = 3000;
+addEventListener('submit', event => {
+  const form = event.target;
+  if (form.hasAttribute('aria-busy')) event.preventDefault();
+  if (event.defaultPrevented) return;
+  form.setAttribute('aria-busy', 'true');
+  setTimeout(() => form.removeAttribute('aria-busy'), BUSY_MS);
+});
+
 document.addEventListener('click', event => {
   const button = event.target.closest('button');
   if (button?.hasAttribute('data-use-passkey')) withPasskey(button.form, usePasskey);
@@ -99,9 +115,19 @@ async function copy(button) {
   said.textContent = button.dataset.copied;
 }
 
+// The page's language with the browser's region: day and month stand as the reader is used to, and no foreign word appears.
+function locale() {
+  const language = document.documentElement.lang;
+  const known = navigator.languages.map(tag => tag.match(/^([a-z]+)(?:-[a-z]{4})?-([a-z]{2}|\d{3})\b/i)).filter(Boolean);
+  const region = (known.find(([, spoken]) => spoken === language) ?? known[0])?.[2];
+  // Browsers know no English for most regions, and would write it as in the United States.
+  const isKnown = region && new Intl.DateTimeFormat(`${language}-${region}`).resolvedOptions().locale.includes('-');
+  return isKnown ? `${language}-${region}` : language === 'en' && navigator.language !== 'en' ? 'en-GB' : language;
+}
+
 // Moments are written in the time of the node. Readers know their own.
 function tellTimes() {
-  const format = new Intl.DateTimeFormat(document.documentElement.lang, { dateStyle: 'medium', timeStyle: 'short' });
+  const format = new Intl.DateTimeFormat(locale(), { dateStyle: 'medium', timeStyle: 'short' });
   for (const time of document.querySelectorAll('time[datetime]')) {
     const moment = new Date(time.dateTime);
     if (!Number.isNaN(moment.valueOf())) time.textContent = format.format(moment);

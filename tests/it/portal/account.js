@@ -137,10 +137,10 @@ module.exports = {
     await me.see('Wrong password');
     await me.look('sign-ins');
     await me.press('This was not me');
-    await me.see('Was this somebody else?');
+    await me.see('Report this sign-in?');
     await me.look('not-me');
-    await me.press('Yes, that was not me');
-    await me.see('Thank you for telling us');
+    await me.press('Report sign-in');
+    await me.see('Thanks for letting us know');
     await me.look('thanks');
     assert.match(company.run('audit', '--csv'), /user\.report_fraud/);
   },

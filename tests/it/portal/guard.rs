@@ -100,11 +100,11 @@ fn a_browser_gets_a_page_whatever_address_it_asks_for() {
         ("/MULTIFACTORAUTH/?done=ended", &[], 200, "You have been signed out"),
         ("/Admin", &[], 200, "This is the console"),
         ("/multifactorauthmobile", &[], 200, "app.js"),
-        ("/owa", &[], 404, "There is no such page"),
+        ("/owa", &[], 404, "Page not found"),
         ("/owa", &["--header", "Accept-Language: de"], 404, "Diese Seite gibt es nicht"),
-        ("/MultiFactorAuthMobile/v1/logins", &[], 405, "There is no such page"),
+        ("/MultiFactorAuthMobile/v1/logins", &[], 405, "Page not found"),
         ("/MultiFactorAuthWebServiceSdk/v1/users", &[], 401, "is for programs"),
-        ("/MultiFactorAuth/sign-in", &["--data", &long], 413, "did not arrive whole"),
+        ("/MultiFactorAuth/sign-in", &["--data", &long], 413, "did not receive the whole form"),
     ] {
         let more = [&["--location", "--header", accept][..], more].concat();
         let (found, page) = ask(&node, &certificates, path, &more);
@@ -125,11 +125,11 @@ fn what_goes_wrong_ends_on_a_page_that_says_so() {
         ask(&node, &certificates, &format!("{PORTAL}/{path}"), &[&browser[..], more].concat()).1
     };
     for (path, more, expected) in [
-        ("nowhere", &[][..], "There is no such page"),
-        ("methods/..%2fsessions", &[], "There is no such page"),
-        ("sign-ins/first", &[], "There is no such page"),
+        ("nowhere", &[][..], "Page not found"),
+        ("methods/..%2fsessions", &[], "Page not found"),
+        ("sign-ins/first", &[], "Page not found"),
         ("sign-in", &[], "Manage your sign-in methods"),
-        ("sign-in", &["--data", "username=jo"], "The form did not arrive whole"),
+        ("sign-in", &["--data", "username=jo"], "did not receive the whole form"),
         ("sign-in/next", &[], "it took too long"),
         ("pin", &[], "You have been signed out"),
         ("not-me/7-00", &["--data", ""], "This link has ended"),

@@ -62,7 +62,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     let session = |one: &SessionView| {
         vec![
             name(&one.username),
-            Cell::text(&one.from),
+            Cell::text(&one.from).note(super::sign_ins::browser(one.browser.as_ref())),
             Cell::text(&one.since),
             Cell::text(&one.expires),
         ]

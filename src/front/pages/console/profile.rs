@@ -38,8 +38,8 @@ impl SiteProfile for Console {
     }
 
     fn ask_to_sign_in(&self, visitor: &Visitor, request: &FailedRequest) -> Response {
-        let is_link = !request.is_form && !request.page.starts_with("live/");
-        visitor.set_return_to(visitor.redirect("sign-in"), is_link.then_some(&request.page))
+        let is_page = !request.page.starts_with("live/");
+        visitor.set_return_to(visitor.redirect("sign-in"), is_page.then_some(&request.back))
     }
 
     fn shows_last_state(&self) -> bool {

@@ -2,7 +2,9 @@
 
 use axum::routing::get;
 use futures::FutureExt;
-use watchword_api::{AttemptQuery, AttemptView, ListAttempts, Records, ShowUser, WAIT_SECONDS_MAX};
+use watchword_api::{
+    AttemptQuery, AttemptView, BrowserView, ListAttempts, Records, ShowUser, WAIT_SECONDS_MAX,
+};
 use watchword_base::clock;
 use watchword_sign_in::{PageError, PageResult};
 
@@ -140,12 +142,19 @@ pub(super) fn table(cx: &ConsoleRequest, attempts: &[AttemptView], is_brief: boo
             && !one.basis.contains("name");
         let name = Cell::text(&one.username).to(is_known.then(|| person::page_of(&one.username)));
         let mut row = vec![Cell::text(&one.time), name, Cell::text(&one.application), result(one)];
-        row.extend((!is_brief).then(|| Cell::text(&one.remote)));
+        row.extend(
+            (!is_brief).then(|| Cell::text(&one.remote).note(browser(one.browser.as_ref()))),
+        );
         row
     };
     let columns = ["When", "Name", "Application", "Result", "From"];
     let columns: Vec<_> = columns.into_iter().take(if is_brief { 4 } else { 5 }).collect();
     Table::new(&columns, attempts.iter().rev().map(row)).otherwise("There is no such sign-in.")
+}
+
+/// Such as "Firefox on Windows". Empty if it is not known.
+pub(super) fn browser(browser: Option<&BrowserView>) -> String {
+    browser.map(ToString::to_string).unwrap_or_default()
 }
 
 /// How an attempt has ended, in the words that the API and the command line use.

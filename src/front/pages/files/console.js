@@ -3,6 +3,8 @@
 
 const PAUSE_MS = 1000;
 const TYPING_PAUSE_MS = 250;
+// The console speaks English, as it is written where the reader is.
+const LOCALE = /^en-[a-z]{2}$/i.test(navigator.language) ? navigator.language : 'en-GB';
 
 function tellTimes(within) {
   const now = new Date();
@@ -11,7 +13,7 @@ function tellTimes(within) {
     const year = moment.getFullYear() === now.getFullYear() ? undefined : 'numeric';
     const isToday = moment.toDateString() === now.toDateString();
     const parts = isToday ? { second: '2-digit' } : { year, month: 'short', day: 'numeric' };
-    time.textContent = moment.toLocaleString('en-GB', { hour: '2-digit', minute: '2-digit', ...parts });
+    time.textContent = moment.toLocaleString(LOCALE, { hour: '2-digit', minute: '2-digit', ...parts });
     time.title = moment.toString();
   }
 }

@@ -4,7 +4,7 @@ use askama::Template;
 use axum::extract::Path;
 use watchword_api::{
     AttemptView, DisownLogin, DisputeChange, EndOwnSession, ListOwnLogins, ListOwnSessions,
-    Objection, SessionView,
+    Objection, SessionView, ShowAccount,
 };
 use watchword_sign_in::{MessagePage, Page, PageError, PageResult, Visitor, english, render};
 
@@ -29,13 +29,14 @@ impl LoginRow {
             "wrong passcode" | "passcode used already" | "passcode outside the window" => {
                 page.say("Wrong code")
             }
-            "not answered in time" | "nobody answered the phone" => page.say("Nobody answered"),
-            "declined by the user" => page.say("You declined it"),
-            "reported as fraud" => page.say("You reported it"),
+            "not answered in time" | "nobody answered the phone" => page.say("No response"),
+            "declined by the user" => page.say("Denied by you"),
+            "reported as fraud" => page.say("Reported by you"),
             _ => by.map(|method| method.name.clone()).unwrap_or_default(),
         };
         let application = match view.application.as_str() {
-            "portal" => page.say("These pages"),
+            "portal" => page.say("Account portal"),
+            "console" => page.say("Admin console"),
             other => other.to_owned(),
         };
         Self { view, application, about }
@@ -64,26 +65,39 @@ pub(crate) async fn sign_ins(PortalUser { visitor, account, page }: PortalUser) 
     render(&LoginsPage { page, logins })
 }
 
-pub(crate) async fn confirm_disown(
-    Path(_): Path<u64>,
-    PortalUser { page, .. }: PortalUser,
-) -> PageResult {
-    let text = english(
-        "Then somebody may know your password. You are signed out everywhere else, and your administrators are told. Your account may be blocked until you have called your help desk.",
-    );
-    let message = MessagePage::new(page, english("Was this somebody else?"), text);
-    render(&message.with_button(english("Yes, that was not me")))
+#[derive(Template)]
+#[template(path = "portal/disown.html")]
+struct DisownPage {
+    page: Page,
+    login: LoginRow,
 }
 
-pub(crate) async fn disown(
+pub(crate) async fn confirm_disown(
     Path(number): Path<u64>,
-    PortalUser { visitor, page, .. }: PortalUser,
+    PortalUser { visitor, account, page }: PortalUser,
 ) -> PageResult {
-    visitor.call(DisownLogin { number }).await?;
+    let logins = logins(&visitor, &page, &OwnMethod::all(&page, &account)).await?;
+    match logins.into_iter().find(|login| login.view.number == number) {
+        Some(login) => render(&DisownPage { page, login }),
+        None => Ok(visitor.redirect("sign-ins")),
+    }
+}
+
+pub(crate) async fn disown(Path(number): Path<u64>, visitor: Visitor) -> PageResult {
+    visitor.call_unless_done(DisownLogin { number }).await?;
+    Ok(visitor.redirect("reported"))
+}
+
+/// It needs no session, because the report may have blocked the account.
+pub(crate) async fn reported(visitor: Visitor) -> PageResult {
+    let page = match visitor.call(ShowAccount {}).await {
+        Ok(account) => visitor.page_of(&account).await,
+        Err(_) => visitor.page().await,
+    };
     let text = english(
-        "Your other sessions have ended, and your administrators know. Now change your password.",
+        "We have signed you out everywhere else and notified your administrators. Change your password now.",
     );
-    render(&MessagePage::new(page, english("Thank you for telling us"), text))
+    render(&MessagePage::new(page, english("Thanks for letting us know"), text))
 }
 
 #[derive(Template)]

@@ -49,6 +49,7 @@ pub fn portal(nodes: NodeApi) -> Router {
         .route("/language", get(preference::language).post(preference::set_language))
         .route("/sign-ins", get(activity::sign_ins))
         .route("/sign-ins/{number}", get(activity::confirm_disown).post(activity::disown))
+        .route("/reported", get(activity::reported))
         .route("/sessions", get(activity::sessions))
         .route("/sessions/{id}", post(activity::end_session))
         .route("/not-me/{link}", get(activity::confirm_dispute).post(activity::dispute));

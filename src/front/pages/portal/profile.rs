@@ -32,11 +32,13 @@ impl SiteProfile for Portal {
         render(&PortalSignIn { page, username, languages: Translation::all() })
     }
 
-    fn ask_to_sign_in(&self, visitor: &Visitor, _: &FailedRequest) -> Response {
-        visitor.redirect("?done=ended")
+    fn ask_to_sign_in(&self, visitor: &Visitor, request: &FailedRequest) -> Response {
+        // Somebody who follows a bookmark has not been signed out.
+        let sign_in = if visitor.has_session() || request.is_form { "?done=ended" } else { "" };
+        visitor.set_return_to(visitor.redirect(sign_in), Some(&request.back))
     }
 
     fn ask_to_step_up(&self, visitor: &Visitor, request: &FailedRequest) -> Response {
-        visitor.redirect(&format!("confirm?then={}", request.page))
+        visitor.redirect(&format!("confirm?then={}", request.back))
     }
 }

@@ -251,9 +251,11 @@ pub(crate) async fn verification(
 
 fn history(attempts: &[AttemptView]) -> Table {
     let row = |one: &AttemptView| {
+        let browser =
+            one.browser.as_ref().map(|browser| format!(", {browser}")).unwrap_or_default();
         vec![
             Cell::text(&one.time),
-            Cell::text(&one.application).note(&one.remote),
+            Cell::text(&one.application).note(format!("{}{browser}", one.remote)),
             sign_ins::result(one),
         ]
     };

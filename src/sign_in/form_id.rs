@@ -1,0 +1,68 @@
+//! The hidden field with the id of a form: see [`crate::form`].
+
+use axum::body::Bytes;
+
+const FIELD: &str = "form-id";
+/// Hexadecimal digits of an id.
+const DIGITS: usize = 48;
+
+/// The page, with `id` in each form that is posted. Templates escape `<` in all values, so each tag
+/// here is their own.
+pub(crate) fn with_id(page: &str, id: &str) -> String {
+    let field = format!(r#"<input type="hidden" name="{FIELD}" value="{id}">"#);
+    let stamp = |part: &str| {
+        let tag = part.rsplit_once("<form ").and_then(|(_, form)| form.split_once('>'));
+        match part.strip_suffix("</form>") {
+            Some(form) if tag.is_some_and(|(tag, _)| tag.contains(r#"method="post""#)) => {
+                format!("{form}{field}</form>")
+            }
+            _ => part.to_owned(),
+        }
+    };
+    page.split_inclusive("</form>").map(stamp).collect()
+}
+
+/// The id of a form that was sent, and the form for its handler. Only a form with a file keeps the
+/// field.
+pub(crate) fn take_id(form: Bytes) -> (Option<String>, Bytes) {
+    let name = format!("{FIELD}=");
+    let fields = || form.split(|&byte| byte == b'&');
+    let id_of = |field: &[u8]| field.strip_prefix(name.as_bytes()).and_then(read_id);
+    if let Some(id) = fields().find_map(id_of) {
+        let others: Vec<_> = fields().filter(|field| id_of(field).is_none()).collect();
+        return (Some(id), others.join(&b'&').into());
+    }
+    // RFC 7578 section 4.2.
+    let head = format!("name=\"{FIELD}\"\r\n\r\n");
+    let mut places = form.windows(head.len() + DIGITS);
+    let id = places.find_map(|place| place.strip_prefix(head.as_bytes()).and_then(read_id));
+    (id, form)
+}
+
+fn read_id(text: &[u8]) -> Option<String> {
+    let is_id = text.len() == DIGITS && text.iter().all(u8::is_ascii_hexdigit);
+    is_id.then(|| String::from_utf8_lossy(text).into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_forms_that_are_posted_get_the_id() {
+        let page = r#"<form role="search"></form><form class="a" method="post"><p></form>end"#;
+        let stamped = page.replace("<p>", r#"<p><input type="hidden" name="form-id" value="7">"#);
+        assert_eq!(with_id(page, "7"), stamped);
+    }
+
+    #[test]
+    fn the_id_is_found_in_both_encodings() {
+        let id = "a".repeat(DIGITS);
+        let taken = take_id(format!("pin=1&form-id={id}&what=x").into());
+        assert_eq!(taken, (Some(id.clone()), "pin=1&what=x".into()));
+        let parts =
+            format!("--b\r\nContent-Disposition: form-data; name=\"form-id\"\r\n\r\n{id}\r\n");
+        assert_eq!(take_id(parts.clone().into()), (Some(id), parts.into()));
+        assert_eq!(take_id("form-id=%0a".into()), (None, "form-id=%0a".into()));
+    }
+}
