@@ -50,6 +50,8 @@ pub enum Mutant {
     ExemptAnybody,
     KeepAnswered,
     KeepGivenUp,
+    KeepTicket,
+    LeaveForFree,
     ShareAnyAnswer,
     ShareOldAnswer,
     RedeemAgain,

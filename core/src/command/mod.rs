@@ -94,6 +94,7 @@ mod login {
     pub(super) mod conclude;
     pub(super) mod conclude_all;
     pub(super) mod consequence;
+    pub(super) mod end_ticket;
     pub(super) mod expired_password;
     pub(super) mod follow_up;
     pub(super) mod hold_reply;
@@ -313,6 +314,7 @@ commands! {
         login::answer_challenge::AnswerChallenge,
         login::conclude::Conclude,
         login::conclude_all::ConcludeAll,
+        login::end_ticket::EndTicket,
         login::hold_reply::HoldReply,
         login::redeem_login::RedeemLogin,
         login::start_challenge::StartChallenge,

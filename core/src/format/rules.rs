@@ -87,6 +87,8 @@ rules! {
         knows_security_keys,
         /// People can change their passwords: an expired one in the sign-in, a local one in the portal.
         renews_passwords,
+        /// The ticket of a sign-in ends with that sign-in, and a user can leave a question for another way.
+        ends_tickets,
         /// A passkey keeps its transports.
         keeps_transports,
         /// No change and no report of a fraud leaves the cluster without an owner who can sign in.

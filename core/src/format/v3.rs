@@ -33,6 +33,7 @@ use crate::command::{
     Refusal, RemoveApp, RemoveScimGroup, RemoveSource, RenameDevice, RequestRun, StartChallenge,
     SweepLeavers, SyncPeople, Text, UnlinkUser, UseKey,
 };
+use crate::command::{ChallengeReport, EndTicket};
 use crate::command::{ChangePassword, NewPassword, RenewPassword};
 use crate::command::{ClaimReminder, StartReminders};
 use crate::command::{ForgetBrowsers, Proof, RememberBrowser};
@@ -44,6 +45,7 @@ use crate::id::{
 use crate::login::attempt::{Acceptance, Attempt, Reason};
 use crate::login::browser::{Browser, BrowserName, System};
 use crate::login::burst::{BurstAnswer, Follower};
+use crate::login::challenge::ChallengeRef;
 use crate::login::open_challenge::{LoginMark, OpenChallenge, SmsDigest};
 use crate::login::redemption::Redemption;
 use crate::login::remembered_browser::{BrowserDigest, RememberedBrowser};
@@ -57,7 +59,7 @@ use crate::user::activation::Activation;
 use crate::user::device::{Device, Passkey, PhoneOrigin};
 use crate::user::name_index::FullName;
 use crate::user::notice::{Notice, NoticeAuthor, NoticeKind, RemovedMethod};
-use crate::user::{Bypass, Password, User};
+use crate::user::{Bypass, Method, Password, User};
 
 additions! { V3:
     struct User {
@@ -81,6 +83,12 @@ additions! { V3:
     }
     enum LoginProgress {
         109 => PasswordDue(PasswordDue),
+    }
+    enum Method {
+        4 => Passkey as passkey,
+    }
+    enum ChallengeReport {
+        11 => Left,
     }
     struct Passkey {
         transports: Arc<[Arc<str>]>,
@@ -289,6 +297,7 @@ additions! { V3:
         114 => ForgetBrowsers(ForgetBrowsers),
         109 => RenewPassword(RenewPassword),
         110 => ChangePassword(ChangePassword),
+        101 => EndTicket(EndTicket),
         119 => RemoveApp(RemoveApp),
         129 => RenameDevice(RenameDevice),
         123 => StartReminders(StartReminders),
@@ -400,6 +409,9 @@ layouts! { V3:
     struct AdfsClient {
         host: Arc<str>,
         is_after_password: bool,
+    }
+    struct EndTicket {
+        ticket: ChallengeRef,
     }
     struct RedeemLogin {
         client: ClientId,

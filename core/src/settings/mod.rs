@@ -158,7 +158,9 @@ integer_settings! {
     call_seconds, "call.seconds", 20, 120, CHALLENGE_MS_MAX / 1000,
         "Seconds within which a login must be approved in a call, counted from the first ring.";
     passkey_seconds, "passkey.seconds", 30, 300, CHALLENGE_MS_MAX / 1000,
-        "Seconds within which a user who has a passkey must finish a sign-in in a browser.";
+        "Seconds within which a passkey must answer in a browser.";
+    sign_in_seconds, "sign_in.seconds", 5, 900, 3_600,
+        "Seconds after the password within which a browser can try the second factor again, or choose another way.";
     text_seconds, "text.seconds", 30, 300, CHALLENGE_MS_MAX / 1000,
         "Seconds for which an SMS passcode is valid.";
     fraud_block_days, "fraud.block_days", 0, 0, 3_650,

@@ -90,11 +90,13 @@ pub enum Method {
     Text,
     /// For a passcode of a token.
     Passcode,
+    /// For a passkey. Only the nodes' own pages can do that.
+    Passkey,
 }
 
 impl Method {
     /// All methods.
-    pub const ALL: [Self; 4] = [Self::App, Self::Call, Self::Text, Self::Passcode];
+    pub const ALL: [Self; 5] = [Self::App, Self::Call, Self::Text, Self::Passcode, Self::Passkey];
 
     /// The method with this name.
     pub fn parse(word: &str) -> Option<Self> {
@@ -108,18 +110,20 @@ impl Method {
             Self::Call => "call",
             Self::Text => "text",
             Self::Passcode => "passcode",
+            Self::Passkey => "passkey",
         }
     }
 
     /// The method that asks for this factor. Recovery codes and questions have none: a user must
-    /// ask for them. Pages offer passkeys by themselves.
+    /// ask for them.
     pub fn of(factor: Factor) -> Option<Self> {
         match factor {
             Factor::App => Some(Self::App),
             Factor::Call => Some(Self::Call),
             Factor::Text => Some(Self::Text),
             Factor::Totp | Factor::Hotp => Some(Self::Passcode),
-            Factor::Recovery | Factor::Questions | Factor::Passkey => None,
+            Factor::Passkey => Some(Self::Passkey),
+            Factor::Recovery | Factor::Questions => None,
         }
     }
 }

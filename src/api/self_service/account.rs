@@ -127,7 +127,7 @@ pub struct AccountView {
     pub full_name: String,
     /// The language of messages and pages, if the person has chosen one.
     pub language: Option<String>,
-    /// How the person wants to be asked: `app`, `call`, `text` or `passcode`.
+    /// How the person wants to be asked: `app`, `call`, `text`, `passcode` or `passkey`.
     pub method: Option<String>,
     /// The methods, in the order in which they were added.
     pub methods: Vec<MethodView>,
@@ -211,7 +211,7 @@ pub struct AccountEdit {
     /// The language by two letters; `any` leaves it to the settings.
     #[schemars(regex(pattern = "^([a-z]{2}|any)$"))]
     pub language: Option<String>,
-    /// How to be asked: `app`, `call`, `text` or `passcode`; `any` leaves that open.
+    /// How to be asked: `app`, `call`, `text`, `passcode` or `passkey`; `any` leaves that open.
     #[schemars(regex(pattern = "^(app|call|text|passcode|any)$"))]
     pub method: Option<String>,
     /// A new PIN.

@@ -155,7 +155,7 @@ pub struct UserEdit {
     /// Whether the user may log in by MS-CHAPv2 with the new password. Without a new password, this
     /// can only forbid it.
     pub mschap: Option<bool>,
-    /// How the user wants to be asked: `app`, `call`, `text` or `passcode`; `any` leaves that open.
+    /// How the user wants to be asked: `app`, `call`, `text`, `passcode` or `passkey`; `any` leaves that open.
     #[schemars(regex(pattern = "^(app|call|text|passcode|any)$"))]
     pub method: Option<String>,
 }

@@ -30,19 +30,8 @@ impl LoginContext<'_> {
     /// user's preference, then the client's order. Ways that cannot work here are left out.
     pub(crate) fn channels(&self, choice: Option<Method>) -> vec::IntoIter<Channel> {
         let takes_challenge = self.request.takes_challenge();
-        // A token's passcode is always one of the ways. It comes last if the order does not contain
-        // it.
-        let order = match self.request.policy.second_factor_for(&self.user) {
-            SecondFactor::Only(factors) => {
-                factors.iter().filter_map(|factor| Method::of(*factor)).collect()
-            }
-            SecondFactor::None | SecondFactor::Any => self.settings.method_order(),
-        };
-        let order = order.into_iter().chain([Method::Passcode]);
-        let mut methods: Vec<_> = choice.into_iter().chain(self.user.method).chain(order).collect();
-        let mut known = BTreeSet::new();
-        methods.retain(|method| known.insert(method.name()));
-        let channels = methods.into_iter().flat_map(|method| {
+        let is_page = self.request.asker.is_at_own_pages() && self.request.is_polling;
+        let channels = self.methods(choice).into_iter().flat_map(|method| {
             let is_such = |device: &Device| Method::of(device.factor()) == Some(method);
             let devices = self.devices.iter().chain(&self.app_tokens);
             let devices = devices.filter(move |(_, device)| is_such(device));
@@ -61,6 +50,8 @@ impl LoginContext<'_> {
                         (can_text && self.provider_media.contains(&Medium::Text)).then_some(channel)
                     }
                     Method::Passcode => takes_challenge.then_some(Channel::Passcode),
+                    // A passkey answers the question for a passcode.
+                    Method::Passkey => (takes_challenge && is_page).then_some(Channel::Passcode),
                 })
                 .collect();
             if method != Method::Text {
@@ -89,16 +80,35 @@ impl LoginContext<'_> {
         if channels.is_empty() && takes_challenge && (needs_code || has_passkey) {
             channels.push(Channel::Passcode);
         }
-        // Pages offer passkeys together with the field for a passcode.
-        let is_page = self.request.asker.is_at_own_pages() && self.request.is_polling;
-        if has_passkey && is_page && choice.is_none() && self.user.method.is_none() {
-            channels.insert(0, Channel::Passcode);
-        }
         channels.into_iter()
+    }
+
+    /// All methods, best first, whether the user has them or not.
+    pub(crate) fn methods(&self, choice: Option<Method>) -> Vec<Method> {
+        let order = match self.request.policy.second_factor_for(&self.user) {
+            SecondFactor::Only(factors) => {
+                factors.iter().filter_map(|factor| Method::of(*factor)).collect()
+            }
+            SecondFactor::None | SecondFactor::Any => with_passkey(self.settings.method_order()),
+        };
+        // A token's passcode is always one of the ways. It comes last if the order does not contain
+        // it.
+        let order = order.into_iter().chain([Method::Passcode]);
+        let mut methods: Vec<_> = choice.into_iter().chain(self.user.method).chain(order).collect();
+        let mut known = BTreeSet::new();
+        methods.retain(|method| known.insert(method.name()));
+        methods
     }
 
     /// Whether the latest text on this way did not arrive.
     fn has_lost(&self, channel: &Channel) -> bool {
         matches!(channel, Channel::Text(phone) | Channel::Reply(phone) if self.lost.contains(phone))
     }
+}
+
+/// The setting is for all clients, and most cannot ask for a passkey. Where one can, it comes before
+/// calls, texts and passcodes: it costs nothing, and nobody can be talked out of it.
+fn with_passkey(mut order: Vec<Method>) -> Vec<Method> {
+    order.insert(usize::from(order.first() == Some(&Method::App)), Method::Passkey);
+    order
 }

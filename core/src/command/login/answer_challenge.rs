@@ -76,6 +76,9 @@ pub enum ChallengeReport {
     },
     /// The application does not need the login any more.
     Cancelled,
+    /// The user wants to answer in another way, or to be asked again. The sign-in goes on with
+    /// another request.
+    Left,
 }
 
 /// Why a user could not be asked, or has not answered, on the phone.

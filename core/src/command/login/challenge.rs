@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::burst::pass_on;
 use super::check::{Examinable, check_first, examinable};
+use super::consequence::count_failure;
 use super::verdict::{conclude, refuse, supersede};
 use crate::command::audit::{Subject, record_own_change};
 use crate::command::{
@@ -89,6 +90,13 @@ fn decide_by_answer(
         ChallengeReport::WrongNumber(_) => Reason::NumberWrong,
         ChallengeReport::Unreached(why) => why.into(),
         ChallengeReport::Cancelled => Reason::Cancelled,
+        // Otherwise somebody who knows the password could have one text or push after another sent.
+        ChallengeReport::Left => {
+            if let Some(user) = command.user.filter(|_| !Mutant::LeaveForFree.is_active()) {
+                count_failure(state, at, user);
+            }
+            Reason::Superseded
+        }
         ChallengeReport::Fraud(_) => {
             open.unanswered.user.into_iter().for_each(|user| block_for_fraud(state, at, user));
             Reason::FraudReported

@@ -90,7 +90,8 @@ fn way(method: &MethodView) -> Option<&'static str> {
         MethodKind::Text | MethodKind::Reply => Some("text"),
         MethodKind::Call => Some("call"),
         MethodKind::Token | MethodKind::Authenticator => Some("passcode"),
-        MethodKind::Passkey | MethodKind::Codes | MethodKind::Questions => None,
+        MethodKind::Passkey => Some("passkey"),
+        MethodKind::Codes | MethodKind::Questions => None,
     }
 }
 

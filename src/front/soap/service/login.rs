@@ -106,7 +106,7 @@ async fn check_mode(
         Some(Method::Passcode) => return Err(nothing_can_be_typed("a token's passcode")),
         Some(Method::Call) => &[Contact::Call],
         Some(Method::Text) => &[Contact::Text, Contact::Reply],
-        None => &[Contact::Call, Contact::Text, Contact::Reply],
+        Some(Method::Passkey) | None => &[Contact::Call, Contact::Text, Contact::Reply],
     };
     let number = Number::parse([&login.country_code, &login.phone_number, &login.extension])?;
     let Some(number) = number else { return Ok(()) };

@@ -22,6 +22,8 @@ pub(super) fn has_device(user: &UserView, method: Method) -> bool {
         Method::Call => device.kind == DeviceType::Call,
         Method::Text => device.kind == DeviceType::Text,
         Method::Passcode => matches!(device.kind, DeviceType::Totp | DeviceType::Hotp),
+        // The predecessor has no such mode.
+        Method::Passkey => false,
     })
 }
 
@@ -32,7 +34,7 @@ pub(super) fn mode(user: &UserView) -> Mode3 {
         Some(Method::Call) => Mode3::VoiceCall,
         Some(Method::Text) => Mode3::SmsText,
         Some(Method::Passcode) => Mode3::OathToken,
-        None => Mode3::Unspecified,
+        Some(Method::Passkey) | None => Mode3::Unspecified,
     }
 }
 

@@ -193,7 +193,7 @@ fn missing_phone(user: &UserView, method: Method) -> Option<PhoneSpec> {
         _ if mode::has_device(user, method) => return None,
         Method::Call => Contact::Call,
         Method::Text => Contact::Text,
-        Method::App | Method::Passcode => return None,
+        Method::App | Method::Passcode | Method::Passkey => return None,
     };
     let mut phones = shown_numbers(user).into_iter().map(|number| number.spec(contact));
     phones.find(|phone| phone.contact == contact)

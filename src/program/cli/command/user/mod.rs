@@ -187,7 +187,7 @@ pub(crate) struct EditUserArgs {
     /// protects it badly. A new password without this option is not good for MS-CHAPv2
     #[arg(long, value_name = "yes|no", value_parser = yes_or_no())]
     mschap: Option<bool>,
-    /// How Watchword asks for the second factor if the user types no passcode: app, call, text, passcode or any
+    /// How Watchword asks for the second factor if the user types no passcode: app, call, text, passcode, passkey or any
     #[arg(long)]
     method: Option<String>,
     #[command(flatten)]
