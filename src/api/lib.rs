@@ -76,6 +76,7 @@ modules! {
     user::invitation,
     user::stock,
     self_service::account,
+    self_service::code_draft,
     self_service::enrolment,
     history::attempt,
     history::audit,

@@ -181,6 +181,13 @@ impl Visitor {
         Page { translation, person: Some(name.to_owned()), ..page }
     }
 
+    /// The language of the browser, for somebody who has none yet. `None` also if the pages do not
+    /// speak the organisation's language: then the browser's is probably only a second choice.
+    pub async fn language_to_adopt(&self) -> Option<&'static str> {
+        let (_, branding) = self.site.branding.get(self).await;
+        Translation::of(&branding.language).and(self.translation).map(|wanted| wanted.code)
+    }
+
     /// Leads to another page of the site. `to` begins behind its path.
     pub fn redirect(&self, to: &str) -> Response {
         let to = HeaderValue::from_str(&format!("{}/{to}", self.root()));

@@ -74,6 +74,12 @@ impl Translation {
         Self::of(code).or_else(|| Self::of("en")).unwrap_or(&ENGLISH)
     }
 
+    /// Whether there are words for people for this English text.
+    pub fn knows(english: &str) -> bool {
+        let (shape, _) = pattern(english);
+        Self::all().iter().any(|translation| translation.texts.contains_key(&shape))
+    }
+
     /// Its own name.
     pub fn name(&self) -> String {
         self.say("the name of this language")
@@ -107,20 +113,22 @@ mod tests {
     fn said() -> BTreeSet<String> {
         let mut said = BTreeSet::new();
         let crate_root = Path::new(env!("CARGO_MANIFEST_DIR"));
-        for folder in ["", "templates", "../front/pages/portal", "../front/pages/templates/portal"]
-        {
-            for entry in fs::read_dir(crate_root.join(folder)).expect("a folder") {
-                let path = entry.expect("an entry").path();
-                let is_source = path.extension().is_some_and(|kind| kind == "rs" || kind == "html");
-                if !is_source || path.ends_with("translation.rs") {
-                    continue;
-                }
-                let text = fs::read_to_string(&path).expect("a source");
-                let marks = ["say(", "english("];
-                for behind in marks.iter().flat_map(|mark| text.split(mark).skip(1)) {
-                    let text = behind.trim_start().strip_prefix('"');
-                    said.extend(text.and_then(|text| text.split('"').next()).map(str::to_owned));
-                }
+        let folders = ["", "../front/pages/portal", "../front/pages/templates/portal"];
+        let mut paths = Vec::from(folders.map(|folder| crate_root.join(folder)));
+        while let Some(path) = paths.pop() {
+            if path.is_dir() {
+                let entries = fs::read_dir(&path).expect("a folder");
+                paths.extend(entries.map(|entry| entry.expect("an entry").path()));
+            }
+            let is_source = path.extension().is_some_and(|kind| kind == "rs" || kind == "html");
+            if !is_source || path.ends_with("translation.rs") {
+                continue;
+            }
+            let text = fs::read_to_string(&path).expect("a source");
+            let marks = ["say(", "english("];
+            for behind in marks.iter().flat_map(|mark| text.split(mark).skip(1)) {
+                let text = behind.trim_start().strip_prefix('"');
+                said.extend(text.and_then(|text| text.split('"').next()).map(str::to_owned));
             }
         }
         assert!(said.len() > 100, "{said:?}");

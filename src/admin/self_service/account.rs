@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use async_trait::async_trait;
 use watchword_api::{
     self as api, AccountView, AttemptQuery, AttemptView, CodesSpec, LoginView, MethodKind,
-    MethodView, PortalView, SessionView, Sheet,
+    MethodView, PinRules, PortalView, SessionView, Sheet,
 };
 use watchword_base::clock;
 use watchword_base::clock::rfc3339;
@@ -17,11 +17,12 @@ use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
 use watchword_core::command::{
     AssignDevice, ChangeUser, DisownLogin, EndAccess, GrantBypass, LoseDevice, NewDevice,
-    ReplaceCodes, RevokeDevice, StepUp, UserChange,
+    RenameDevice, ReplaceCodes, RevokeDevice, StepUp, UserChange,
 };
 use watchword_core::factor::digits;
 use watchword_core::history::event::BY_USER;
 use watchword_core::id::{AccessId, ClientId, DeviceId, RequestId, UserId};
+use watchword_core::limits::PIN_DIGITS;
 use watchword_core::login::attempt::{Asker, Verdict};
 use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
@@ -39,7 +40,7 @@ use crate::{Admin, AdminError, Handler};
 use watchword_auth::{ApiLogin, LoginInput, LoginStatus, PagePorts, PasskeySite};
 
 /// Recovery codes on a sheet that somebody makes without saying how many.
-const CODES: usize = 10;
+pub(super) const CODES: usize = 10;
 /// How many of their latest logins people see.
 const LOGINS_SHOWN: usize = 50;
 
@@ -77,7 +78,11 @@ impl Handler<api::ShowAccount> for Admin {
         let used = last_uses(&state, user);
         let method = |(id, device): (DeviceId, &std::sync::Arc<Device>)| {
             let used = used.get(&id).map(|at| rfc3339(*at));
-            MethodView { used, ..method_view(id, device) }
+            let rename = Command::from(RenameDevice { device: id, label: device.label.clone() });
+            let may_rename = device.is_everyday()
+                && device.serial.is_empty()
+                && state.check_level(&rename).is_ok();
+            MethodView { used, may_rename, ..method_view(id, device) }
         };
         let settings = state.settings();
         let mut offers = settings.offers(record);
@@ -97,6 +102,11 @@ impl Handler<api::ShowAccount> for Admin {
             bypass_seconds_max: settings.own_bypass_seconds_max(record),
             offers: offers.iter().map(|offer| offer.name().to_owned()).collect(),
             has_pin: record.pin.is_some(),
+            pin_rules: Some(PinRules {
+                digits_min: settings.pin_digits_min(),
+                digits_max: u64::from(*PIN_DIGITS.end()),
+                allows_weak: settings.pin_weak() != 0,
+            }),
             may_change: state.may_change_methods(user, session),
             bypass_until: record.bypass_at(now).map(|bypass| rfc3339(bypass.until)),
             session: session.to_string(),
@@ -202,6 +212,18 @@ impl Handler<api::RemoveOwnMethod> for Admin {
             false => AssignDevice { device, user: None }.into(),
         })
         .await
+    }
+}
+
+#[async_trait]
+impl Handler<api::RenameOwnMethod> for Admin {
+    async fn handle(&self, op: api::RenameOwnMethod) -> Result<(), AdminError> {
+        let (SessionHolder { user, .. }, state) = self.signed_in().await?;
+        let device = parse_id(&op.id)?;
+        if state.device(device).is_none_or(|device| device.user != Some(user)) {
+            return Err(AdminError::NotFound { what: "method", name: op.id });
+        }
+        self.propose(RenameDevice { device, label: op.body.label.trim().into() }.into()).await
     }
 }
 
@@ -428,6 +450,7 @@ pub(crate) fn method_view(id: DeviceId, device: &Device) -> MethodView {
         id: id.to_string(),
         kind,
         label: device.label.to_string(),
+        may_rename: false,
         number,
         from_source: device.origin == Some(PhoneOrigin::Source),
         codes_left: device.codes().map(<[_]>::len),

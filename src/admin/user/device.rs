@@ -9,9 +9,11 @@ use watchword_api::{
 use watchword_base::clock::rfc3339;
 use watchword_core::Command;
 use watchword_core::access::permission::Permission;
-use watchword_core::command::{AddDevice, NewDevice, RecordVersion, ResyncDevice, RevokeDevice};
+use watchword_core::command::{
+    AddDevice, NewDevice, RecordVersion, RenameDevice, ResyncDevice, RevokeDevice,
+};
 use watchword_core::factor::question::normal;
-use watchword_core::factor::recovery::RecoveryCode;
+use watchword_core::factor::recovery::{RecoveryCode, new_code};
 use watchword_core::factor::{
     Algorithm, DIGITS_MAX, DIGITS_MIN, Passcode, hotp, is_same_key, totp,
 };
@@ -28,6 +30,9 @@ use watchword_auth as auth;
 use watchword_base::clock;
 use watchword_base::random;
 use watchword_keys::{KeyError, Owner};
+
+/// The label of each sheet of recovery codes.
+pub(crate) const CODES_LABEL: &str = "recovery codes";
 
 /// A device as shown.
 pub(crate) fn device_view(id: DeviceId, device: &Device) -> DeviceView {
@@ -137,6 +142,15 @@ impl Handler<api::RemoveMethod> for Admin {
     }
 }
 
+#[async_trait]
+impl Handler<api::RenameMethod> for Admin {
+    async fn handle(&self, op: api::RenameMethod) -> Result<DeviceView, AdminError> {
+        let device = self.find_visible_device(&self.state().await?, &op.id)?;
+        self.propose(RenameDevice { device, label: op.body.label.trim().into() }.into()).await?;
+        self.current_device(device).await
+    }
+}
+
 /// Moves a device to where two consecutive passcodes show it to be. Both are used up.
 #[async_trait]
 impl Handler<api::ResyncToken> for Admin {
@@ -205,16 +219,10 @@ impl Admin {
             let reason = format!("a sheet has 1 to {RECOVERY_CODES_MAX} recovery codes");
             return Err(AdminError::Invalid(reason));
         }
-        let codes = std::iter::repeat_with(|| Ok(BASE32_NOPAD.encode(&self.draw::<10>()?)));
+        let codes = std::iter::repeat_with(|| Ok(new_code(self.draw()?)));
         let codes: Vec<String> = codes.take(spec.count).collect::<Result<_, AdminError>>()?;
-        let digests = |id| {
-            let digests = codes
-                .iter()
-                .filter_map(|code| RecoveryCode::parse(code))
-                .map(|code| code.digest(id));
-            Ok(Kind::Codes(digests.collect()))
-        };
-        let device = self.add_other(user, "recovery codes", digests, command).await?;
+        let sheet = |id| Ok(sheet_of(id, &codes));
+        let device = self.add_other(user, CODES_LABEL, sheet, command).await?;
         Ok(Sheet { device, codes: codes.iter().map(|code| auth::in_groups(code)).collect() })
     }
 
@@ -363,6 +371,12 @@ impl Admin {
             Some(_) | None => Ok(id),
         }
     }
+}
+
+/// What the state keeps of these recovery codes.
+pub(crate) fn sheet_of(id: DeviceId, codes: &[String]) -> Kind {
+    let codes = codes.iter().filter_map(|code| RecoveryCode::parse(code));
+    Kind::Codes(codes.map(|code| code.digest(id)).collect())
 }
 
 /// A phone to enrol along with its user.

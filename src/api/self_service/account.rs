@@ -7,7 +7,9 @@ use watchword_core::user::self_service::Offer;
 use crate::operation::operations;
 use crate::state_word::state_words;
 use crate::wire::{Created, Items, Json, NoContent};
-use crate::{AttemptView, LoginView, PasskeySignature, QuestionsSpec, SessionView, Sheet};
+use crate::{
+    AttemptView, LoginView, MethodName, PasskeySignature, QuestionsSpec, SessionView, Sheet,
+};
 
 /// Where people look after their own methods.
 pub const PORTAL_PAGE: &str = "/MultiFactorAuth/";
@@ -60,7 +62,21 @@ operations! {
         answer: NoContent,
     }
 
-    /// Make new recovery codes.
+    /// Rename one's own method.
+    RenameOwnMethod: PATCH "/account/methods/{id}" {
+        audience: SignedIn,
+        path: { id: String },
+        body: Json<MethodName>,
+        answer: NoContent,
+    }
+
+    /// List the applications that ask for a second factor, and the methods that they take.
+    ListOwnApplications: GET "/account/applications" {
+        audience: SignedIn,
+        answer: Items<OwnApplication>,
+    }
+
+    /// Make new recovery codes, which count at once.
     ReplaceOwnCodes: POST "/account/codes" {
         id: "own_codes",
         audience: SignedIn,
@@ -143,6 +159,9 @@ pub struct AccountView {
     pub bypass_seconds_max: u64,
     /// Whether there is a PIN.
     pub has_pin: bool,
+    /// What a new PIN must be like.
+    #[serde(default)]
+    pub pin_rules: Option<PinRules>,
     /// Whether methods can be changed now. If not, show the second factor again first.
     pub may_change: bool,
     /// Until when the next login needs no second factor.
@@ -158,6 +177,28 @@ impl AccountView {
     }
 }
 
+/// What a new PIN must be like. It must also differ from the present one.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct PinRules {
+    /// Its fewest digits.
+    pub digits_min: u64,
+    /// Its most digits.
+    pub digits_max: u64,
+    /// Whether it may have three equal or consecutive digits, or four of the person's phone number.
+    pub allows_weak: bool,
+}
+
+/// An application that asks the person for a second factor.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+pub struct OwnApplication {
+    /// The name by which people know it.
+    pub name: String,
+    /// Some of `app`, `text`, `call`, `authenticator` and `token`.
+    pub takes: Vec<String>,
+    /// Whether the person has a method that it takes, besides recovery codes and questions.
+    pub is_ready: bool,
+}
+
 /// One of somebody's own methods.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct MethodView {
@@ -167,6 +208,9 @@ pub struct MethodView {
     pub kind: MethodKind,
     /// The name that the person has given it.
     pub label: String,
+    /// Whether the person can change that name.
+    #[serde(default)]
+    pub may_rename: bool,
     /// The last digits of its number (phone), or its serial number (token).
     pub number: Option<String>,
     /// Whether the number comes from the user's source, and changes with it (phone).

@@ -1,4 +1,5 @@
 //! Operations of people on their own accounts.
 
 pub(crate) mod account;
+pub(crate) mod code_draft;
 pub(crate) mod enrolment;

@@ -65,6 +65,14 @@ operations! {
         answer: NoContent,
     }
 
+    /// Rename a method.
+    RenameMethod: PATCH "/methods/{id}" {
+        audience: Needs(HelpUsers),
+        path: { id: String },
+        body: Json<MethodName>,
+        answer: Json<DeviceView>,
+    }
+
     /// Resynchronise a token.
     ResyncToken: POST "/methods/{id}/resync" {
         audience: Needs(HelpUsers),
@@ -81,6 +89,15 @@ operations! {
         body: Json<NoFields>,
         answer: Json<ProviderReport>,
     }
+}
+
+/// The new name of a method.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct MethodName {
+    /// A name for people. Empty: the method is named after its kind.
+    #[schemars(transform = schema::line)]
+    pub label: String,
 }
 
 /// The kind of an OATH token.

@@ -11,12 +11,14 @@ use watchword_api::{
 };
 use watchword_sign_in::{MessagePage, Page, PageResult, english, render};
 
+use crate::portal::application::Applications;
 use crate::portal::home::LastAction;
 use crate::portal::method::OwnMethod;
+use crate::portal::refusal::above_form;
 use crate::portal::signed_in_user::{
     AccountExt, ConfirmedUser, PortalUser, not_offered, offer_named,
 };
-use crate::portal::{PORTAL_PATH, try_method};
+use crate::portal::{PORTAL_PATH, preference, try_method};
 
 /// Stands between the methods that a new one replaces, in addresses and forms.
 pub(crate) const BETWEEN_IDS: &str = "-";
@@ -24,6 +26,42 @@ pub(crate) const BETWEEN_IDS: &str = "-";
 const SECURITY_KEY: &str = "security-key";
 /// The kinds of method that have a number to type.
 const NUMBERED: [Offer; 3] = [Offer::Text, Offer::Call, Offer::Token];
+
+/// The choices: each with its word in forms, what must be offered for it, its name and what it does.
+const KINDS: [(&str, Offer, &str, &str); 7] = [
+    (
+        "app",
+        Offer::App,
+        english("Smartphone"),
+        english("Approve sign-ins with a tap. No download needed."),
+    ),
+    (
+        "passkey",
+        Offer::Passkey,
+        english("Passkey"),
+        english("Use your fingerprint, face or screen lock when you sign in with a browser."),
+    ),
+    (
+        SECURITY_KEY,
+        Offer::Passkey,
+        english("Security key"),
+        english("Use a USB or NFC key when you sign in with a browser."),
+    ),
+    ("text", Offer::Text, english("Text message"), english("Get a code by text message.")),
+    ("call", Offer::Call, english("Phone call"), english("Answer a call and press a key.")),
+    (
+        "authenticator",
+        Offer::Authenticator,
+        english("Authenticator app"),
+        english("Enter a six-digit code from an app. Works offline."),
+    ),
+    (
+        "token",
+        Offer::Token,
+        english("Hardware token"),
+        english("Enter a code from the key fob that your organisation gave you."),
+    ),
+];
 
 /// A method that somebody wants to add, as far as it is known.
 #[derive(Default, Deserialize)]
@@ -71,6 +109,38 @@ struct ChooseMethodPage {
     account: AccountView,
     new: NewMethodForm,
     replaced: Vec<OwnMethod>,
+    choices: Vec<Choice>,
+}
+
+/// A kind of method on that page, in the page's language.
+struct Choice {
+    kind: &'static str,
+    name: String,
+    about: String,
+    needs_script: bool,
+    is_added: bool,
+    is_recommended: bool,
+    /// The applications that do not take it. May be empty.
+    refused_by: String,
+}
+
+/// What is offered to this person. Somebody who `replaces` a method may want its kind again.
+fn choices(person: &PortalUser, applications: &Applications, replaces: bool) -> Vec<Choice> {
+    let PortalUser { account, page, .. } = person;
+    let is_added = |offer: Offer| account.has(offer) && !replaces;
+    let best = applications.recommended(|offer| account.may(offer) && !is_added(offer));
+    let offered = KINDS.into_iter().filter(|(_, offer, ..)| account.may(offer));
+    let choice = |(kind, offer, name, about): (&'static str, Offer, &str, &str)| Choice {
+        kind,
+        name: page.say(name),
+        about: page.say(about),
+        needs_script: offer == Offer::Passkey,
+        // The nodes cannot tell a passkey from a security key.
+        is_added: offer != Offer::Passkey && is_added(offer),
+        is_recommended: best == Some(offer) && kind != SECURITY_KEY,
+        refused_by: applications.refusing(offer),
+    };
+    offered.map(choice).collect()
 }
 
 pub(crate) async fn choose(
@@ -79,12 +149,14 @@ pub(crate) async fn choose(
     Query(last_action): Query<LastAction>,
 ) -> PageResult {
     let replaced = new.replaced(&person);
+    let applications = Applications::of(&person.visitor).await?;
+    let choices = choices(&person, &applications, !replaced.is_empty());
     let (account, page) = (person.account, person.page.with_notice(last_action.notice()));
     if !account.may_add() {
         let text = english("Contact your help desk to add a sign-in method.");
         return render(&MessagePage::new(page, english("Add a method"), text).last());
     }
-    render(&ChooseMethodPage { page, account, new, replaced })
+    render(&ChooseMethodPage { page, account, new, replaced, choices })
 }
 
 /// A number to type: of a telephone, or on a token.
@@ -151,10 +223,12 @@ pub(crate) async fn begin(person: PortalUser, Form(new): Form<NewMethodForm>) ->
         passkey: is_passkey.then_some(CreatedPasskey { client_data, attestation, transports }),
         ..EnrolmentSpec::default()
     };
+    // Before the text or the call that tries the method.
+    preference::adopt_language(&person).await?;
     match person.visitor.call(BeginEnrolment { body: spec }).await {
         Ok(enrolment) => try_method::go_on(person, enrolment).await,
         Err(error) if is_numbered => {
-            render(&NumberPage { page: person.page.with_error(&error.into_form_error()?), new })
+            render(&NumberPage { page: person.page.with_error(&above_form(error)?), new })
         }
         Err(error) => Err(error),
     }

@@ -7,6 +7,7 @@ use watchword_api::{AccountView, MethodKind, Offer};
 use watchword_sign_in::{Page, PageResult, SiteProfile, Visitor, english, render};
 
 use crate::portal::activity::{LoginRow, logins};
+use crate::portal::application::Applications;
 use crate::portal::method::OwnMethod;
 use crate::portal::profile::Portal;
 use crate::portal::signed_in_user::{AccountExt, PortalUser};
@@ -24,6 +25,8 @@ struct HomePage {
     logins: Vec<LoginRow>,
     /// The sign-in page that has sent the person here.
     way_back: Option<String>,
+    /// The applications that take none of the methods. May be empty.
+    closed: String,
 }
 
 impl HomePage {
@@ -47,6 +50,10 @@ impl LastAction {
             "removed" => english("The method has been removed."),
             "lost" => english("Access has been removed. No one can sign in with what you lost."),
             "changed" => english("Your changes have been saved."),
+            "codes" => english("Your new recovery codes are ready to use."),
+            "same-number" => english(
+                "Nothing has changed. Text messages and calls will reach your new phone at the same number.",
+            ),
             "ended" => english("You have been signed out. Sign in again."),
             _ => return None,
         })
@@ -73,8 +80,9 @@ pub(crate) async fn home(visitor: Visitor, Query(last_action): Query<LastAction>
         let latest = logins.iter().find(|login| method.has_let_in(&login.view));
         method.view.used = latest.map(|login| login.view.time.clone());
     }
+    let closed = Applications::of(&visitor).await?.needing_a_method(&account, &logins);
     logins.truncate(LOGINS);
     let notice = last_action.notice().filter(|_| last_action.done != "ended");
     let way_back = way_back::address(&visitor).await?;
-    render(&HomePage { page: page.with_notice(notice), account, methods, logins, way_back })
+    render(&HomePage { page: page.with_notice(notice), account, methods, logins, way_back, closed })
 }

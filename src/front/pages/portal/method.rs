@@ -5,16 +5,20 @@ use axum::Form;
 use axum::extract::Path;
 use serde::Deserialize;
 use watchword_api::{
-    AccountEdit, AccountView, AttemptView, EditAccount, MethodKind, MethodView, Offer, Removal,
-    RemoveOwnMethod,
+    AccountEdit, AccountView, AttemptView, EditAccount, MethodKind, MethodName, MethodView, Offer,
+    Removal, RemoveOwnMethod, RenameOwnMethod,
 };
-use watchword_sign_in::{Page, PageResult, render};
+use watchword_sign_in::{Page, PageResult, Translation, english, render};
 
 use crate::portal::hex_id::HexId;
+use crate::portal::refusal::above_form;
 use crate::portal::signed_in_user::{AccountExt, ConfirmedUser, PortalUser};
 
 /// Recovery codes at which the page warns.
 const FEW_CODES: usize = 2;
+
+/// Names that the pages and the app give, in the language of that day. They follow the page's.
+const USUAL_NAMES: [&str; 2] = [english("Phone"), english("Security key")];
 
 /// One of a person's methods.
 pub(crate) struct OwnMethod {
@@ -44,6 +48,10 @@ impl OwnMethod {
         !matches!(self.view.kind, MethodKind::Token | MethodKind::Codes | MethodKind::Questions)
     }
 
+    pub(crate) fn is_number(&self) -> bool {
+        matches!(self.view.kind, MethodKind::Text | MethodKind::Reply | MethodKind::Call)
+    }
+
     pub(crate) fn is_running_out(&self) -> bool {
         self.view.codes_left.is_some_and(|left| left <= FEW_CODES)
     }
@@ -66,21 +74,33 @@ impl OwnMethod {
 }
 
 fn name(page: &Page, method: &MethodView) -> String {
-    let number = method.number.as_deref().unwrap_or_default();
-    let is_unnamed = method.label.is_empty() || method.label == method.kind.as_str();
-    match method.kind {
-        MethodKind::Text | MethodKind::Reply => {
-            page.say("Text to {number}").replace("{number}", number)
-        }
-        MethodKind::Call => page.say("Call to {number}").replace("{number}", number),
-        MethodKind::Token => page.say("Token {number}").replace("{number}", number),
-        MethodKind::Codes => page.say("Recovery codes"),
-        MethodKind::Questions => page.say("Security questions"),
-        MethodKind::Authenticator if is_unnamed => page.say("Authenticator app"),
-        MethodKind::Passkey if is_unnamed => page.say("Passkey"),
-        MethodKind::App if is_unnamed => page.say("Smartphone"),
-        MethodKind::Authenticator | MethodKind::Passkey | MethodKind::App => method.label.clone(),
+    let usual = page.say(match method.kind {
+        MethodKind::Text | MethodKind::Reply => english("Text to {number}"),
+        MethodKind::Call => english("Call to {number}"),
+        MethodKind::Token => english("Token {number}"),
+        MethodKind::Codes => english("Recovery codes"),
+        MethodKind::Questions => english("Security questions"),
+        MethodKind::Authenticator => english("Authenticator app"),
+        MethodKind::Passkey => english("Passkey"),
+        MethodKind::App => english("Smartphone"),
+    });
+    match (own_name(page, method), &method.number) {
+        (Some(own), Some(number)) => format!("{own} · {}", usual.replace("{number}", number)),
+        (None, Some(number)) => usual.replace("{number}", number),
+        (Some(own), None) => own,
+        (None, None) => usual,
     }
+}
+
+/// The name that somebody has given to a method. The nodes label others by their kind or number.
+fn own_name(page: &Page, method: &MethodView) -> Option<String> {
+    let label = method.label.as_str();
+    let is_unnamed = ["", method.kind.as_str()].contains(&label)
+        || method.number.as_deref() == Some(label)
+        || matches!(method.kind, MethodKind::Codes | MethodKind::Questions);
+    let is_usual = |name: &&str| Translation::all().iter().any(|other| other.say(name) == label);
+    let usual = USUAL_NAMES.into_iter().find(is_usual);
+    (!is_unnamed).then(|| usual.map_or_else(|| label.to_owned(), |usual| page.say(usual)))
 }
 
 /// The word for being asked by this method, if people can choose that.
@@ -102,12 +122,19 @@ struct MethodPage {
     account: AccountView,
     method: OwnMethod,
     can_be_first: bool,
+    /// What the field for the name holds.
+    label: String,
 }
 
 pub(crate) async fn choices(
     Path(id): Path<HexId>,
     ConfirmedUser(person): ConfirmedUser,
 ) -> PageResult {
+    show(&id, person, None)
+}
+
+/// `typed` is a name that was refused.
+fn show(id: &HexId, person: PortalUser, typed: Option<String>) -> PageResult {
     let PortalUser { visitor, account, page } = person;
     let mut methods = OwnMethod::all(&page, &account).into_iter();
     let Some(method) = methods.find(|method| id.is(&method.view.id)) else {
@@ -115,7 +142,8 @@ pub(crate) async fn choices(
     };
     let can_be_first =
         account.may(Offer::Method) && way(&method.view).is_some() && !method.is_first;
-    render(&MethodPage { page, account, method, can_be_first })
+    let label = typed.or_else(|| own_name(&page, &method.view)).unwrap_or_default();
+    render(&MethodPage { page, account, method, can_be_first, label })
 }
 
 /// What to do with a method.
@@ -123,6 +151,7 @@ pub(crate) async fn choices(
 #[serde(tag = "what", rename_all = "lowercase")]
 pub(crate) enum MethodAction {
     First,
+    Rename { label: String },
     Remove,
     Lost,
 }
@@ -142,6 +171,15 @@ pub(crate) async fn change(
             let body =
                 AccountEdit { method: way(method).map(Into::into), ..AccountEdit::default() };
             visitor.call(EditAccount { body }).await.map(|_| "?done=changed")
+        }
+        MethodAction::Rename { label } => {
+            let body = MethodName { label: label.clone() };
+            let renamed = visitor.call(RenameOwnMethod { id: method.id.clone(), body }).await;
+            if let Err(error) = renamed {
+                let page = person.page.with_error(&above_form(error)?);
+                return show(&id, PortalUser { page, ..person }, Some(label));
+            }
+            Ok("?done=changed")
         }
         MethodAction::Remove => visitor.call(remove(false)).await.map(|()| "?done=removed"),
         MethodAction::Lost => visitor.call(remove(true)).await.map(|()| "?done=lost"),

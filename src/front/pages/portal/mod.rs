@@ -4,6 +4,8 @@
 
 mod activity;
 pub(crate) mod add_method;
+mod application;
+mod codes;
 mod hex_id;
 mod home;
 mod method;
@@ -12,6 +14,7 @@ mod preference;
 mod profile;
 mod qr;
 mod recovery;
+mod refusal;
 mod signed_in_user;
 mod step_up;
 mod try_method;
@@ -41,7 +44,8 @@ pub fn portal(nodes: NodeApi) -> Router {
         .route("/add/try/{id}", get(try_method::next).post(try_method::answer))
         .route("/new-phone", get(new_phone::ask).post(new_phone::begin))
         .route("/methods/{id}", get(method::choices).post(method::change))
-        .route("/codes", get(recovery::codes).post(recovery::make_codes))
+        .route("/codes", get(codes::explain).post(codes::begin))
+        .route("/codes/{id}", get(codes::show).post(codes::keep))
         .route("/questions", get(recovery::questions).post(recovery::set_questions))
         .route("/bypass", get(recovery::bypass).post(recovery::grant_bypass))
         .route("/bypass/end", post(recovery::end_bypass))

@@ -1,9 +1,9 @@
 //! "I have a new phone": everything that was on the old one is replaced, or switched off, in one
-//! step.
+//! step. A number stays unless the person says otherwise, because most people take it along.
 
 use askama::Template;
 use axum::Form;
-use watchword_api::{Removal, RemoveOwnMethod};
+use watchword_api::{MethodKind, Removal, RemoveOwnMethod};
 use watchword_sign_in::{Page, PageResult, english, render};
 
 use crate::portal::add_method::BETWEEN_IDS;
@@ -14,41 +14,55 @@ use crate::portal::signed_in_user::{AccountExt, ConfirmedUser, PortalUser};
 #[template(path = "portal/new_phone.html")]
 struct NewPhonePage {
     page: Page,
-    methods: Vec<OwnMethod>,
+    /// What may be stored on the phone itself.
+    stored: Vec<OwnMethod>,
+    numbers: Vec<OwnMethod>,
+    /// Where the old phone is, if the person has said so already.
+    old: &'static str,
 }
 
-pub(crate) async fn ask(
-    ConfirmedUser(PortalUser { visitor, account, page }): ConfirmedUser,
-) -> PageResult {
-    let mut methods = OwnMethod::all(&page, &account);
-    methods.retain(OwnMethod::is_on_a_phone);
-    // That page says whom to ask if nothing can be added here.
-    if methods.is_empty() || !account.may_add() {
-        Ok(visitor.redirect("add"))
-    } else {
-        render(&NewPhonePage { page, methods })
+impl NewPhonePage {
+    /// Whether there is no doubt that the one stored method is meant. A passkey may be elsewhere.
+    fn is_obvious(&self) -> bool {
+        matches!(self.stored.as_slice(), [only]
+            if only.view.kind != MethodKind::Passkey || self.numbers.is_empty())
     }
+}
+
+pub(crate) async fn ask(ConfirmedUser(person): ConfirmedUser) -> PageResult {
+    show(person, "")
+}
+
+fn show(PortalUser { visitor, account, page }: PortalUser, old: &'static str) -> PageResult {
+    let methods = OwnMethod::all(&page, &account).into_iter().filter(OwnMethod::is_on_a_phone);
+    let (numbers, stored): (Vec<_>, Vec<_>) = methods.partition(OwnMethod::is_number);
+    // That page says whom to ask if nothing can be added here.
+    if (stored.is_empty() && numbers.is_empty()) || !account.may_add() {
+        return Ok(visitor.redirect("add"));
+    }
+    render(&NewPhonePage { page, stored, numbers, old })
 }
 
 pub(crate) async fn begin(
     ConfirmedUser(person): ConfirmedUser,
     Form(fields): Form<Vec<(String, String)>>,
 ) -> PageResult {
-    let is_sent = |name: &str, value: &str| fields.iter().any(|(a, b)| a == name && b == value);
-    let ids = person.account.methods.iter().map(|method| method.id.as_str());
-    let old: Vec<_> = ids.filter(|id| is_sent("method", id)).collect();
-    let is_gone = is_sent("old", "gone");
-    if old.is_empty() {
-        let form_error = match is_gone {
-            true => english("Select at least one method that was on your old phone."),
-            false => english("What was on your old phone?"),
-        };
-        return ask(ConfirmedUser(PortalUser {
-            page: person.page.with_error(form_error),
-            ..person
-        }))
-        .await;
+    let is_gone = fields.iter().any(|(name, value)| name == "old" && value == "gone");
+    // A box that is ticked and a number that changes both send the id of their method.
+    let is_number = |name: &str| name.starts_with("number-");
+    let named = fields.iter().filter(|(name, _)| name == "method" || is_number(name));
+    let named: Vec<_> = named.map(|(_, id)| id.as_str()).filter(|id| !id.is_empty()).collect();
+    if named.is_empty() && fields.iter().any(|(name, _)| is_number(name)) {
+        return Ok(person.visitor.redirect("?done=same-number"));
     }
+    if named.is_empty() {
+        let form_error = english("Select at least one method that was on your old phone.");
+        let person = PortalUser { page: person.page.with_error(form_error), ..person };
+        return show(person, if is_gone { "gone" } else { "here" });
+    }
+    // Another tab may have removed some.
+    let ids = person.account.methods.iter().map(|method| method.id.as_str());
+    let old: Vec<_> = ids.filter(|id| named.contains(id)).collect();
     if !is_gone {
         return Ok(person.visitor.redirect(&format!("add?replaces={}", old.join(BETWEEN_IDS))));
     }

@@ -1,65 +1,21 @@
-//! What lets people in when their phone is not at hand: recovery codes, questions, a one-time
-//! bypass.
+//! What lets people in when their phone is not at hand: questions and a one-time bypass.
 
 use std::collections::BTreeMap;
 
 use askama::Template;
 use axum::Form;
-use axum::extract::Query;
 use serde::Deserialize;
 use watchword_api::{
-    AccountView, EndOwnBypass, GrantOwnBypass, MethodKind, Offer, OwnBypass, QuestionSpec,
-    QuestionsSpec, ReplaceOwnCodes, ReplaceOwnQuestions,
+    EndOwnBypass, GrantOwnBypass, Offer, OwnBypass, QuestionSpec, QuestionsSpec,
+    ReplaceOwnQuestions,
 };
-use watchword_sign_in::{Page, PageResult, Visitor, render};
+use watchword_sign_in::{Page, PageResult, Visitor, english, render};
 
-use crate::portal::home::LastAction;
+use crate::portal::refusal::above_form;
 use crate::portal::signed_in_user::{AccountExt, ConfirmedUser, PortalUser};
 
 /// Fewest questions that the page has room for.
 const QUESTIONS_MIN: usize = 4;
-
-#[derive(Template)]
-#[template(path = "portal/codes.html")]
-struct CodesPage {
-    page: Page,
-    /// Those that were just made.
-    codes: Vec<String>,
-    /// The id of the codes that new ones would replace. May be empty.
-    earlier: String,
-}
-
-/// The codes that the person has agreed to replace.
-#[derive(Deserialize)]
-pub(crate) struct ReplacedCodes {
-    earlier: String,
-}
-
-fn present_codes(account: &AccountView) -> String {
-    let codes = account.methods.iter().find(|method| method.kind == MethodKind::Codes);
-    codes.map(|codes| codes.id.clone()).unwrap_or_default()
-}
-
-pub(crate) async fn codes(
-    ConfirmedUser(person): ConfirmedUser,
-    Query(last_action): Query<LastAction>,
-) -> PageResult {
-    person.account.check(Offer::Codes)?;
-    let page = person.page.with_notice(last_action.notice());
-    render(&CodesPage { page, codes: Vec::new(), earlier: present_codes(&person.account) })
-}
-
-pub(crate) async fn make_codes(
-    PortalUser { visitor, account, page }: PortalUser,
-    Form(ReplacedCodes { earlier }): Form<ReplacedCodes>,
-) -> PageResult {
-    // A reload must not void the codes that somebody has just printed.
-    if earlier != present_codes(&account) {
-        return Ok(visitor.redirect("codes"));
-    }
-    let sheet = visitor.call(ReplaceOwnCodes {}).await?;
-    render(&CodesPage { page, codes: sheet.codes, earlier })
-}
 
 #[derive(Template)]
 #[template(path = "portal/questions.html")]
@@ -85,15 +41,19 @@ pub(crate) async fn set_questions(
 ) -> PageResult {
     let row = |n| typed.remove(&format!("question{n}")).zip(typed.remove(&format!("answer{n}")));
     let questions: Vec<_> = (1..).map_while(row).collect();
+    if questions.iter().any(|(text, answer)| text.trim().is_empty() && !answer.trim().is_empty()) {
+        let page = page.with_error(english("Enter a question for each answer."));
+        return render(&QuestionsPage { page, questions });
+    }
     let answered: Vec<_> = questions
         .iter()
-        .filter(|(text, answer)| !text.trim().is_empty() && !answer.trim().is_empty())
+        .filter(|(_, answer)| !answer.trim().is_empty())
         .map(|(text, answer)| QuestionSpec { text: text.clone(), answer: answer.clone().into() })
         .collect();
     match visitor.call(ReplaceOwnQuestions { body: QuestionsSpec { questions: answered } }).await {
         Ok(()) => Ok(visitor.redirect("?done=changed")),
         Err(error) => {
-            render(&QuestionsPage { page: page.with_error(&error.into_form_error()?), questions })
+            render(&QuestionsPage { page: page.with_error(&above_form(error)?), questions })
         }
     }
 }

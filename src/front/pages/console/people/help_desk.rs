@@ -4,9 +4,9 @@ use axum::extract::Path;
 use axum::routing::post;
 use watchword_api::{
     AssignToken, Assignment, BlockSpec, BlockUser, BypassSpec, BypassUser, DeviceType, EndSessions,
-    Invitation, InvitationSpec, InviteUser, NoFields, ProviderReport, RemoveMethod, ResyncSpec,
-    ResyncToken, TestPhone, UnblockReason, UnblockUser, UserState, VerifyCaller, WithdrawBypass,
-    WithdrawInvitation,
+    Invitation, InvitationSpec, InviteUser, MethodName, NoFields, ProviderReport, RemoveMethod,
+    RenameMethod, ResyncSpec, ResyncToken, TestPhone, UnblockReason, UnblockUser, UserState,
+    VerifyCaller, WithdrawBypass, WithdrawInvitation,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -28,6 +28,7 @@ pub(crate) fn routes() -> Vec<Route> {
         Route::new("/people/named/{name}/block", BlockUser::NEEDS, get_or_post(block)),
         Route::new("/people/named/{name}/replace", InviteUser::NEEDS, get_or_post(replace_phone)),
         Route::new("/people/named/{name}/resync", ResyncToken::NEEDS, get_or_post(resync)),
+        Route::new("/people/named/{name}/rename", RenameMethod::NEEDS, get_or_post(rename_method)),
         Route::new("/people/named/{name}/remove", RemoveMethod::NEEDS, get_or_post(remove_method)),
         Route::new("/people/named/{name}/token", AssignToken::NEEDS, get_or_post(give_token)),
     ]
@@ -270,6 +271,20 @@ async fn resync(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         let [first, second] = ["first", "second"].map(|name| cx.form().get(name).into());
         cx.call(ResyncToken { id: token.id.clone(), body: ResyncSpec { first, second } }).await?;
         cx.done(&person.page, "It is in step again. The person signs in with the next code.")
+    })
+    .await
+}
+
+async fn rename_method(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let person = PersonRecord::load(&cx, &name).await?;
+    let method = person.method(cx.query.get("method"))?;
+    let field = Field::text("label", "Name")
+        .value(&*method.label)
+        .hint("The person sees it in the portal. Leave it empty for the usual name.");
+    cx.ask(page(&cx, &person, ("Rename a method", &*name_of(method)), "Rename", [field]), async {
+        let body = MethodName { label: cx.form().get("label").into() };
+        cx.call(RenameMethod { id: method.id.clone(), body }).await?;
+        cx.done(&person.page, "The method is renamed.")
     })
     .await
 }

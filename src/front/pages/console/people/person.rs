@@ -292,7 +292,11 @@ fn methods(cx: &ConsoleRequest, person: &PersonRecord) -> Card {
     let row = |device: &DeviceView| {
         let seconds = i64::from(device.drift_steps.unwrap_or(0))
             * i64::from(device.period_seconds.unwrap_or(0));
+        // A phone or a token is named by its number. The portal labels a phone with its last digits.
+        let is_numbered = device.number.is_some() || device.serial.is_some();
+        let is_named = !device.label.is_empty() && !device.label.starts_with('…');
         let notes = [
+            (is_numbered && is_named).then(|| format!("“{}”", device.label)),
             (seconds.abs() >= 60).then(|| {
                 format!(
                     "its clock is {} min {}",
@@ -311,6 +315,8 @@ fn methods(cx: &ConsoleRequest, person: &PersonRecord) -> Card {
         let actions = [
             link("Resync", "resync").when(device.algorithm.is_some()),
             person.button("Test", "test").field("method", &device.id).when(device.number.is_some()),
+            link("Rename", "rename")
+                .when(!matches!(device.kind, DeviceType::Recovery | DeviceType::Questions)),
             Some(link("Remove", "remove")),
         ];
         let actions = actions

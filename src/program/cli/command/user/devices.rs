@@ -6,8 +6,9 @@ use std::time::Duration;
 use clap::{Args, Subcommand, ValueEnum};
 use watchword_api::{
     AddCodes, AddPhone, AddQuestions, AddToken, CodesSpec, DeviceKind, DeviceSpec, DeviceView,
-    Invitation, InvitationSpec, InviteUser, ListMethods, NumberOrigin, PhoneSpec, QuestionSpec,
-    QuestionsSpec, RemoveMethod, ResyncSpec, ResyncToken, ShowUser, WithdrawInvitation,
+    Invitation, InvitationSpec, InviteUser, ListMethods, MethodName, NumberOrigin, PhoneSpec,
+    QuestionSpec, QuestionsSpec, RemoveMethod, RenameMethod, ResyncSpec, ResyncToken, ShowUser,
+    WithdrawInvitation,
 };
 use watchword_core::factor::Algorithm;
 use watchword_core::user::device::Contact;
@@ -35,6 +36,8 @@ pub(crate) enum DeviceCommand {
     Invite(InviteArgs),
     /// List a user's devices
     List(ListDeviceArgs),
+    /// Give a device another name
+    Rename(RenameDeviceArgs),
     /// Remove a device
     Revoke(IdArgs),
     /// Resynchronise a token with two consecutive passcodes
@@ -194,6 +197,19 @@ pub(crate) struct ResyncArgs {
     node: NodeArgs,
 }
 
+#[derive(Args)]
+#[command(
+    after_help = "Example:\n  watchword device rename 0123456789abcdef0123456789abcdef 'Work phone'"
+)]
+pub(crate) struct RenameDeviceArgs {
+    /// The device's id, as `device list` shows it
+    device: String,
+    /// A name for people; an empty one removes the name
+    label: String,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
 pub(crate) fn run(command: DeviceCommand) -> Done {
     match command {
         DeviceCommand::Add(args) => add(args),
@@ -204,6 +220,11 @@ pub(crate) fn run(command: DeviceCommand) -> Done {
         DeviceCommand::Stock(args) => token_stock::list(&args),
         DeviceCommand::Assign(args) => token_stock::assign(args),
         DeviceCommand::Release(args) => token_stock::release(args),
+        DeviceCommand::Rename(args) => {
+            let body = MethodName { label: args.label };
+            let device = args.node.call(RenameMethod { id: args.device, body })?;
+            print_line(&format!("device {} renamed", device.id))
+        }
         DeviceCommand::Revoke(args) => {
             let node = Connection::open(&args.node)?;
             args.yes.confirm(|| Ok(format!("Revoke device {}?", args.device)))?;
