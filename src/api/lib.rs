@@ -78,6 +78,7 @@ modules! {
     self_service::account,
     self_service::code_draft,
     self_service::enrolment,
+    self_service::password,
     history::attempt,
     history::audit,
     history::report,

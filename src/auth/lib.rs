@@ -48,6 +48,7 @@ use crate::out_of_band::waiting_phones::WaitingPhones;
 use crate::retry::failure_cache::FailureCache;
 
 pub use accounting::AccountingResult;
+pub use api_login::PasswordPrompt;
 pub use api_login::{ApiLogin, LoginInput, LoginStatus, OpenLogin, UserAction, UserAnswer};
 pub use backends::Backends;
 pub use bind::{BindOutcome, BindRequest, Bound, own_directory};
@@ -70,7 +71,9 @@ pub use recent_errors::{RecentError, RecentErrors};
 pub use request::{Credential, Error, Grant, Outcome, Request, Requester, Session, Trace};
 pub use transaction::{Check, CheckOutcome, TransactionStatus, TransactionStep};
 pub use watchword_delivery::{Subscription, SubscriptionKeys};
-pub use watchword_directory::{ConnectedServer, DirectoryConnection, Relayed, RelayedReply};
+pub use watchword_directory::{
+    ConnectedServer, DirectoryConnection, NewPasswordError, Relayed, RelayedReply,
+};
 
 /// How often a command is proposed while its fate is unknown. The request id stays the same.
 const PROPOSALS_MAX: usize = 3;

@@ -11,6 +11,8 @@ use crate::Logins;
 const ATTEMPTS: &str = "watchword_attempts_total";
 /// Passwords that were compared with a hash, including the one for users without a hash.
 pub(crate) const COMPARISONS: &str = "watchword_password_comparisons_total";
+/// New passwords that people have chosen, by `store` and `result`.
+const PASSWORD_CHANGES: &str = "watchword_password_changes_total";
 /// Binds of lookup accounts, by `client` and `verdict`.
 pub(crate) const LOOKUP_BINDS: &str = "watchword_ldap_lookup_binds_total";
 /// Logins that programs have tried to redeem, by `result`.
@@ -23,6 +25,7 @@ const PROXY_PROTOCOL_ERRORS: &str = "watchword_proxy_protocol_errors_total";
 pub fn describe() {
     describe_counter!(ATTEMPTS, "Decided attempts, by verdict and reason.");
     describe_counter!(COMPARISONS, "Passwords compared with a hash, also with nobody's.");
+    describe_counter!(PASSWORD_CHANGES, "Passwords that people have chosen, by store and result.");
     describe_counter!(LOOKUP_BINDS, "Binds of lookup accounts, by client and verdict.");
     describe_counter!(REDEMPTIONS, "Logins that programs have tried to redeem, by result.");
     describe_counter!(PROXY_PROTOCOL_ERRORS, "Missing, malformed and unexpected PROXY headers.");
@@ -30,6 +33,12 @@ pub fn describe() {
 
 pub(crate) fn count_header_problem(HeaderProblem { section, fault, .. }: HeaderProblem) {
     counter!(PROXY_PROTOCOL_ERRORS, "section" => section, "cause" => fault.name()).increment(1);
+}
+
+/// Counts a new password that a person has chosen.
+pub fn count_password_change(is_local: bool, result: &'static str) {
+    let store = if is_local { "local" } else { "directory" };
+    counter!(PASSWORD_CHANGES, "store" => store, "result" => result).increment(1);
 }
 
 /// Counts a login that a program has tried to redeem.

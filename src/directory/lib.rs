@@ -8,6 +8,7 @@
 mod failover;
 mod ldap;
 mod name;
+mod password_change;
 mod radius;
 mod relayed;
 mod winbind;
@@ -30,6 +31,7 @@ pub use ldap::{
 };
 pub use ldap::{DirectoryUser, Dn, EntryRef, Location, Lockout, message};
 pub use ldap3::dn_escape;
+pub use password_change::{NewPasswordError, PasswordReplacement, changes_passwords};
 pub use relayed::{Relayed, RelayedReply};
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
@@ -99,6 +101,8 @@ pub struct Reply {
     pub continuation: Option<Continuation>,
     /// The number of a server that has signed a reply for the first time although it need not.
     pub signs: Option<u8>,
+    /// Whether the password is right only by a grace login: it has expired.
+    pub is_grace: bool,
 }
 
 impl From<Answer> for Reply {
@@ -110,6 +114,7 @@ impl From<Answer> for Reply {
             said: None,
             continuation: None,
             signs: None,
+            is_grace: false,
         }
     }
 }

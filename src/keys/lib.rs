@@ -71,6 +71,8 @@ pub enum Owner {
     DirectorySecret(DirectoryId),
     /// A directory's reply that the state keeps for a request.
     Reply(RequestId),
+    /// An expired password of a user, which the sign-in carries until the user has chosen another.
+    ExpiredPassword(UserId),
     /// The hash of a user's PIN.
     UserPin(UserId),
     /// The password for a provider.
@@ -99,6 +101,7 @@ impl Owner {
             Self::Reply(RequestId(id)) => (10, id),
             Self::UserNtHash(UserId(id)) => (11, id),
             Self::UserPin(UserId(id)) => (12, id),
+            Self::ExpiredPassword(UserId(id)) => (109, id),
             Self::ProviderPassword(ProviderId(id)) => (13, id),
             Self::Call(ChallengeId(id)) => (14, id),
             Self::Transaction(ClientId(id)) => (21, id),

@@ -15,6 +15,7 @@ mod csrf;
 mod error_page;
 mod form;
 mod form_id;
+mod new_password;
 mod page;
 mod page_calls;
 mod second_factor;
@@ -27,6 +28,7 @@ mod visitor;
 
 pub use api_client::{NodeApi, SendRequest};
 pub use error_page::{FailedRequest, PageError};
+pub use new_password::{PASSWORD_CHANGED, password_mismatch};
 pub use page::{MessagePage, Page, PageResult, render, render_as};
 pub use second_factor::{PromptAnswer, PromptQuery, SecondFactorPrompt};
 pub use site::{Site, SiteProfile};

@@ -7,13 +7,14 @@ use serde::Deserialize;
 use watchword_api::{CreateSession, LoginState, LoginStep, ShowCaller, SignIn, SignOut, SignedIn};
 
 use crate::error_page::PageError;
+use crate::new_password;
 use crate::page::PageResult;
 use crate::second_factor::{PromptAnswer, PromptQuery, SecondFactorPrompt};
 use crate::translation::english;
 use crate::visitor::Visitor;
 
 /// The page that asks for the second factor.
-const NEXT: &str = "sign-in/next";
+pub(crate) const NEXT: &str = "sign-in/next";
 
 /// What somebody has typed on the first page.
 #[derive(Deserialize)]
@@ -26,7 +27,10 @@ pub(crate) async fn begin(visitor: Visitor, Form(typed): Form<PasswordForm>) -> 
     let (username, password) = (typed.username.clone(), Some(typed.password));
     let form_error = match send(&visitor, SignIn { username, password, ..SignIn::default() }).await
     {
-        Ok(signed_in) if signed_in.login.status != LoginState::Refused => {
+        Ok(signed_in)
+            if signed_in.login.status != LoginState::Refused
+                || new_password::is_due(&signed_in.login) =>
+        {
             return next_page(&visitor, Some(signed_in), &PromptAnswer::default()).await;
         }
         Ok(_) => english("The name or the password is wrong, or you cannot sign in at the moment.")
@@ -44,7 +48,9 @@ pub(crate) async fn next(visitor: Visitor, Query(step): Query<PromptQuery>) -> P
             Ok(step.after_waiting(&visitor, login.asks.map(LoginStep::as_str), NEXT))
         }
         None if step.wait => Ok(visitor.redirect(NEXT)),
-        Some(SignedIn { login, .. }) if login.status == LoginState::Open => {
+        Some(SignedIn { login, .. })
+            if login.status == LoginState::Open && !new_password::is_due(&login) =>
+        {
             let (login, way) = (&visitor.with_prompt(login), &step.way);
             SecondFactorPrompt { login, way, at: NEXT, trial: None }.show(visitor.page().await)
         }
@@ -82,6 +88,9 @@ async fn next_page(
 ) -> PageResult {
     match signed_in {
         Some(SignedIn { secret: Some(secret), .. }) => Ok(visitor.enter(&secret)),
+        Some(SignedIn { login, .. }) if new_password::is_due(&login) => {
+            new_password::lead_to(visitor, &login).await
+        }
         Some(SignedIn { login, .. }) if login.status == LoginState::Open => {
             Ok(visitor.set_pending_login(visitor.redirect(NEXT), &login))
         }

@@ -177,6 +177,12 @@ impl Visitor {
         response
     }
 
+    /// Keeps the name by which a login goes on.
+    pub(crate) fn set_login_id(&self, mut response: Response, name: &str) -> Response {
+        self.set_cookie(&mut response, LOGIN, name, Some(LOGIN_SECONDS));
+        response
+    }
+
     /// Keeps a text for some minutes, or forgets it.
     pub(crate) fn set_text(&self, response: &mut Response, name: &str, text: Option<&str>) {
         match text.filter(|text| text.len() <= TEXT_BYTES_MAX) {

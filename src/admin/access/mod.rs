@@ -30,6 +30,7 @@ use super::certificate::parse_authorities;
 use super::client::{find_client, privacyidea};
 use super::login::{timeout, view};
 use super::{Admin, AdminError, Handler, Repetition};
+use crate::self_service::password::carries_password;
 use watchword_auth::{ApiLogin, LoginInput, LoginStatus};
 
 /// How the secret of a key begins, so that people and scanners recognise one that was published.
@@ -169,7 +170,8 @@ impl Handler<api::EndSessions> for Admin {
 #[async_trait]
 impl Handler<api::CreateSession> for Admin {
     async fn handle(&self, op: api::CreateSession) -> Result<SignedIn, AdminError> {
-        let sign_in = op.body;
+        let mut sign_in = op.body;
+        let old_password = self.take_old_password(&mut sign_in);
         self.cluster.look(|state| state.require(|rules| rules.has_sessions))?;
         let from = self.context.from.as_str();
         let (id, timeout) = (RequestId(self.draw()?), timeout(sign_in.wait_seconds));
@@ -185,7 +187,7 @@ impl Handler<api::CreateSession> for Admin {
             what: "login",
             name: sign_in.login.unwrap_or_default(),
         })?;
-        let shown = view(&standing, false);
+        let shown = self.ask_for_password(view(&standing, false), old_password)?;
         let LoginStatus::Accepted { attempt, .. } = standing else {
             return Ok(SignedIn { login: shown, secret: None, expires: None });
         };
@@ -201,7 +203,8 @@ impl Handler<api::CreateSession> for Admin {
     fn repetition(op: &api::CreateSession) -> Repetition {
         let api::SignIn { login, passcode, passkey, .. } = &op.body;
         let waits_for_typing = login.as_ref().is_some_and(|id| id.parse::<RequestId>().is_err());
-        Repetition::unless(waits_for_typing && passcode.is_none() && passkey.is_none())
+        let is_look = waits_for_typing && passcode.is_none() && passkey.is_none();
+        Repetition::unless(is_look || login.as_deref().is_some_and(carries_password))
     }
 }
 

@@ -70,7 +70,7 @@ fn advice(reason: Reason) -> &'static str {
             "No directory of this application knows the person, and there is no password here. Set one, or check the application."
         }
         PasswordExpired | PasswordMustChange => {
-            "The person must choose a new password in the directory first."
+            "The person must choose a new password first: by signing in to the portal, or at a work computer."
         }
         DirectoryDisabled | DirectoryExpired | DirectoryLocked | DirectoryRestricted => {
             "The directory refuses the account. Its administrator can change that; nothing here helps."

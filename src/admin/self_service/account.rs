@@ -107,6 +107,7 @@ impl Handler<api::ShowAccount> for Admin {
                 digits_max: u64::from(*PIN_DIGITS.end()),
                 allows_weak: settings.pin_weak() != 0,
             }),
+            password_length_min: super::password::own_length_min(&state, record),
             may_change: state.may_change_methods(user, session),
             bypass_until: record.bypass_at(now).map(|bypass| rfc3339(bypass.until)),
             session: session.to_string(),

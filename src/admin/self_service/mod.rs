@@ -6,3 +6,4 @@ mod code_draft;
 pub(crate) mod enrolment;
 mod link;
 mod notice;
+pub(crate) mod password;

@@ -27,7 +27,7 @@ use watchword_core::command::{
 use watchword_core::factor::PASSWORD_BYTES;
 use watchword_core::id::UserId;
 use watchword_core::language::Language;
-use watchword_core::normalize::{composed, plain};
+use watchword_core::normalize::plain;
 use watchword_core::state::State;
 use watchword_core::user::device::Device;
 use watchword_core::user::name::UserName;
@@ -39,7 +39,7 @@ use super::user::name::{NewNames, new_names, shown_name};
 use super::{Admin, AdminError, Handler};
 use crate::record_version::versioned;
 use crate::sync::handler::user_source_view;
-use watchword_auth::{check_hash, hash_password};
+use watchword_auth::check_hash;
 use watchword_base::clock;
 use watchword_delivery::is_mail_address;
 use watchword_keys::Owner;
@@ -78,11 +78,16 @@ impl Handler<api::EditUser> for Admin {
             language,
             enabled,
             password,
+            password_temporary,
             mschap,
             method,
         } = op.body;
         if password.is_none() && mschap == Some(true) {
             return Err(no_password_for_mschap());
+        }
+        let is_temporary = password_temporary.unwrap_or_default();
+        if password.is_none() && is_temporary {
+            return Err(no_temporary_password());
         }
         let method = method.as_deref().map(parse_method).transpose()?;
         if let Some(Some(method)) = method {
@@ -99,7 +104,8 @@ impl Handler<api::EditUser> for Admin {
             password: match password {
                 Some(password) => {
                     let mschap = mschap.unwrap_or_default();
-                    Some(Some(self.sealed_password(id, password, mschap).await?))
+                    let sealed = self.sealed_password(id, password, mschap).await?;
+                    Some(Some(NewPassword { is_temporary, ..sealed }))
                 }
                 None => None,
             },
@@ -176,8 +182,11 @@ impl Admin {
                 let nt_hash = spec.nt_hash.as_deref().map(parse_nt_hash).transpose()?;
                 Some(self.sealed_hashes(id, hash.as_bytes(), nt_hash.as_ref())?)
             }
+            (None, None) if spec.password_temporary => return Err(no_temporary_password()),
             (None, None) => None,
         };
+        let is_temporary = spec.password_temporary;
+        let password = password.map(|sealed| NewPassword { is_temporary, ..sealed });
         Ok(AddUser {
             id,
             aliases: Vec::new(),
@@ -212,12 +221,7 @@ impl Admin {
             );
             return Err(AdminError::Invalid(reason));
         }
-        // Devices make their responses from the password as the user types it.
-        let nt_hash = mschap.then(|| NtHash::of(&Zeroizing::new(composed(&password))));
-        let hash = watchword_cluster::off_thread(move || hash_password(meant.as_bytes()))
-            .await
-            .map_err(|_| AdminError::UnexpectedResult)??;
-        self.sealed_hashes(id, hash.as_bytes(), nt_hash.as_ref())
+        Ok(self.logins.hashed_password(id, &password, mschap).await?)
     }
 
     fn sealed_hashes(
@@ -263,6 +267,11 @@ fn checked_mail(text: &str) -> Result<Arc<str>, AdminError> {
 /// The NT hash is made from the password, which nobody knows afterwards.
 fn no_password_for_mschap() -> AdminError {
     AdminError::Invalid("MS-CHAPv2 is allowed along with a password in the clear".to_owned())
+}
+
+fn no_temporary_password() -> AdminError {
+    let reason = "only a new password can be a temporary one; give the password, too".to_owned();
+    AdminError::Field { name: "password", reason }
 }
 
 /// How a user wants to be asked; `None` for `any`.
@@ -331,6 +340,7 @@ pub(super) fn view(state: &State, id: UserId, user: &User) -> UserView {
         state: status,
         state_detail: detail,
         has_password: user.password.is_some(),
+        password_temporary: user.password.as_ref().is_some_and(|password| password.is_temporary),
         mschap: user.password.as_ref().is_some_and(|password| password.nt_hash.is_some()),
         has_pin: user.pin.is_some(),
         pin_expired: user.pin.as_ref().is_some_and(|pin| pin.has_expired(now, settings)),

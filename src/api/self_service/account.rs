@@ -162,6 +162,9 @@ pub struct AccountView {
     /// What a new PIN must be like.
     #[serde(default)]
     pub pin_rules: Option<PinRules>,
+    /// The fewest characters of a new password. Absent: the person cannot change a password here.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub password_length_min: Option<u64>,
     /// Whether methods can be changed now. If not, show the second factor again first.
     pub may_change: bool,
     /// Until when the next login needs no second factor.

@@ -3,3 +3,4 @@
 pub(crate) mod account;
 pub(crate) mod code_draft;
 pub(crate) mod enrolment;
+pub(crate) mod password;

@@ -114,6 +114,10 @@ pub struct UserSpec {
     /// A local password, in the clear.
     #[schemars(length(min = *PASSWORD_BYTES.start(), max = *PASSWORD_BYTES.end()))]
     pub password: Option<String>,
+    /// Whether the user must replace `password` at the next sign-in to the portal or the console. Until
+    /// then, it lets nobody in.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub password_temporary: bool,
     /// A local password's argon2id hash, in place of `password`.
     #[schemars(regex(pattern = r"^\$argon2id\$"))]
     pub password_hash: Option<String>,
@@ -152,6 +156,10 @@ pub struct UserEdit {
     /// A new local password.
     #[schemars(length(min = *PASSWORD_BYTES.start(), max = *PASSWORD_BYTES.end()))]
     pub password: Option<String>,
+    /// Whether the user must replace `password` at the next sign-in to the portal or the console. Until
+    /// then, it lets nobody in.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub password_temporary: Option<bool>,
     /// Whether the user may log in by MS-CHAPv2 with the new password. Without a new password, this
     /// can only forbid it.
     pub mschap: Option<bool>,
@@ -198,6 +206,9 @@ pub struct UserView {
     pub state_detail: Option<String>,
     /// Whether there is a local password.
     pub has_password: bool,
+    /// Whether the user must replace it at the next sign-in.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub password_temporary: bool,
     /// Whether it works for MS-CHAPv2.
     pub mschap: bool,
     /// Whether there is a PIN.

@@ -7,6 +7,9 @@
 //! A program can also have its user confirm an event, such as a payment. That lets nobody in. It is
 //! approved in the app only, which shows what the program says about it.
 
+mod directory_password;
+mod own_password;
+mod password_renewal;
 mod request;
 mod status;
 mod ways;
@@ -22,6 +25,7 @@ use watchword_core::state::State;
 use watchword_core::{Applied, Command};
 use zeroize::Zeroizing;
 
+pub use crate::api_login::password_renewal::PasswordPrompt;
 use crate::api_login::request::credential;
 use crate::api_login::status::status_of;
 pub use crate::api_login::status::{LoginStatus, OpenLogin, UserAction};

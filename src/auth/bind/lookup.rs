@@ -239,6 +239,11 @@ fn obstacle(state: &State, account: &LookupAccount) -> Option<Reason> {
     let user = match account {
         LookupAccount::Entry { object, .. } => state.user_of_any_source((*object)?)?.1,
         LookupAccount::User(id) => match state.user(*id) {
+            Some(user)
+                if user.enabled && user.password.as_ref().is_some_and(|it| it.is_temporary) =>
+            {
+                return Some(Reason::PasswordMustChange);
+            }
             Some(user) if user.enabled => user,
             Some(_) | None => return Some(Reason::UserDisabled),
         },

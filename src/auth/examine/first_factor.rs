@@ -147,18 +147,18 @@ impl Logins {
             cluster: context.cluster,
         };
         let reply = self.ask_directory(request, id, directory, &question).await?;
-        let Reply { answer, identity, said: reply_attributes, continuation, .. } = reply;
         request.trace_step(format_args!(
             "first factor: directory {} says: {}",
-            directory.name, answer
+            directory.name, reply.answer
         ));
+        let (answer, first) = self.directory_finding(request, (id, directory), &reply);
+        let Reply { identity, said: reply_attributes, continuation, .. } = reply;
         Ok(match answer {
             Answer::Unknown | Answer::Uncheckable => None,
             Answer::Right if identity.is_some_and(|one| !names_match(&user.name, &one)) => {
                 Some(failed(Some(context.id), Reason::IdentityDiffers))
             }
             Answer::Right => {
-                let first = FirstProof::Directory { directory: id, revision: directory.revision };
                 let passcode = split.and_then(|split| split.passcode).unwrap_or_default();
                 let examination =
                     self.examine_second_factor(context, first, None, &passcode).await?;

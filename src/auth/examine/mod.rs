@@ -5,6 +5,7 @@
 
 mod bind;
 mod challenge_answer;
+mod expired_password;
 mod first_factor;
 pub(crate) mod linked_user;
 mod refusal;
@@ -65,7 +66,10 @@ impl Examination {
     pub(crate) fn reveals_success(&self) -> bool {
         match self {
             Self::Challenge { .. } | Self::DirectoryChallenge { .. } | Self::OutOfBand(_) => true,
-            Self::Conclude { finding, .. } => !matches!(finding, Finding::Failed(_)),
+            Self::Conclude { finding: Finding::Failed(reason), .. } => {
+                matches!(reason, Reason::PasswordExpired | Reason::PasswordMustChange)
+            }
+            Self::Conclude { .. } => true,
             Self::Decided(_) | Self::StoredChallenge(_) | Self::Stale | Self::Alias(_) => false,
         }
     }

@@ -40,6 +40,9 @@ impl Logins {
             finding,
             reply_attributes: None,
         };
+        if let Some(reason) = self.unrenewable_password(context, first) {
+            return Ok(conclude(Finding::Failed(reason)));
+        }
         let proven_by = |second| Ok(conclude(Finding::proven(first, second)));
         let is_certain = request.is_name_authentic(first);
         if *request.policy.second_factor_for(user) == SecondFactor::None {
@@ -51,7 +54,9 @@ impl Logins {
             true => None,
             false => Some(context.match_passcode(&self.keys, typed)?),
         };
-        if let Some(second) = self.second_factor_waiver(context, is_certain) {
+        if !self.guards_new_password(context, first)
+            && let Some(second) = self.second_factor_waiver(context, is_certain)
+        {
             // The user may type a second factor all the same. If it is right, it is used up, so
             // that it cannot work again. Or this login has used it up already, and its client asks
             // again.

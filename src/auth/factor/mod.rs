@@ -4,6 +4,7 @@ pub(crate) mod app_token;
 pub(crate) mod credential_split;
 pub(crate) mod method_order;
 pub(crate) mod mschap;
+pub(crate) mod new_password;
 pub(crate) mod passcode;
 pub(crate) mod passkey;
 pub(crate) mod passkey_site;

@@ -52,7 +52,7 @@ pub(super) fn length_within(bytes: &[u8], limit: usize) -> Result<Option<usize>,
     Ok((bytes.len() >= all).then_some(all))
 }
 
-/// Checks that `message` is a valid answer to a bind, a search or an extended request.
+/// Checks that `message` is a valid answer to a bind, a search, a change or an extended request.
 ///
 /// # Errors
 /// When it is not.
@@ -103,7 +103,10 @@ fn operation(body: &mut BerReader<'_>) -> Option<()> {
                 _ => fields.take(tag::INTERMEDIATE_VALUE).map(drop),
             })
         }
-        result @ (tag::BIND_RESPONSE | tag::SEARCH_DONE | tag::EXTENDED_RESPONSE) => {
+        result @ (tag::BIND_RESPONSE
+        | tag::SEARCH_DONE
+        | tag::MODIFY_RESPONSE
+        | tag::EXTENDED_RESPONSE) => {
             let mut result = body.inside(result)?;
             result.primitive(tag::ENUMERATED, 1..=4)?;
             // The matched name and the diagnostic message.

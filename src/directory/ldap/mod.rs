@@ -15,6 +15,7 @@ mod linked_entry;
 mod locator;
 mod lockout;
 pub mod message;
+mod password_change;
 mod password_policy;
 mod person;
 mod read;
@@ -106,9 +107,8 @@ impl LdapDirectory {
     ) -> Result<Reply, DirectoryError> {
         let Some(user) = without_domain(typed) else { return Ok(Answer::Unknown.into()) };
         let servers = self.servers().await;
-        let asked = self
-            .ask_any(&servers, |server| self.ask(server, (&user, entry), password, is_stranger));
-        asked.await.map(|(answer, names)| Reply { names, ..answer.into() })
+        self.ask_any(&servers, |server| self.ask(server, (&user, entry), password, is_stranger))
+            .await
     }
 
     /// Returns the names of the user whom the search finds for `typed`.
@@ -226,7 +226,7 @@ impl LdapDirectory {
             let answered = match password {
                 "" => Ok(Answer::Wrong),
                 _ => {
-                    self.ask(server, (&user, None), password, false).await.map(|(answer, _)| answer)
+                    self.ask(server, (&user, None), password, false).await.map(|reply| reply.answer)
                 }
             };
             server.note(asked, &answered);
@@ -245,8 +245,8 @@ impl LdapDirectory {
         (user, entry): (&str, Option<EntryRef>),
         password: &str,
         is_stranger: bool,
-    ) -> Result<(Answer, Vec<SmolStr>), ServerError> {
-        let unknown = Ok((Answer::Unknown, Vec::new()));
+    ) -> Result<Reply, ServerError> {
+        let unknown = Ok(Answer::Unknown.into());
         let (name, mut names) = match &self.bind {
             Bind::Template(template) => match filled(template, user) {
                 Some(name) => (name, Vec::new()),
@@ -262,8 +262,9 @@ impl LdapDirectory {
         let asks_name = is_stranger && names.is_empty();
         let (result, told) = server.bind(&name, password, asks_name).await?;
         names.extend(told);
+        let is_grace = password_policy::is_grace(&result.ctrls);
         let answer = result_code::answer(&result).ok_or_else(|| server.unable(result))?;
-        Ok((answer, names))
+        Ok(Reply { names, is_grace, ..answer.into() })
     }
 
     /// Searches for `entry`, or else for `user`, and returns the distinguished name. If

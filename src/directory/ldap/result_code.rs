@@ -20,14 +20,14 @@ pub(super) mod code {
     pub(in crate::ldap) const REFERRAL: u32 = 10;
     pub(in crate::ldap) const ADMIN_LIMIT_EXCEEDED: u32 = 11;
     pub(super) const CONFIDENTIALITY_REQUIRED: u32 = 13;
-    pub(super) const CONSTRAINT_VIOLATION: u32 = 19;
+    pub(in crate::ldap) const CONSTRAINT_VIOLATION: u32 = 19;
     pub(in crate::ldap) const NO_SUCH_OBJECT: u32 = 32;
     pub(super) const INVALID_DN_SYNTAX: u32 = 34;
     pub(super) const INAPPROPRIATE_AUTHENTICATION: u32 = 48;
     pub(in crate::ldap) const INVALID_CREDENTIALS: u32 = 49;
     pub(in crate::ldap) const INSUFFICIENT_ACCESS_RIGHTS: u32 = 50;
-    pub(super) const BUSY: u32 = 51;
-    pub(super) const UNAVAILABLE: u32 = 52;
+    pub(in crate::ldap) const BUSY: u32 = 51;
+    pub(in crate::ldap) const UNAVAILABLE: u32 = 52;
     pub(super) const UNWILLING_TO_PERFORM: u32 = 53;
 }
 

@@ -126,7 +126,7 @@ impl Server {
         tokio::time::timeout(self.timeout / 2, asked).await.unwrap_or(false)
     }
 
-    async fn bind_on(
+    pub(super) async fn bind_on(
         &self,
         ldap: &mut Ldap,
         name: &str,

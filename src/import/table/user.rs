@@ -138,6 +138,7 @@ fn parse_row(row: &Row<'_>, country: Option<Country>) -> Result<ImportRow, RowEr
         groups: read_groups(row)?,
         language: row.get("language").map(read_language).transpose()?,
         password: read_password(row)?,
+        password_temporary: false,
         password_hash: secret("password_hash"),
         mschap: row.is("mschap")?.unwrap_or_default(),
         nt_hash: secret("nt_hash"),

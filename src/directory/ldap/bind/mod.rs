@@ -153,7 +153,7 @@ impl LdapDirectory {
     }
 
     /// Whether `server` describes itself as a domain controller.
-    async fn names_a_domain(&self, server: &Server) -> Result<bool, ServerError> {
+    pub(super) async fn names_a_domain(&self, server: &Server) -> Result<bool, ServerError> {
         let account = match &self.bind {
             Bind::Search(search) => self.account(search),
             Bind::Template(_) => None,

@@ -4,7 +4,9 @@ use askama::Template;
 use axum::extract::Query;
 use serde::Deserialize;
 use watchword_api::{AccountView, MethodKind, Offer};
-use watchword_sign_in::{Page, PageResult, SiteProfile, Visitor, english, render};
+use watchword_sign_in::{
+    PASSWORD_CHANGED, Page, PageResult, SiteProfile, Visitor, english, render,
+};
 
 use crate::portal::activity::{LoginRow, logins};
 use crate::portal::application::Applications;
@@ -54,6 +56,7 @@ impl LastAction {
             "same-number" => english(
                 "Nothing has changed. Text messages and calls will reach your new phone at the same number.",
             ),
+            "password" => PASSWORD_CHANGED,
             "ended" => english("You have been signed out. Sign in again."),
             _ => return None,
         })
@@ -67,10 +70,10 @@ pub(crate) async fn home(visitor: Visitor, Query(last_action): Query<LastAction>
     }
     let PortalUser { visitor, account, page } = PortalUser::of(visitor).await?;
     if account.everyday() == 0 {
-        return Ok(visitor.redirect(if last_action.done == "lost" {
-            "add?done=lost"
-        } else {
-            "add"
+        return Ok(visitor.redirect(match last_action.done.as_str() {
+            "lost" => "add?done=lost",
+            "password" => "add?done=password",
+            _ => "add",
         }));
     }
     let mut methods = OwnMethod::all(&page, &account);

@@ -10,6 +10,7 @@ mod hex_id;
 mod home;
 mod method;
 mod new_phone;
+mod password;
 mod preference;
 mod profile;
 mod qr;
@@ -49,6 +50,7 @@ pub fn portal(nodes: NodeApi) -> Router {
         .route("/questions", get(recovery::questions).post(recovery::set_questions))
         .route("/bypass", get(recovery::bypass).post(recovery::grant_bypass))
         .route("/bypass/end", post(recovery::end_bypass))
+        .route("/password", get(password::ask).post(password::change))
         .route("/pin", get(preference::pin).post(preference::set_pin))
         .route("/language", get(preference::language).post(preference::set_language))
         .route("/sign-ins", get(activity::sign_ins))

@@ -9,8 +9,8 @@ use clap::Args;
 use hyper::StatusCode;
 use serde::{Deserialize, Serialize};
 use watchword_api::{
-    CallError, CreateSession, LoginState, LoginStep, LoginView, ShowCaller, SignIn, SignOut,
-    WAIT_SECONDS_MAX,
+    CallError, CreateSession, LoginAdvice, LoginState, LoginStep, LoginView, PasswordRenewal,
+    RenewPassword, ShowCaller, SignIn, SignOut, WAIT_SECONDS_MAX,
 };
 use watchword_base::error_chain::chain;
 use watchword_keys::{read_private, replace_private};
@@ -18,7 +18,7 @@ use watchword_keys::{read_private, replace_private};
 use crate::cli::client::connection::Connection;
 use crate::cli::client::transport::TransportError;
 use crate::cli::client::trust::{NodeTrust, NodeTrustArgs};
-use crate::cli::terminal::input::{ask, ask_openly};
+use crate::cli::terminal::input::{ask, ask_new_password, ask_openly};
 use crate::cli::terminal::output::{print_line, print_note};
 use crate::cli::{Done, Failure, NODE_FILE};
 
@@ -152,14 +152,24 @@ fn sign_in(node: &Connection, user: &str) -> Result<String, Failure> {
         if let Some(secret) = signed_in.secret {
             return Ok(secret);
         }
-        let LoginView { status, id, typed, prompt, number, asks, .. } = signed_in.login;
+        let LoginView { status, id, typed, prompt, number, asks, advice, .. } = signed_in.login;
+        if advice == Some(LoginAdvice::ChangePassword) {
+            return Err(Failure::new(format!(
+                "the password of {user:?} has expired; change it in the directory, and sign in again"
+            )));
+        }
         if status != LoginState::Open {
             return Err(Failure::new(format!(
                 "the sign-in of {user:?} was refused; to see why, run on a node: watchword attempts --user {user:?}"
             )));
         }
         next = SignIn { login: id, ..SignIn::default() };
-        if typed {
+        if asks == Some(LoginStep::Password) {
+            print_note("Your password must be changed. Choose a new one.");
+            let (login, password) = (next.login.take().unwrap_or_default(), ask_new_password()?);
+            let body = PasswordRenewal { login, portal: false, password: Some(password) };
+            next.login = Some(node.try_call(RenewPassword { body }, None).map_err(advised)?.login);
+        } else if typed {
             let prompt = prompt.unwrap_or_else(|| "Passcode:".to_owned());
             next.passcode = Some(ask(&format!("{prompt} "))?.unwrap_or_default());
         } else {

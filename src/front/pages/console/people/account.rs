@@ -48,7 +48,11 @@ pub(crate) fn card(cx: &ConsoleRequest, person: &PersonRecord) -> Option<Card> {
     ];
     let actions: Vec<_> = actions.into_iter().flatten().collect();
     let pin = if person.user.has_pin { "Has a PIN. " } else { "" };
-    let facts = Text::quiet(format!("{pin}Added {}.", person.user.created));
+    let password = match person.user.password_temporary {
+        true => "Must choose a new password at the next sign-in. ",
+        false => "",
+    };
+    let facts = Text::quiet(format!("{password}{pin}Added {}.", person.user.created));
     (!actions.is_empty()).then(|| Card::new("Account").with(facts).with(Actions::small(actions)))
 }
 
@@ -98,6 +102,11 @@ fn fields(user: Option<&UserView>) -> Vec<Field> {
             .hint("One a line.")
             .value(now(|user| user.groups.join("\n"))),
         Field::secret("password", "Password").hint(password),
+        Field::check(
+            "temporary",
+            "The person must replace this password at the next sign-in",
+            false,
+        ),
     ]
 }
 
@@ -111,6 +120,7 @@ async fn add(cx: ConsoleRequest) -> PageResult {
             mail: form.get("mail").into(),
             groups: form.lines("groups"),
             password: form.secret("password"),
+            password_temporary: form.has("temporary"),
             ..UserSpec::default()
         };
         let user = cx.call(AddUser { body }).await?;
@@ -136,6 +146,7 @@ async fn edit(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
             mail: changes.text("mail"),
             groups: changes.read("groups", FormData::lines),
             password: changes.read("password", FormData::secret).flatten(),
+            password_temporary: cx.form().has("temporary").then_some(true),
             enabled: changes.read("enabled", FormData::has),
             ..UserEdit::default()
         };

@@ -119,6 +119,9 @@ pub(crate) struct AddUserArgs {
     /// Ask for a password that Watchword keeps; without a terminal, read it from standard input
     #[arg(long)]
     password: bool,
+    /// The user must replace that password at the next sign-in to the portal or the console
+    #[arg(long, requires = "password")]
+    temporary: bool,
     /// Let the user log in by MS-CHAPv2 too: Watchword then keeps an NT hash, which protects the password badly
     #[arg(long, requires = "password")]
     mschap: bool,
@@ -183,6 +186,9 @@ pub(crate) struct EditUserArgs {
     /// Ask for a new password that Watchword keeps; without a terminal, read it from standard input
     #[arg(long)]
     password: bool,
+    /// The user must replace that password at the next sign-in to the portal or the console
+    #[arg(long, requires = "password")]
+    temporary: bool,
     /// Whether the user may log in by MS-CHAPv2 too. For yes, Watchword keeps an NT hash of the new password, which
     /// protects it badly. A new password without this option is not good for MS-CHAPv2
     #[arg(long, value_name = "yes|no", value_parser = yes_or_no())]
@@ -345,6 +351,7 @@ fn add(args: AddUserArgs) -> Done {
         groups: args.groups,
         language: args.language,
         password: args.password.then(ask_new_password).transpose()?,
+        password_temporary: args.temporary,
         password_hash: None,
         mschap: args.mschap,
         nt_hash: None,
@@ -370,6 +377,7 @@ fn edit(args: EditUserArgs) -> Done {
         language: args.language,
         enabled: None,
         password: args.password.then(ask_new_password).transpose()?,
+        password_temporary: args.temporary.then_some(true),
         mschap: args.mschap,
         method: args.method,
     };
@@ -458,7 +466,15 @@ fn show(user: &UserView) -> Listing {
         ("groups", user.groups.join(", ")),
         ("language", user.language.clone().unwrap_or_else(|| "as the settings say".to_owned())),
         ("state", state),
-        ("password", if user.has_password { "yes" } else { "no" }.to_owned()),
+        (
+            "password",
+            match (user.has_password, user.password_temporary) {
+                (false, _) => "no",
+                (true, false) => "yes",
+                (true, true) => "yes; the next sign-in asks for another",
+            }
+            .to_owned(),
+        ),
         ("MS-CHAPv2", if user.mschap { "yes" } else { "no" }.to_owned()),
         (
             "PIN",
