@@ -69,6 +69,8 @@ modules! {
     login::redemption,
     login::test_login,
     login::session,
+    login::passkey_first,
+    login::remembered_browser,
     user::record,
     user::help_desk,
     user::import,

@@ -19,9 +19,9 @@ use watchword_directory::{DirectoryError, Relayed, RelayedReply};
 use watchword_keys::KeyError;
 use zeroize::Zeroizing;
 
-use crate::PasskeyAnswer;
 use crate::bind::state::{BindState, DirectoryBind};
 use crate::retry::directory_answers::DirectoryAnswers;
+use crate::{BrowserProofs, FirstPasskey, PasskeyAnswer};
 
 /// One login, as far as a client has described it. Only [`Request::new`] makes one.
 pub struct Request {
@@ -51,6 +51,8 @@ pub struct Request {
     pub remote: SmolStr,
     /// The user's browser, if the login is at a page.
     pub browser: Browser,
+    /// What that browser shows by itself.
+    pub proofs: BrowserProofs,
     /// What the app tells the user besides. May be empty.
     pub text: SmolStr,
     /// Whether `remote` is protected by a signature or TLS. If not, it cannot replace the passcode.
@@ -150,6 +152,7 @@ impl Request {
             challenge: None,
             remote: SmolStr::default(),
             browser: Browser::default(),
+            proofs: BrowserProofs::default(),
             text: SmolStr::default(),
             is_remote_signed: false,
             is_signed: false,
@@ -195,8 +198,15 @@ impl Request {
             Credential::Typed(typed) => typed.len() <= TYPED_BYTES_MAX,
             Credential::Response { .. } => true,
             Credential::Passkey(_) => self.challenge.is_some(),
-            Credential::Nothing => self.policy.first_factor == FirstFactor::None,
+            Credential::Nothing => {
+                self.policy.first_factor == FirstFactor::None || self.passkey_alone().is_some()
+            }
         }
+    }
+
+    /// The passkey, if the user has shown it and nothing else.
+    pub(crate) fn passkey_alone(&self) -> Option<&FirstPasskey> {
+        self.proofs.passkey.as_deref().filter(|_| matches!(self.credential, Credential::Nothing))
     }
 
     /// Writes a step down, if there is a trace.
@@ -324,6 +334,10 @@ pub enum Error {
     /// to wait for the answer.
     #[error("the user has not answered yet")]
     Unanswered,
+    /// The user has shown only a passkey, and that is not enough here. The same signature counts
+    /// together with the password.
+    #[error("the passkey needs the password, too")]
+    PasswordNeeded,
     /// The login continues with another request, which gets the answer.
     #[error("a newer request continues this login")]
     Superseded,

@@ -25,6 +25,7 @@ pub use ldap::setup::{
     BrowsedEntry, Description, EntryKind, EntrySearch, ServerCheck, ServerTrouble, SetupError,
     Survey,
 };
+pub use ldap::{AccountQuestion, AccountStatus};
 pub use ldap::{
     DirectoryPerson, DirectoryRead, FullRead, LinkedEntry, ReadError, ReadMethod, ReadRequest,
     ReadStep, ReadSummary, check_filter, control,

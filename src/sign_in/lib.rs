@@ -18,6 +18,8 @@ mod form_id;
 mod new_password;
 mod page;
 mod page_calls;
+mod passkey_first;
+mod remembered_browser;
 mod second_factor;
 mod session;
 mod site;

@@ -178,6 +178,16 @@ impl SecondFactorPrompt<'_> {
         asked.credentials.iter().map(of).collect::<Vec<_>>().join(" ")
     }
 
+    /// Whether a browser can be remembered after this answer. Ways for emergencies count once.
+    fn may_remember(&self) -> bool {
+        !matches!(
+            self.kind(),
+            PromptType::RecoveryCode
+                | PromptType::Invitation
+                | PromptType::Step(LoginStep::Question | LoginStep::Pin)
+        )
+    }
+
     fn has_other(&self) -> bool {
         self.trial.is_none() && self.login.ways.len() > 1
     }

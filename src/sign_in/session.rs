@@ -8,7 +8,7 @@ use watchword_api::{CreateSession, LoginState, LoginStep, ShowCaller, SignIn, Si
 
 use crate::error_page::PageError;
 use crate::new_password;
-use crate::page::PageResult;
+use crate::page::{Page, PageResult};
 use crate::second_factor::{PromptAnswer, PromptQuery, SecondFactorPrompt};
 use crate::translation::english;
 use crate::visitor::Visitor;
@@ -25,19 +25,29 @@ pub(crate) struct PasswordForm {
 
 pub(crate) async fn begin(visitor: Visitor, Form(typed): Form<PasswordForm>) -> PageResult {
     let (username, password) = (typed.username.clone(), Some(typed.password));
-    let form_error = match send(&visitor, SignIn { username, password, ..SignIn::default() }).await
-    {
+    let again = |page| visitor.site.profile.sign_in_form(page, &typed.username);
+    begin_with(&visitor, SignIn { username, password, ..SignIn::default() }, again).await
+}
+
+/// Sends the step with the password. If that is refused, shows its form `again`.
+pub(crate) async fn begin_with(
+    visitor: &Visitor,
+    step: SignIn,
+    again: impl FnOnce(Page) -> PageResult,
+) -> PageResult {
+    let step = SignIn { browsers: visitor.browser.secrets.clone(), ..step };
+    let form_error = match send(visitor, step).await {
         Ok(signed_in)
             if signed_in.login.status != LoginState::Refused
                 || new_password::is_due(&signed_in.login) =>
         {
-            return next_page(&visitor, Some(signed_in), &PromptAnswer::default()).await;
+            return next_page(visitor, Some(signed_in), &PromptAnswer::default()).await;
         }
         Ok(_) => english("The name or the password is wrong, or you cannot sign in at the moment.")
             .to_owned(),
         Err(error) => error.into_form_error()?,
     };
-    visitor.site.profile.sign_in_form(visitor.page().await.with_error(&form_error), &typed.username)
+    again(visitor.page().await.with_error(&form_error))
 }
 
 /// The page for the second factor. It shows what is asked now, at any node.
@@ -87,7 +97,9 @@ async fn next_page(
     answer: &PromptAnswer,
 ) -> PageResult {
     match signed_in {
-        Some(SignedIn { secret: Some(secret), .. }) => Ok(visitor.enter(&secret)),
+        Some(SignedIn { secret: Some(secret), login, .. }) => {
+            Ok(visitor.enter_after(&login, &secret))
+        }
         Some(SignedIn { login, .. }) if new_password::is_due(&login) => {
             new_password::lead_to(visitor, &login).await
         }
@@ -115,7 +127,7 @@ impl Visitor {
     }
 
     /// Keeps the secret, and leads to the page that the visitor has asked for.
-    fn enter(&self, secret: &str) -> Response {
+    pub(crate) fn enter(&self, secret: &str) -> Response {
         let wanted = self.redirect(self.return_to.as_deref().unwrap_or_default());
         self.set_session(self.set_return_to(wanted, None), secret)
     }

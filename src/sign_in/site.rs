@@ -14,7 +14,9 @@ use crate::page::{BrandingCache, Page, PageResult};
 use crate::static_file::StaticFile;
 use crate::translation::english;
 use crate::visitor::Visitor;
-use crate::{csrf, error_page, form, new_password, session, static_file};
+use crate::{
+    csrf, error_page, form, new_password, passkey_first, remembered_browser, session, static_file,
+};
 
 /// What differs between sites.
 pub trait SiteProfile: Sync {
@@ -88,6 +90,9 @@ impl Site {
             .route("/sign-in", post(session::begin))
             .route("/sign-in/next", get(session::next).post(session::answer))
             .route("/sign-in/password", get(new_password::ask).post(new_password::change))
+            .route("/sign-in/passkey", post(passkey_first::answer))
+            .route("/sign-in/passkey/question", get(passkey_first::question))
+            .route("/sign-in/remember", get(remembered_browser::remember))
             .route("/sign-out", post(session::sign_out))
             .route("/error/{status}", get(error_page::of_port))
             .fallback(StatusCode::NOT_FOUND)

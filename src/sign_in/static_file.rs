@@ -27,6 +27,7 @@ const STYLE: &str = "text/css; charset=utf-8";
 const SHARED: &[StaticFile] = &[
     StaticFile::style("/style.css", include_str!("files/style.css")),
     StaticFile::script("/portal.js", include_str!("files/portal.js")),
+    StaticFile::script("/sign-in.js", include_str!("files/sign_in.js")),
     // htmx 4.0.1, under the Zero-Clause BSD licence: https://htmx.org.
     StaticFile::script("/htmx.js", include_str!("files/htmx.min.js")),
     StaticFile {

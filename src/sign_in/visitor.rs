@@ -15,6 +15,7 @@ use watchword_base::sender::{PlainHttp, Sender};
 
 use crate::form::{FormId, FormNote};
 use crate::page_calls::PageCalls;
+use crate::remembered_browser::BrowserCookies;
 use crate::site::Site;
 use crate::translation::Translation;
 
@@ -60,6 +61,7 @@ pub struct Visitor {
     pub(crate) form: Option<FormId>,
     /// What this page must say about an earlier form.
     pub(crate) form_note: Option<FormNote>,
+    pub(crate) browser: BrowserCookies,
     pub(crate) from: Sender,
     /// What the browser says about itself. The nodes read it.
     pub(crate) user_agent: Option<HeaderValue>,
@@ -93,6 +95,7 @@ impl FromRequestParts<Site> for Visitor {
             way_back: text_in(headers, WAY_BACK),
             form: parts.extensions.get().cloned(),
             form_note: parts.extensions.get().copied(),
+            browser: BrowserCookies::of(headers),
             from: from.unwrap_or(Sender::Behind(Ipv4Addr::LOCALHOST.into())),
             user_agent: headers.get(USER_AGENT).cloned(),
             translation: match site.profile.fixed_language() {

@@ -3,6 +3,8 @@
 pub(crate) mod actor_context;
 mod level_two;
 mod owner;
+mod passkey_first;
+pub(crate) mod remembered_browser;
 pub(crate) mod role;
 
 use std::sync::Arc;
@@ -28,7 +30,7 @@ use zeroize::Zeroizing;
 
 use super::certificate::parse_authorities;
 use super::client::{find_client, privacyidea};
-use super::login::{timeout, view};
+use super::login::timeout;
 use super::{Admin, AdminError, Handler, Repetition};
 use crate::self_service::password::carries_password;
 use watchword_auth::{ApiLogin, LoginInput, LoginStatus};
@@ -172,6 +174,7 @@ impl Handler<api::CreateSession> for Admin {
     async fn handle(&self, op: api::CreateSession) -> Result<SignedIn, AdminError> {
         let mut sign_in = op.body;
         let old_password = self.take_old_password(&mut sign_in);
+        let proofs = passkey_first::proofs_in(&sign_in);
         self.cluster.look(|state| state.require(|rules| rules.has_sessions))?;
         let from = self.context.from.as_str();
         let (id, timeout) = (RequestId(self.draw()?), timeout(sign_in.wait_seconds));
@@ -181,13 +184,14 @@ impl Handler<api::CreateSession> for Admin {
         let login = ApiLogin { asker, id, username, remote, browser: self.context.browser, text };
         let [password, passcode] =
             [sign_in.password, sign_in.passcode].map(|typed| typed.map(Zeroizing::new));
-        let input = (LoginInput { password, passcode, ..LoginInput::default() }, sign_in.passkey);
+        let input =
+            (LoginInput { password, passcode, proofs, ..LoginInput::default() }, sign_in.passkey);
         let standing = self.go_on(&login, sign_in.login.as_deref(), input, timeout).await?;
         let standing = standing.ok_or_else(|| AdminError::NotFound {
             what: "login",
             name: sign_in.login.unwrap_or_default(),
         })?;
-        let shown = self.ask_for_password(view(&standing, false), old_password)?;
+        let shown = self.ask_for_password(self.sign_in_view(client, &standing), old_password)?;
         let LoginStatus::Accepted { attempt, .. } = standing else {
             return Ok(SignedIn { login: shown, secret: None, expires: None });
         };

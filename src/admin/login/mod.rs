@@ -36,14 +36,15 @@ pub(super) fn reply(
     typed: Option<Zeroizing<String>>,
     passkey: Option<PasskeySignature>,
 ) -> Option<UserAnswer> {
-    let signature = |signed: PasskeySignature| {
-        let PasskeySignature { credential, client_data, authenticator_data, signature } = signed;
-        PasskeyAnswer { credential, client_data, authenticator_data, signature }
-    };
     match passkey {
-        Some(signed) => Some(UserAnswer::Passkey(Box::new(signature(signed)))),
+        Some(signed) => Some(UserAnswer::Passkey(Box::new(passkey_answer(signed)))),
         None => typed.map(UserAnswer::Typed),
     }
+}
+
+pub(super) fn passkey_answer(signed: PasskeySignature) -> PasskeyAnswer {
+    let PasskeySignature { credential, client_data, authenticator_data, signature } = signed;
+    PasskeyAnswer { credential, client_data, authenticator_data, signature }
 }
 
 /// How long to wait for a user.
@@ -82,6 +83,7 @@ impl Handler<api::Authenticate> for Admin {
             password: spec.password.map(Zeroizing::new),
             passcode: spec.passcode.map(Zeroizing::new),
             require_user_match: spec.require_user_match,
+            ..LoginInput::default()
         };
         let standing = self.logins.begin_api_login(&login, typed).await?;
         Ok(self.program_view(&standing))
@@ -305,6 +307,7 @@ pub(super) fn view(standing: &LoginStatus, may_see_reasons: bool) -> LoginView {
         expires: None,
         passkey: None,
         ways: Vec::new(),
+        remember_browser_seconds: None,
         reason: may_see_reasons.then_some(reason),
         advice: None,
         attempt: Some(attempt),
@@ -333,6 +336,7 @@ pub(super) fn view(standing: &LoginStatus, may_see_reasons: bool) -> LoginView {
             number: *number,
             expires: Some(rfc3339(*expires)),
             passkey: passkeys.clone().map(passkey_request),
+            remember_browser_seconds: None,
             reason: None,
             advice: None,
             attempt: None,
@@ -341,7 +345,7 @@ pub(super) fn view(standing: &LoginStatus, may_see_reasons: bool) -> LoginView {
     }
 }
 
-fn passkey_request(asked: PasskeyQuestion) -> PasskeyRequest {
+pub(super) fn passkey_request(asked: PasskeyQuestion) -> PasskeyRequest {
     let PasskeyQuestion { site, challenge, credentials, wants_verification } = asked;
     PasskeyRequest {
         domain: site.domain,

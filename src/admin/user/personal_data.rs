@@ -37,6 +37,7 @@ impl Handler<api::ShowPersonalData> for Admin {
         Ok(PersonalData {
             user,
             sessions,
+            browsers: crate::access::remembered_browser::views(&state, id),
             logins: self.all_attempts(&owner, false).await?,
             confirmations: self.all_attempts(&owner, true).await?,
             changes: self.all_changes(&owner).await?,

@@ -115,6 +115,10 @@ pub struct LoginView {
     /// `questions`, `passkey` or `invitation`. Type the first three, or `?` for questions, to be asked so.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ways: Vec<String>,
+    /// For how many seconds the browser can be remembered after this sign-in. Only the nodes' own pages
+    /// get it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub remember_browser_seconds: Option<u64>,
     /// Why the user was accepted or refused, for programs that may see logins. Never show it to the
     /// user.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -6,7 +6,7 @@ use watchword_core::access::permission::Permission;
 
 use crate::operation::operations;
 use crate::wire::{Items, Json, NoContent};
-use crate::{BrowserView, LoginView, Operation, PasskeySignature};
+use crate::{BrowserView, EarlySignature, LoginView, Operation, PasskeySignature};
 
 /// How the secret of a session begins.
 pub const SESSION_MARK: &str = "wws";
@@ -77,6 +77,13 @@ pub struct SignIn {
     pub passcode: Option<String>,
     /// A signature of a passkey.
     pub passkey: Option<PasskeySignature>,
+    /// With the password: a signature that was made before it. If it still counts, it is the second
+    /// factor.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub first_passkey: Option<EarlySignature>,
+    /// With the password: the secrets under which the browser was remembered.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub browsers: Vec<String>,
     /// The id of an open sign-in, to go on with it.
     pub login: Option<String>,
     /// How long to wait for an open sign-in, in seconds.

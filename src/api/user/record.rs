@@ -353,6 +353,9 @@ pub struct PersonalData {
     pub user: Option<UserView>,
     /// Where the person is signed in.
     pub sessions: Vec<SessionView>,
+    /// The browsers that are remembered for the person.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub browsers: Vec<crate::RememberedBrowserView>,
     /// Logins, oldest first.
     pub logins: Vec<AttemptView>,
     /// Events that the person has confirmed or declined, oldest first.

@@ -9,6 +9,7 @@
 
 mod directory_password;
 mod own_password;
+mod passkey_first;
 mod password_renewal;
 mod request;
 mod status;
@@ -25,13 +26,14 @@ use watchword_core::state::State;
 use watchword_core::{Applied, Command};
 use zeroize::Zeroizing;
 
+pub use crate::api_login::passkey_first::{FirstQuestion, PasskeyStart};
 pub use crate::api_login::password_renewal::PasswordPrompt;
 use crate::api_login::request::credential;
 use crate::api_login::status::status_of;
 pub use crate::api_login::status::{LoginStatus, OpenLogin, UserAction};
 use crate::authenticate::conclusion_of;
 use crate::login_handle::LoginHandle;
-use crate::{Credential, Error, Logins, PasskeyAnswer};
+use crate::{BrowserProofs, Credential, Error, Logins, PasskeyAnswer};
 
 /// A login that a program asks for, or an event.
 #[derive(Clone)]
@@ -67,6 +69,8 @@ pub struct LoginInput {
     pub passcode: Option<Zeroizing<String>>,
     /// Refuses an unknown user, even if the client's policy would not.
     pub require_user_match: bool,
+    /// What the user's browser shows by itself.
+    pub proofs: BrowserProofs,
 }
 
 /// What a user of an open login answers.
@@ -94,11 +98,12 @@ impl Logins {
         if let Some((client, rate)) = self.cluster.look(rate) {
             self.write_limits.admit_api_login(client, rate)?;
         }
-        let require_user_match = typed.require_user_match;
+        let (require_user_match, proofs) = (typed.require_user_match, typed.proofs.clone());
         let Some(mut request) = self.api_request(login, credential(typed), None) else {
             return Err(Error::ClientChanged);
         };
         request.policy.require_user_match |= require_user_match;
+        request.proofs = proofs;
         let outcome = self.authenticate_once(request).await;
         self.status_after(login, outcome).await
     }

@@ -113,7 +113,7 @@ impl Logins {
     }
 
     /// Examines a signature of a passkey, which answers `challenge`.
-    async fn examine_passkey(
+    pub(super) async fn examine_passkey(
         &self,
         context: &LoginContext<'_>,
         first: FirstProof,

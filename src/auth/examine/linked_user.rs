@@ -37,8 +37,9 @@ impl Asking {
         let Some((own, entry)) = link.filter(|_| !Mutant::BindByName.is_active()) else {
             return Self::ByName;
         };
-        // LDAP can check nothing but a password.
-        let asks_own = matches!(request.credential, Credential::Typed(_))
+        // LDAP can check nothing but a password, or whether there is an account.
+        let asks_own = (matches!(request.credential, Credential::Typed(_))
+            || request.passkey_alone().is_some())
             && request.policy.first_factor.sources().contains(&Source::Directory(own));
         match &directory.kind {
             // Another domain has the entry if the user has moved there since the last run.

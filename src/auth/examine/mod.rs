@@ -4,6 +4,7 @@
 //! [`second_factor`], or continues in [`challenge_answer`]. Other names go to [`unknown_user`].
 
 mod bind;
+mod browser_proofs;
 mod challenge_answer;
 mod expired_password;
 mod first_factor;
@@ -163,6 +164,9 @@ impl Logins {
         {
             self.delay_refusal(request).await?;
             return Ok(failed(Some(context.id), reason));
+        }
+        if let Some(signed) = request.passkey_alone() {
+            return self.examine_passkey_alone(&context, signed).await;
         }
         if let Some(waiting) = self.join_pending_login(&context).await? {
             return Ok(waiting);

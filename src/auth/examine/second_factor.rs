@@ -49,6 +49,11 @@ impl Logins {
             request.trace_step(format_args!("second factor: the client demands none"));
             return proven_by(Proof::NotDemanded);
         }
+        if typed.is_empty()
+            && let Some(examination) = self.examine_first_passkey(context, first).await?
+        {
+            return Ok(examination);
+        }
         let choice = credential_split::parse_choice(typed);
         let found = match typed.is_empty() || choice.is_some() {
             true => None,
@@ -188,6 +193,10 @@ impl Logins {
         if context.is_remembered {
             request.trace_step(format_args!("second factor: it was shown lately"));
             return Some(Proof::Remembered);
+        }
+        if let Some(browser) = self.remembered_browser(context) {
+            request.trace_step(format_args!("second factor: the browser is remembered"));
+            return Some(browser);
         }
         if let Some(exemption) = context.exemption() {
             request.trace_step(format_args!("second factor: the client exempts this user"));

@@ -4,6 +4,7 @@
 //! cannot change their meaning. [`failover`](crate::failover) decides which server is asked, and
 //! what happens when it fails.
 
+mod account_status;
 pub(crate) mod bind;
 mod connection;
 mod dn;
@@ -35,6 +36,7 @@ use watchword_core::directory::{Bind, Ldap, Search, USER};
 use watchword_core::sync::DirectoryPreset;
 use zeroize::Zeroizing;
 
+pub use account_status::{AccountQuestion, AccountStatus};
 pub use dn::Dn;
 pub(super) use failure::ServerError;
 pub use linked_entry::EntryRef;

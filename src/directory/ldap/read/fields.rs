@@ -38,7 +38,7 @@ pub struct DirectoryPerson {
 
 /// Whether an account may be used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum AccountState {
+pub(in crate::ldap) enum AccountState {
     Disabled,
     /// It may, until this second.
     Enabled(Option<u64>),
@@ -46,7 +46,7 @@ pub(super) enum AccountState {
 
 impl AccountState {
     /// Reads the state at the second `now`.
-    pub(super) fn of(entry: &SearchEntry, now: u64) -> Self {
+    pub(in crate::ldap) fn of(entry: &SearchEntry, now: u64) -> Self {
         /// A bit of `userAccountControl` (MS-ADTS section 2.2.16).
         const ACCOUNT_DISABLE: u64 = 2;
         /// Windows counts tenths of microseconds since 1601.
@@ -150,7 +150,7 @@ pub(super) fn is_restricted(entry: &SearchEntry, preset: DirectoryPreset) -> boo
 }
 
 /// Reads a time in UTC (RFC 4517 section 3.3.13) as seconds since 1970.
-pub(super) fn time(entry: &SearchEntry, attribute: &str) -> Option<u64> {
+pub(in crate::ldap) fn time(entry: &SearchEntry, attribute: &str) -> Option<u64> {
     let time = NaiveDateTime::parse_from_str(first(entry, attribute)?.get(..14)?, "%Y%m%d%H%M%S");
     Some(u64::try_from(time.ok()?.and_utc().timestamp()).unwrap_or(0))
 }

@@ -14,7 +14,7 @@ mod changes;
 pub mod control;
 mod cursor;
 mod error;
-mod fields;
+pub(super) mod fields;
 mod filter;
 mod group;
 mod lookup;

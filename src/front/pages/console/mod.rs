@@ -97,6 +97,7 @@ fn routes() -> impl Iterator<Item = Route> {
         person::routes,
         help_desk::routes,
         account::routes,
+        people::browsers::routes,
         sign_ins::routes,
         report::routes,
         application::routes,

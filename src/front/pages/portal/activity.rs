@@ -30,6 +30,7 @@ impl LoginRow {
                 page.say("Wrong code")
             }
             "not answered in time" | "nobody answered the phone" => page.say("No response"),
+            "first factor, in a remembered browser" => page.say("Remembered browser"),
             "declined by the user" => page.say("Denied by you"),
             "reported as fraud" => page.say("Reported by you"),
             _ => by.map(|method| method.name.clone()).unwrap_or_default(),

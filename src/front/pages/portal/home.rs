@@ -25,6 +25,7 @@ struct HomePage {
     account: AccountView,
     methods: Vec<OwnMethod>,
     logins: Vec<LoginRow>,
+    has_browsers: bool,
     /// The sign-in page that has sent the person here.
     way_back: Option<String>,
     /// The applications that take none of the methods. May be empty.
@@ -87,5 +88,14 @@ pub(crate) async fn home(visitor: Visitor, Query(last_action): Query<LastAction>
     logins.truncate(LOGINS);
     let notice = last_action.notice().filter(|_| last_action.done != "ended");
     let way_back = way_back::address(&visitor).await?;
-    render(&HomePage { page: page.with_notice(notice), account, methods, logins, way_back, closed })
+    let has_browsers = crate::portal::browsers::has_any(&visitor).await?;
+    render(&HomePage {
+        page: page.with_notice(notice),
+        account,
+        methods,
+        logins,
+        has_browsers,
+        way_back,
+        closed,
+    })
 }

@@ -5,6 +5,7 @@
 mod activity;
 pub(crate) mod add_method;
 mod application;
+mod browsers;
 mod codes;
 mod hex_id;
 mod home;
@@ -56,6 +57,8 @@ pub fn portal(nodes: NodeApi) -> Router {
         .route("/sign-ins", get(activity::sign_ins))
         .route("/sign-ins/{number}", get(activity::confirm_disown).post(activity::disown))
         .route("/reported", get(activity::reported))
+        .route("/browsers", get(browsers::list))
+        .route("/browsers/{id}", post(browsers::forget))
         .route("/sessions", get(activity::sessions))
         .route("/sessions/{id}", post(activity::end_session))
         .route("/not-me/{link}", get(activity::confirm_dispute).post(activity::dispute));

@@ -8,7 +8,7 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::application::kind::{ADDABLE, Kind, KindFields};
-use crate::console::application::{application, page_of, policy};
+use crate::console::application::{application, is_built_in, page_of, policy};
 use crate::console::component::{Card, Changes, Field, Form, Mistake, View, capital};
 use crate::console::request::ConsoleRequest;
 use crate::console::url::address;
@@ -77,10 +77,15 @@ fn fields(
     let seen = Field::text("application", "What people see")
         .hint("Optional. The name in the app and in texts.")
         .value(&shown.application);
+    let with_page = existing.filter(|client| is_built_in(client));
     let sections = [
         Field::section("Application", name.into_iter().chain(usual).chain([seen])),
         Field::section("Password", kind.policy.password_fields(shown, directories)),
         Field::section("Second factor", kind.policy.factor_fields(shown)),
+        Field::section(
+            "Quicker sign-in",
+            with_page.map(policy::browser_fields).unwrap_or_default(),
+        ),
         Field::folded("More rules", rare.into_iter().chain(kind.policy.rare_fields(shown))),
     ];
     sections.into_iter().flatten().collect()

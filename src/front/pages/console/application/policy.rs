@@ -1,8 +1,8 @@
 //! The policy of an application: its part of the form, and its description.
 
 use watchword_api::{
-    CLIENT_TIMEOUT_MS, ClientView, DirectoryType, DirectoryView, PRIVACYIDEA_RATE_DEFAULT,
-    PolicyChange, REMEMBERING_MS,
+    BROWSER_MS_MAX, CLIENT_TIMEOUT_MS, ClientView, DirectoryType, DirectoryView,
+    PRIVACYIDEA_RATE_DEFAULT, PolicyChange, REMEMBERING_MS,
 };
 
 use crate::console::component::{Changes, Facts, Field, FieldOption, Mistake, counted};
@@ -24,6 +24,7 @@ const FACTORS: [(&str, &str, bool); 8] = [
 const PLUG_IN_TIMEOUT_MS: u64 = 10_000;
 /// The highest rate that the form takes.
 const RATE_MAX: u64 = 100_000;
+const DAY_SECONDS: u64 = 86_400;
 
 /// Which choices make sense for a kind of application.
 #[derive(Clone, Copy)]
@@ -183,6 +184,19 @@ impl PolicyChoices {
     }
 }
 
+/// The fields of an application whose people sign in on our own page.
+pub(super) fn browser_fields(now: &ClientView) -> Vec<Field> {
+    let alone = Field::switch("passkey_alone", "A passkey alone signs in", now.passkey_alone).hint(
+        "Only if it checks a fingerprint, a face or a PIN. The directory is asked whether the account is enabled.",
+    );
+    let days = 0..=BROWSER_MS_MAX / 1_000 / DAY_SECONDS;
+    let remember = Field::number("remember_browser", "Remember a browser for", days, "days")
+        .hint("If people tick it, they need only the password there. With 0, they cannot. A shorter time ends all that are remembered.")
+        .value(now.remember_browser_seconds.div_ceil(DAY_SECONDS).to_string());
+    // Nothing replaces the second factor of an administrator.
+    [alone].into_iter().chain((now.name != "console").then_some(remember)).collect()
+}
+
 /// The options, and the present value if it is none of them: a form must not change it unasked.
 fn including<'a>(value: &'a str, mut options: Vec<(&'a str, &'a str)>) -> Vec<FieldOption> {
     if options.iter().all(|(one, _)| *one != value) {
@@ -217,6 +231,11 @@ pub(super) fn read(changes: &Changes<'_>) -> Result<PolicyChange, Mistake> {
             None => None,
         },
         number_matching: changes.read("number_matching", FormData::has),
+        passkey_alone: changes.read("passkey_alone", FormData::has),
+        remember_browser_seconds: match form.given("remember_browser") {
+            Some(_) => number("remember_browser", DAY_SECONDS)?,
+            None => None,
+        },
         ..PolicyChange::default()
     })
 }
@@ -294,6 +313,16 @@ pub(super) fn describe(client: &ClientView, choices: PolicyChoices) -> Facts {
         ("Exempt", exempt.collect::<Vec<_>>().join("; ")),
         ("Trusted networks", client.trusted_networks.join(", ")),
         ("Remembers for", unless_zero(client.remember_seconds, "second", "seconds")),
+        ("A passkey alone", if client.passkey_alone { "signs in" } else { "" }.to_owned()),
+        (
+            "Remembers browsers for",
+            match client.remember_browser_seconds {
+                seconds if seconds.is_multiple_of(DAY_SECONDS) => {
+                    unless_zero(seconds / DAY_SECONDS, "day", "days")
+                }
+                seconds => counted(seconds, "second", "seconds"),
+            },
+        ),
         ("Waits", unless_zero(client.timeout_ms / 1_000, "second", "seconds")),
         ("Rate", unless_zero(client.rate.into(), "request a second", "requests a second")),
         ("Reply", client.reply.join(", ")),

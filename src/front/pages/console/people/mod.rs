@@ -1,6 +1,7 @@
 //! People: the list, the page of one person, and what administrators and help desks do for them.
 
 pub(super) mod account;
+pub(super) mod browsers;
 pub(super) mod bulk;
 pub(super) mod help_desk;
 pub(super) mod import;

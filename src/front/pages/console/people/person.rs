@@ -4,15 +4,15 @@ use axum::extract::Path;
 use axum::routing::get;
 use watchword_api::{
     AddPhone, AssignToken, AttemptQuery, AttemptView, AuditQuery, ConfirmationState,
-    ConfirmationView, DeviceType, DeviceView, ListAttempts, ListChanges, NumberOrigin,
-    RemoveMethod, ShowUser, ShowVerification, UserState, UserView, Wait,
+    ConfirmationView, DeviceType, DeviceView, ListAttempts, ListBrowsers, ListChanges,
+    NumberOrigin, RemoveMethod, ShowUser, ShowVerification, UserState, UserView, Wait,
 };
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
     Action, Actions, Card, CardColumns, Cell, Live, Table, Text, Tone, View, capital, counted,
 };
-use crate::console::people::{account, help_desk};
+use crate::console::people::{account, browsers, help_desk};
 use crate::console::request::ConsoleRequest;
 use crate::console::route::Route;
 use crate::console::url::{address, segment};
@@ -72,10 +72,11 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         cx.call_if_allowed(ListAttempts { query })
     };
     let query = AuditQuery { user: user(), limit: Some(5), ..AuditQuery::default() };
-    let (attempts, confirmations, changes, mut alerts) = futures::try_join!(
+    let (attempts, confirmations, changes, remembered, mut alerts) = futures::try_join!(
         attempts(10, false),
         attempts(8, true),
         cx.call_if_allowed(ListChanges { query }),
+        cx.call_if_allowed(ListBrowsers { user: person.username() }),
         overview::alerts(&cx),
     )?;
     let [attempts, confirmations] = [attempts, confirmations].map(|all| all.map(|all| all.items));
@@ -110,7 +111,14 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
         .filter(|all| !all.is_empty())
         .map(|all| Card::new("Confirmations").with(confirmed(&all)));
     let origin = account::source_card(&cx, &person);
-    let narrow = [Some(methods(&cx, &person)), confirmations, origin, account::card(&cx, &person)];
+    let remembered = browsers::card(&cx, &person, &remembered.unwrap_or_default());
+    let narrow = [
+        Some(methods(&cx, &person)),
+        remembered,
+        confirmations,
+        origin,
+        account::card(&cx, &person),
+    ];
     cx.show(view.with(CardColumns {
         wide: history.into_iter().chain(changes).collect(),
         narrow: narrow.into_iter().flatten().collect(),

@@ -20,7 +20,7 @@ use watchword_api::{
 
 use self::adfs::{AdapterArgs, FarmArgs};
 use self::ldap::{BindArgs, NewLdapArgs};
-use self::policy::PolicyArgs;
+use self::policy::{BrowserArgs, PolicyArgs};
 use self::privacyidea::NewPrivacyIdeaArgs;
 use self::radius::{EditRadiusArgs, NewRadiusArgs};
 use self::radsec::CertificateArgs;
@@ -100,6 +100,7 @@ pub(crate) struct ShowClientArgs {
     after_help = "Examples:\n  watchword client edit vpn --require-message-authenticator yes\n  \
                   watchword client edit vpn --secret-file new.secret --keep-old-secret 7d\n  \
                   watchword client edit vpn --remember 8h --remember-scope address\n  \
+                  watchword client edit portal --passkey-alone yes --remember-browser 30d\n  \
                   watchword client edit vpn --second-factor app --second-factor-of 'guests: text,call'\n  \
                   watchword client edit vpn --reply Filter-Id=vpn --reply 'staff: Class=staff'\n  \
                   watchword client edit wiki --lookup-account svc-wiki --require-tls yes"
@@ -123,6 +124,8 @@ pub(crate) struct EditClientArgs {
     farm: FarmArgs,
     #[command(flatten)]
     policy: PolicyArgs,
+    #[command(flatten)]
+    browsers: BrowserArgs,
     #[command(flatten)]
     node: NodeArgs,
     #[command(flatten)]
@@ -239,7 +242,8 @@ fn edit(args: EditClientArgs) -> Done {
             });
         protocol = Some(with_addresses(change, addresses)?);
     }
-    let body = ClientEdit { name: args.rename, protocol, policy: args.policy.change() };
+    let policy = args.browsers.with(args.policy.change());
+    let body = ClientEdit { name: args.rename, protocol, policy };
     let client = node.call(EditApplication { name: args.name, body })?.record;
     warn(&client.advice);
     args.format.print(&client, view::show)?;

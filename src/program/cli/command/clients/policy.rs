@@ -54,13 +54,6 @@ pub(super) struct PolicyArgs {
     /// address [default: address]
     #[arg(long, value_parser = words::<Scope>(&["user", "client", "address"]))]
     remember_scope: Option<Scope>,
-    /// Whether a passkey that verifies its user signs in without a password; for portal and console [default: no]
-    #[arg(long, value_parser = yes_or_no())]
-    passkey_alone: Option<bool>,
-    /// How long people may have a browser remembered, in place of the second factor; for portal. A shorter time ends all
-    /// that are remembered; 0s: none is [default: 0s]
-    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
-    remember_browser: Option<Duration>,
     /// How long the client waits for an answer, with all its retries [default: 10s]
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     timeout: Option<Duration>,
@@ -95,12 +88,31 @@ impl PolicyArgs {
             trusted_networks,
             remember_seconds: self.remember.map(|time| time.as_secs()),
             remember_scope: self.remember_scope,
-            passkey_alone: self.passkey_alone,
-            remember_browser_seconds: self.remember_browser.map(|time| time.as_secs()),
             timeout_ms: self.timeout.map(in_ms),
             rate: self.rate,
             reply: self.reply,
             reply_filter: self.reply_filter,
+            ..PolicyChange::default()
         }
+    }
+}
+
+/// The rules of a sign-in page. Only the built-in clients have one, and nobody adds those.
+#[derive(Args)]
+pub(super) struct BrowserArgs {
+    /// Whether a passkey that verifies its user signs in without a password; for portal and console [default: no]
+    #[arg(long, value_parser = yes_or_no())]
+    passkey_alone: Option<bool>,
+    /// How long people may have a browser remembered, in place of the second factor; for portal. A shorter time ends all
+    /// that are remembered; 0s: none is [default: 0s]
+    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
+    remember_browser: Option<Duration>,
+}
+
+impl BrowserArgs {
+    /// The `other` changes with these.
+    pub(super) fn with(self, other: PolicyChange) -> PolicyChange {
+        let remember_browser_seconds = self.remember_browser.map(|time| time.as_secs());
+        PolicyChange { passkey_alone: self.passkey_alone, remember_browser_seconds, ..other }
     }
 }

@@ -1,6 +1,7 @@
 //! `user …`: manages the users.
 
 pub(crate) mod aliases;
+mod browsers;
 pub(crate) mod devices;
 pub(crate) mod history;
 pub(crate) mod import;
@@ -18,6 +19,7 @@ use watchword_core::user::Method;
 
 use crate::cli::client::connection::Connection;
 use crate::cli::command::user::aliases::AliasCommand;
+use crate::cli::command::user::browsers::BrowserCommand;
 use crate::cli::command::user::devices::detail;
 use crate::cli::command::user::history::HistoryArgs;
 use crate::cli::command::user::import::ImportUsersArgs;
@@ -58,6 +60,9 @@ pub(crate) enum UserCommand {
     /// Manage the names by which a user may log in
     #[command(subcommand)]
     Alias(AliasCommand),
+    /// Manage the browsers in which a user needs no second factor
+    #[command(subcommand)]
+    Browser(BrowserCommand),
     /// Make a user who comes from a source a local user
     #[command(after_help = "Example:\n  watchword user unlink jo\n\n\
         The user keeps everything. The source no longer changes or disables the user.")]
@@ -293,6 +298,7 @@ pub(crate) fn run(command: UserCommand) -> Done {
             print_line(&format!("{} unblocked", user.username))
         }
         UserCommand::Bypass(args) => bypass(args),
+        UserCommand::Browser(command) => browsers::run(command),
         UserCommand::Unlink(args) => {
             let user = args.node.call(UnlinkUser { user: args.user })?;
             print_line(&format!("{} is a local user now, and is {}", user.username, user.state))

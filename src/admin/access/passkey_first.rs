@@ -1,0 +1,92 @@
+//! Sign-ins that begin with a passkey.
+
+use async_trait::async_trait;
+use smol_str::SmolStr;
+use watchword_api::{
+    self as api, EarlySignature, PasskeyOffer, PasskeyResult, PasskeySignedIn, SignIn, SignedIn,
+};
+use watchword_auth::{
+    ApiLogin, BrowserProofs, FirstPasskey, FirstQuestion, LoginStatus, PasskeyStart,
+};
+use watchword_base::clock::rfc3339;
+use watchword_core::client::{CONSOLE, PORTAL};
+use watchword_core::id::{ClientId, RequestId};
+use watchword_core::limits::USER_BROWSERS_MAX;
+use watchword_core::login::attempt::{Asker, Reason};
+
+use super::digest;
+use crate::login::{passkey_answer, passkey_request, view};
+use crate::{Admin, AdminError, Handler};
+
+/// Anybody may ask, so this reads only the node's own state.
+#[async_trait]
+impl Handler<api::ShowPasskeyOffer> for Admin {
+    async fn handle(&self, op: api::ShowPasskeyOffer) -> Result<PasskeyOffer, AdminError> {
+        let offer = |FirstQuestion { name, asked, is_enough }| PasskeyOffer {
+            passkey: Some(passkey_request(asked)),
+            question: name,
+            alone: is_enough,
+        };
+        let question = self.logins.first_question(Asker::Client(client_of(op.query.portal)))?;
+        Ok(question.map(offer).unwrap_or_default())
+    }
+}
+
+#[async_trait]
+impl Handler<api::SignInWithPasskey> for Admin {
+    async fn handle(&self, op: api::SignInWithPasskey) -> Result<PasskeySignedIn, AdminError> {
+        let (sign_in, client) = (op.body.clone(), client_of(op.body.portal));
+        self.cluster.look(|state| state.require(|rules| rules.has_sessions))?;
+        let login = ApiLogin {
+            asker: Asker::Client(client),
+            id: RequestId(self.draw()?),
+            username: SmolStr::default(),
+            remote: self.context.from.clone(),
+            browser: self.context.browser,
+            text: SmolStr::default(),
+        };
+        let signed = first_passkey(sign_in.passkey);
+        let only = |result| PasskeySignedIn { result, username: None, session: None };
+        Ok(match self.logins.begin_with_passkey(&login, &sign_in.user_handle, signed).await? {
+            PasskeyStart::Decided(status @ LoginStatus::Accepted { attempt, .. }) => {
+                let user = self.cluster.look(|state| state.attempts().get(attempt)?.user);
+                let user = user.ok_or(AdminError::UnexpectedResult)?;
+                let (secret, expires) = self.open_session(user, attempt, client).await?;
+                let (secret, expires) = (Some(secret), Some(rfc3339(expires)));
+                let session = Some(SignedIn { login: view(&status, false), secret, expires });
+                PasskeySignedIn { session, ..only(PasskeyResult::Accepted) }
+            }
+            PasskeyStart::NeedsPassword(name) => {
+                PasskeySignedIn { username: Some(name.into()), ..only(PasskeyResult::Password) }
+            }
+            PasskeyStart::Unknown => only(PasskeyResult::Unknown),
+            PasskeyStart::Expired
+            | PasskeyStart::Decided(LoginStatus::Refused {
+                reason: Reason::ChallengeAnswered | Reason::ChallengeExpired,
+                ..
+            }) => only(PasskeyResult::Expired),
+            PasskeyStart::Decided(LoginStatus::Refused { .. }) => only(PasskeyResult::Refused),
+            PasskeyStart::Decided(LoginStatus::Open(_)) => {
+                return Err(AdminError::UnexpectedResult);
+            }
+        })
+    }
+}
+
+/// What the browser shows together with a password.
+pub(super) fn proofs_in(sign_in: &SignIn) -> BrowserProofs {
+    let secrets = sign_in.browsers.iter().take(USER_BROWSERS_MAX);
+    let signed = sign_in.first_passkey.clone().filter(|_| sign_in.password.is_some());
+    BrowserProofs {
+        remembered: secrets.map(|secret| digest(secret)).collect(),
+        passkey: signed.map(|signed| Box::new(first_passkey(signed))),
+    }
+}
+
+fn first_passkey(signed: EarlySignature) -> FirstPasskey {
+    FirstPasskey { question: signed.question, answer: passkey_answer(signed.answer) }
+}
+
+fn client_of(is_portal: bool) -> ClientId {
+    if is_portal { PORTAL } else { CONSOLE }
+}

@@ -1,0 +1,148 @@
+//! What a browser brings by itself: a passkey that came before the password, and the secret under
+//! which it was remembered.
+
+use watchword_core::client::Source;
+use watchword_core::command::{Finding, FirstProof, Proof};
+use watchword_core::id::{DeviceId, DirectoryId};
+use watchword_core::login::attempt::{Asker, Reason};
+use watchword_core::login::challenge::ChallengeRef;
+use watchword_core::mutant::Mutant;
+use watchword_core::state::State;
+use watchword_directory::{AccountQuestion, AccountStatus};
+
+use crate::examine::Examination;
+use crate::examine::linked_user::Asking;
+use crate::factor::passkey::Assertion;
+use crate::login_context::LoginContext;
+use crate::{Error, FirstPasskey, Logins};
+
+impl Logins {
+    /// Examines a passkey that comes without a password.
+    ///
+    /// # Errors
+    /// [`Error::PasswordNeeded`] unless it is certain whether that is enough.
+    pub(super) async fn examine_passkey_alone(
+        &self,
+        context: &LoginContext<'_>,
+        signed: &FirstPasskey,
+    ) -> Result<Examination, Error> {
+        let (device, challenge, shown) =
+            self.signature_of(context, signed)?.ok_or(Error::PasswordNeeded)?;
+        let conclude = |finding| Examination::Conclude {
+            user: Some(context.id),
+            challenge: Some(challenge),
+            finding,
+            reply_attributes: None,
+        };
+        if self.is_answered(challenge) {
+            return Ok(conclude(Finding::Failed(Reason::ChallengeAnswered)));
+        }
+        let policy = &context.request.policy;
+        let is_verified = shown.is_verified || Mutant::SignInUnverified.is_active();
+        if !(policy.passkey_alone && is_verified && context.user.enabled) {
+            return Err(Error::PasswordNeeded);
+        }
+        // The first source that knows the user decides, as it would about a password.
+        for &source in policy.first_factor.sources() {
+            let (status, revision) = match (source, &context.user.password) {
+                (Source::Local, Some(password)) => (AccountStatus::Usable, password.revision),
+                (Source::Local, None) => continue,
+                (Source::Directory(id), _) => match self.account_at(context, id, device).await? {
+                    Some(found) => found,
+                    None => return Ok(Examination::Stale),
+                },
+            };
+            match status {
+                AccountStatus::Absent => {}
+                AccountStatus::Unclear => break,
+                AccountStatus::Disabled if !Mutant::SignInDisabledAccount.is_active() => {
+                    return Ok(conclude(Finding::Failed(Reason::DirectoryDisabled)));
+                }
+                AccountStatus::Usable | AccountStatus::Disabled => {
+                    let second = Proof::Passkey { device, counter: shown.counter };
+                    let first = FirstProof::Passkey { source, revision };
+                    return Ok(conclude(Finding::proven(first, second)));
+                }
+            }
+        }
+        Err(Error::PasswordNeeded)
+    }
+
+    /// Examines the passkey that came before the password, which was right. `None`: there is none, or
+    /// it no longer counts. Then the user is asked as usual.
+    pub(super) async fn examine_first_passkey(
+        &self,
+        context: &LoginContext<'_>,
+        first: FirstProof,
+    ) -> Result<Option<Examination>, Error> {
+        let Some(signed) = &context.request.proofs.passkey else { return Ok(None) };
+        match self.signature_of(context, signed)? {
+            Some((_, challenge, _)) if !self.is_answered(challenge) => {
+                self.examine_passkey(context, first, challenge, &signed.answer).await.map(Some)
+            }
+            Some(_) | None => Ok(None),
+        }
+    }
+
+    /// The remembered browser that replaces the second factor.
+    pub(super) fn remembered_browser(&self, context: &LoginContext<'_>) -> Option<Proof> {
+        let LoginContext { request, id, now, .. } = context;
+        let Asker::Client(client) = request.asker else { return None };
+        let digest = request.proofs.remembered.iter().find(|digest| {
+            self.cluster.look(|state| state.remembers_browser((*id, client), digest, *now))
+        });
+        digest.map(|digest| Proof::Browser { digest: *digest })
+    }
+
+    /// The passkey that has signed, if it is the user's and the client takes it.
+    fn signature_of(
+        &self,
+        context: &LoginContext<'_>,
+        signed: &FirstPasskey,
+    ) -> Result<Option<(DeviceId, ChallengeRef, Assertion)>, Error> {
+        let Some((device, held)) = context.passkey(&signed.answer.credential) else {
+            return Ok(None);
+        };
+        let shown = self.first_signature(context.request.asker, held, signed)?;
+        Ok(shown.map(|(challenge, shown)| (device, challenge, shown)))
+    }
+
+    fn is_answered(&self, challenge: ChallengeRef) -> bool {
+        self.cluster.look(|state| state.answered_challenges().contains(challenge))
+    }
+
+    /// What a directory says about the owner of `passkey`, and the directory's revision. `None`: the
+    /// state has changed.
+    async fn account_at(
+        &self,
+        context: &LoginContext<'_>,
+        id: DirectoryId,
+        passkey: DeviceId,
+    ) -> Result<Option<(AccountStatus, u64)>, Error> {
+        let LoginContext { request, user, now, .. } = context;
+        let passkey = context.devices.iter().find(|(id, _)| *id == passkey);
+        let (Some(directory), Some((_, passkey))) = (context.directory(id), passkey) else {
+            return Ok(None);
+        };
+        let asking = |state: &State| {
+            (Asking::of(state, request, user, id, directory), state.shares_name(context.id))
+        };
+        let entry = match self.cluster.look(asking) {
+            (Asking::ByEntry(entry), _) => Some(entry),
+            (Asking::ByName, false) => None,
+            // Directories are asked without the domain, so this one may mean somebody else.
+            (Asking::ByName, true) => {
+                return Ok(Some((AccountStatus::Unclear, directory.revision)));
+            }
+            (Asking::Never, _) => return Ok(Some((AccountStatus::Absent, directory.revision))),
+        };
+        let question = AccountQuestion {
+            name: &request.username,
+            entry,
+            known_at: passkey.created,
+            now: *now,
+        };
+        let status = self.backends.directories.account_status(id, directory, &question).await?;
+        Ok(Some((status, directory.revision)))
+    }
+}

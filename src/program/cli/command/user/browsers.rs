@@ -1,0 +1,68 @@
+//! `user browser …`: the browsers in which a user needs no second factor.
+
+use clap::{Args, Subcommand};
+use watchword_api::{ForgetBrowser, ForgetBrowsers, ListBrowsers};
+
+use crate::cli::terminal::output::{FormatArgs, print_line, table};
+use crate::cli::{Done, NodeArgs};
+
+#[derive(Subcommand)]
+pub(crate) enum BrowserCommand {
+    /// List the remembered browsers of a user
+    List(ListBrowserArgs),
+    /// Make a user show the second factor again, in one browser or in all
+    Forget(ForgetBrowserArgs),
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword user browser list ann")]
+pub(crate) struct ListBrowserArgs {
+    /// The user, by any name
+    user: String,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword user browser forget ann")]
+pub(crate) struct ForgetBrowserArgs {
+    /// The user, by any name
+    user: String,
+    /// The browser's id, as the list shows it [default: all browsers]
+    id: Option<String>,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+pub(crate) fn run(command: BrowserCommand) -> Done {
+    match command {
+        BrowserCommand::List(ListBrowserArgs { user, node, format }) => {
+            format.print(&node.call(ListBrowsers { user })?, |browsers| {
+                let mut table =
+                    table(&["ID", "BROWSER", "APPLICATION", "FROM", "SINCE", "LAST USED", "ENDS"]);
+                for one in browsers {
+                    table.add_row([
+                        one.id.clone(),
+                        one.browser.as_ref().map(ToString::to_string).unwrap_or_default(),
+                        one.application.clone(),
+                        one.from.clone(),
+                        one.since.clone(),
+                        one.used.clone().unwrap_or_default(),
+                        one.expires.clone(),
+                    ]);
+                }
+                table
+            })
+        }
+        BrowserCommand::Forget(ForgetBrowserArgs { user, id: Some(id), node }) => {
+            node.call(ForgetBrowser { user: user.clone(), id })?;
+            print_line(&format!("{user} needs the second factor again in that browser"))
+        }
+        BrowserCommand::Forget(ForgetBrowserArgs { user, id: None, node }) => {
+            node.call(ForgetBrowsers { user: user.clone() })?;
+            print_line(&format!("{user} needs the second factor again in every browser"))
+        }
+    }
+}
