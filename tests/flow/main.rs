@@ -35,6 +35,7 @@ mod log_flooding;
 mod mschap;
 mod owner;
 mod passkey;
+mod password;
 mod phone;
 mod pin;
 mod placement;

@@ -19,6 +19,7 @@ mod data_key;
 mod decision;
 mod decision_table;
 mod event;
+mod expired_password;
 mod external_server;
 mod format2;
 mod golden;

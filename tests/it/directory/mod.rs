@@ -1,6 +1,7 @@
 //! Passwords that other servers know.
 
 mod active_directory;
+mod expired_password;
 mod ldap;
 mod radius_server;
 mod reading;

@@ -74,7 +74,8 @@ impl Slapd {
         )
     }
 
-    fn load(certificates: &Certificates, config: &str, more_entries: &str) -> Self {
+    /// Starts a server with further lines of configuration, and with the entries of this LDIF.
+    pub(crate) fn load(certificates: &Certificates, config: &str, more_entries: &str) -> Self {
         let dir = tempfile::Builder::new().prefix("slapd-").tempdir().expect("a directory");
         let path = |name: &str| dir.path().join(name).display().to_string();
         fs::create_dir(dir.path().join("db")).expect("a directory");
