@@ -28,6 +28,7 @@ pub use common::{DryRun, NoFields, Versioned, WAIT_SECONDS_MAX, Wait};
 pub use freshness::{LAST_STATE, LAST_STATE_ALLOWED, PAGE, STATE_AGE, state_age};
 use http::HeaderName;
 pub use login::browser::BrowserView;
+pub use login::page::{LoginCause, PageProgress, PageStep};
 pub use openapi::{OpenApiVersion, openapi};
 pub use operation::{Audience, Declaration, Operation, Visit};
 pub use page::{PAGE_MAX, Page, PageQuery, Paged, Records, collect_pages, page_size};

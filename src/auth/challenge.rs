@@ -183,7 +183,8 @@ impl Logins {
                     !context.needs_second && context.user.bypass_at(context.now).is_some();
                 context.id == login.user
                     && !has_bypass
-                    && matches!(context.channels(None).next(), Some(Channel::Passcode))
+                    && (request.wants_ticket
+                        || matches!(context.channels(None).next(), Some(Channel::Passcode)))
             }
             UserLookup::Decided(_) | UserLookup::Unknown => false,
         })

@@ -52,6 +52,7 @@ pub use accounting::AccountingResult;
 pub use api_login::PasswordPrompt;
 pub use api_login::{ApiLogin, LoginInput, LoginStatus, OpenLogin, UserAction, UserAnswer};
 pub use api_login::{FirstQuestion, PasskeyStart};
+pub use api_login::{PageAction, PageRequest, PageStatus, Ticket, Way};
 pub use backends::Backends;
 pub use bind::{BindOutcome, BindRequest, Bound, own_directory};
 pub use browser_proofs::{BrowserProofs, FirstPasskey};

@@ -11,7 +11,7 @@ use watchword_core::client::reply_rule::ReplyPolicy;
 use watchword_core::client::{ClientPolicy, FirstFactor};
 use watchword_core::command::FirstProof;
 use watchword_core::factor::TYPED_BYTES_MAX;
-use watchword_core::id::RequestId;
+use watchword_core::id::{RequestId, UserId};
 use watchword_core::login::attempt::{Acceptance, Asker, Reason};
 use watchword_core::login::browser::Browser;
 use watchword_core::login::policy;
@@ -70,6 +70,10 @@ pub struct Request {
     pub allows_retry: bool,
     /// Where the steps of the examination are written down.
     pub trace: Option<Trace>,
+    /// Whether a right first factor leads to a ticket, and not yet to a question.
+    pub(crate) wants_ticket: bool,
+    /// The first factor that a ticket shows, and whose it is. Then the credential is the second factor.
+    pub(crate) first_shown: Option<(UserId, FirstProof)>,
     /// What directories have answered so far.
     pub(crate) directory_answers: DirectoryAnswers,
     /// The bind, if the login is for one.
@@ -160,6 +164,8 @@ impl Request {
             is_polling: false,
             allows_retry: false,
             trace: None,
+            wants_ticket: false,
+            first_shown: None,
             directory_answers: DirectoryAnswers::default(),
             bind: None,
         }

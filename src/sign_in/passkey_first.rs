@@ -30,6 +30,8 @@ pub(crate) struct PasskeyForm {
     signature: String,
     username: String,
     password: Option<String>,
+    /// Equal for all copies of this form: see [`crate::pending`].
+    step: String,
 }
 
 impl PasskeyForm {
@@ -70,7 +72,8 @@ pub(crate) async fn answer(visitor: Visitor, Form(mut form): Form<PasskeyForm>) 
     }
     let profile = visitor.site.profile;
     let (portal, user_handle) = (profile.is_self_service(), form.user_handle.clone());
-    let body = PasskeySignIn { portal, user_handle, passkey: form.signed() };
+    let key = visitor.first_step(&form.step)?.key;
+    let body = PasskeySignIn { portal, user_handle, passkey: form.signed(), key };
     let step = match visitor.call_once(SignInWithPasskey { body }).await {
         Ok(step) => step,
         Err(error) => {
@@ -102,6 +105,7 @@ pub(crate) async fn answer(visitor: Visitor, Form(mut form): Form<PasskeyForm>) 
 async fn with_password(visitor: &Visitor, form: &PasskeyForm, password: String) -> PageResult {
     let (username, password) = (form.username.clone(), Some(password));
     let first_passkey = Some(form.signed());
-    let step = SignIn { username, password, first_passkey, ..SignIn::default() };
+    let page = Some(visitor.first_step(&form.step)?);
+    let step = SignIn { username, password, first_passkey, page, ..SignIn::default() };
     session::begin_with(visitor, step, |page| render(&PasswordPage { page, form })).await
 }

@@ -5,18 +5,21 @@ use askama::Template;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
-use watchword_api::{LoginStep, LoginView, PasskeySignature, WAIT_SECONDS_MAX};
+use watchword_api::{
+    LoginCause, LoginState, LoginStep, LoginView, PageProgress, PasskeySignature, WAIT_SECONDS_MAX,
+};
 
 use crate::page::{Page, PageResult, render};
-use crate::translation::english;
+use crate::pending::mark_of;
+use crate::setback::Setback;
 use crate::visitor::Visitor;
 
 /// What the address of a question says.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub struct PromptQuery {
-    /// How the visitor wants to answer, if not as asked.
-    pub way: String,
+    /// `other`: the visitor wants to see the ways.
+    way: String,
     /// Whether a page that is open waits for a change.
     pub wait: bool,
     /// What that page asks for.
@@ -37,6 +40,12 @@ impl PromptQuery {
             visitor.redirect(at)
         }
     }
+
+    /// What a page that waits for `login` shows. It loads again when that changes.
+    pub fn shown_of(login: &LoginView) -> Option<String> {
+        let number = login.number.map(|number| number.to_string()).unwrap_or_default();
+        login.asks.map(|step| format!("{step}{number}"))
+    }
 }
 
 /// What somebody has answered.
@@ -45,8 +54,12 @@ impl PromptQuery {
 pub struct PromptAnswer {
     /// A code, a PIN or the answer to a question.
     answer: String,
-    /// Another way to be asked: `app`, `call`, `text` or `?`.
+    /// One of the login's ways, in which the person wants to be asked now.
     ask: String,
+    /// Equal for all copies of this form: see [`crate::pending`].
+    pub(crate) step: String,
+    /// Which question the form has shown.
+    pub(crate) mark: String,
     /// A signature of a passkey, in four parts.
     credential: String,
     client_data: String,
@@ -55,20 +68,21 @@ pub struct PromptAnswer {
 }
 
 impl PromptAnswer {
-    /// The typed text, or the word for another way. `None`: there is nothing.
+    /// The typed text, or the word that the nodes take for another way. `None`: there is nothing.
     pub fn typed(&self) -> Option<String> {
-        let text = if self.ask.is_empty() { &self.answer } else { &self.ask };
-        Some(text.trim().to_owned()).filter(|text| !text.is_empty())
+        let text = match self.chosen_way() {
+            None => self.answer.trim(),
+            Some(word @ ("app" | "call" | "text")) => word,
+            Some("questions") => "?",
+            Some(_) => "",
+        };
+        (!text.is_empty()).then(|| text.to_owned())
     }
 
-    /// What a page says, in English, if the login is refused after this answer.
-    pub fn refusal(&self) -> &'static str {
-        match self.signature.is_empty() {
-            true => {
-                english("The code was wrong, nobody answered, or it took too long. Begin again.")
-            }
-            false => english("The passkey was not accepted, or it took too long. Begin again."),
-        }
+    /// The way in which the person wants to be asked, in place of answering.
+    pub fn chosen_way(&self) -> Option<&str> {
+        let is_word = self.ask.bytes().all(|byte| byte.is_ascii_lowercase());
+        (is_word && !self.ask.is_empty()).then_some(&self.ask)
     }
 
     /// The signature of a passkey.
@@ -82,12 +96,60 @@ impl PromptAnswer {
     }
 }
 
+impl Visitor {
+    /// Shows what `login` asks now, or why it asks nothing, at the address `at`.
+    ///
+    /// # Errors
+    /// When the page cannot be made.
+    pub fn show_question(
+        &self,
+        page: Page,
+        login: LoginView,
+        at: &str,
+        query: &PromptQuery,
+    ) -> PageResult {
+        let (login, answer) = (&self.with_progress(self.with_prompt(login)), &Default::default());
+        let prompt = SecondFactorPrompt { login, answer, at, trial: None };
+        let shown = match query.way == "other" && !login.ways.is_empty() {
+            true => render(&WaysPage { page, question: &prompt })?,
+            false => prompt.show(page)?,
+        };
+        let is_new = login.id.is_some() && login.id != self.login;
+        Ok(if is_new { self.set_pending_login(shown, login) } else { shown })
+    }
+
+    /// Answers a form after which `login` goes on. After a mistake the page stays, with what was typed.
+    /// Everything else leads to `at`, so that the browser can go back there.
+    pub async fn after_answer(
+        &self,
+        page: impl Future<Output = Page>,
+        mut login: LoginView,
+        at: &str,
+        answer: &PromptAnswer,
+    ) -> PageResult {
+        let progress = login.progress.get_or_insert_default();
+        if progress.way.is_none() {
+            // Nodes of earlier releases name none.
+            progress.way = answer.chosen_way().map(str::to_owned);
+        }
+        let has_answered = answer.chosen_way().is_none()
+            && (answer.typed().is_some() || answer.passkey().is_some());
+        let stays = has_answered && progress.cause.is_some() && login.status == LoginState::Open;
+        let login = &self.with_prompt(login);
+        let response = match stays {
+            true => SecondFactorPrompt { login, answer, at, trial: None }.show(page.await)?,
+            false => self.redirect(at),
+        };
+        Ok(self.set_pending_login(response, login))
+    }
+}
+
 /// A question for the second factor.
 pub struct SecondFactorPrompt<'a> {
     /// The login that asks.
     pub login: &'a LoginView,
-    /// The way that the visitor has chosen on the page, if it is not the one that is asked for.
-    pub way: &'a str,
+    /// What the person has just answered. The page keeps it.
+    pub answer: &'a PromptAnswer,
     /// Where the page is, behind the path of the site. The answer goes there, too.
     pub at: &'a str,
     /// If a new method is tried, the address at which the person chooses another. Nothing else can
@@ -103,21 +165,6 @@ enum PromptType {
     Passkey,
     RecoveryCode,
     Invitation,
-    /// In which other way the person wants to answer.
-    Choice,
-}
-
-impl PromptType {
-    /// The prompt for one of [`LoginView::ways`] that the page offers as a link.
-    fn of_way(way: &str) -> Self {
-        match way {
-            "passkey" => Self::Passkey,
-            "codes" => Self::RecoveryCode,
-            "invitation" => Self::Invitation,
-            "other" => Self::Choice,
-            _ => Self::Step(LoginStep::Passcode),
-        }
-    }
 }
 
 /// The user answers elsewhere, and the page waits.
@@ -152,6 +199,17 @@ struct WaysPage<'a> {
     question: &'a SecondFactorPrompt<'a>,
 }
 
+/// No question is open. The page says why, and offers a new one.
+#[derive(Template)]
+#[template(path = "setback.html")]
+struct SetbackPage<'a> {
+    page: Page,
+    question: &'a SecondFactorPrompt<'a>,
+    setback: Setback<'a>,
+    locked_until: Option<&'a str>,
+    may_retry: bool,
+}
+
 impl SecondFactorPrompt<'_> {
     /// The address of the page, with another parameter.
     fn with(&self, page: &Page, parameter: &str) -> String {
@@ -159,15 +217,59 @@ impl SecondFactorPrompt<'_> {
         format!("{}/{}{sign}{parameter}", page.root, self.at)
     }
 
+    fn progress(&self) -> Option<&PageProgress> {
+        self.login.progress.as_ref()
+    }
+
+    fn username(&self) -> &str {
+        self.progress().map_or("", |progress| progress.username.as_str())
+    }
+
+    fn mark(&self) -> String {
+        mark_of(self.login)
+    }
+
+    fn shown(&self) -> String {
+        PromptQuery::shown_of(self.login).unwrap_or_default()
+    }
+
     fn offers(&self, way: &str) -> bool {
         self.login.ways.iter().any(|one| one == way)
+    }
+
+    /// The way in which the person is asked. For people who have no token, the nodes ask for a passcode
+    /// and mean what else can answer.
+    fn way(&self) -> &str {
+        let named = self.progress().and_then(|progress| progress.way.as_deref());
+        named.unwrap_or_else(|| match self.login.asks {
+            Some(LoginStep::Passcode) => {
+                let mut ways = ["passcode", "passkey", "invitation", "codes"].into_iter();
+                ways.find(|way| self.offers(way)).unwrap_or_default()
+            }
+            asks => asks.map_or("", LoginStep::as_str),
+        })
+    }
+
+    fn setback(&self) -> Option<Setback<'_>> {
+        Some(Setback { cause: self.progress()?.cause?, way: self.way() })
+    }
+
+    /// Whether the setback is about what was typed, and not about a phone that we have not reached.
+    fn is_mistyped(&self) -> bool {
+        self.setback().is_some() && !self.answer.answer.is_empty()
     }
 
     /// Whether the person may be stuck for want of a phone. A PIN is asked for when all else
     /// was right.
     fn may_need_phone(&self) -> bool {
         self.trial.is_none()
-            && !matches!(self.login.asks, Some(LoginStep::Pin | LoginStep::PasskeyPin))
+            && !self.login.ways.is_empty()
+            && !matches!(self.kind(), PromptType::RecoveryCode | PromptType::Invitation)
+            && !self.asks_for_pin()
+    }
+
+    fn asks_for_pin(&self) -> bool {
+        matches!(self.login.asks, Some(LoginStep::Pin | LoginStep::PasskeyPin))
     }
 
     /// The transports of each passkey, in the order of their ids: `usb,nfc internal`.
@@ -189,31 +291,38 @@ impl SecondFactorPrompt<'_> {
     }
 
     fn has_other(&self) -> bool {
-        self.trial.is_none() && self.login.ways.len() > 1
+        let is_over = self.login.asks == Some(LoginStep::Pin);
+        self.trial.is_none() && !is_over && self.login.ways.iter().any(|way| way != self.way())
     }
 
-    /// The way in which the page asks. For people who have no token, the nodes ask for a passcode
-    /// and mean what else can answer.
     fn kind(&self) -> PromptType {
-        match (self.way, self.login.asks) {
-            ("", Some(LoginStep::Passcode) | None) => {
-                let mut ways = ["passcode", "passkey", "invitation", "codes"].into_iter();
-                PromptType::of_way(ways.find(|way| self.offers(way)).unwrap_or_default())
+        match (self.login.asks, self.way()) {
+            (Some(step @ (LoginStep::Pin | LoginStep::PasskeyPin | LoginStep::Question)), _) => {
+                PromptType::Step(step)
             }
-            ("", Some(step)) => PromptType::Step(step),
-            (way, _) => PromptType::of_way(way),
+            (_, "passkey") => PromptType::Passkey,
+            (_, "codes") => PromptType::RecoveryCode,
+            (_, "invitation") => PromptType::Invitation,
+            (None, _) | (_, "passcode") => PromptType::Step(LoginStep::Passcode),
+            (Some(step), _) => PromptType::Step(step),
         }
     }
 
     /// Shows the page.
     pub fn show(&self, page: Page) -> PageResult {
         let (question, kind) = (self, self.kind());
+        if self.login.status != LoginState::Open {
+            let expired = Setback { cause: LoginCause::Expired, way: self.way() };
+            let setback = self.setback().unwrap_or(expired);
+            let locked_until = self.progress().and_then(|it| it.locked_until.as_deref());
+            let may_retry = self.progress().is_some_and(|it| it.may_retry);
+            return render(&SetbackPage { page, question, setback, locked_until, may_retry });
+        }
         let seconds = page.seconds_until(self.login.expires.as_deref().unwrap_or_default());
         let (step, title) = match kind {
-            PromptType::Choice => return render(&WaysPage { page, question }),
             PromptType::Step(step @ LoginStep::App) => (step, page.say("Confirm on your phone")),
             PromptType::Step(step @ LoginStep::Call) => (step, page.say("We are calling you")),
-            PromptType::Step(step @ LoginStep::Reply) => (step, page.say("Answer our text")),
+            PromptType::Step(step @ LoginStep::Reply) => (step, page.say("Reply to our text")),
             _ => {
                 let (title, hint, is_number) = self.labels(&page, kind);
                 return render(&CodePage { page, question, title, hint, is_number, seconds });
@@ -224,18 +333,17 @@ impl SecondFactorPrompt<'_> {
 
     /// Title and hint for the field, and whether it takes a number.
     fn labels(&self, page: &Page, kind: PromptType) -> (String, String, bool) {
-        let prompt = self.login.prompt.as_deref().filter(|_| self.way.is_empty());
-        let prompt = prompt.map(|prompt| page.say(prompt));
+        let prompt = self.login.prompt.as_deref().map(|prompt| page.say(prompt));
         let asked = || prompt.clone().unwrap_or_else(|| page.say("Code"));
         match kind {
             PromptType::RecoveryCode => (
                 page.say("Enter a recovery code"),
-                page.say("It is on the sheet that you have kept. Each code works once."),
+                page.say("One of the codes that you saved. Each code works once."),
                 false,
             ),
             PromptType::Invitation => (
                 page.say("Enter the code from your help desk"),
-                page.say("It has 16 letters and digits, and works once."),
+                page.say("The code has 16 letters and digits, and works once."),
                 false,
             ),
             PromptType::Step(LoginStep::Text) => {
@@ -244,17 +352,14 @@ impl SecondFactorPrompt<'_> {
             PromptType::Step(LoginStep::Pin) => (page.say("Choose a new PIN"), asked(), true),
             PromptType::Step(LoginStep::PasskeyPin) => (
                 page.say("Enter your PIN"),
-                page.say("Your key has not asked for a PIN of its own. Enter the PIN that you have with us."),
+                page.say("Your security key did not ask for a PIN. Enter the PIN of your account."),
                 true,
             ),
             PromptType::Step(LoginStep::Question) => {
-                (page.say("Answer your question"), asked(), false)
+                (page.say("Answer your security question"), asked(), false)
             }
             PromptType::Passkey => (page.say("Use your passkey"), String::new(), false),
-            _ => {
-                let usual = page.say("Your token or an app on your phone shows it. If you have a PIN, type it behind the code.");
-                (page.say("Enter your code"), prompt.unwrap_or(usual), true)
-            }
+            _ => (page.say("Enter your code"), asked(), true),
         }
     }
 }

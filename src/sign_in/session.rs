@@ -4,29 +4,39 @@ use axum::Form;
 use axum::extract::Query;
 use axum::response::Response;
 use serde::Deserialize;
-use watchword_api::{CreateSession, LoginState, LoginStep, ShowCaller, SignIn, SignOut, SignedIn};
+use watchword_api::{
+    CreateSession, LoginCause, LoginState, LoginView, ShowCaller, SignIn, SignOut, SignedIn,
+};
 
 use crate::error_page::PageError;
 use crate::new_password;
 use crate::page::{Page, PageResult};
-use crate::second_factor::{PromptAnswer, PromptQuery, SecondFactorPrompt};
+use crate::second_factor::{PromptAnswer, PromptQuery};
+use crate::setback::Setback;
 use crate::translation::english;
 use crate::visitor::Visitor;
 
 /// The page that asks for the second factor.
 pub(crate) const NEXT: &str = "sign-in/next";
+/// One text for all refusals of a password, so that a stranger does not learn who exists.
+const NOT_LET_IN: &str =
+    english("The name or the password is wrong, or you cannot sign in at the moment.");
 
 /// What somebody has typed on the first page.
 #[derive(Deserialize)]
 pub(crate) struct PasswordForm {
     username: String,
     password: String,
+    /// Equal for all copies of this form: see [`crate::pending`].
+    #[serde(default)]
+    step: String,
 }
 
 pub(crate) async fn begin(visitor: Visitor, Form(typed): Form<PasswordForm>) -> PageResult {
     let (username, password) = (typed.username.clone(), Some(typed.password));
     let again = |page| visitor.site.profile.sign_in_form(page, &typed.username);
-    begin_with(&visitor, SignIn { username, password, ..SignIn::default() }, again).await
+    let page = Some(visitor.first_step(&typed.step)?);
+    begin_with(&visitor, SignIn { username, password, page, ..SignIn::default() }, again).await
 }
 
 /// Sends the step with the password. If that is refused, shows its form `again`.
@@ -38,56 +48,76 @@ pub(crate) async fn begin_with(
     let step = SignIn { browsers: visitor.browser.secrets.clone(), ..step };
     let form_error = match send(visitor, step).await {
         Ok(signed_in)
-            if signed_in.login.status != LoginState::Refused
+            if signed_in.secret.is_some()
+                || goes_on(&signed_in.login)
                 || new_password::is_due(&signed_in.login) =>
         {
             return next_page(visitor, Some(signed_in), &PromptAnswer::default()).await;
         }
-        Ok(_) => english("The name or the password is wrong, or you cannot sign in at the moment.")
-            .to_owned(),
+        Ok(SignedIn { login, .. }) => why_over(&login).unwrap_or(NOT_LET_IN).to_owned(),
         Err(error) => error.into_form_error()?,
     };
     again(visitor.page().await.with_error(&form_error))
 }
 
 /// The page for the second factor. It shows what is asked now, at any node.
-pub(crate) async fn next(visitor: Visitor, Query(step): Query<PromptQuery>) -> PageResult {
-    let poll = SignIn { wait_seconds: step.wait_seconds(), ..SignIn::default() };
-    match continue_sign_in(&visitor, poll).await? {
-        Some(SignedIn { login, secret: None, .. }) if step.wait => {
-            Ok(step.after_waiting(&visitor, login.asks.map(LoginStep::as_str), NEXT))
+pub(crate) async fn next(visitor: Visitor, Query(query): Query<PromptQuery>) -> PageResult {
+    let (page, wait_seconds) = (Some(visitor.look_step()), query.wait_seconds());
+    match continue_sign_in(&visitor, SignIn { page, wait_seconds, ..SignIn::default() }).await? {
+        Some(SignedIn { login, secret: None, .. }) if query.wait => {
+            Ok(query.after_waiting(&visitor, PromptQuery::shown_of(&login).as_deref(), NEXT))
         }
-        None if step.wait => Ok(visitor.redirect(NEXT)),
-        Some(SignedIn { login, .. })
-            if login.status == LoginState::Open && !new_password::is_due(&login) =>
-        {
-            let (login, way) = (&visitor.with_prompt(login), &step.way);
-            SecondFactorPrompt { login, way, at: NEXT, trial: None }.show(visitor.page().await)
+        None if query.wait => Ok(visitor.redirect(NEXT)),
+        Some(SignedIn { login, .. }) if goes_on(&login) && !new_password::is_due(&login) => {
+            visitor.show_question(visitor.page().await, login, NEXT, &query)
         }
         ended => next_page(&visitor, ended, &PromptAnswer::default()).await,
     }
 }
 
 pub(crate) async fn answer(visitor: Visitor, Form(answer): Form<PromptAnswer>) -> PageResult {
-    let step = SignIn { passcode: answer.typed(), passkey: answer.passkey(), ..SignIn::default() };
+    let page @ Some(_) = visitor.answer_step(&answer)? else { return Ok(visitor.redirect(NEXT)) };
+    let (passcode, passkey) = (answer.typed(), answer.passkey());
+    let step = SignIn { passcode, passkey, page, ..SignIn::default() };
     next_page(&visitor, continue_sign_in(&visitor, step).await?, &answer).await
 }
 
 /// Goes on with the visitor's sign-in. `None`: there is none any more.
 async fn continue_sign_in(visitor: &Visitor, step: SignIn) -> Result<Option<SignedIn>, PageError> {
-    let Some(login) = visitor.login.clone() else { return Ok(None) };
-    PageError::optional(send(visitor, SignIn { login: Some(login), ..step }).await)
+    let has_ticket = step.page.as_ref().is_some_and(|page| page.ticket.is_some());
+    if visitor.login.is_none() && !has_ticket {
+        return Ok(None);
+    }
+    PageError::optional(send(visitor, SignIn { login: visitor.login.clone(), ..step }).await)
 }
 
-/// Sends one step of a sign-in. What the person has typed goes to one node only: at a second one, a
-/// wrong password would count twice.
+/// Sends one step of a sign-in.
 async fn send(visitor: &Visitor, step: SignIn) -> Result<SignedIn, PageError> {
-    let has_secret = step.password.is_some() || step.passcode.is_some() || step.passkey.is_some();
     let body = SignIn { portal: visitor.site.profile.is_self_service(), ..step };
-    match has_secret {
-        true => visitor.call_once(CreateSession { body }).await,
-        false => visitor.call(CreateSession { body }).await,
+    match visitor.call(CreateSession { body: body.clone() }).await {
+        // Such a node knows no copies, so at a second one a wrong password would count twice.
+        Err(error) if error.is_of_earlier_release() => {
+            visitor.call_once(CreateSession { body: SignIn { page: None, ..body } }).await
+        }
+        answer => answer,
     }
+}
+
+/// Whether the person can go on without typing the password again.
+fn goes_on(login: &LoginView) -> bool {
+    let may_retry = login.progress.as_ref().is_some_and(|progress| progress.may_retry);
+    login.status == LoginState::Open || (login.status == LoginState::Refused && may_retry)
+}
+
+/// What the first page says about a sign-in that is over, if the nodes name a cause.
+fn why_over(login: &LoginView) -> Option<&'static str> {
+    let progress = login.progress.as_ref()?;
+    Some(match progress.cause? {
+        LoginCause::Expired | LoginCause::Unanswered => {
+            english("Your sign-in has timed out. Enter your password again.")
+        }
+        cause => Setback { cause, way: progress.way.as_deref().unwrap_or_default() }.text(),
+    })
 }
 
 /// Leads to the account, to the next step of a sign-in, or back to the first.
@@ -98,19 +128,22 @@ async fn next_page(
 ) -> PageResult {
     match signed_in {
         Some(SignedIn { secret: Some(secret), login, .. }) => {
-            Ok(visitor.enter_after(&login, &secret))
+            Ok(visitor.keep_last_way(visitor.enter_after(&login, &secret), &login))
         }
         Some(SignedIn { login, .. }) if new_password::is_due(&login) => {
             new_password::lead_to(visitor, &login).await
         }
-        Some(SignedIn { login, .. }) if login.status == LoginState::Open => {
-            Ok(visitor.set_pending_login(visitor.redirect(NEXT), &login))
+        Some(SignedIn { login, .. }) if goes_on(&login) => {
+            visitor.after_answer(visitor.page(), login, NEXT, answer).await
         }
         // The back button, or another tab has finished the sign-in.
         None if visitor.has_session() => Ok(visitor.redirect("")),
-        _ => {
-            let page = visitor.page().await.with_error(answer.refusal());
-            Ok(visitor.clear_pending_login(visitor.site.profile.sign_in_form(page, "")?))
+        ended => {
+            let why = ended.and_then(|ended| why_over(&ended.login));
+            let why = why.unwrap_or(english("This sign-in has ended. Sign in again."));
+            let page = visitor.page().await.with_error(why);
+            let form = visitor.site.profile.sign_in_form(page, &visitor.pending.username)?;
+            Ok(visitor.clear_pending_login(form))
         }
     }
 }

@@ -15,7 +15,8 @@ use crate::static_file::StaticFile;
 use crate::translation::english;
 use crate::visitor::Visitor;
 use crate::{
-    csrf, error_page, form, new_password, passkey_first, remembered_browser, session, static_file,
+    csrf, error_page, form, new_password, passkey_first, pending, remembered_browser, session,
+    static_file,
 };
 
 /// What differs between sites.
@@ -97,6 +98,7 @@ impl Site {
             .route("/error/{status}", get(error_page::of_port))
             .fallback(StatusCode::NOT_FOUND)
             .layer(from_fn(csrf::check))
+            .layer(from_fn_with_state(self.clone(), pending::give_key))
             .layer(from_fn_with_state(self.clone(), error_page::explain))
             .layer(from_fn_with_state(self.clone(), form::guard));
         pages.merge(static_file::router(self.profile)).with_state(self)

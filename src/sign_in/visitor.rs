@@ -15,6 +15,7 @@ use watchword_base::sender::{PlainHttp, Sender};
 
 use crate::form::{FormId, FormNote};
 use crate::page_calls::PageCalls;
+use crate::pending::Pending;
 use crate::remembered_browser::BrowserCookies;
 use crate::site::Site;
 use crate::translation::Translation;
@@ -39,7 +40,7 @@ const TEXT_BYTES_MAX: usize = 2_048;
 const LANGUAGE: &str = "watchword-language";
 /// How long the cookies of a sign-in are kept, in seconds. The nodes end it earlier.
 const LOGIN_SECONDS: u32 = 900;
-const YEAR_SECONDS: u32 = 365 * 24 * 3_600;
+pub(crate) const YEAR_SECONDS: u32 = 365 * 24 * 3_600;
 
 /// Somebody who opens a page.
 pub struct Visitor {
@@ -51,6 +52,7 @@ pub struct Visitor {
     pub login: Option<String>,
     /// What it asks.
     prompt: Option<String>,
+    pub(crate) pending: Pending,
     /// The page that was asked for before the sign-in, behind the path of the site.
     pub(crate) return_to: Option<String>,
     /// What the page before has done.
@@ -90,6 +92,7 @@ impl FromRequestParts<Site> for Visitor {
                 .map(str::to_owned),
             login: cookie(headers, LOGIN),
             prompt: text_in(headers, QUESTION),
+            pending: Pending::of(headers),
             return_to: text_in(headers, RETURN_TO),
             notice: text_in(headers, NOTICE),
             way_back: text_in(headers, WAY_BACK),
@@ -174,8 +177,10 @@ impl Visitor {
 
     /// Keeps the name of a login that waits, and what it asks.
     pub fn set_pending_login(&self, mut response: Response, login: &LoginView) -> Response {
-        let name = login.id.as_deref().unwrap_or_default();
-        self.set_cookie(&mut response, LOGIN, name, Some(LOGIN_SECONDS));
+        if let Some(name) = &login.id {
+            self.set_cookie(&mut response, LOGIN, name, Some(4 * LOGIN_SECONDS));
+        }
+        self.keep_progress(&mut response, login);
         self.set_text(&mut response, QUESTION, login.prompt.as_deref());
         response
     }
@@ -233,11 +238,12 @@ impl Visitor {
     pub fn clear_pending_login(&self, mut response: Response) -> Response {
         self.set_cookie(&mut response, LOGIN, "", Some(0));
         self.set_cookie(&mut response, QUESTION, "", Some(0));
+        self.forget_progress(&mut response);
         response
     }
 
     /// The login with its question, which the nodes do not repeat.
-    pub fn with_prompt(&self, login: LoginView) -> LoginView {
+    pub(crate) fn with_prompt(&self, login: LoginView) -> LoginView {
         let prompt = login.prompt.clone().or_else(|| self.prompt.clone());
         LoginView { prompt: prompt.filter(|_| login.typed), ..login }
     }
@@ -245,6 +251,7 @@ impl Visitor {
     /// Forgets everything about a session.
     pub(crate) fn clear_session(&self, mut response: Response) -> Response {
         self.set_cookie(&mut response, SESSION, "", Some(0));
+        self.forget_key(&mut response);
         self.clear_pending_login(response)
     }
 

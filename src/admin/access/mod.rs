@@ -3,6 +3,7 @@
 pub(crate) mod actor_context;
 mod level_two;
 mod owner;
+mod page_session;
 mod passkey_first;
 pub(crate) mod remembered_browser;
 pub(crate) mod role;
@@ -24,12 +25,12 @@ use watchword_core::command::{AddKey, EndAccess, EndSessions, NoteUse, OpenSessi
 use watchword_core::id::{AccessId, ClientId, RequestId, UserId};
 use watchword_core::login::attempt::Asker;
 use watchword_core::state::State;
-use watchword_core::time::Timestamp;
 use watchword_core::{Command, Refusal};
 use zeroize::Zeroizing;
 
 use super::certificate::parse_authorities;
 use super::client::{find_client, privacyidea};
+use super::login::page::PageInput;
 use super::login::timeout;
 use super::{Admin, AdminError, Handler, Repetition};
 use crate::self_service::password::carries_password;
@@ -186,6 +187,12 @@ impl Handler<api::CreateSession> for Admin {
             [sign_in.password, sign_in.passcode].map(|typed| typed.map(Zeroizing::new));
         let input =
             (LoginInput { password, passcode, proofs, ..LoginInput::default() }, sign_in.passkey);
+        if let Some(step) = sign_in.page {
+            let ((typed, passkey), question) = (input, sign_in.login);
+            let begins = question.is_none() && step.ticket.is_none();
+            let input = PageInput { step, question, typed, passkey, begins, timeout };
+            return self.sign_in_at_page(&login, client, input, old_password).await;
+        }
         let standing = self.go_on(&login, sign_in.login.as_deref(), input, timeout).await?;
         let standing = standing.ok_or_else(|| AdminError::NotFound {
             what: "login",
@@ -195,16 +202,16 @@ impl Handler<api::CreateSession> for Admin {
         let LoginStatus::Accepted { attempt, .. } = standing else {
             return Ok(SignedIn { login: shown, secret: None, expires: None });
         };
-        // This node has applied the decision, and `apply` checks the user again for the session.
-        let user = self.cluster.look(|state| state.attempts().get(attempt)?.user);
-        let user = user.ok_or(AdminError::UnexpectedResult)?;
-        let (secret, expires) = self.open_session(user, attempt, client).await?;
-        Ok(SignedIn { login: shown, secret: Some(secret), expires: Some(rfc3339(expires)) })
+        self.open_session(shown, attempt, client, self.new_secret(api::SESSION_MARK)?).await
     }
 
     /// A look at a login that waits for something typed changes nothing, so it needs no receipt.
-    /// Only a login that waits for an answer elsewhere is named by its request.
+    /// Only a login that waits for an answer elsewhere is named by its request. Nor does the step
+    /// of a page need one: the log knows its copies.
     fn repetition(op: &api::CreateSession) -> Repetition {
+        if op.body.page.is_some() {
+            return Repetition::Anew;
+        }
         let api::SignIn { login, passcode, passkey, .. } = &op.body;
         let waits_for_typing = login.as_ref().is_some_and(|id| id.parse::<RequestId>().is_err());
         let is_look = waits_for_typing && passcode.is_none() && passkey.is_none();
@@ -276,13 +283,17 @@ impl Admin {
         open.filter_map(|(id, access)| session_view(state, id, access)).collect()
     }
 
+    /// Opens the session of the `login` that `attempt` has accepted.
     async fn open_session(
         &self,
-        user: UserId,
+        login: api::LoginView,
         attempt: u64,
         client: ClientId,
-    ) -> Result<(String, Timestamp), AdminError> {
-        let (id, secret) = self.new_secret(api::SESSION_MARK)?;
+        (id, secret): (AccessId, String),
+    ) -> Result<SignedIn, AdminError> {
+        // This node has applied the decision, and `apply` checks the user again for the session.
+        let user = self.cluster.look(|state| state.attempts().get(attempt)?.user);
+        let user = user.ok_or(AdminError::UnexpectedResult)?;
         let (digest, from) = (digest(&secret), self.context.from.as_str().into());
         let for_ms = self.cluster.look(|state| match state.user(user) {
             Some(user) if client == PORTAL => state.settings().portal_session_ms(user),
@@ -291,7 +302,8 @@ impl Admin {
         let session = OpenSession { id, digest, user, attempt, from, for_ms, client };
         self.propose(Command::OpenSession(session)).await?;
         self.expect_first_page(id);
-        Ok((secret, clock::now().plus_ms(for_ms)))
+        let expires = Some(rfc3339(clock::now().plus_ms(for_ms)));
+        Ok(SignedIn { login, secret: Some(secret), expires })
     }
 
     /// Who shows `secret`, as a key or a session. `None`: nobody.
@@ -371,10 +383,13 @@ impl Admin {
 
     pub(crate) fn new_secret(&self, mark: &str) -> Result<(AccessId, String), AdminError> {
         let id = AccessId(self.draw()?);
-        let secret = BASE64URL_NOPAD.encode(&self.draw::<SECRET_BYTES>()?);
-        // The letters of base64 include the separator, which is why the id comes first.
-        Ok((id, format!("{mark}_{id}_{secret}")))
+        Ok((id, secret_text(mark, id, &self.draw::<SECRET_BYTES>()?)))
     }
+}
+
+/// The letters of base64 include the separator, which is why the id comes first.
+fn secret_text(mark: &str, id: AccessId, secret: &[u8]) -> String {
+    format!("{mark}_{id}_{}", BASE64URL_NOPAD.encode(secret))
 }
 
 /// The digest of the first certificate in a text.

@@ -3,12 +3,11 @@
 use async_trait::async_trait;
 use smol_str::SmolStr;
 use watchword_api::{
-    self as api, EarlySignature, PasskeyOffer, PasskeyResult, PasskeySignedIn, SignIn, SignedIn,
+    self as api, EarlySignature, PasskeyOffer, PasskeyResult, PasskeySignedIn, SignIn,
 };
 use watchword_auth::{
     ApiLogin, BrowserProofs, FirstPasskey, FirstQuestion, LoginStatus, PasskeyStart,
 };
-use watchword_base::clock::rfc3339;
 use watchword_core::client::{CONSOLE, PORTAL};
 use watchword_core::id::{ClientId, RequestId};
 use watchword_core::limits::USER_BROWSERS_MAX;
@@ -39,7 +38,10 @@ impl Handler<api::SignInWithPasskey> for Admin {
         self.cluster.look(|state| state.require(|rules| rules.has_sessions))?;
         let login = ApiLogin {
             asker: Asker::Client(client),
-            id: RequestId(self.draw()?),
+            id: RequestId(match sign_in.key.as_str() {
+                "" => self.draw()?,
+                key => self.keys.short_digest("passkey page", &[&client.0, key.as_bytes()])?,
+            }),
             username: SmolStr::default(),
             remote: self.context.from.clone(),
             browser: self.context.browser,
@@ -49,11 +51,9 @@ impl Handler<api::SignInWithPasskey> for Admin {
         let only = |result| PasskeySignedIn { result, username: None, session: None };
         Ok(match self.logins.begin_with_passkey(&login, &sign_in.user_handle, signed).await? {
             PasskeyStart::Decided(status @ LoginStatus::Accepted { attempt, .. }) => {
-                let user = self.cluster.look(|state| state.attempts().get(attempt)?.user);
-                let user = user.ok_or(AdminError::UnexpectedResult)?;
-                let (secret, expires) = self.open_session(user, attempt, client).await?;
-                let (secret, expires) = (Some(secret), Some(rfc3339(expires)));
-                let session = Some(SignedIn { login: view(&status, false), secret, expires });
+                let secret = self.secret_of_sign_in(&login.id.0, attempt)?;
+                let session =
+                    Some(self.open_session(view(&status, false), attempt, client, secret).await?);
                 PasskeySignedIn { session, ..only(PasskeyResult::Accepted) }
             }
             PasskeyStart::NeedsPassword(name) => {

@@ -1,6 +1,7 @@
 //! Logins that programs ask for.
 
 pub(crate) mod confirmation;
+pub(crate) mod page;
 mod redemption;
 pub(crate) mod refusal_advice;
 pub(crate) mod test_login;
@@ -310,6 +311,7 @@ pub(super) fn view(standing: &LoginStatus, may_see_reasons: bool) -> LoginView {
         remember_browser_seconds: None,
         reason: may_see_reasons.then_some(reason),
         advice: None,
+        progress: None,
         attempt: Some(attempt),
     };
     match standing {
@@ -339,6 +341,7 @@ pub(super) fn view(standing: &LoginStatus, may_see_reasons: bool) -> LoginView {
             remember_browser_seconds: None,
             reason: None,
             advice: None,
+            progress: None,
             attempt: None,
             status: LoginState::Open,
         },

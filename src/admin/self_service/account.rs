@@ -33,10 +33,11 @@ use watchword_core::{Command, Refusal};
 use zeroize::Zeroizing;
 
 use crate::history::attempt::AttemptReader;
+use crate::login::page::{PageInput, page_view};
 use crate::login::{timeout, view};
 use crate::user::device::parse_id;
 use crate::user::{check_method, parse_language, parse_method};
-use crate::{Admin, AdminError, Handler};
+use crate::{Admin, AdminError, Handler, Repetition};
 use watchword_auth::{ApiLogin, LoginInput, LoginStatus, PagePorts, PasskeySite};
 
 /// Recovery codes on a sheet that somebody makes without saying how many.
@@ -165,7 +166,7 @@ impl Handler<api::EditAccount> for Admin {
 impl Handler<api::StepUp> for Admin {
     async fn handle(&self, op: api::StepUp) -> Result<LoginView, AdminError> {
         let shown = op.body;
-        let (SessionHolder { session, client, .. }, username) = {
+        let (SessionHolder { user, session, client }, username) = {
             let (caller, state) = self.signed_in().await?;
             (caller, state.own_name(caller.user))
         };
@@ -175,6 +176,22 @@ impl Handler<api::StepUp> for Admin {
         let typed =
             LoginInput { passcode: shown.passcode.map(Zeroizing::new), ..LoginInput::default() };
         let (name, timeout) = (shown.login.as_deref(), timeout(shown.wait_seconds));
+        if let Some(mut step) = shown.page {
+            let is_first = name.is_none() && step.way.is_none() && step.ask.is_none();
+            let begins = is_first && typed.passcode.is_none() && !step.key.is_empty();
+            if !step.key.is_empty() {
+                // Another session must not get the decision on this one's form.
+                step.key = format!("{session}{}", step.key);
+            }
+            let (question, passkey) = (shown.login, shown.passkey);
+            let input = PageInput { step, question, typed, passkey, begins, timeout };
+            let ticket = self.logins.ticket_of_session(user, id);
+            let (_, page) = self.page_step(&login, Some(ticket), input).await?;
+            if let LoginStatus::Accepted { attempt, .. } = page.status {
+                self.propose_alone(StepUp { session, attempt }.into()).await?;
+            }
+            return Ok(page_view(&page, view(&page.status, false), None));
+        }
         let standing = self.go_on(&login, name, (typed, shown.passkey), timeout).await?;
         let unknown = || AdminError::NotFound {
             what: "confirmation",
@@ -185,6 +202,11 @@ impl Handler<api::StepUp> for Admin {
             self.propose_alone(StepUp { session, attempt }.into()).await?;
         }
         Ok(view(&standing, false))
+    }
+
+    /// The log knows the copies of a page's step without a receipt.
+    fn repetition(op: &api::StepUp) -> Repetition {
+        Repetition::unless(op.body.page.is_some())
     }
 
     /// While the user answers out of band, a page asks again and again, perhaps under one key.

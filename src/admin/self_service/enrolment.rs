@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use data_encoding::{BASE32_NOPAD, BASE64URL_NOPAD};
 use watchword_api::{
     self as api, Country, DeviceKind, DeviceSpec, EnrolmentSpec, EnrolmentStep, EnrolmentView,
-    PasskeyOptions, PhoneSpec, parse_phone,
+    LoginCause, PasskeyOptions, PhoneSpec, parse_phone,
 };
 use watchword_auth::{self as auth, ApiLogin, LoginInput, LoginStatus, PasskeySite, new_passkey};
 use watchword_base::clock;
@@ -22,6 +22,7 @@ use watchword_core::user::self_service::Offer;
 use watchword_core::{Command, Refusal};
 use zeroize::Zeroizing;
 
+use crate::login::page::cause;
 use crate::login::{reply, timeout, view};
 use crate::self_service::account::SessionHolder;
 use crate::user::device::parse_id;
@@ -97,23 +98,46 @@ impl Handler<api::AnswerEnrolment> for Admin {
         }
         let trial = self.trial(id, user, &enrolment)?;
         let login = ApiLogin { id: RequestId(self.draw()?), ..trial.clone() };
-        let name = answer.login.clone().unwrap_or_else(|| trial.id.to_string());
+        let name = answer.login.clone().unwrap_or_else(|| self.latest_trial(&trial, user));
         let is_known = self.logins.login_status(trial.asker, &name, timeout(0)).await?;
+        let is_phone = enrolment.method.as_ref().is_some_and(|(_, it)| it.phone().is_some());
         let passcode = answer.answer.map(Zeroizing::new);
         let standing = match reply(passcode.clone(), answer.passkey) {
-            None => return self.enrolment_of(id, 0, true).await,
+            None => {
+                let is_open = matches!(is_known, Some(LoginStatus::Open(_)));
+                if is_phone && is_open && answer.login.is_some() {
+                    self.logins.cancel(trial.asker, &self.latest_trial(&trial, user)).await?;
+                }
+                return self.enrolment_of(id, 0, true).await;
+            }
             Some(answer) if is_known.is_some() => {
                 self.logins.answer_api_login(&login, &name, answer).await?
             }
+            // The SMS has expired, so nothing can be compared.
+            Some(_) if is_phone => None,
             Some(_) => Some(
                 self.logins
                     .begin_api_login(&login, LoginInput { passcode, ..LoginInput::default() })
                     .await?,
             ),
         };
-        let failed = matches!(standing, Some(LoginStatus::Refused { .. }));
+        let cause = match standing {
+            Some(LoginStatus::Refused { reason, .. }) => Some(cause(reason, None, false)),
+            Some(LoginStatus::Accepted { .. } | LoginStatus::Open(_)) => None,
+            None => Some(LoginCause::Expired),
+        };
+        if cause.is_some() && self.cluster.look(|state| state.enrolments().get(id).is_none()) {
+            return Err(AdminError::Conflict("too many tries have failed; begin again".to_owned()));
+        }
         let known = self.enrolment_of(id, 0, false).await?;
-        Ok(EnrolmentView { failed: failed || known.failed, ..known })
+        Ok(match known.next {
+            EnrolmentStep::Done => known,
+            _ => EnrolmentView {
+                failed: cause.is_some() || known.failed,
+                cause: cause.or(known.cause),
+                ..known
+            },
+        })
     }
 }
 
@@ -260,6 +284,16 @@ impl Admin {
         })
     }
 
+    /// The name of the question that is open, or else of the next `trial`. A mistyped code is a failure,
+    /// but leaves its question open: the SMS stays good.
+    fn latest_trial(&self, trial: &ApiLogin, user: UserId) -> String {
+        let open = self.cluster.look(|state| {
+            let mut asking = state.open_challenges().asking(user);
+            asking.find(|open| open.unanswered.asker == trial.asker).map(|it| it.unanswered.request)
+        });
+        open.unwrap_or(trial.id).to_string()
+    }
+
     /// The state of an enrolment. After a failure, the user decides whether to try again (`again`): a text
     /// costs something.
     async fn enrolment_of(
@@ -291,7 +325,7 @@ impl Admin {
         }
         let trial = self.trial(id, user, &enrolment)?;
         let left = until.saturating_duration_since(tokio::time::Instant::now());
-        let name = trial.id.to_string();
+        let name = self.latest_trial(&trial, user);
         let standing = match self.awaited(trial.asker, &name, left).await? {
             Some(standing) => standing,
             None if again || enrolment.failures == 0 => {
@@ -344,15 +378,20 @@ impl Admin {
         user: UserId,
         enrolment: &Enrolment,
     ) -> Result<EnrolmentView, AdminError> {
-        let failures = enrolment.failures.saturating_sub(1);
-        let last = self.trial(id, user, &Enrolment { failures, ..enrolment.clone() })?;
-        let verdict =
-            self.cluster.look(|state| Some(state.attempts().of_request(last.id)?.1.verdict));
-        let reason = match verdict {
-            Some(Verdict::Refused(reason)) if reason.is_unreached() => Some(reason.to_string()),
-            _ => None,
-        };
-        Ok(EnrolmentView { reason, ..seen(id, enrolment, EnrolmentStep::Try) })
+        let mut refusal = None;
+        // Mistyped codes have their numbers, too, but no request of this kind.
+        for failures in 0..enrolment.failures {
+            let trial = self.trial(id, user, &Enrolment { failures, ..enrolment.clone() })?;
+            let verdict = |state: &State| Some(state.attempts().of_request(trial.id)?.1.verdict);
+            if let Some(Verdict::Refused(reason)) = self.cluster.look(verdict) {
+                refusal = Some(reason);
+            }
+        }
+        Ok(EnrolmentView {
+            reason: refusal.filter(|reason| reason.is_unreached()).map(|it| it.to_string()),
+            cause: refusal.map(|reason| cause(reason, None, false)),
+            ..seen(id, enrolment, EnrolmentStep::Try)
+        })
     }
 }
 

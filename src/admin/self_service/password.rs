@@ -67,8 +67,12 @@ impl Admin {
             Some(None) => LoginView { advice: Some(LoginAdvice::Expired), ..shown },
         };
         let Some(name) = &shown.id else { return Ok(shown) };
+        // A sign-in whose text could not be sent has no question, but it goes on.
+        let ticket = shown.progress.as_ref().and_then(|progress| progress.ticket.as_ref());
         let sealed = match &old.typed {
-            Some(typed) => self.logins.seal_expired_password(&old.login, name, typed)?,
+            Some(typed) => {
+                self.logins.seal_expired_password(&old.login, ticket.unwrap_or(name), typed)?
+            }
             None => old.sealed,
         };
         let id = sealed.map(|sealed| format!("{name}{BEFORE_PASSWORD}{sealed}"));

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::PageProgress;
 use crate::Wait;
 use crate::openapi::schema;
 use crate::operation::operations;
@@ -126,6 +127,9 @@ pub struct LoginView {
     /// What to tell a refused user. Only an AD FS adapter gets it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub advice: Option<LoginAdvice>,
+    /// How far the sign-in has got. Only a step of a page gets it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub progress: Option<PageProgress>,
     /// Number of the attempt in the record.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub attempt: Option<u64>,

@@ -57,6 +57,9 @@ pub struct PasskeySignIn {
     pub user_handle: String,
     /// The signature.
     pub passkey: EarlySignature,
+    /// A secret that all copies of a page's form have. They get the same session.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub key: String,
 }
 
 /// A signature that answers the question of a sign-in page.

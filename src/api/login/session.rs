@@ -91,6 +91,9 @@ pub struct SignIn {
     /// Signs in to the portal, where people look after their own methods. Its policy applies, and
     /// the session shows nothing else.
     pub portal: bool,
+    /// What the nodes' own pages add.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub page: Option<crate::PageStep>,
 }
 
 /// The result of a sign-in.

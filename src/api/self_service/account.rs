@@ -277,6 +277,9 @@ pub struct Reassurance {
     pub login: Option<String>,
     /// How long to wait for an open confirmation, in seconds.
     pub wait_seconds: u64,
+    /// What the nodes' own pages add.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub page: Option<crate::PageStep>,
 }
 
 /// Lets the person in once without second factor.

@@ -101,6 +101,9 @@ pub struct EnrolmentView {
     pub login: Option<LoginView>,
     /// Whether the last answer was wrong, or nobody has answered.
     pub failed: bool,
+    /// Why the last try has failed, as for a sign-in at a page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cause: Option<crate::LoginCause>,
     /// Why the user could not be asked, such as `the phone was busy`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
@@ -142,7 +145,8 @@ state_words! {
 #[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct EnrolmentAnswer {
-    /// The login that asks for it, as the enrolment names it.
+    /// The login that asks for it, as the enrolment names it. Without an answer, a new SMS replaces that
+    /// of this login.
     pub login: Option<String>,
     /// The passcode.
     pub answer: Option<String>,

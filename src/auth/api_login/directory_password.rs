@@ -14,7 +14,7 @@ use watchword_directory::{Answer, EntryRef, NewPasswordError, PasswordReplacemen
 use watchword_keys::Owner;
 use zeroize::Zeroizing;
 
-use crate::api_login::ApiLogin;
+use crate::api_login::{ApiLogin, Ticket};
 use crate::challenge::Expected;
 use crate::examine::linked_user::Asking;
 use crate::factor::new_password::check_form;
@@ -41,8 +41,10 @@ impl Logins {
         handle: &str,
         password: &str,
     ) -> Result<Option<String>, Error> {
-        let Some((user, FirstProof::Expired { directory, .. })) =
-            self.first_of(login.asker, handle)
+        let Some((user, FirstProof::Expired { directory, .. })) = self
+            .open_ticket(login.asker, handle)
+            .map(Ticket::first)
+            .or_else(|| self.first_of(login.asker, handle))
         else {
             return Ok(None);
         };

@@ -9,6 +9,7 @@
 
 mod directory_password;
 mod own_password;
+mod page;
 mod passkey_first;
 mod password_renewal;
 mod request;
@@ -26,6 +27,7 @@ use watchword_core::state::State;
 use watchword_core::{Applied, Command};
 use zeroize::Zeroizing;
 
+pub use crate::api_login::page::{PageAction, PageRequest, PageStatus, Ticket, Way};
 pub use crate::api_login::passkey_first::{FirstQuestion, PasskeyStart};
 pub use crate::api_login::password_renewal::PasswordPrompt;
 use crate::api_login::request::credential;
@@ -33,7 +35,7 @@ use crate::api_login::status::status_of;
 pub use crate::api_login::status::{LoginStatus, OpenLogin, UserAction};
 use crate::authenticate::conclusion_of;
 use crate::login_handle::LoginHandle;
-use crate::{BrowserProofs, Credential, Error, Logins, PasskeyAnswer};
+use crate::{BrowserProofs, Credential, Error, Logins, PasskeyAnswer, Request};
 
 /// A login that a program asks for, or an event.
 #[derive(Clone)]
@@ -91,6 +93,16 @@ impl Logins {
         login: &ApiLogin,
         typed: LoginInput,
     ) -> Result<LoginStatus, Error> {
+        self.begin_adapted(login, typed, |_| {}).await
+    }
+
+    /// The same, with a change of the request.
+    async fn begin_adapted(
+        &self,
+        login: &ApiLogin,
+        typed: LoginInput,
+        adapt: impl FnOnce(&mut Request),
+    ) -> Result<LoginStatus, Error> {
         let rate = |state: &State| {
             let client = login.asker.client()?;
             Some((client, state.client(client)?.pace.rate_per_second?))
@@ -104,6 +116,7 @@ impl Logins {
         };
         request.policy.require_user_match |= require_user_match;
         request.proofs = proofs;
+        adapt(&mut request);
         let outcome = self.authenticate_once(request).await;
         self.status_after(login, outcome).await
     }
@@ -118,6 +131,17 @@ impl Logins {
         login: &ApiLogin,
         name: &str,
         answer: UserAnswer,
+    ) -> Result<Option<LoginStatus>, Error> {
+        self.answer_adapted(login, name, answer, |_| {}).await
+    }
+
+    /// The same, with a change of the request.
+    async fn answer_adapted(
+        &self,
+        login: &ApiLogin,
+        name: &str,
+        answer: UserAnswer,
+        adapt: impl FnOnce(&mut Request),
     ) -> Result<Option<LoginStatus>, Error> {
         let is_empty = matches!(&answer, UserAnswer::Typed(text) if text.trim().is_empty());
         let name = match LoginHandle::parse(name) {
@@ -146,9 +170,10 @@ impl Logins {
             UserAnswer::Typed(text) => Credential::Typed(Zeroizing::new(text.as_bytes().to_vec())),
             UserAnswer::Passkey(signature) => Credential::Passkey(signature),
         };
-        let Some(request) = self.api_request(&login, credential, Some(&token)) else {
+        let Some(mut request) = self.api_request(&login, credential, Some(&token)) else {
             return Ok(None);
         };
+        adapt(&mut request);
         let outcome = self.authenticate_once(request).await;
         self.status_after(&login, outcome).await.map(Some)
     }

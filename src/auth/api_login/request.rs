@@ -45,10 +45,11 @@ impl Logins {
         request.is_remote_signed = true;
         request.is_signed = true;
         request.is_polling = true;
-        // The adapter keeps people on their page after a typing mistake.
-        request.allows_retry = self.cluster.look(|state| {
-            state.client(client_of(login.asker)).is_some_and(|client| client.adfs().is_some())
-        });
+        // The adapter keeps people on their page after a typing mistake, and so does a trial.
+        request.allows_retry = matches!(login.asker, Asker::Trial(_))
+            || self.cluster.look(|state| {
+                state.client(client_of(login.asker)).is_some_and(|client| client.adfs().is_some())
+            });
         Some(request)
     }
 

@@ -186,10 +186,8 @@ impl Logins {
     ) -> Result<LoginStatus, Error> {
         // The program shows a number in any case. So the login goes on at once, and the approval
         // alone decides it.
-        let next = || {
-            let id = self.keys.short_digest("shown", &[&login.id.0]).map_err(Error::Challenge)?;
-            Ok::<_, Error>(ApiLogin { id: RequestId(id), ..login.clone() })
-        };
+        let next =
+            || Ok::<_, Error>(ApiLogin { id: self.id_after_number(login.id)?, ..login.clone() });
         let token = match &outcome {
             Ok(Outcome::Challenge { token, .. }) if self.is_number(login.asker, token) => token,
             // A copy of the request comes when the login has gone on.
@@ -206,6 +204,11 @@ impl Logins {
         };
         let outcome = self.authenticate_once(request).await;
         self.status_of_outcome(&next, outcome).await
+    }
+
+    /// The id under which a request goes on that has shown a number.
+    pub(super) fn id_after_number(&self, request: RequestId) -> Result<RequestId, Error> {
+        self.keys.short_digest("shown", &[&request.0]).map(RequestId).map_err(Error::Challenge)
     }
 
     async fn status_of_outcome(
@@ -244,7 +247,7 @@ impl Logins {
     }
 
     /// A login whose user must type something. `username` is the name that the program has sent.
-    fn challenge_status(
+    pub(super) fn challenge_status(
         &self,
         asker: Asker,
         username: &str,

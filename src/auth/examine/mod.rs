@@ -174,6 +174,13 @@ impl Logins {
         if let Some(token) = &request.challenge {
             return self.examine_answer(&context, token).await;
         }
+        if let Some((user, first)) = request.first_shown {
+            if user != context.id || !context.first_factor_holds(first) {
+                return Ok(failed(Some(context.id), Reason::ChallengeExpired));
+            }
+            let typed = request.credential.typed();
+            return self.examine_second_factor(&context, first, None, typed).await;
+        }
         match &request.policy.first_factor {
             FirstFactor::None => {
                 request.trace_step(format_args!("first factor: the client has checked it"));

@@ -216,6 +216,9 @@ impl Logins {
         answered: Option<(ChallengeRef, PromptKind)>,
         choice: Option<MethodChoice>,
     ) -> Result<Examination, Error> {
+        if context.request.wants_ticket && answered.is_none() {
+            return self.stop_for_ticket(context, first);
+        }
         let user = context.id;
         let (before, prompted) = answered.unzip();
         let out_of_band = |channels, continues| {

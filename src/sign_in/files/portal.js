@@ -148,3 +148,5 @@ setInterval(() => {
 }, 1000);
 
 tellTimes();
+// A code that was not right stays in its field. Typing replaces it, and a click lets people correct it.
+document.querySelector('#answer[aria-invalid=true]')?.select();

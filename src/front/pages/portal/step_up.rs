@@ -3,13 +3,14 @@
 //! Only a button makes a phone ring. A link, a reload or a page that was left open never does: each
 //! question that nobody answers counts towards the lock-out.
 
+use std::future::ready;
+
 use axum::Form;
 use axum::extract::Query;
 use serde::Deserialize;
-use watchword_api::{LoginState, LoginStep, LoginView, Reassurance, StepUp};
+use watchword_api::{LoginState, LoginView, Reassurance, StepUp};
 use watchword_sign_in::{
-    MessagePage, PageError, PageResult, PromptAnswer, PromptQuery, SecondFactorPrompt, english,
-    render,
+    MessagePage, PageError, PageResult, PromptAnswer, PromptQuery, english, render,
 };
 
 use crate::portal::signed_in_user::PortalUser;
@@ -39,41 +40,46 @@ pub(crate) async fn ask(person: PortalUser, Query(return_to): Query<ReturnTo>) -
     if account.may_change {
         return Ok(visitor.redirect(return_to.page()));
     }
-    let title = english("Confirm that it is you");
+    let title = english("Verify your identity");
     if account.methods.is_empty() {
         let text = english(
-            "Sign out, and sign in again. If you see this page again, ask your help desk for a code.",
+            "Sign out and sign in again. If this page comes back, ask your help desk for a code.",
         );
         return render(&MessagePage::new(page, title, text).last());
     }
     let text = english(
-        "Before a change we ask once more, in case somebody else has found this page open.",
+        "To protect your account, we need to verify your identity before you make changes.",
     );
-    render(&MessagePage::new(page, title, text).with_button(english("Ask me now")))
+    render(&MessagePage::new(page, title, text).with_button(english("Verify now")))
 }
 
 pub(crate) async fn begin(person: PortalUser, Query(return_to): Query<ReturnTo>) -> PageResult {
-    let login = person.visitor.call(StepUp { body: Reassurance::default() }).await?;
-    go_on(person, &return_to, Some(login), &PromptAnswer::default())
+    // Another tab was quicker.
+    if person.account.may_change {
+        return Ok(person.visitor.redirect(return_to.page()));
+    }
+    let page = Some(person.visitor.first_step(person.visitor.form_id())?);
+    let login = send(&person, Reassurance { page, ..Reassurance::default() }).await?;
+    go_on(person, &return_to, Some(login), &PromptAnswer::default()).await
 }
 
 pub(crate) async fn next(
     person: PortalUser,
     Query(return_to): Query<ReturnTo>,
-    Query(step): Query<PromptQuery>,
+    Query(query): Query<PromptQuery>,
 ) -> PageResult {
-    let look = Reassurance { wait_seconds: step.wait_seconds(), ..Reassurance::default() };
+    let (page, wait_seconds) = (Some(person.visitor.look_step()), query.wait_seconds());
+    let look = Reassurance { page, wait_seconds, ..Reassurance::default() };
     let at = &return_to.question();
     match continued(&person, look).await? {
-        login if step.wait => {
-            let asks = login.and_then(|login| login.asks).map(LoginStep::as_str);
-            Ok(step.after_waiting(&person.visitor, asks, at))
-        }
-        Some(login) if login.status == LoginState::Open => {
-            let login = &person.visitor.with_prompt(login);
-            SecondFactorPrompt { login, way: &step.way, at, trial: None }.show(person.page)
-        }
-        ended => go_on(person, &return_to, ended, &PromptAnswer::default()),
+        Some(login) if login.status != LoginState::Accepted => match query.wait {
+            true => {
+                let shown = PromptQuery::shown_of(&login);
+                Ok(query.after_waiting(&person.visitor, shown.as_deref(), at))
+            }
+            false => person.visitor.show_question(person.page, login, at, &query),
+        },
+        ended => go_on(person, &return_to, ended, &PromptAnswer::default()).await,
     }
 }
 
@@ -82,40 +88,51 @@ pub(crate) async fn answer(
     Query(return_to): Query<ReturnTo>,
     Form(answer): Form<PromptAnswer>,
 ) -> PageResult {
+    let page @ Some(_) = person.visitor.answer_step(&answer)? else {
+        return Ok(person.visitor.redirect(&return_to.question()));
+    };
     let (passcode, passkey) = (answer.typed(), answer.passkey());
-    let login = continued(&person, Reassurance { passcode, passkey, ..Default::default() }).await?;
-    go_on(person, &return_to, login, &answer)
+    let step = Reassurance { passcode, passkey, page, ..Reassurance::default() };
+    let login = continued(&person, step).await?;
+    go_on(person, &return_to, login, &answer).await
 }
 
-/// Goes on with the open question. `None`: there is none any more.
+/// Goes on with the latest question. `None`: there is none any more.
 async fn continued(person: &PortalUser, step: Reassurance) -> Result<Option<LoginView>, PageError> {
-    let Some(login) = person.visitor.login.clone() else { return Ok(None) };
-    let step = Reassurance { login: Some(login), ..step };
-    PageError::optional(person.visitor.call(StepUp { body: step }).await)
+    if !person.visitor.has_pending_login() {
+        return Ok(None);
+    }
+    let step = Reassurance { login: person.visitor.login.clone(), ..step };
+    PageError::optional(send(person, step).await)
 }
 
-fn go_on(
+async fn send(person: &PortalUser, body: Reassurance) -> Result<LoginView, PageError> {
+    match person.visitor.call(StepUp { body: body.clone() }).await {
+        Err(error) if error.is_of_earlier_release() => {
+            person.visitor.call(StepUp { body: Reassurance { page: None, ..body } }).await
+        }
+        answer => answer,
+    }
+}
+
+async fn go_on(
     person: PortalUser,
     return_to: &ReturnTo,
     login: Option<LoginView>,
     answer: &PromptAnswer,
 ) -> PageResult {
     let PortalUser { visitor, page, .. } = person;
-    let ended = match login {
-        Some(login) if login.status == LoginState::Open => {
-            return Ok(visitor.set_pending_login(visitor.redirect(&return_to.question()), &login));
+    // If nothing was confirmed, that page asks again.
+    let wanted = visitor.clear_pending_login(visitor.redirect(return_to.page()));
+    match login {
+        Some(login) if login.status == LoginState::Accepted => {
+            Ok(visitor.keep_last_way(wanted, &login))
         }
-        Some(login) if login.status == LoginState::Refused => {
-            let text = answer.refusal();
-            render(
-                &MessagePage::new(page, english("That did not work"), text)
-                    .leading_to(return_to.page()),
-            )?
+        Some(login) => {
+            visitor.after_answer(ready(page), login, &return_to.question(), answer).await
         }
-        // If nothing was confirmed, that page asks again.
-        _ => visitor.redirect(return_to.page()),
-    };
-    Ok(visitor.clear_pending_login(ended))
+        None => Ok(wanted),
+    }
 }
 
 #[cfg(test)]

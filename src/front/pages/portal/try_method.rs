@@ -5,11 +5,11 @@ use axum::Form;
 use axum::extract::{Path, Query};
 use serde::Deserialize;
 use watchword_api::{
-    AnswerEnrolment, EnrolmentAnswer, EnrolmentStep, EnrolmentView, LoginStep, Offer, ShowAccount,
-    ShowEnrolment, Wait,
+    AnswerEnrolment, EnrolmentAnswer, EnrolmentStep, EnrolmentView, LoginCause, LoginView, Offer,
+    PageProgress, ShowAccount, ShowEnrolment, Wait,
 };
 use watchword_sign_in::{
-    Page, PageResult, PromptAnswer, PromptQuery, SecondFactorPrompt, english, render,
+    Page, PageResult, PromptAnswer, PromptQuery, SecondFactorPrompt, Setback, english, render,
 };
 
 use crate::portal::add_method;
@@ -32,6 +32,8 @@ struct ConnectPage {
 #[template(path = "portal/type.html")]
 struct PasscodePage {
     page: Page,
+    /// The code that was not right.
+    typed: String,
     enrolment: EnrolmentView,
     picture: Option<Qr>,
 }
@@ -52,6 +54,20 @@ struct RetryPage {
     enrolment: EnrolmentView,
 }
 
+impl RetryPage {
+    /// The one cause, in English.
+    fn why(&self) -> &str {
+        let cause = self.enrolment.cause.map(|cause| match cause {
+            // The page of a code stays after a wrong one.
+            LoginCause::Wrong => Setback { cause, way: "passkey" },
+            LoginCause::Unanswered => Setback { cause: LoginCause::Expired, way: "" },
+            cause => Setback { cause, way: "" },
+        });
+        let named = self.enrolment.reason.as_deref().or(cause.map(Setback::text));
+        named.unwrap_or(english("The test did not succeed."))
+    }
+}
+
 pub(crate) async fn next(
     Path(id): Path<HexId>,
     person: PortalUser,
@@ -60,10 +76,10 @@ pub(crate) async fn next(
     let query = Wait { wait: step.wait_seconds() };
     let enrolment = person.visitor.call(ShowEnrolment { id: id.into(), query }).await?;
     if !step.wait {
-        return next_page(person, enrolment).await;
+        return next_page(person, enrolment, &PromptAnswer::default()).await;
     }
-    let asks = enrolment.login.as_ref().and_then(|login| login.asks);
-    let asks = asks.map_or(enrolment.next.as_str(), LoginStep::as_str);
+    let shown = enrolment.login.as_ref().and_then(PromptQuery::shown_of);
+    let asks = shown.as_deref().unwrap_or(enrolment.next.as_str());
     Ok(step.after_waiting(&person.visitor, Some(asks), &address(&enrolment)))
 }
 
@@ -86,15 +102,25 @@ pub(crate) async fn answer(
     Form(tried): Form<TrialForm>,
 ) -> PageResult {
     let TrialForm { answer, login, code, url, key, uri } = tried;
-    let answer = EnrolmentAnswer { login, answer: answer.typed(), passkey: answer.passkey() };
-    let enrolment = person.visitor.call(AnswerEnrolment { id: id.into(), body: answer }).await?;
+    let body = match (answer.chosen_way(), answer.typed(), answer.passkey()) {
+        // A login without an answer asks for a new text.
+        (Some(_), ..) => EnrolmentAnswer { login, ..EnrolmentAnswer::default() },
+        (None, None, None) => EnrolmentAnswer::default(),
+        (None, answer, passkey) => EnrolmentAnswer { login, answer, passkey },
+    };
+    let enrolment = person.visitor.call(AnswerEnrolment { id: id.into(), body }).await?;
     let page = match enrolment.next {
         EnrolmentStep::Connect => {
             person.page.with_error(english("Your phone is not connected yet."))
         }
         EnrolmentStep::Type | EnrolmentStep::Try | EnrolmentStep::Done => person.page,
     };
-    go_on(PortalUser { page, ..person }, EnrolmentView { code, url, key, uri, ..enrolment }).await
+    let (person, enrolment) =
+        (PortalUser { page, ..person }, EnrolmentView { code, url, key, uri, ..enrolment });
+    match enrolment.cause {
+        Some(_) => next_page(person, enrolment, &answer).await,
+        None => go_on(person, enrolment).await,
+    }
 }
 
 /// Answers a form. After a text, a call or a push, the page has an address of its own, so that a
@@ -102,14 +128,15 @@ pub(crate) async fn answer(
 pub(crate) async fn go_on(person: PortalUser, enrolment: EnrolmentView) -> PageResult {
     match &enrolment.login {
         Some(login) if login.passkey.is_none() => Ok(person.visitor.redirect(&address(&enrolment))),
-        _ => next_page(person, enrolment).await,
+        _ => next_page(person, enrolment, &PromptAnswer::default()).await,
     }
 }
 
-/// Shows what comes next.
+/// Shows what comes next, after this `answer`.
 async fn next_page(
     PortalUser { visitor, page, .. }: PortalUser,
     enrolment: EnrolmentView,
+    answer: &PromptAnswer,
 ) -> PageResult {
     match (enrolment.next, &enrolment.login) {
         (EnrolmentStep::Done, _) => {
@@ -126,22 +153,28 @@ async fn next_page(
         }),
         (EnrolmentStep::Type, _) => {
             let wrong = english(
-                "That was not right. Try the next code. If that fails too, the clock may be wrong: let a phone set its time automatically, and take a token to your help desk.",
+                "That code is not right. Try the next one. If that fails too, check that your phone sets its time automatically, or take your token to your help desk.",
             );
-            let page = if enrolment.failed { page.with_error(wrong) } else { page };
+            let page = match enrolment.cause {
+                Some(cause @ LoginCause::Used) => {
+                    page.with_error(Setback { cause, way: "" }.text())
+                }
+                _ if enrolment.failed => page.with_error(wrong),
+                _ => page,
+            };
             render(&PasscodePage {
                 page,
+                typed: answer.typed().unwrap_or_default(),
                 picture: enrolment.uri.as_deref().and_then(Qr::of),
                 enrolment,
             })
         }
-        (EnrolmentStep::Try, Some(login)) => SecondFactorPrompt {
-            login,
-            way: "",
-            at: &address(&enrolment),
-            trial: Some(&add_method::instead_of(&enrolment)),
+        (EnrolmentStep::Try, Some(login)) => {
+            let progress = Some(PageProgress { cause: enrolment.cause, ..PageProgress::default() });
+            let login = &LoginView { progress, ..login.clone() };
+            let (at, instead) = (&address(&enrolment), add_method::instead_of(&enrolment));
+            SecondFactorPrompt { login, answer, at, trial: Some(&instead) }.show(page)
         }
-        .show(page),
         (EnrolmentStep::Try, None) => render(&RetryPage { page, enrolment }),
     }
 }

@@ -1,0 +1,57 @@
+//! A sign-in at a page, and its session.
+
+use watchword_api::{self as api, SignedIn};
+use watchword_auth::{ApiLogin, LoginStatus};
+use watchword_core::id::{AccessId, ClientId};
+
+use super::secret_text;
+use crate::login::page::{PageInput, page_view};
+use crate::self_service::password::OldPassword;
+use crate::{Admin, AdminError};
+
+impl Admin {
+    /// Takes a step of a sign-in at the pages of `client`.
+    pub(super) async fn sign_in_at_page(
+        &self,
+        login: &ApiLogin,
+        client: ClientId,
+        input: PageInput,
+        old_password: OldPassword,
+    ) -> Result<SignedIn, AdminError> {
+        let shown = input.step.ticket.as_deref();
+        let ticket = shown.and_then(|text| self.logins.open_ticket(login.asker, text));
+        let (request, page) = self.page_step(login, ticket, input).await?;
+        let shown = self.sign_in_view(client, &page.status);
+        let LoginStatus::Accepted { attempt, .. } = page.status else {
+            let sealed = page.ticket.map(|ticket| self.logins.seal_ticket(login.asker, &ticket));
+            let login =
+                self.ask_for_password(page_view(&page, shown, sealed.transpose()?), old_password)?;
+            return Ok(SignedIn { login, secret: None, expires: None });
+        };
+        let sign_in = page.ticket.map_or(request.0, |ticket| ticket.id().0);
+        let secret = self.secret_of_sign_in(&sign_in, attempt)?;
+        let ending = async {
+            match &page.ticket {
+                Some(ticket) => self.logins.end_ticket(ticket).await,
+                None => Ok(()),
+            }
+        };
+        let opening = self.open_session(page_view(&page, shown, None), attempt, client, secret);
+        let (ended, signed_in) = tokio::join!(ending, opening);
+        ended?;
+        signed_in
+    }
+
+    /// The id and the secret of the session that `attempt` opens. Each copy of a form, and each tab that
+    /// waits, gets the same. So it does not matter which answer the browser keeps.
+    pub(super) fn secret_of_sign_in(
+        &self,
+        sign_in: &[u8; 16],
+        attempt: u64,
+    ) -> Result<(AccessId, String), AdminError> {
+        let parts: [&[u8]; 2] = [sign_in, &attempt.to_be_bytes()];
+        let id = AccessId(self.keys.short_digest("session of a page", &parts)?);
+        let secret = self.keys.digest("secret of a session", &parts)?;
+        Ok((id, secret_text(api::SESSION_MARK, id, &secret)))
+    }
+}

@@ -1,0 +1,127 @@
+//! Steps of the nodes' own pages: see [`watchword_auth::Logins::step_at_page`].
+
+use std::time::Duration;
+
+use watchword_api::{LoginCause, LoginView, PageProgress, PageStep, PasskeySignature};
+use watchword_auth::{
+    ApiLogin, LoginInput, LoginStatus, PageAction, PageRequest, PageStatus, Ticket, Way,
+};
+use watchword_base::clock::rfc3339;
+use watchword_core::id::RequestId;
+use watchword_core::login::attempt::Reason;
+use watchword_core::user::Method;
+
+use super::reply;
+use crate::{Admin, AdminError};
+
+/// What a page has sent.
+pub(crate) struct PageInput {
+    pub(crate) step: PageStep,
+    /// The name of the latest question.
+    pub(crate) question: Option<String>,
+    pub(crate) typed: LoginInput,
+    pub(crate) passkey: Option<PasskeySignature>,
+    /// Whether this is the first step.
+    pub(crate) begins: bool,
+    /// How long to wait for an answer elsewhere.
+    pub(crate) timeout: Duration,
+}
+
+impl Admin {
+    /// Takes the step of a page. The id of `login` counts only if the page has sent no key. Returns the
+    /// id that it has had.
+    pub(crate) async fn page_step(
+        &self,
+        login: &ApiLogin,
+        ticket: Option<Ticket>,
+        input: PageInput,
+    ) -> Result<(RequestId, PageStatus), AdminError> {
+        let login = &ApiLogin { id: self.id_of_step(login, &input)?, ..login.clone() };
+        let PageInput { step, question, typed, passkey, begins, timeout } = input;
+        let (action, question) = match step.ask.as_deref().and_then(Way::parse) {
+            _ if begins => (PageAction::Begin(typed), step.replaces),
+            Some(way) => (PageAction::Ask(way), question),
+            None => {
+                let answer = reply(typed.passcode, passkey);
+                (answer.map_or(PageAction::Look, PageAction::Answer), question)
+            }
+        };
+        if let Some(name) = question.as_deref().filter(|_| !timeout.is_zero()) {
+            self.awaited(login.asker, name, timeout).await?;
+        }
+        let way = step.way.as_deref().and_then(Way::parse);
+        let request = PageRequest { ticket, question, way, last_way: step.last_way, action };
+        Ok((login.id, self.logins.step_at_page(login, request).await?))
+    }
+
+    /// Equal for all copies of a form, at any node. It does not depend on the question, because the
+    /// answer to the first copy may have changed that. Nor does it on a signature: a passkey that is
+    /// asked twice signs twice.
+    fn id_of_step(&self, login: &ApiLogin, input: &PageInput) -> Result<RequestId, AdminError> {
+        let PageInput { step, typed, .. } = input;
+        if step.key.is_empty() {
+            return Ok(login.id);
+        }
+        let [password, passcode] = [&typed.password, &typed.passcode]
+            .map(|text| text.as_deref().map_or("", String::as_str));
+        let (asker, ask) = (format!("{:?}", login.asker), step.ask.as_deref().unwrap_or_default());
+        let parts = [&*asker, &*step.key, &*login.username, password, passcode, ask];
+        Ok(RequestId(self.keys.short_digest("page", &parts.map(str::as_bytes))?))
+    }
+}
+
+/// `shown`, with all that its page needs. `ticket` is the sealed one, if the browser keeps it.
+pub(crate) fn page_view(page: &PageStatus, shown: LoginView, ticket: Option<String>) -> LoginView {
+    let progress = PageProgress {
+        ticket,
+        username: page.username.to_string(),
+        way: page.way.map(|way| way.name().to_owned()),
+        cause: page.setback.map(|reason| cause(reason, page.way, page.has_pin)),
+        may_retry: page.may_retry,
+        locked_until: page.locked_until.map(rfc3339),
+        last_way: page.last_way.clone(),
+    };
+    let shown = LoginView { progress: Some(progress), ..shown };
+    match page.status {
+        LoginStatus::Refused { attempt, .. } => LoginView {
+            id: page.refused.map(|request| request.to_string()),
+            ways: page.ways.iter().map(|way| (*way).to_owned()).collect(),
+            attempt: Some(attempt).filter(|attempt| *attempt != PageStatus::NO_ATTEMPT),
+            ..shown
+        },
+        LoginStatus::Accepted { .. } | LoginStatus::Open(_) => shown,
+    }
+}
+
+/// What somebody who has shown the password may know about a refusal. It does not say which part of a
+/// guess was right.
+pub(crate) fn cause(reason: Reason, way: Option<Way>, has_pin: bool) -> LoginCause {
+    use Reason::*;
+    let is_typed_with_pin =
+        has_pin && matches!(way, Some(Way::Method(Method::Passcode | Method::Text)));
+    match reason {
+        PasscodeWrong | PasscodeOutsideWindow | PasscodeMissing | PinWrong if is_typed_with_pin => {
+            LoginCause::WrongCodeOrPin
+        }
+        // A token's passcode is also taken where a sheet's code is asked for.
+        PinWrong if matches!(way, Some(Way::Method(_))) => LoginCause::WrongPin,
+        PasscodeWrong
+        | PasscodeOutsideWindow
+        | PasscodeMissing
+        | PinWrong
+        | AnswerWrong
+        | CounterFell => LoginCause::Wrong,
+        NumberWrong => LoginCause::WrongNumber,
+        PasscodeUsed => LoginCause::Used,
+        Declined => LoginCause::Denied,
+        FraudReported => LoginCause::Reported,
+        Undelivered | TextLost => LoginCause::Unsent,
+        Unanswered | PhoneWrongKeys => LoginCause::Unanswered,
+        _ if reason.is_unreached() => LoginCause::Unanswered,
+        ChallengeExpired | ChallengeAnswered | ChallengeUnknown | RequestReplayed | Superseded
+        | Abandoned | Cancelled | PinExpired => LoginCause::Expired,
+        PasscodeLocked | PasswordLocked => LoginCause::Locked,
+        TooManyQuestions => LoginCause::Crowded,
+        _ => LoginCause::HelpDesk,
+    }
+}

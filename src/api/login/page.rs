@@ -1,0 +1,83 @@
+//! What the nodes' own pages add to a sign-in, so that a mistake costs one step.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::state_word::state_words;
+
+/// What a page says about its step. With it, the step may be sent again, to any node.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct PageStep {
+    /// A secret that all copies of one form have, and nothing else. Empty if the page only looks.
+    pub key: String,
+    /// The ticket of the sign-in.
+    pub ticket: Option<String>,
+    /// The way of the latest question: one of a login's `ways`.
+    pub way: Option<String>,
+    /// The way in which the person wants to be asked now.
+    pub ask: Option<String>,
+    /// If the step begins a sign-in: the id of an open one that the person has left.
+    pub replaces: Option<String>,
+    /// What the browser has kept of its last sign-in.
+    pub last_way: Option<String>,
+}
+
+/// How far a sign-in at a page has got.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct PageProgress {
+    /// Stands for the password in the next steps. It is as secret.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ticket: Option<String>,
+    /// The person's name. Empty until the password was right.
+    pub username: String,
+    /// The way of the latest question.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub way: Option<String>,
+    /// What has gone wrong: `wrong`, `wrong_code_or_pin`, `wrong_pin`, `wrong_number`, `used`, `denied`,
+    /// `reported`, `unanswered`, `unsent`, `expired`, `locked`, `crowded` or `help_desk`. A question may be
+    /// open all the same. Somebody without the password learns no cause.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cause: Option<LoginCause>,
+    /// Whether the person can be asked again without the password.
+    pub may_retry: bool,
+    /// When a lock ends.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub locked_until: Option<String>,
+    /// What the browser keeps after an accept, so that its next sign-in asks in the same way.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_way: Option<String>,
+}
+
+state_words! {
+    /// Why a second factor has not worked.
+    LoginCause {
+        /// The code, the passkey or an answer was wrong.
+        Wrong = "wrong",
+        /// The code or the PIN behind it was wrong. Nobody learns which.
+        WrongCodeOrPin = "wrong_code_or_pin",
+        /// The PIN was wrong.
+        WrongPin = "wrong_pin",
+        /// The app got another number than the page has shown.
+        WrongNumber = "wrong_number",
+        /// The code was used before.
+        Used = "used",
+        /// The person has denied the request.
+        Denied = "denied",
+        /// The person has reported it as a fraud.
+        Reported = "reported",
+        /// Nobody has answered.
+        Unanswered = "unanswered",
+        /// The SMS or the call could not be sent.
+        Unsent = "unsent",
+        /// The time is up.
+        Expired = "expired",
+        /// There were too many failures.
+        Locked = "locked",
+        /// Too many other requests wait for the person.
+        Crowded = "crowded",
+        /// Only the help desk can help.
+        HelpDesk = "help_desk",
+    }
+}

@@ -1,0 +1,83 @@
+//! What a page says when a second factor has not worked. The texts are in English.
+
+use watchword_api::LoginCause;
+
+use crate::translation::english;
+
+/// The one cause of a failure, and the way in which the person was asked.
+#[derive(Clone, Copy)]
+pub struct Setback<'a> {
+    /// What has gone wrong.
+    pub cause: LoginCause,
+    /// One of a login's ways. Empty if it is not known.
+    pub way: &'a str,
+}
+
+impl Setback<'_> {
+    /// The title of a page that has nothing else to ask.
+    pub(crate) fn title(self) -> &'static str {
+        match self.cause {
+            LoginCause::Denied => english("Request denied"),
+            LoginCause::Unanswered if self.way != "text" => english("No response"),
+            LoginCause::Unanswered | LoginCause::Expired => english("Time is up"),
+            LoginCause::Locked => english("Too many attempts"),
+            _ => english("We could not verify your identity"),
+        }
+    }
+
+    /// What has happened, and what to do if no button says it.
+    pub fn text(self) -> &'static str {
+        use LoginCause::*;
+        match (self.cause, self.way) {
+            (Wrong, "text") => {
+                english("That code is not right. Check the text message and try again.")
+            }
+            (Wrong | Used, "codes") => english(
+                "That recovery code is not right, or has already been used. Check it, or try the next one.",
+            ),
+            (Wrong | Used, "invitation") => english(
+                "That code is not right, or has expired. Check it, or contact your help desk.",
+            ),
+            (Wrong | Used, "passkey") => english("That passkey was not accepted. Try again."),
+            (Wrong, "questions") => english("At least one of your answers is not right."),
+            (Wrong, _) => {
+                english("That code is not right. Try the one that your app or token shows now.")
+            }
+            (WrongCodeOrPin, _) => {
+                english("The code or the PIN is not right. Enter the code, followed by your PIN.")
+            }
+            (WrongPin, _) => english("That PIN is not right."),
+            (WrongNumber, _) => english("The number entered in the app did not match."),
+            (Used, _) => english("That code has already been used. Wait for the next one."),
+            (Denied, _) => english("The request was denied on your phone."),
+            (Reported, _) => english("This sign-in was reported as fraud. Contact your help desk."),
+            (Unanswered | Expired, "text") => english("Our text message has expired."),
+            (Unanswered, "call") => english("We called you, but did not get a confirmation."),
+            (Unanswered, "app" | "") => english("We did not get a response from your phone."),
+            (Unsent, "text") => english("We could not send you a text message."),
+            (Unsent, "call") => english("We could not call your phone."),
+            (Unsent | Unanswered, _) => english("We could not reach your phone."),
+            (Expired, _) => english("The request has timed out."),
+            (Locked, _) => english(
+                "Your account is temporarily locked. Try again later, or contact your help desk.",
+            ),
+            (Crowded, _) => english(
+                "Other requests are still waiting for your response. Try again in a few minutes.",
+            ),
+            (HelpDesk, _) => {
+                english("You cannot sign in this way right now. Contact your help desk.")
+            }
+        }
+    }
+
+    /// The label of the button that asks in the same way again.
+    pub(crate) fn again(self) -> &'static str {
+        match self.way {
+            _ if self.cause == LoginCause::Locked => english("Try again"),
+            "app" => english("Send a new request"),
+            "text" => english("Send a new code"),
+            "call" => english("Call me again"),
+            _ => english("Try again"),
+        }
+    }
+}
