@@ -1,74 +1,29 @@
 //! Passkeys as they come: on other pages, without a PIN of their own, and with counters that fall.
 
-use aws_lc_rs::signature::{Ed25519KeyPair, KeyPair};
-use data_encoding::BASE64URL_NOPAD;
-use sha2::{Digest, Sha256};
 use watchword_admin::{ActorContext, Admin};
 use watchword_api::{
-    self as api, CreatedPasskey, DryRun, EnrolmentAnswer, EnrolmentSpec, EnrolmentStep, LoginState,
-    LoginStep, LoginView, PasskeySignature, SettingsEdit, SignIn,
+    self as api, DryRun, EnrolmentAnswer, EnrolmentSpec, EnrolmentStep, LoginState, LoginStep,
+    LoginView, PasskeySignature, SettingsEdit, SignIn,
 };
 
+use crate::harness::passkey::{PAGE, TOUCHED, VERIFIED, created, sign};
 use crate::harness::{Outcome as _, Scene, flow, minutes, text};
 
 const PASSWORD: &str = "correct horse";
 const PIN: &str = "8302";
-const DOMAIN: &str = "mfa.example.org";
-const PAGE: &str = "https://mfa.example.org";
-const CREDENTIAL: [u8; 4] = [1, 2, 3, 4];
-/// Flags of authenticator data.
-const TOUCHED: u8 = 1;
-const VERIFIED: u8 = TOUCHED | 4;
-const SYNCED: u8 = VERIFIED | 8 | 16;
-const ATTESTED: u8 = 64;
-
-fn key() -> Ed25519KeyPair {
-    Ed25519KeyPair::from_seed_unchecked(&[7; 32]).expect("a key")
-}
-
-fn client_data(kind: &str, challenge: &str, origin: &str) -> String {
-    format!(r#"{{"type":"webauthn.{kind}","challenge":"{challenge}","origin":"{origin}"}}"#)
-}
-
-fn authenticator_data(flags: u8, counter: u32) -> Vec<u8> {
-    [&Sha256::digest(DOMAIN)[..], &[flags], &counter.to_be_bytes()].concat()
-}
-
-/// What a browser sends for a new key whose counter is 5.
-fn created(challenge: &str) -> CreatedPasskey {
-    let mut data = authenticator_data(TOUCHED | ATTESTED, 5);
-    data.extend([0; 16].into_iter().chain([0, 4]).chain(CREDENTIAL));
-    // In CBOR: {1: 1, 3: -8, -1: 6, -2: the key}, and {"authData": the data}.
-    data.extend([0xa4, 1, 1, 3, 0x27, 0x20, 6, 0x21, 0x58, 32]);
-    data.extend_from_slice(key().public_key().as_ref());
-    let length = u8::try_from(data.len()).expect("it is short");
-    let attestation = [&b"\xa1\x68authData\x58"[..], &[length], &data].concat();
-    CreatedPasskey {
-        client_data: BASE64URL_NOPAD.encode(client_data("create", challenge, PAGE).as_bytes()),
-        attestation: BASE64URL_NOPAD.encode(&attestation),
-        transports: vec!["nfc".to_owned(), "usb".to_owned()],
-    }
-}
+/// Flags of a passkey that has a copy elsewhere.
+pub(crate) const SYNCED: u8 = VERIFIED | 8 | 16;
 
 fn signature(login: &LoginView, origin: &str, flags: u8, counter: u32) -> PasskeySignature {
-    let asked = login.passkey.as_ref().expect("a passkey is asked for");
-    let page = client_data("get", &asked.challenge, origin);
-    let data = authenticator_data(flags, counter);
-    let signed = key().sign(&[&data[..], &Sha256::digest(&page)].concat());
-    PasskeySignature {
-        credential: BASE64URL_NOPAD.encode(&CREDENTIAL),
-        client_data: BASE64URL_NOPAD.encode(page.as_bytes()),
-        authenticator_data: BASE64URL_NOPAD.encode(&data),
-        signature: BASE64URL_NOPAD.encode(signed.as_ref()),
-    }
+    sign(&login.passkey.as_ref().expect("a passkey is asked for").challenge, origin, flags, counter)
 }
 
-fn with_password() -> SignIn {
+pub(crate) fn with_password() -> SignIn {
     SignIn { username: "jo".into(), password: text(PASSWORD), portal: true, ..SignIn::default() }
 }
 
 /// Adds Jo, who enrols a key and tries it. Its counter is 6 then.
-async fn enrol(at: &Scene) {
+pub(crate) async fn enrol(at: &Scene) {
     at.set("app.url", PAGE).await;
     at.user("jo").with_password(PASSWORD).await;
     let enrol = async |admin: Admin| {

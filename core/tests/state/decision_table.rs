@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use watchword_core::client::{
-    ClientPolicy, Exemptions, FirstFactor, RememberRule, Scope, SecondFactor, Source,
+    ClientPolicy, Exemptions, FirstFactor, PORTAL, RememberRule, Scope, SecondFactor, Source,
 };
 use watchword_core::command::{
     AddClient, AddDevice, AddDirectory, BlockUser, ChangeUser, DeleteUser, EditClient,
@@ -25,11 +25,14 @@ use watchword_core::user::device::Contact;
 use watchword_core::user::name::UserName;
 use watchword_core::{Applied, Command, Refusal};
 
+use crate::browser::{DIGEST, passkey_device, remember};
 use crate::challenge::{activate, invite};
 use crate::common::*;
 
 const TABLE: &str = include_str!("../../../ARCHITECTURE.md");
 const CLIENT: u8 = 7;
+/// The rows that need a page. Their client is the portal, which has no secret.
+const AT_PAGE: [&str; 2] = ["a remembered browser", "a passkey alone"];
 
 /// A login that would be accepted now.
 struct Login {
@@ -54,6 +57,8 @@ fn policy_of(row: &str) -> ClientPolicy {
             let trusted_networks = ["192.0.2.0/24".parse().expect("a range")].into();
             ClientPolicy { trusted_networks, ..local }
         }
+        "a remembered browser" => ClientPolicy { remember_browser_ms: 3_600_000, ..local },
+        "a passkey alone" => ClientPolicy { passkey_alone: true, ..local },
         "nothing demanded" => ClientPolicy { second_factor: SecondFactor::None, ..local },
         "an unknown name" => ClientPolicy { require_user_match: false, ..corp() },
         "exempt: disabled" => exempt(Exemptions { disabled: true, ..Exemptions::default() }),
@@ -80,13 +85,19 @@ fn login(row: &str, is_vouched: bool) -> Option<Login> {
     if is_vouched {
         policy.first_factor = FirstFactor::None;
     }
-    let put = put_client(CLIENT, "vpn", "10.0.0.0/8", policy);
-    match replica.apply(AddClient(put.clone()).into()) {
+    let put = match AT_PAGE.contains(&row) {
+        true => PutClient { id: PORTAL, name: "portal".into(), policy, ..put_program(CLIENT) },
+        false => put_client(CLIENT, "vpn", "10.0.0.0/8", policy),
+    };
+    let client = put.id;
+    let store: Command = match client {
+        PORTAL => EditClient(put.clone()).into(),
+        _ => AddClient(put.clone()).into(),
+    };
+    match replica.apply(store) {
         Applied::Done => {}
-        refused => {
-            assert_eq!(refused, Applied::Refused(Refusal::NothingDemanded));
-            return None;
-        }
+        Applied::Refused(Refusal::NothingDemanded | Refusal::PortalNeedsPassword) => return None,
+        other => panic!("the client is not stored: {other:?}"),
     }
     let enrol = |replica: &mut Replica, device| {
         let add = AddDevice { user: Some(user_id(1)), device }.into();
@@ -104,12 +115,16 @@ fn login(row: &str, is_vouched: bool) -> Option<Login> {
         }
         _ => {
             let alice = replica.state.user(user_id(1)).expect("alice");
-            FirstProof::Password { revision: alice.password.as_ref().expect("one").revision }
+            let revision = alice.password.as_ref().expect("one").revision;
+            match row {
+                "a passkey alone" => FirstProof::Passkey { source: Source::Local, revision },
+                _ => FirstProof::Password { revision },
+            }
         }
     };
     let claim = |replica: &Replica, request: u64, finding| LoginClaim {
-        asker: Asker::Client(client_id(CLIENT)),
-        client_revision: replica.state.client(client_id(CLIENT)).expect("added").revision,
+        asker: Asker::Client(client),
+        client_revision: replica.state.client(client).expect("added").revision,
         remote: "192.0.2.9".into(),
         is_remote_signed: !is_vouched,
         ..conclude(request, finding)
@@ -170,6 +185,17 @@ fn login(row: &str, is_vouched: bool) -> Option<Login> {
             let shown = claim(&replica, 91, Finding::proven(first(&replica), token));
             assert!(matches!(replica.verdict(shown), Verdict::Accepted(_)));
             Proof::Remembered
+        }
+        "a remembered browser" => {
+            let session = replica.sign_in(PORTAL, 50);
+            replica.change(&session, remember(1, 50));
+            Proof::Browser { digest: DIGEST }
+        }
+        "a passkey alone" => {
+            enrol(&mut replica, passkey_device(9));
+            challenge =
+                Some(ChallengeRef { id: ChallengeId([3; 16]), expires: Timestamp(START + 60_000) });
+            Proof::Passkey { device: device_id(9), counter: 0 }
         }
         "a trusted network" => Proof::TrustedNetwork,
         "nothing demanded" => Proof::NotDemanded,
@@ -309,12 +335,15 @@ fn each_cell_of_the_table_says_what_happens() {
         let [name, expected @ ..] = row.as_slice() else { panic!("an empty row") };
         for (column, expected) in columns[1..].iter().zip(expected) {
             let is_vouched = column == "name not signed";
-            let found = login(name, is_vouched).map_or("–", |mut login| {
-                if !is_vouched {
-                    change(column, &mut login);
-                }
-                outcome(login)
-            });
+            let has_no_secret =
+                column == "client's secret replaced" && AT_PAGE.contains(&name.as_str());
+            let found =
+                login(name, is_vouched).filter(|_| !has_no_secret).map_or("–", |mut login| {
+                    if !is_vouched {
+                        change(column, &mut login);
+                    }
+                    outcome(login)
+                });
             *tried.entry(found).or_insert(0) += 1;
             if found != expected {
                 wrong.push(format!("{name} | {column}: {found}, and not {expected}"));

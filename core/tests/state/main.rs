@@ -9,6 +9,7 @@
 
 mod access;
 mod app_removal;
+mod browser;
 mod challenge;
 mod change;
 mod client_capabilities;

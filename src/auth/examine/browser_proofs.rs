@@ -109,6 +109,7 @@ impl Logins {
 
     fn is_answered(&self, challenge: ChallengeRef) -> bool {
         self.cluster.look(|state| state.answered_challenges().contains(challenge))
+            && !Mutant::AcceptAnsweredChallenge.is_active()
     }
 
     /// What a directory says about the owner of `passkey`, and the directory's revision. `None`: the

@@ -17,6 +17,8 @@ pub(crate) mod ldap_message;
 mod mail_server;
 mod nas;
 mod outcome;
+#[path = "../../it/harness/passkey.rs"]
+pub(crate) mod passkey;
 mod plug_in;
 mod program;
 #[path = "../../it/harness/radius_packet.rs"]

@@ -14,6 +14,7 @@ mod mailbox;
 mod namespace;
 mod node;
 mod ntlm_auth;
+pub(crate) mod passkey;
 mod peer;
 mod port;
 mod process;
