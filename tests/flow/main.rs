@@ -33,6 +33,7 @@ mod limits;
 mod lockout;
 mod log_flooding;
 mod mschap;
+mod own_methods;
 mod owner;
 mod passkey;
 mod passkey_first;

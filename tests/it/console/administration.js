@@ -47,6 +47,8 @@ module.exports = {
     await fill(me, { Groups: 'sales, north\nstaff' }, 'Save', '“Mail address” has changed meanwhile');
     await go(me, 'Save', 'changed@example.org · sales, north, staff');
     assert.deepEqual(show(company, 'user', 'show', 'add').groups, ['sales, north', 'staff']);
+    await go(me, 'Rename', 'The person sees it in the portal', 'rename-a-method');
+    await fill(me, { Name: 'Desk' }, 'Rename', '“Desk”');
     await go(me, 'Remove', 'cannot be brought back', 'remove-a-method');
     await go(me, 'Remove it', 'The method is removed');
     await go(me, 'Delete', 'This cannot be undone');

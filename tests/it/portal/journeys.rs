@@ -42,6 +42,11 @@ mod slow {
     }
 
     #[test]
+    fn nobody_who_is_signed_in_gets_stuck_or_meets_another_language() {
+        go_by("../portal/own_methods.js", "chromium");
+    }
+
+    #[test]
     fn a_host_in_the_dmz_serves_the_same_and_learns_nothing_else() {
         in_namespaces(|| go_through("remote"));
     }

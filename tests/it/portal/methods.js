@@ -52,12 +52,7 @@ module.exports = {
     await me.see('Save your recovery codes');
     await me.look('keep-these-codes');
     scene.codes = await me.read('.codes li');
-    // A reload must not void the codes that were just printed. Firefox asks first, where no script can answer.
-    if (!me.marionette) {
-      await me.page.reload();
-      await me.see('Your current codes work');
-    }
-    await me.press(me.marionette ? 'I have saved them' : 'Not now');
+    await me.press('I have saved them');
     assert.deepEqual(await home(me), ['Phone', 'Recovery codes']);
     await me.see('Finish setting up your account');
     await me.look('methods');

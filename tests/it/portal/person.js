@@ -3,6 +3,7 @@ const fs = require('fs');
 const net = require('net');
 const path = require('path');
 const puppeteer = require('puppeteer-core');
+const { assertOneLanguage } = require('./one_language.js');
 
 /** How long one step may take. A journey has no limit: it fails when a step does. */
 const TIMEOUT_MS = 50_000;
@@ -183,10 +184,11 @@ function weight() {
   return loaded.reduce((sum, { encodedBodySize }) => sum + encodedBodySize, 0);
 }
 
-/** Weighs each page once, checks it with axe, and takes pictures of it if there is a folder for them. */
+/** Looks for words of another language. Weighs each page once, checks it with axe, and takes pictures of it if there is a folder for them. */
 function looker(page, folder, weights) {
   const axe = fs.readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8');
   return async (name) => {
+    await assertOneLanguage(page);
     if (weights.has(name)) return;
     progress(`check ${name}`);
     const before = page.viewport();

@@ -1,0 +1,53 @@
+// Finds pages that mix languages. A word is foreign if our texts have it in another language, and never in the page's.
+// So names, numbers and what people have typed are seldom in the way. If they are, they stand in `translate="no"`.
+const fs = require('fs');
+const path = require('path');
+
+const read = (file) => fs.readFileSync(path.join(__dirname, '../../..', file), 'utf8');
+const wordsOf = (text) => text.replace(/\{\w*}|\S*[@/]\S*/g, ' ').toLowerCase().match(/\p{L}{3,}/gu) ?? [];
+
+/** The words of each language: those of the pages and of the app. English also has what the nodes say to programs. */
+function vocabularies() {
+  const refusals = [...read('core/src/command/refusal.rs').matchAll(/#\[error\(\s*"([^"]*)/g)];
+  const all = { en: new Set(refusals.flatMap(([, text]) => wordsOf(text))) };
+  for (const code of ['en', 'de', 'es', 'fr']) {
+    const pages = read(`src/sign_in/translations/${code}.toml`).matchAll(/^"(.*)" = "(.*)"$/gm);
+    const app = code === 'en' ? [] : read(`src/front/web/page/words/${code}.js`).matchAll(/'(.*)':\s+'(.*)',$/gm);
+    all[code] ??= new Set();
+    for (const [, english, text] of [...pages, ...app]) {
+      wordsOf(english).forEach((word) => all.en.add(word));
+      wordsOf(text).forEach((word) => all[code].add(word));
+    }
+  }
+  return all;
+}
+const WORDS = vocabularies();
+
+/** The words of a text that do not belong to its language. */
+function foreignWords(text, language) {
+  const isForeign = (word) => !WORDS[language].has(word) && Object.values(WORDS).some((other) => other.has(word));
+  return [...new Set(wordsOf(text).filter(isForeign))];
+}
+
+/** Runs in the page. All that it shows or speaks, also what is hidden now, each part with the language that it claims. */
+function textsOfPage() {
+  const isText = (node) => node.nodeType === Node.TEXT_NODE;
+  const parts = [...document.querySelectorAll('*')].filter((part) => !part.closest('script, style, noscript, time, [translate=no]'));
+  return parts.map((part) => ({
+    language: part.closest('[lang]').lang.slice(0, 2),
+    text: [
+      ...[...part.childNodes].filter(isText).map((node) => node.textContent),
+      ...['aria-label', 'alt', 'placeholder', 'title', 'data-copied'].map((name) => part.getAttribute(name) ?? ''),
+    ].join(' ').trim(),
+  })).filter(({ text }) => text);
+}
+
+/** Fails if a page of the portal that is not English has a word of another language. */
+async function assertOneLanguage(page) {
+  if (!page.url().includes('/MultiFactorAuth/')) return;
+  const texts = (await page.evaluate(textsOfPage)).filter(({ language }) => language !== 'en');
+  const found = texts.flatMap(({ language, text }) => foreignWords(text, language).map((word) => `"${word}" in "${text}"`));
+  if (found.length) throw new Error(`${page.url()} mixes languages: ${found.join('; ')}`);
+}
+
+module.exports = { assertOneLanguage, foreignWords };
