@@ -96,7 +96,7 @@ impl Directories {
         &self,
         id: DirectoryId,
         directory: &Directory,
-        change: PasswordReplacement<'_>,
+        change: &PasswordReplacement<'_>,
     ) -> Result<Result<(), NewPasswordError>, DirectoryError> {
         // For an empty one, the server would draw a password (RFC 3062 section 3).
         if change.new.is_empty() {
@@ -105,7 +105,9 @@ impl Directories {
         let (old, new) = (text(change.old.as_bytes()), text(change.new.as_bytes()));
         match self.client(id, directory)? {
             DirectoryClient::Ldap(client) if changes_passwords(directory) && !old.is_empty() => {
-                client.change_password(PasswordReplacement { old: &old, new: &new, ..change }).await
+                client
+                    .change_password(PasswordReplacement { old: &old, new: &new, ..*change })
+                    .await
             }
             _ => Ok(Err(NewPasswordError::Impossible)),
         }

@@ -81,7 +81,8 @@ impl Logins {
         }
         let (directory, entry) = self.directory_of(request, old)?;
         let change = PasswordReplacement { name: &old.name, entry, old: &old.password, new };
-        let changing = self.backends.directories.change_password(old.directory, &directory, change);
+        let changing =
+            self.backends.directories.change_password(old.directory, &directory, &change);
         let changed = changing.await.map_err(|error| self.directory_failed(error))?;
         // An earlier try may have changed it, and have lost the answer.
         let was_changed = changed == Err(NewPasswordError::CurrentWrong)
