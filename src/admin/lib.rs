@@ -15,6 +15,7 @@ mod entry_size;
 mod freshness;
 mod history;
 mod login;
+mod mail;
 mod provider;
 mod read_modify_write;
 mod record_version;

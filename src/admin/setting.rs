@@ -22,6 +22,7 @@ use watchword_core::state::State;
 use super::certificate::parse_digests;
 use super::history::syslog::SYSLOG_PORT;
 use super::{Admin, AdminError, Handler, Repetition, done, host_and_port};
+use watchword_delivery::letter::is_time_zone;
 use watchword_delivery::{Webhook, is_mail_address};
 
 /// The setting that decides when a node with a wrong clock is taken out of service.
@@ -82,6 +83,9 @@ fn check_text(key: &str, text: &str) -> Result<(), AdminError> {
         ),
         "notify.mail" | "alert.mail" => {
             (text.is_empty() || all(&is_mail_address), "mail addresses")
+        }
+        "user.time_zone" => {
+            (text.is_empty() || is_time_zone(text), "a time zone, such as Europe/Berlin")
         }
         "portal.colour" => (text.is_empty() || is_colour(text), "#RRGGBB"),
         _ => return Ok(()),

@@ -14,6 +14,7 @@ mod capabilities;
 mod challenge;
 mod examine;
 mod factor;
+mod letters;
 mod limit;
 mod login_context;
 mod login_handle;
@@ -62,8 +63,9 @@ pub use factor::passkey::{PasskeyAnswer, PasskeyError, PasskeyQuestion, new_pass
 pub use factor::passkey_site::{PagePorts, PasskeySite};
 pub use factor::password::{HashError, PasswordVerifierPool, check_hash, hash_password};
 pub use factor::pin::PinError;
+pub use letters::{fraud_letter, refusal_letter};
 pub use newcomer::FetchUser;
-pub use out_of_band::app::{APP_PAGE, in_groups, new_activation};
+pub use out_of_band::app::{APP_PAGE, code_digest, in_groups, new_activation};
 pub use out_of_band::app::{
     AppAnswer, AppError, EnrolledApp, answer_text, question_text, removal_text, subscription_text,
     test_push_text,

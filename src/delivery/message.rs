@@ -49,6 +49,9 @@ pub enum Message {
         /// The setting `app.url`. A host without a full name greets the mail server with this one.
         #[serde(default)]
         app_url: Arc<str>,
+        /// The same in HTML. Delivery hosts of earlier releases send only the text.
+        #[serde(default)]
+        rich: Option<RichMail>,
     },
     /// An alert to a webhook.
     Alert(Alert),
@@ -78,6 +81,22 @@ impl Message {
         }
         message
     }
+}
+
+/// What a letter has besides its text.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct RichMail {
+    /// The document.
+    pub html: String,
+    /// The PNG picture that it shows, in base64.
+    pub logo: Option<String>,
+    /// The name of the sender, unless the provider has one.
+    pub sender_name: String,
+}
+
+impl RichMail {
+    /// The Content-ID of the logo (RFC 2392).
+    pub(super) const LOGO_ID: &str = "logo@watchword";
 }
 
 /// An SMS to a phone.
@@ -235,8 +254,8 @@ impl AnyCarrier {
                 let device = to.device("fcm").ok_or_else(not_carried)?;
                 client.push(device, text, Duration::from_secs(*seconds)).await
             }
-            (Self::Smtp(client), Message::Mail { to, subject, text, app_url }) => {
-                client.mail(to, subject, text, app_url).await
+            (Self::Smtp(client), Message::Mail { to, subject, text, app_url, rich }) => {
+                client.mail(to, subject, (text, rich.as_ref()), app_url).await
             }
             (Self::Webhook(webhook, http), Message::Alert(alert)) => {
                 webhook.post(http, alert).await
@@ -298,6 +317,7 @@ mod tests {
             subject: said(),
             text: said(),
             app_url: "".into(),
+            rich: None,
         };
         let Message::Mail { subject, text, .. } = mail.plain() else { panic!("a mail") };
         assert_eq!([subject, text], ["a  b", "a\nb"]);

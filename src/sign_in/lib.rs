@@ -15,6 +15,7 @@ mod csrf;
 mod error_page;
 mod form;
 mod form_id;
+mod invitation;
 mod new_password;
 mod page;
 mod page_calls;

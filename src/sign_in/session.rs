@@ -46,7 +46,7 @@ pub(crate) async fn begin_with(
     again: impl FnOnce(Page) -> PageResult,
 ) -> PageResult {
     let step = SignIn { browsers: visitor.browser.secrets.clone(), ..step };
-    let form_error = match send(visitor, step).await {
+    let form_error = match send_first(visitor, step).await {
         Ok(signed_in)
             if signed_in.secret.is_some()
                 || goes_on(&signed_in.login)
@@ -89,6 +89,15 @@ async fn continue_sign_in(visitor: &Visitor, step: SignIn) -> Result<Option<Sign
         return Ok(None);
     }
     PageError::optional(send(visitor, SignIn { login: visitor.login.clone(), ..step }).await)
+}
+
+/// Sends the password, and then the code of the visitor's invitation if that is asked for.
+async fn send_first(visitor: &Visitor, step: SignIn) -> Result<SignedIn, PageError> {
+    let begun = send(visitor, step.clone()).await?;
+    match visitor.invitation_step(&step, &begun.login).await? {
+        Some(next) => send(visitor, next).await,
+        None => Ok(begun),
+    }
 }
 
 /// Sends one step of a sign-in.

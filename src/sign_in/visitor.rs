@@ -14,6 +14,7 @@ use watchword_api::{LoginView, SESSION_MARK};
 use watchword_base::sender::{PlainHttp, Sender};
 
 use crate::form::{FormId, FormNote};
+use crate::invitation::INVITATION;
 use crate::page_calls::PageCalls;
 use crate::pending::Pending;
 use crate::remembered_browser::BrowserCookies;
@@ -59,6 +60,8 @@ pub struct Visitor {
     pub notice: Option<String>,
     /// The page of an application from which the visitor has come. It is not checked.
     pub way_back: Option<String>,
+    /// The code of the invitation by which the visitor has come. It is not checked.
+    pub(crate) invitation_code: Option<String>,
     /// The id of the form that was sent.
     pub(crate) form: Option<FormId>,
     /// What this page must say about an earlier form.
@@ -96,6 +99,7 @@ impl FromRequestParts<Site> for Visitor {
             return_to: text_in(headers, RETURN_TO),
             notice: text_in(headers, NOTICE),
             way_back: text_in(headers, WAY_BACK),
+            invitation_code: cookie(headers, INVITATION),
             form: parts.extensions.get().cloned(),
             form_note: parts.extensions.get().copied(),
             browser: BrowserCookies::of(headers),

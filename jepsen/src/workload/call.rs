@@ -32,7 +32,7 @@ const COPIES: usize = 8;
 /// The provider's id of each call.
 const CALL: (&str, &str) = ("CallSid", "CA0123");
 /// The text for a user whose login is accepted.
-const LET_IN: &str = "You are being let in.";
+const LET_IN: &str = "Your sign-in is approved.";
 
 /// The workload of this module.
 pub(super) struct Call {

@@ -209,7 +209,10 @@ impl Admin {
                 let (carriers, app_url) = self
                     .cluster
                     .look(|state| (state.carriers(Medium::Mail), state.settings().app_url()));
-                (carriers, Message::Mail { to: to.as_str().into(), subject, text, app_url })
+                (
+                    carriers,
+                    Message::Mail { to: to.as_str().into(), subject, text, app_url, rich: None },
+                )
             }
         };
         match deliveries.send(&carriers, &message, timeout).await {

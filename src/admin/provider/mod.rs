@@ -228,7 +228,7 @@ impl Admin {
                     }
                     Some(CallEvent::End) => "the call was answered, and ended there".to_owned(),
                     None => {
-                        "the provider has taken the call; it says that nobody was let in, if it \
+                        "the provider has taken the call; it says that the sign-in was denied, if it \
                              reaches the nodes"
                             .to_owned()
                     }
@@ -273,7 +273,7 @@ impl Admin {
     ) -> Result<ProviderReport, AdminError> {
         let (subject, text) = ("Watchword".to_owned(), TRIAL.to_owned());
         let app_url = self.cluster.look(|state| state.settings().app_url());
-        let message = Message::Mail { to: to.into(), subject, text, app_url };
+        let message = Message::Mail { to: to.into(), subject, text, app_url, rich: None };
         let taken = self.reach.deliveries.send(&[provider], &message, ONCE).await;
         Ok(report(taken_of(taken, "mail")))
     }

@@ -5,32 +5,73 @@ use async_trait::async_trait;
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 use data_encoding::HEXLOWER;
 use watchword_api as api;
+use watchword_base::clock;
 use watchword_core::Refusal;
 use watchword_core::command::DisputeChange;
+use watchword_core::language::Language;
 use watchword_core::state::State;
 
-use crate::{Admin, AdminError, Handler};
+use crate::mail::change::ChangeWords;
+use crate::mail::method_name::method_name;
+use crate::{Admin, AdminError, Handler, Repetition};
 
 /// Somebody says by the link in a notice that the change was not theirs. It is undone, and the account
 /// is blocked. The link works once.
 #[async_trait]
 impl Handler<api::DisputeChange> for Admin {
     async fn handle(&self, op: api::DisputeChange) -> Result<(), AdminError> {
-        let (number, proof) = op.body.link.split_once('-').ok_or(Refusal::NoticeUnknown)?;
-        let notice = number.parse().map_err(|_| Refusal::NoticeUnknown)?;
         let state = self.state().await?;
-        let is =
-            |right: String| verify_slices_are_equal(right.as_bytes(), proof.as_bytes()).is_ok();
-        let is_valid = is(self.proof(&state, notice)?)
-            || (is(self.proof_of_index(notice)?) && !state.may_reuse_indexes());
-        if !is_valid {
-            return Err(Refusal::NoticeUnknown.into());
-        }
+        let notice = self.notice_of(&state, &op.body.link)?.ok_or(Refusal::NoticeUnknown)?;
         self.propose_alone(DisputeChange { notice }.into()).await
     }
 }
 
+/// Whoever has the link has the mail or the SMS, and learns only the names of later methods besides.
+#[async_trait]
+impl Handler<api::PreviewDispute> for Admin {
+    async fn handle(&self, op: api::PreviewDispute) -> Result<api::DisputePreview, AdminError> {
+        let state = self.state().await?;
+        let language = op.body.language.parse().unwrap_or(Language::ENGLISH);
+        let number = self.notice_of(&state, &op.body.link)?;
+        Ok(api::DisputePreview { change: number.and_then(|it| describe(&state, it, language)) })
+    }
+
+    fn repetition(_: &api::PreviewDispute) -> Repetition {
+        Repetition::Anew
+    }
+}
+
+/// The change of a notice, and what an objection would do now.
+fn describe(state: &State, number: u64, language: Language) -> Option<api::DisputedChange> {
+    let notice = state.disputable_notice(number, clock::now())?;
+    let mut words = ChangeWords::of(state, notice)?;
+    words.reader.language = language;
+    let facts = words.facts().into_iter().map(|(name, value)| api::ChangeFact { name, value });
+    let lost = state.disputed_methods(number, notice.user).into_iter();
+    let lost = lost.filter_map(|id| state.device(id));
+    let lost =
+        lost.map(|device| method_name(language, Some(device.factor()), &device.shown_name()));
+    Some(api::DisputedChange {
+        summary: words.summary().text(),
+        facts: facts.collect(),
+        removes: lost.collect(),
+        blocks: state.dispute_blocks(notice.user),
+    })
+}
+
 impl Admin {
+    /// The number of the notice that has this link. `None`: there is none, or not any more.
+    fn notice_of(&self, state: &State, link: &str) -> Result<Option<u64>, AdminError> {
+        let Some((number, proof)) = link.split_once('-') else { return Ok(None) };
+        let known = number.parse().ok().filter(|number| state.notices().get(*number).is_some());
+        let Some(number) = known else { return Ok(None) };
+        let is =
+            |right: String| verify_slices_are_equal(right.as_bytes(), proof.as_bytes()).is_ok();
+        let is_valid = is(self.proof(state, number)?)
+            || (is(self.proof_of_index(number)?) && !state.may_reuse_indexes());
+        Ok(is_valid.then_some(number))
+    }
+
     /// The link of the notice with this number, behind the address of the portal.
     pub(super) fn dispute_link(&self, state: &State, number: u64) -> Result<String, AdminError> {
         let proof = match state.rules().binds_links || state.may_reuse_indexes() {

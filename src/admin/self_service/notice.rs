@@ -1,7 +1,6 @@
 //! Tells people of changes of their accounts; see [`watchword_core::user::notice`].
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 use std::time::Duration;
 
 use futures::StreamExt;
@@ -11,16 +10,15 @@ use tokio_util::sync::CancellationToken;
 use watchword_api::PORTAL_PAGE;
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
-use watchword_base::output::fill;
 use watchword_core::command::NoteNotified;
 use watchword_core::provider::{Medium, ProviderEntry};
-use watchword_core::settings::Settings;
 use watchword_core::state::State;
-use watchword_core::user::notice::{Notice, NoticeKind};
+use watchword_core::user::notice::Notice;
 use watchword_delivery::{Message, Sms};
 use zeroize::Zeroizing;
 
 use crate::Admin;
+use crate::mail::change::ChangeWords;
 
 /// Pause between two looks for notices that nobody has sent.
 const LOOK: Duration = Duration::from_secs(1);
@@ -132,37 +130,13 @@ fn deliverable(
 }
 
 fn messages(state: &State, notice: &Notice, link: Option<&str>) -> Vec<Message> {
-    let settings = state.settings();
-    let language = state.user(notice.user).map(|user| settings.language_of(user));
-    let language = language.unwrap_or_else(|| settings.user_language());
-    let named = |words: fn(&Settings, _) -> Arc<str>, name: &str| {
-        fill(&words(settings, language), &[("{name}", name)])
-    };
-    let sentences = notice.all_news().map(|news| match news {
-        NoticeKind::Added { label, .. } => named(Settings::notify_added, label),
-        NoticeKind::Removed { label } => named(Settings::notify_removed, label),
-        NoticeKind::Pin => named(Settings::notify_pin, ""),
-        NoticeKind::Bypass => named(Settings::notify_bypass, ""),
-        NoticeKind::PinRemoved => named(Settings::notify_pin_removed, ""),
-        NoticeKind::Password => named(Settings::notify_password, ""),
-        NoticeKind::Mail => named(Settings::notify_address, ""),
-        NoticeKind::Renamed { name } => named(Settings::notify_renamed, name),
-    });
-    let change = sentences.collect::<Vec<_>>().join(" ");
-    let text = match (settings.app_url().trim_end_matches('/'), link) {
-        ("", _) | (_, None) => change,
-        (site, Some(link)) => {
-            let url = format!("{site}{PORTAL_PAGE}{link}");
-            let text = settings.notify_change_message(language);
-            fill(&text, &[("{change}", &change), ("{url}", &url)])
-        }
-    };
-    let mail = (!notice.mail.is_empty()).then(|| Message::Mail {
-        to: notice.mail.clone(),
-        subject: settings.portal_name().to_string(),
-        app_url: settings.app_url(),
-        text: text.clone(),
-    });
+    let Some(words) = ChangeWords::of(state, notice) else { return Vec::new() };
+    let site = state.settings().app_url();
+    let site = site.trim_end_matches('/');
+    let url = link.filter(|_| !site.is_empty()).map(|link| format!("{site}{PORTAL_PAGE}{link}"));
+    let mail =
+        (!notice.mail.is_empty()).then(|| words.letter(url.as_deref()).to(notice.mail.clone()));
+    let text = words.sms(url.as_deref());
     let texts = notice.phones.iter().take(PHONES_MAX).map(|number| {
         Message::Text(Sms {
             number: number.clone(),

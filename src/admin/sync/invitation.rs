@@ -10,7 +10,6 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use tokio::time::{Instant, sleep};
-use watchword_auth::new_activation;
 use watchword_base::error_chain::chain;
 use watchword_base::{clock, log_throttle, random};
 use watchword_core::command::{InvitePeople, NoteInvited};
@@ -20,17 +19,18 @@ use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_core::sync::InvitationState;
 use watchword_core::user::activation::CodeDigest;
-use watchword_delivery::{DeliveryError, Fault, Message};
+use watchword_core::user::reminder::CodeSeed;
+use watchword_delivery::{DeliveryError, Message};
 use zeroize::Zeroizing;
 
 use super::metrics;
-use crate::user::invitation::{activation_url, invitation_mail};
+use crate::mail::concerns_all_mail;
+use crate::mail::invitation::invitation_mail;
+use crate::user::invitation::usual_ms;
 use crate::{Admin, AdminError};
 
 /// Mails that are sent at the same time. Exchange Online allows a sender three connections.
 const MAILS_AT_ONCE: usize = 3;
-/// How long a code is valid, in milliseconds.
-const VALID_MS: u64 = watchword_core::user::reminder::DAY_MS;
 /// Pause after a round in which there was nothing to send.
 const LOOK: Duration = Duration::from_secs(1);
 /// Pause while no mail server takes mail. A refused recipient waits this long at first, and twice as
@@ -49,6 +49,7 @@ struct Outbox<'a> {
 struct Letter {
     code: Zeroizing<String>,
     digest: CodeDigest,
+    seed: CodeSeed,
     /// The revision of the user's link. A later one may bring a corrected address.
     revision: u64,
     /// When to try next. `None`: a mail server has taken it.
@@ -136,7 +137,7 @@ impl Outbox<'_> {
     /// Forgets letters that nobody needs any more. It also forgets those whose users have changed, or
     /// whose codes have half of their time behind them: these are made anew.
     fn drop_outdated(&mut self, state: &State) {
-        let half_time = clock::now().plus_ms(VALID_MS / 2);
+        let half_time = clock::now().plus_ms(usual_ms(state) / 2);
         self.letters.retain(|&user, letter| {
             let is_sending = state.link(user).is_some_and(|link| {
                 (link.invitation, link.revision) == (InvitationState::Sending, letter.revision)
@@ -162,12 +163,14 @@ impl Outbox<'_> {
         admin.follow_data_key().await?;
         let mut codes = Vec::new();
         for (user, revision) in users {
-            let (code, digest) = new_activation(&admin.keys, &random::bytes()?)?;
+            let seed = random::bytes()?;
+            let (code, digest) = admin.code_of(&seed)?;
             let (code, due) = (Zeroizing::new(code), Some(tokio::time::Instant::now()));
-            self.letters.insert(user, Letter { code, digest, revision, due, pause: RETRY });
+            self.letters.insert(user, Letter { code, digest, seed, revision, due, pause: RETRY });
             codes.push((user, digest));
         }
-        let invite = InvitePeople { source, node: admin.node(), for_ms: VALID_MS, codes };
+        let for_ms = admin.cluster.look(usual_ms);
+        let invite = InvitePeople { source, node: admin.node(), for_ms, codes };
         admin.propose_alone(invite.into()).await?;
         Ok(true)
     }
@@ -183,17 +186,19 @@ impl Outbox<'_> {
     /// has enrolled or left meanwhile.
     fn mails(&self, state: &State) -> Vec<(UserId, Message)> {
         let mail = |(&user, letter): (&UserId, &Letter)| {
-            let expires = state.activations().get(&letter.digest, state.time())?.expires;
-            let url = activation_url(state, &letter.code)?;
-            Some((user, invitation_mail(state, state.user(user)?, &url, expires)))
+            state.activations().get(&letter.digest, state.time())?;
+            Some((user, invitation_mail(state, user, &letter.code, false, state.time())?))
         };
         self.due().filter_map(mail).collect()
     }
 
     async fn record_sent(&mut self) -> Result<(), AdminError> {
         let sent = self.letters.iter().filter(|(_, letter)| letter.due.is_none());
-        let users: Vec<_> = sent.map(|(&user, _)| user).collect();
+        let (users, codes): (Vec<_>, Vec<_>) =
+            sent.map(|(&user, letter)| (user, (letter.digest, letter.seed))).unzip();
         if !users.is_empty() {
+            let for_ms = self.admin.cluster.look(usual_ms);
+            self.admin.start_reminders(codes, for_ms).await?;
             self.admin.propose_alone(NoteInvited { users }.into()).await?;
             self.letters.retain(|_, letter| letter.due.is_some());
         }
@@ -209,9 +214,7 @@ impl Letter {
             let error = chain(error);
             tracing::warn!(error, suppressed, "cannot mail an invitation; will retry");
         });
-        let concerns_all = error.is_unreachable()
-            || matches!(error, DeliveryError::NotTaken { source, .. }
-                if matches!(source.fault(), Fault::Ours | Fault::Theirs));
+        let concerns_all = concerns_all_mail(error);
         if !concerns_all {
             self.due = Some(tokio::time::Instant::now() + self.pause);
             self.pause = RETRY_MAX.min(2 * self.pause);

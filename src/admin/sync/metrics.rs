@@ -1,4 +1,4 @@
-//! The metrics of sources.
+//! The metrics of sources, and of the reminders that follow invitations.
 
 use std::sync::Arc;
 
@@ -13,12 +13,15 @@ const RUNS: &str = "watchword_sync_runs_total";
 const PEOPLE: &str = "watchword_sync_people_total";
 /// Mails with invitations, by `source` and `result`.
 const INVITATIONS: &str = "watchword_sync_invitations_total";
+/// Mails with reminders, by `result`.
+const REMINDERS: &str = "watchword_reminders_total";
 
 /// Describes the metrics to the recorder of the process.
 pub fn describe() {
     describe_counter!(RUNS, "Runs of sources that have ended, by source and result.");
     describe_counter!(PEOPLE, "Users whom a source has changed, by source and effect.");
     describe_counter!(INVITATIONS, "Attempts to mail an invitation, by source and result.");
+    describe_counter!(REMINDERS, "Attempts to mail a reminder to enrol, by result.");
 }
 
 /// What the state says about a source: its name, and each gauge with its value.
@@ -75,4 +78,9 @@ pub(super) fn count_outcomes(source: &str, outcomes: &[PersonOutcome]) {
 pub(super) fn count_invitation(source: &str, is_sent: bool) {
     let result = if is_sent { "sent" } else { "failed" };
     counter!(INVITATIONS, "source" => source.to_owned(), "result" => result).increment(1);
+}
+
+/// Counts a try to mail a reminder.
+pub(crate) fn count_reminder(is_sent: bool) {
+    counter!(REMINDERS, "result" => if is_sent { "sent" } else { "failed" }).increment(1);
 }

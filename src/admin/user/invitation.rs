@@ -1,46 +1,26 @@
-//! Invitations: codes by which users enrol apps, printed or sent by mail.
+//! Invitations: codes by which users enrol, printed or sent by mail.
 
 use std::time::Duration;
 
 use async_trait::async_trait;
-use chrono::{DateTime, Datelike, Local, Offset, TimeZone};
-use watchword_api::{self as api, Invitation, UserView};
-use watchword_base::clock::rfc3339;
-use watchword_base::output::fill;
+use watchword_api::{self as api, Invitation, InvitationView, UserView};
+use watchword_auth::code_digest;
+use watchword_base::clock::{self, rfc3339};
+use watchword_base::error_chain::chain;
 use watchword_core::Refusal;
 use watchword_core::command::{InviteApp, WithdrawInvitation};
-use watchword_core::language::Language;
-use watchword_core::limits::ACTIVATION_MS;
+use watchword_core::id::UserId;
 use watchword_core::provider::Medium;
 use watchword_core::state::State;
-use watchword_core::time::Timestamp;
-use watchword_core::user::User;
+use watchword_core::user::reminder::DAY_MS;
 
-use crate::{Admin, AdminError, Handler};
-use watchword_auth as auth;
-use watchword_base::clock;
-use watchword_base::error_chain::chain;
-use watchword_delivery::Message;
+use crate::mail::invitation::{invitation_mail, invitation_url, portal_obstacle};
+use crate::{Admin, AdminError, Handler, Repetition};
 
 /// How long an administrator waits for an invitation to be sent.
 const MAIL_TIMEOUT: Duration = Duration::from_secs(10);
-/// The months in German; chrono knows them in English.
-const MONTHS: [&str; 12] = [
-    "Januar",
-    "Februar",
-    "März",
-    "April",
-    "Mai",
-    "Juni",
-    "Juli",
-    "August",
-    "September",
-    "Oktober",
-    "November",
-    "Dezember",
-];
 
-/// Makes a code with which the user can enrol an app. It replaces an earlier code. It is valid
+/// Makes a code with which the user can enrol. It replaces an earlier code. It is valid
 /// even if no mail server accepts the mail with the link.
 #[async_trait]
 impl Handler<api::InviteUser> for Admin {
@@ -58,25 +38,39 @@ impl Handler<api::InviteUser> for Admin {
         if let Some(missing) = missing {
             return Err(AdminError::Invalid(format!("cannot mail the invitation: {missing}")));
         }
-        let (code, digest) = auth::new_activation(&self.keys, &self.draw()?)?;
-        let for_ms = spec.seconds.saturating_mul(1000);
-        if !ACTIVATION_MS.contains(&for_ms) {
+        let seed = self.draw()?;
+        let (code, digest) = self.code_of(&seed)?;
+        let for_ms = match spec.seconds {
+            api::InvitationSpec::AS_SET => usual_ms(&state),
+            seconds => seconds.saturating_mul(1000),
+        };
+        if !state.invitation_ms().contains(&for_ms) {
             return Err(Refusal::ActivationTooLong.into());
         }
-        let url = activation_url(&state, &code);
         let issuer = state.issuer(&self.context.actor);
         let expires = state.capped_expiry(issuer, clock::now().plus_ms(for_ms));
         let by = self.caller_name(&state);
         let replaces = spec.replaces.as_deref().map(crate::user::device::parse_id).transpose()?;
         self.propose(InviteApp { digest, user, by, for_ms, replaces }.into()).await?;
         // A copy of this request may have made the invitation minutes ago.
-        let made = |state: &State| Some(state.activations().get(&digest, state.time())?.expires);
-        let expires = self.cluster.look(made).unwrap_or(expires);
-        let unsent = match url.as_ref().filter(|_| spec.mail) {
-            Some(url) => self.mail_link(&state, record, url, expires).await.err(),
-            None => None,
-        };
-        Ok(Invitation { code, expires: rfc3339(expires), url, unsent })
+        let made = |state: &State| state.activations().get(&digest, state.time()).copied();
+        let made = self.cluster.look(made);
+        let expires = rfc3339(made.map_or(expires, |invitation| invitation.expires));
+        let unsent = if spec.mail { self.mail_invitation(user, &code).await.err() } else { None };
+        if spec.mail
+            && unsent.is_none()
+            && let Err(error) = self.start_reminders(vec![(digest, seed)], for_ms).await
+        {
+            tracing::warn!(
+                error = chain(&error),
+                "an invitation was mailed, but no reminders follow"
+            );
+        }
+        let is_for_portal = made.is_some_and(|invitation| invitation.replaces.is_none())
+            && portal_obstacle(&state, record).is_none();
+        let link = |to_portal| invitation_url(state.settings(), &code, to_portal);
+        let (url, portal_url) = (link(false), link(true).filter(|_| is_for_portal));
+        Ok(Invitation { code, expires, url, portal_url, unsent })
     }
 }
 
@@ -87,84 +81,47 @@ impl Handler<api::WithdrawInvitation> for Admin {
         let (user, _) = self.find_visible(&state, api::WithdrawInvitation::NEEDS, &op.user)?;
         let command = WithdrawInvitation { user }.into();
         self.check(&state, &command)?;
-        if state.activations().invites(user, state.time()) {
+        if state.activations().invites(user, state.time()) || state.reminder(user).is_some() {
             self.propose(command).await?;
         }
         self.user_by_id(user).await
     }
 }
 
+/// A code has 80 random bits, so nobody finds one by trying.
+#[async_trait]
+impl Handler<api::LookUpInvitation> for Admin {
+    async fn handle(&self, op: api::LookUpInvitation) -> Result<InvitationView, AdminError> {
+        let state = self.state().await?;
+        let digest = code_digest(&self.keys, &op.body.code)?;
+        let invitation = state.activations().get(&digest, clock::now());
+        let invitation = invitation.ok_or(Refusal::ActivationUnknown)?;
+        let user = state.user(invitation.user).ok_or(Refusal::ActivationUnknown)?;
+        Ok(InvitationView {
+            username: state.own_name(invitation.user).to_string(),
+            language: user.profile.language.map(|language| language.to_string()),
+            expires: rfc3339(invitation.expires),
+        })
+    }
+
+    fn repetition(_: &api::LookUpInvitation) -> Repetition {
+        Repetition::Anew
+    }
+}
+
 impl Admin {
-    /// Mails the link of an invitation to its user. The error says why no mail server accepted it.
-    async fn mail_link(
-        &self,
-        state: &State,
-        user: &User,
-        url: &str,
-        expires: Timestamp,
-    ) -> Result<(), String> {
-        let mail = invitation_mail(state, user, url, expires);
-        let carriers = state.carriers(Medium::Mail);
+    /// Mails an invitation to its user. The error says why no mail server accepted it.
+    async fn mail_invitation(&self, user: UserId, code: &str) -> Result<(), String> {
+        let (carriers, mail) = self.cluster.look(|state| {
+            (state.carriers(Medium::Mail), invitation_mail(state, user, code, false, state.time()))
+        });
+        let mail = mail.ok_or("the invitation has ended meanwhile")?;
         let sent = self.reach.deliveries.send(&carriers, &mail, MAIL_TIMEOUT).await;
         sent.map(drop).map_err(|error| chain(&error))
     }
 }
 
-/// The mail that brings `user` the link of an invitation.
-pub(crate) fn invitation_mail(
-    state: &State,
-    user: &User,
-    url: &str,
-    expires: Timestamp,
-) -> Message {
-    let settings = state.settings();
-    let language = settings.language_of(user);
-    let until = in_words(expires, &Local, language);
-    let text = settings.app_invitation_message(language);
-    let text = fill(&text, &[("{url}", url), ("{until}", &until)]);
-    let (to, subject) = (user.profile.mail.clone(), settings.oath_issuer().to_string());
-    Message::Mail { to, subject, text, app_url: settings.app_url() }
-}
-
-/// A moment in words, in the time zone `zone`.
-fn in_words(time: Timestamp, zone: &impl TimeZone, language: Language) -> String {
-    let time = i64::try_from(time.0).ok().and_then(DateTime::from_timestamp_millis);
-    let time = time.unwrap_or_default().with_timezone(zone).fixed_offset();
-    let date = match language {
-        Language::ENGLISH => time.format("%-d %B %Y").to_string(),
-        Language::GERMAN => {
-            let month = MONTHS.get(time.month0() as usize).copied().unwrap_or_default();
-            format!("{}. {month} {}", time.day(), time.year())
-        }
-        _ => time.format("%Y-%m-%d").to_string(),
-    };
-    // Many hosts use UTC, but few people do.
-    let zone = if time.offset().fix().local_minus_utc() == 0 { " UTC" } else { "" };
-    format!("{date}, {}{zone}", time.format("%H:%M"))
-}
-
-/// The link that opens the app with a code. `None`: the settings do not say where the nodes are.
-pub(crate) fn activation_url(state: &State, code: &str) -> Option<String> {
-    let url = state.settings().app_url();
-    // A browser never sends the part after the number sign to a server.
-    let link = format!("{}{}#{code}", url.trim_end_matches('/'), auth::APP_PAGE);
-    (!url.is_empty()).then_some(link)
-}
-
-#[cfg(test)]
-mod tests {
-    use chrono::{FixedOffset, Utc};
-
-    use super::*;
-
-    #[test]
-    fn the_end_of_an_invitation_is_said_as_its_user_would_say_it() {
-        let time = Timestamp(1_797_899_795_000);
-        let berlin = FixedOffset::east_opt(3_600).expect("an offset");
-        let french = "fr".parse().expect("a language");
-        assert_eq!(in_words(time, &berlin, Language::ENGLISH), "22 December 2026, 01:36");
-        assert_eq!(in_words(time, &berlin, Language::GERMAN), "22. Dezember 2026, 01:36");
-        assert_eq!(in_words(time, &berlin, french), "2026-12-22, 01:36");
-        assert_eq!(in_words(time, &Utc, Language::ENGLISH), "22 December 2026, 00:36 UTC");
-    }
+/// How long an invitation lasts for which nobody has chosen a time, in milliseconds.
+pub(crate) fn usual_ms(state: &State) -> u64 {
+    (state.settings().invitation_days() * DAY_MS).min(*state.invitation_ms().end())
 }

@@ -348,6 +348,7 @@ pub(super) fn view(state: &State, id: UserId, user: &User) -> UserView {
         bypass_until: user.bypass_at(now).map(|bypass| rfc3339(bypass.until)),
         bypass_detail: user.bypass_at(now).map(|by| format!("{}, by {}", by.reason, by.by)),
         invited_until: state.activations().of_user(id, now).map(|code| rfc3339(code.expires)),
+        next_reminder: state.next_reminder(id, now).map(|due| rfc3339(due.max(now))),
         password_failures: user.password_lockout.failures(now, settings.password_limits()),
         passcode_failures: user.passcode_lockout.failures(now, settings.passcode_limits()),
         created: rfc3339(user.created),

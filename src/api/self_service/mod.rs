@@ -2,5 +2,6 @@
 
 pub(crate) mod account;
 pub(crate) mod code_draft;
+pub(crate) mod dispute;
 pub(crate) mod enrolment;
 pub(crate) mod password;

@@ -6,6 +6,7 @@ pub(crate) mod application;
 pub(crate) mod dictionary;
 pub(crate) mod directory;
 pub(crate) mod directory_setup;
+pub(crate) mod mail;
 pub(crate) mod provider;
 pub(crate) mod role;
 pub(crate) mod scim;

@@ -1,4 +1,4 @@
-//! Codes by which users enrol apps.
+//! Invitations: codes by which users enrol an app, or add any method in the portal.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -11,7 +11,7 @@ use crate::wire::{Created, Json};
 operations! {
     tag: "Methods";
 
-    /// Invite a user to enrol an app.
+    /// Invite a user to set up a sign-in method.
     InviteUser: POST "/users/{user}/enrolments" {
         id: "invite",
         audience: Needs(HelpUsers),
@@ -20,11 +20,18 @@ operations! {
         answer: Created<Invitation>,
     }
 
-    /// Withdraw the invitation.
+    /// Withdraw the invitation, and end its reminders.
     WithdrawInvitation: DELETE "/users/{user}/enrolments" {
         audience: Needs(HelpUsers),
         path: { user: String },
         answer: Json<UserView>,
+    }
+
+    /// Look an invitation up by its code, without using it.
+    LookUpInvitation: POST "/invitations/look-up" {
+        audience: Anybody,
+        body: Json<InvitationCode>,
+        answer: Json<InvitationView>,
     }
 }
 
@@ -32,11 +39,12 @@ operations! {
 #[derive(Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct InvitationSpec {
-    /// Seconds.
+    /// Seconds: from a minute to 30 days. 0: as long as the setting `invitation.days` says.
     #[serde(default = "InvitationSpec::seconds")]
-    #[schemars(range(min = *ACTIVATION_MS.start() / 1000, max = *ACTIVATION_MS.end() / 1000))]
+    #[schemars(range(min = 0, max = *ACTIVATION_MS.end() / 1000))]
     pub seconds: u64,
-    /// Whether the link goes to the user's mail address, too.
+    /// Whether the link goes to the user's mail address, too. If it lasts a day or longer, reminders
+    /// follow.
     #[serde(default)]
     pub mail: bool,
     /// The id of the user's old phone. It is switched off when the new one is there.
@@ -45,6 +53,9 @@ pub struct InvitationSpec {
 }
 
 impl InvitationSpec {
+    /// The `seconds` that leave the time to the setting `invitation.days`.
+    pub const AS_SET: u64 = 0;
+
     fn seconds() -> u64 {
         600
     }
@@ -60,7 +71,30 @@ pub struct Invitation {
     /// The link that opens the app on a phone and fills in the code. Absent if the settings do not
     /// say where phones reach the nodes.
     pub url: Option<String>,
+    /// The link that opens the portal, where the user signs in and adds any method. Absent if this user
+    /// cannot do that; then a mail has `url`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub portal_url: Option<String>,
     /// Why the mail was not sent, if the administrator asked for one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unsent: Option<String>,
+}
+
+/// The code of an invitation.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct InvitationCode {
+    /// With or without its hyphens.
+    pub code: String,
+}
+
+/// Whom an invitation is for.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct InvitationView {
+    /// The user's name.
+    pub username: String,
+    /// The user's language, if one is stored.
+    pub language: Option<String>,
+    /// When the invitation expires.
+    pub expires: String,
 }

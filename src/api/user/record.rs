@@ -225,6 +225,9 @@ pub struct UserView {
     /// The time at which the code of the user's invitation ends, if there is one.
     #[serde(default)]
     pub invited_until: Option<String>,
+    /// When the user is next reminded to enrol. Absent if no reminder will follow.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub next_reminder: Option<String>,
     /// Wrong passwords that still count.
     pub password_failures: u32,
     /// Wrong passcodes that still count.

@@ -6,7 +6,6 @@
 use std::time::Duration;
 
 use watchword_base::error_chain::chain;
-use watchword_base::output::fill;
 use watchword_base::rate_limit::RateLimiter;
 use watchword_base::{clock, log_throttle};
 use watchword_core::id::UserId;
@@ -15,11 +14,9 @@ use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_delivery::Message;
 
-use crate::Logins;
 use crate::out_of_band::application;
+use crate::{Logins, refusal_letter};
 
-/// The portal, below the setting `app.url`.
-const PORTAL_PAGE: &str = "/MultiFactorAuth/";
 /// How often a node mails one user at most.
 const MAIL_INTERVAL: Duration = Duration::from_secs(3_600);
 /// How long the node tries to send the mail.
@@ -86,11 +83,9 @@ fn mail(state: &State, user: UserId, asker: Asker) -> Result<Message, &'static s
     } else if !settings.is_portal_open(user) {
         return Err("the portal is closed for this user");
     }
-    let url = format!("{}{PORTAL_PAGE}", app_url.trim_end_matches('/'));
-    let text = settings.notify_enrol_message(settings.language_of(user));
-    let text = fill(&text, &[("{url}", &*url), ("{application}", &*application(state, asker))]);
-    let (to, subject) = (user.profile.mail.clone(), settings.oath_issuer().to_string());
-    Ok(Message::Mail { to, subject, text, app_url })
+    let (language, application) = (settings.language_of(user), application(state, asker));
+    let letter = refusal_letter(settings, language, &user.profile.full_name, &application);
+    Ok(letter.to(user.profile.mail.clone()))
 }
 
 /// Whether the same client has refused the same user for the same reason a moment before.

@@ -194,7 +194,10 @@ pub fn in_groups(code: &str) -> String {
 }
 
 /// The digest of a code. Hyphens, spaces and lower case make no difference.
-pub(crate) fn code_digest(keys: &Keyring, code: &str) -> Result<CodeDigest, KeyError> {
+///
+/// # Errors
+/// As [`Keyring::digest`].
+pub fn code_digest(keys: &Keyring, code: &str) -> Result<CodeDigest, KeyError> {
     let letters = code.chars().filter(char::is_ascii_alphanumeric);
     let code: String = letters.map(|letter| letter.to_ascii_uppercase()).collect();
     keys.digest("activation code", &[code.as_bytes()])

@@ -4,15 +4,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use watchword_base::clock;
 use watchword_base::error_chain::chain;
-use watchword_base::output::fill;
 use watchword_core::login::attempt::{Reason, Verdict};
 use watchword_core::login::open_challenge::OpenChallenge;
 use watchword_core::provider::Medium;
-use watchword_delivery::Message;
 
-use crate::Logins;
 use crate::out_of_band::application;
+use crate::{Logins, fraud_letter};
 
 /// How long the node tries to send the mail. Some servers accept the first mail from an unknown
 /// sender only after minutes.
@@ -32,17 +31,11 @@ impl Logins {
     pub fn mail_fraud_report(&self, user: &str, application: &str, remote: &str) {
         let (carriers, mails) = self.cluster.look(|state| {
             let settings = state.settings();
-            let text = settings.notify_fraud_message(settings.user_language());
-            let values = [("{user}", user), ("{application}", application), ("{remote}", remote)];
-            let text = fill(&text, &values);
+            let report = [user, application, remote];
+            let letter = fraud_letter(settings, settings.user_language(), report, clock::now());
             let to = settings.notify_mail();
             let to = to.split(',').map(str::trim).filter(|address| !address.is_empty());
-            let mails = to.map(|address| Message::Mail {
-                to: Arc::from(address),
-                subject: format!("{}: fraud reported", settings.oath_issuer()),
-                text: text.clone(),
-                app_url: settings.app_url(),
-            });
+            let mails = to.map(|address| letter.to(Arc::from(address)));
             (state.carriers(Medium::Mail), mails.collect::<Vec<_>>())
         });
         let deliveries = self.backends.deliveries.clone();

@@ -9,9 +9,9 @@ mod tests;
 use std::sync::Arc;
 use std::time::Duration;
 
-use data_encoding::HEXLOWER;
-use lettre::message::Mailbox;
-use lettre::message::header::{ContentType, MIME_VERSION_1_0};
+use data_encoding::{BASE64, HEXLOWER};
+use lettre::message::header::{ContentType, HeaderName, HeaderValue, MIME_VERSION_1_0};
+use lettre::message::{Attachment, Mailbox, MultiPart, SinglePart};
 use lettre::{Address, Message};
 use rustls::ClientConfig;
 use session::Session;
@@ -22,7 +22,7 @@ use watchword_core::directory::{Security, Trust};
 use watchword_keys::tls::tls_client;
 
 use super::http_client::HttpClient;
-use super::message::{Account, ProviderAccess};
+use super::message::{Account, ProviderAccess, RichMail};
 use super::oauth::AccessTokens;
 use super::{ProviderError, connect, malformed};
 
@@ -104,11 +104,11 @@ impl MailCarrier {
         &self,
         to: &str,
         subject: &str,
-        text: &str,
+        body: (&str, Option<&RichMail>),
         app_url: &str,
     ) -> Result<(), ProviderError> {
         let to = mailbox(to).ok_or_else(|| malformed("the recipient is not a mail address"))?;
-        let mail = message(&self.sender, to.clone(), subject, text)?.formatted();
+        let mail = message(&self.sender, to.clone(), subject, body)?.formatted();
         let mail = String::from_utf8_lossy(&mail);
         let name = self.ehlo_name.clone().or_else(|| ehlo::name_in(app_url));
         let name = name.as_deref().unwrap_or(self.sender.email.domain());
@@ -156,16 +156,34 @@ fn message(
     sender: &Mailbox,
     to: Mailbox,
     subject: &str,
-    text: &str,
+    (text, rich): (&str, Option<&RichMail>),
 ) -> Result<Message, ProviderError> {
     let id: [u8; 16] = random::bytes().map_err(|error| malformed(&error.to_string()))?;
-    Message::builder()
-        .from(sender.clone())
+    let name = sender.name.clone().or_else(|| rich.map(|rich| rich.sender_name.clone()));
+    // No out-of-office reply quotes a link then (RFC 3834 section 5).
+    let automatic = HeaderName::new_from_ascii_str("Auto-Submitted");
+    let mail = Message::builder()
+        .from(Mailbox::new(name, sender.email.clone()))
         .to(to)
         .subject(subject)
         .message_id(Some(format!("<{}@{}>", HEXLOWER.encode(&id), sender.email.domain())))
-        .header(MIME_VERSION_1_0)
-        .header(ContentType::TEXT_PLAIN)
-        .body(text.to_owned())
-        .map_err(|_| malformed("cannot build the mail"))
+        .raw_header(HeaderValue::new(automatic, "auto-generated".to_owned()))
+        .header(MIME_VERSION_1_0);
+    let mail = match rich {
+        Some(rich) => mail.multipart(alternatives(text, rich)?),
+        None => mail.header(ContentType::TEXT_PLAIN).body(text.to_owned()),
+    };
+    mail.map_err(|_| malformed("cannot build the mail"))
+}
+
+/// The text, and then the HTML with its logo. Mail programs show the last part that they understand.
+fn alternatives(text: &str, rich: &RichMail) -> Result<MultiPart, ProviderError> {
+    let parts = MultiPart::alternative().singlepart(SinglePart::plain(text.to_owned()));
+    let html = SinglePart::html(rich.html.clone());
+    let Some(logo) = &rich.logo else { return Ok(parts.singlepart(html)) };
+    let logo = BASE64.decode(logo.as_bytes()).ok().zip(ContentType::parse("image/png").ok());
+    let (bytes, kind) = logo.ok_or_else(|| malformed("cannot attach the logo"))?;
+    let logo =
+        Attachment::new_inline_with_name(RichMail::LOGO_ID.to_owned(), "logo.png".to_owned());
+    Ok(parts.multipart(MultiPart::related().singlepart(html).singlepart(logo.body(bytes, kind))))
 }

@@ -2,7 +2,6 @@
 
 use std::sync::Mutex;
 
-use data_encoding::BASE64;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, DuplexStream};
 use watchword_base::connect::Wire;
 use watchword_base::error_chain::chain;
@@ -53,7 +52,7 @@ impl Scripted {
     async fn mail(&self, to: &str) -> Result<(), String> {
         let (subject, text) = ("A subject".to_owned(), "one\n.\ntwo".to_owned());
         let app_url = "https://mfa.example.org".into();
-        let mail = Message::Mail { to: to.into(), subject, text, app_url };
+        let mail = Message::Mail { to: to.into(), subject, text, app_url, rich: None };
         let carriers = std::slice::from_ref(&self.entry);
         let sent = self.deliveries.send(carriers, &mail, Duration::ZERO).await;
         sent.map(drop).map_err(|error| chain(&error))
@@ -140,7 +139,7 @@ fn a_mail_has_all_headers_that_servers_look_for() {
     let sender = address("Watchword <mfa@example.org>");
     let written = || {
         let to = address("jo@example.org");
-        let mail = message(&sender, to, "A subject", "Grüße").expect("a mail");
+        let mail = message(&sender, to, "A subject", ("Grüße", None)).expect("a mail");
         String::from_utf8(mail.formatted()).expect("text")
     };
     let mail = written();

@@ -99,6 +99,9 @@ enum Command {
     /// Providers: the services that send SMS, calls, pushes and mail
     #[command(subcommand)]
     Provider(command::providers::ProviderCommand),
+    /// Mails: what people get
+    #[command(subcommand)]
+    Mail(command::mails::MailCommand),
     /// Recordings: your own words in calls
     #[command(subcommand)]
     Recording(command::recordings::RecordingCommand),
@@ -255,6 +258,7 @@ fn run(command: Command) -> Done {
         Command::Sync(command) => command::sync::run(command),
         Command::Scim(command) => command::scim::run(command),
         Command::Provider(command) => command::providers::run(command),
+        Command::Mail(command) => command::mails::run(command),
         Command::Recording(command) => command::recordings::run(command),
         Command::Dictionary(command) => command::dictionaries::run(command),
         Command::Settings(command) => command::settings::run(command),

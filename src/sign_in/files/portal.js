@@ -150,3 +150,15 @@ setInterval(() => {
 tellTimes();
 // A code that was not right stays in its field. Typing replaces it, and a click lets people correct it.
 document.querySelector('#answer[aria-invalid=true]')?.select();
+
+// The link of an invitation has its code behind the number sign, which reaches no server by itself.
+function takeInvitation() {
+  const form = document.querySelector('form[data-invitation]');
+  if (!form || !location.hash) return;
+  form.elements.code.value = location.hash.slice(1);
+  // Otherwise the back button would lead here, and from here forward again.
+  history.replaceState(null, '', location.pathname);
+  form.submit();
+}
+addEventListener('hashchange', takeInvitation);
+takeInvitation();

@@ -102,10 +102,10 @@ fn a_user_is_invited_by_mail_and_administrators_hear_of_frauds() {
     assert!(invited["url"].as_str().expect("a link").ends_with(code));
     let printed = node.cli(&["device", "invite", "jo"]).done();
     assert!(printed.contains("/MultiFactorAuthMobile/#") && printed.contains('█'), "{printed}");
-    assert!(node.cli(&["device", "invite", "--help"]).done().contains("[default: 10m]"));
+    assert!(node.cli(&["device", "invite", "--help"]).done().contains("[default: 10m"));
     mailbox.line("To: jo@example.org");
-    mailbox.line("/MultiFactorAuthMobile/#");
-    let line = mailbox.line("good once, until ");
+    mailbox.line(invited["portal_url"].as_str().expect("a link to the portal"));
+    let line = mailbox.line("the code work until ");
     let (_, until) = line.rsplit_once("until ").expect("an end");
     assert!(until.split(' ').count() >= 4, "{until} is said in words");
     // Like most mail servers, this one accepts only ASCII.
@@ -120,14 +120,14 @@ fn a_user_is_invited_by_mail_and_administrators_hear_of_frauds() {
 
     node.cli(&["settings", "set", "notify.mail", "one@example.org, two@example.org"]).done();
     let phone = Phone::new(&node, &certificates, "jo", "phone.json");
-    mailbox.line("You can sign in with something new");
+    mailbox.line("Subject: A phone was added to your account jo");
     let mut nas = Nas::new(&node);
     let sent = nas.sealed(&Question::login("jo", PASSWORD));
     nas.send(&sent.bytes);
     phone.run(&["decline", "--fraud"]).done();
     mailbox.line("To: one@example.org");
     mailbox.line("To: two@example.org");
-    mailbox.line("jo has reported that somebody else tried to log in to vpn");
+    mailbox.line("jo reported that someone else tried to sign in to vpn");
 }
 
 #[test]

@@ -46,7 +46,7 @@ fn a_call_is_answered_at_whichever_node_the_provider_asks() {
         assert_eq!(nas.login("jo", PASSWORD), code, "{manner}: {}", node.last_reason());
         assert!(node.last_reason().starts_with(reason), "{manner}: {}", node.last_reason());
     }
-    service.hears("enter your PIN and the hash key");
+    service.hears("enter your PIN, then press hash");
 }
 
 #[test]
@@ -117,8 +117,8 @@ fn calls_are_in_the_users_language_and_in_recordings_of_ones_own() {
     for said in [
         "Danke. Sie werden angemeldet.",
         "played 16000 bytes of audio/ulaw",
-        // There is no French recording for this, so the provider speaks English.
-        "Thank you. You are being let in.",
+        // There is no French recording for this, so the provider speaks the built-in words.
+        "Merci. Votre connexion est approuvée.",
     ] {
         service.hears(said);
     }

@@ -132,7 +132,7 @@ fn what_goes_wrong_ends_on_a_page_that_says_so() {
         ("sign-in", &["--data", "username=jo"], "did not receive the whole form"),
         ("sign-in/next", &[], "it took too long"),
         ("pin", &[], "You have been signed out"),
-        ("not-me/7-00", &["--data", ""], "This link has ended"),
+        ("not-me/7-00", &["--data", ""], "This link is no longer valid"),
     ] {
         let page = open(path, more);
         assert!(page.contains(expected) && page.contains("<h1"), "{path}: {page}");

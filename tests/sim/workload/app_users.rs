@@ -108,7 +108,8 @@ fn end_of(answered: Option<Result<(), AppError>>) -> End {
 async fn take_call(host: &Host, call: Call, keys: &'static str) -> End {
     let greeting = hear(host, call, String::new(), "").await.unwrap_or_default();
     let Some(turn) = next_turn(&greeting) else { return End::Refused };
-    let expected = if keys == APPROVES { "You are being let in." } else { "This was reported." };
+    let expected =
+        if keys == APPROVES { "Your sign-in is approved." } else { "Thank you for your report." };
     match hear(host, call, turn.to_owned(), keys).await {
         Some(said) if said.contains(expected) => End::Done(None),
         // The node says "nobody is let in" also when it does not know the outcome.

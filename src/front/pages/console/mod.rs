@@ -12,6 +12,7 @@ mod cut_off;
 mod directory;
 mod form_data;
 mod live;
+mod mail;
 mod node;
 mod overview;
 mod people;
@@ -105,6 +106,7 @@ fn routes() -> impl Iterator<Item = Route> {
         source::routes,
         provider::routes,
         setting::routes,
+        mail::routes,
         node::routes,
         administrator::routes,
         audit::routes,

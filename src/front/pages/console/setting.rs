@@ -63,6 +63,7 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     let only = Field::choice("only", "Which", [("", "All"), ("changed", "Only changed ones")]);
     let actions = [
         Some(Action::link("History", "settings/history")),
+        Some(Action::link("Mails", "settings/mails")),
         Action::link("Change several", "settings/change").when(may_edit),
         Action::link("Test the alerts", "settings/test-alert").when(cx.may::<TestAlerts>()),
     ];

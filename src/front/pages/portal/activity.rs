@@ -1,10 +1,10 @@
-//! What happened under a person's name, and "this was not me": sign-ins, sessions and changes.
+//! What happened under a person's name, and "this was not me": sign-ins and sessions.
 
 use askama::Template;
 use axum::extract::Path;
 use watchword_api::{
-    AttemptView, DisownLogin, DisputeChange, EndOwnSession, ListOwnLogins, ListOwnSessions,
-    Objection, SessionView, ShowAccount,
+    AttemptView, DisownLogin, EndOwnSession, ListOwnLogins, ListOwnSessions, SessionView,
+    ShowAccount,
 };
 use watchword_sign_in::{MessagePage, Page, PageError, PageResult, Visitor, english, render};
 
@@ -119,32 +119,4 @@ pub(crate) async fn end_session(visitor: Visitor, Path(id): Path<HexId>) -> Page
         Ok(()) | Err(PageError::NotFound(_)) => Ok(visitor.redirect("sessions")),
         Err(error) => Err(error),
     }
-}
-
-/// Somebody has followed the link in a notice. Programs that look at mail follow it, too, so it
-/// needs a button.
-pub(crate) async fn confirm_dispute(visitor: Visitor) -> PageResult {
-    let text = english(
-        "Then what was added stops working, and nobody can sign in under your name until your help desk has spoken with you.",
-    );
-    let message =
-        MessagePage::new(visitor.page().await, english("Did you not make this change?"), text);
-    render(&message.with_button(english("It was not me: block my account")))
-}
-
-pub(crate) async fn dispute(visitor: Visitor, Path(link): Path<String>) -> PageResult {
-    let (title, text) = match visitor.call(DisputeChange { body: Objection { link } }).await {
-        Ok(()) => (
-            english("Your account is blocked"),
-            english("Call your help desk: they can let you in again."),
-        ),
-        Err(PageError::NotFound(_)) => (
-            english("This link has ended"),
-            english(
-                "It was used already, or is older than a week. If you are worried, call your help desk.",
-            ),
-        ),
-        Err(error) => return Err(error),
-    };
-    render(&MessagePage::new(visitor.page().await, title, text))
 }

@@ -7,8 +7,10 @@ pub(crate) mod add_method;
 mod application;
 mod browsers;
 mod codes;
+mod dispute;
 mod hex_id;
 mod home;
+mod invitation;
 mod method;
 mod new_phone;
 mod password;
@@ -38,6 +40,9 @@ pub const PORTAL_FORM_BYTES_MAX: usize = 16 * 1024;
 pub fn portal(nodes: NodeApi) -> Router {
     let pages = Router::new()
         .route("/", get(home::home))
+        .route("/invitation", get(invitation::ask))
+        .route("/invitation/sign-in", get(invitation::sign_in))
+        .route("/sign-in/invitation", get(invitation::ask).post(invitation::take))
         .route("/enrol", get(way_back::arrive))
         .route("/confirm", get(step_up::ask).post(step_up::begin))
         .route("/confirm/next", get(step_up::next).post(step_up::answer))
@@ -61,6 +66,7 @@ pub fn portal(nodes: NodeApi) -> Router {
         .route("/browsers/{id}", post(browsers::forget))
         .route("/sessions", get(activity::sessions))
         .route("/sessions/{id}", post(activity::end_session))
-        .route("/not-me/{link}", get(activity::confirm_dispute).post(activity::dispute));
+        .route("/not-me/{link}", get(dispute::ask).post(dispute::object))
+        .route("/secured", get(dispute::secured));
     Site::new(&Portal, nodes).serve(pages)
 }

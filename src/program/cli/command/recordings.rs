@@ -28,8 +28,8 @@ pub(crate) enum RecordingCommand {
                   greeting        press # to log in, or 0# if it is somebody else\n\
                   greeting_pin    the same, with the PIN before #; a star between the two changes it\n\
                   again           that was wrong, try again\n\
-                  approved        you are being let in\n\
-                  refused         nobody was let in\n\
+                  approved        the sign-in is approved\n\
+                  refused         the sign-in was denied\n\
                   confirm_fraud   press 1# if it is really somebody else: nobody can log in as you any more\n\
                   fraud           this was reported\n\
                   new_pin         enter a new PIN, and #\n\
@@ -37,7 +37,7 @@ pub(crate) enum RecordingCommand {
                   unfit_pin       it cannot be accepted, or was another; enter one, and #\n\n\
                   A file has 8000 samples a second of 16 bits and one channel, and lasts twelve seconds at most:\n  \
                   sox IN.wav -r 8000 -c 1 -b 16 OUT.wav\n\
-                  Where a recording in the user's language is missing, calls use the built-in English, or German.")]
+                  Where a recording in the user's language is missing, calls use the built-in English, German, Spanish or French.")]
 pub(crate) struct AddRecordingArgs {
     /// The WAV file
     file: PathBuf,

@@ -12,7 +12,7 @@ use watchword_sign_in::{PageError, PageResult};
 use crate::console::component::{
     Action, Actions, Card, Cell, Field, Form, Table, Text, Tone, View, capital, counted,
 };
-use crate::console::people::help_desk::INVITATION_SECONDS;
+use crate::console::people::help_desk::is_invited;
 use crate::console::people::{list, person};
 use crate::console::request::ConsoleRequest;
 use crate::console::route::Route;
@@ -190,14 +190,14 @@ impl BulkAction {
         match self {
             Self::Invite => {
                 let body =
-                    InvitationSpec { seconds: INVITATION_SECONDS, mail: true, replaces: None };
+                    InvitationSpec { seconds: InvitationSpec::AS_SET, mail: true, replaces: None };
                 if let Some(why) = cx.call(InviteUser { user, body }).await?.unsent {
-                    // Nobody has this code, and the portal would demand it for a day.
+                    // Nobody has this code, and the portal would demand it for days.
                     cx.call(WithdrawInvitation { user: name.into() }).await?;
                     return Err(PageError::Refused(why));
                 }
             }
-            Self::EndInvitation if record.invited_until.is_some() => {
+            Self::EndInvitation if is_invited(&record) => {
                 cx.call(WithdrawInvitation { user }).await?;
             }
             // A block has a reason that somebody should read first.

@@ -4,9 +4,9 @@ use axum::extract::Path;
 use axum::routing::post;
 use watchword_api::{
     AssignToken, Assignment, BlockSpec, BlockUser, BypassSpec, BypassUser, DeviceType, EndSessions,
-    Invitation, InvitationSpec, InviteUser, MethodName, NoFields, ProviderReport, RemoveMethod,
-    RenameMethod, ResyncSpec, ResyncToken, TestPhone, UnblockReason, UnblockUser, UserState,
-    VerifyCaller, WithdrawBypass, WithdrawInvitation,
+    Invitation, InvitationSpec, InviteUser, MethodName, NoFields, PreviewMail, ProviderReport,
+    RemoveMethod, RenameMethod, ResyncSpec, ResyncToken, TestPhone, UnblockReason, UnblockUser,
+    UserState, VerifyCaller, WithdrawBypass, WithdrawInvitation,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -18,14 +18,15 @@ use crate::console::request::ConsoleRequest;
 use crate::console::route::{Route, get_or_post};
 use crate::console::url::address;
 
-/// How long an invitation lasts. People read their mail within a day.
-pub(crate) const INVITATION_SECONDS: u64 = 24 * 3_600;
+/// How long a code lasts that is read aloud, or that replaces a phone. Its person is waiting for it.
+const DAY_SECONDS: u64 = 24 * 3_600;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![
         Route::new("/people/named/{name}/help", UnblockUser::NEEDS, post(act)),
         Route::new("/people/named/{name}/bypass", BypassUser::NEEDS, get_or_post(bypass)),
         Route::new("/people/named/{name}/block", BlockUser::NEEDS, get_or_post(block)),
+        Route::new("/people/named/{name}/invite", InviteUser::NEEDS, get_or_post(invite_for)),
         Route::new("/people/named/{name}/replace", InviteUser::NEEDS, get_or_post(replace_phone)),
         Route::new("/people/named/{name}/resync", ResyncToken::NEEDS, get_or_post(resync)),
         Route::new("/people/named/{name}/rename", RenameMethod::NEEDS, get_or_post(rename_method)),
@@ -47,9 +48,8 @@ pub(crate) fn actions(cx: &ConsoleRequest, person: &PersonRecord) -> Option<Acti
             .when(user.state == UserState::Locked),
         lift("Unblock").when(user.state == UserState::Blocked),
         Some(if is_enrolled(user) { invite } else { invite.first() }),
-        person
-            .button("Withdraw the invitation", "end-invitation")
-            .when(user.invited_until.is_some()),
+        person.button("Withdraw the invitation", "end-invitation").when(is_invited(user)),
+        Some(person.link("Invite for a chosen time", "invite")),
         match user.bypass_until {
             Some(_) => Some(person.button("Withdraw the bypass", "end-bypass")),
             None => person.link("One-time bypass", "bypass").when(user.state == UserState::Enabled),
@@ -76,7 +76,7 @@ async fn act(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
             let id = asked.id.as_deref().ok_or_else(|| PageError::Refused(why()))?;
             return Ok(cx.visitor.redirect(&address(page, [("verification", id)])));
         }
-        "invite" => return invite(&cx, &person, None).await,
+        "invite" => return invite(&cx, &person, InvitationSpec::AS_SET, None).await,
         "test" => {
             let phone = person.method(cx.form().get("method"))?;
             let report = cx.call(TestPhone { id: phone.id.clone(), body: NoFields {} }).await?;
@@ -96,7 +96,7 @@ async fn act(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
             cx.call(WithdrawBypass { user }).await?;
             "The bypass is withdrawn."
         }
-        "end-invitation" if person.user.invited_until.is_none() => {
+        "end-invitation" if !is_invited(&person.user) => {
             let news = "Nothing was done: the link was used, or has expired. Look at the methods.";
             return cx.done(page, news);
         }
@@ -127,12 +127,36 @@ pub(crate) fn back(person: &PersonRecord) -> Actions {
     Actions::new([Action::link(format!("Back to {}", person.name()), &person.page)])
 }
 
+/// Whether there is an invitation to withdraw. Its reminders outlast its link.
+pub(crate) fn is_invited(user: &UserView) -> bool {
+    user.invited_until.is_some() || user.next_reminder.is_some()
+}
+
+async fn invite_for(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
+    let person = PersonRecord::load(&cx, &name).await?;
+    let fields = [Field::number("days", "The link works for", 1..=30, "days").value("30")];
+    let lead = "Reminders follow until the person has set up a method, unless they are turned off.";
+    let preview = Action::link("See the mail", address("settings/mails", [("user", &*name)]));
+    let view = page(&cx, &person, ("Invitation", lead), "Send the invitation", fields);
+    cx.ask(view.offering(preview.when(cx.may::<PreviewMail>())), async {
+        let seconds = cx.form().number("days")?.max(1).saturating_mul(DAY_SECONDS);
+        invite(&cx, &person, seconds, None).await
+    })
+    .await
+}
+
 /// Mails the link to the known address. Only if that fails does the help desk see the code: a
 /// caller who is somebody else must not get it for the asking.
-async fn invite(cx: &ConsoleRequest, person: &PersonRecord, replaces: Option<&str>) -> PageResult {
+async fn invite(
+    cx: &ConsoleRequest,
+    person: &PersonRecord,
+    seconds: u64,
+    replaces: Option<&str>,
+) -> PageResult {
     let invite = |mail| {
         let replaces = replaces.map(str::to_owned);
-        let body = InvitationSpec { seconds: INVITATION_SECONDS, mail, replaces };
+        let seconds = if mail { seconds } else { DAY_SECONDS };
+        let body = InvitationSpec { seconds, mail, replaces };
         cx.call(InviteUser { user: person.username(), body })
     };
     let invitation = match invite(true).await {
@@ -144,7 +168,7 @@ async fn invite(cx: &ConsoleRequest, person: &PersonRecord, replaces: Option<&st
     } else {
         ""
     };
-    let Invitation { code, expires, url, unsent } = invitation;
+    let Invitation { code, expires, url, unsent, .. } = invitation;
     let Some(why) = unsent else {
         return cx.done(
             &person.page,
@@ -251,7 +275,7 @@ async fn replace_phone(Path(name): Path<String>, cx: ConsoleRequest) -> PageResu
         if is_lost {
             cx.call(RemoveMethod { id: old.clone() }).await?;
         }
-        invite(&cx, &person, (!is_lost).then_some(old)).await
+        invite(&cx, &person, DAY_SECONDS, (!is_lost).then_some(old)).await
     })
     .await
 }

@@ -213,12 +213,16 @@ fn findings(user: &UserView, attempts: &[AttemptView]) -> Vec<Text> {
     let invitation = user.invited_until.as_ref().map(|until| {
         Text::notice(Tone::Plain, "Invited.", format!("The link works once, until {until}."))
     });
+    let reminder = user.next_reminder.as_ref().map(|time| {
+        Text::notice(Tone::Plain, "", format!("The next reminder goes out at {time}."))
+    });
     state
         .map(|(what, next)| Text::notice(Tone::Bad, what, next))
         .into_iter()
         .chain(cause)
         .chain(bypass)
         .chain(invitation)
+        .chain(reminder)
         .collect()
 }
 

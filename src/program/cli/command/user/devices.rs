@@ -137,7 +137,7 @@ enum AlgorithmArg {
 
 #[derive(Args)]
 #[command(
-    after_help = "Examples:\n  watchword device invite jo\n  watchword device invite jo --withdraw\n\n\
+    after_help = "Examples:\n  watchword device invite jo\n  watchword device invite jo --mail --for 30d\n  watchword device invite jo --withdraw\n\n\
                   The code is good once, and only until the user is invited again. Phones open the link, or read the QR code;\n\
                   the setting app.url says where they reach the nodes.\n\
                   The nodes must answer apps: [https] in their files (see docs/app.md)."
@@ -145,13 +145,13 @@ enum AlgorithmArg {
 pub(crate) struct InviteArgs {
     /// The user, in any spelling
     user: String,
-    /// How long the code can be used: 1 minute to 1 day
-    #[arg(long = "for", value_name = "TIME", default_value = "10m", value_parser = humantime::parse_duration)]
-    time: Duration,
-    /// Also send the link to the user's mail address; the code is printed all the same
+    /// How long the code can be used: 1 minute to 30 days [default: 10m, or with --mail the setting invitation.days]
+    #[arg(long = "for", value_name = "TIME", value_parser = humantime::parse_duration)]
+    time: Option<Duration>,
+    /// Also mail the invitation, which reminders then follow; the code is printed all the same
     #[arg(long)]
     mail: bool,
-    /// Withdraw the invitation: its code and its link no longer work
+    /// Withdraw the invitation: its code and its link no longer work, and no reminder follows
     #[arg(long, conflicts_with_all = ["time", "mail"])]
     withdraw: bool,
     #[command(flatten)]
@@ -353,13 +353,16 @@ fn add_codes(args: &AddDeviceArgs) -> Done {
 }
 
 fn invite(args: &InviteArgs) -> Done {
-    let spec = InvitationSpec { seconds: args.time.as_secs(), mail: args.mail, replaces: None };
+    let usual = if args.mail { InvitationSpec::AS_SET } else { 600 };
+    // No time at all is too short, and must not mean the usual one.
+    let seconds = args.time.map_or(usual, |time| time.as_secs().max(1));
+    let spec = InvitationSpec { seconds, mail: args.mail, replaces: None };
     let node = Connection::open(&args.node)?;
 
     if args.withdraw {
         // Somebody who is too late must learn that the code may have been used.
         let user = node.call(ShowUser { user: args.user.clone() })?.record;
-        if user.invited_until.is_none() {
+        if user.invited_until.is_none() && user.next_reminder.is_none() {
             return Err(Failure::new(format!(
                 "{0} has no invitation; if there was one, it has expired or was used: see watchword audit --user {0}",
                 user.username
@@ -386,8 +389,9 @@ fn invite(args: &InviteArgs) -> Done {
 }
 
 fn print_invitation(invitation: &Invitation) -> Done {
-    let Invitation { code, expires, url, .. } = invitation;
-    let shown = properties([("code", code.clone()), ("until", expires.clone())]);
+    let Invitation { code, expires, url, portal_url, .. } = invitation;
+    let rows = [("code", code.clone()), ("until", expires.clone())].into_iter();
+    let shown = properties(rows.chain(portal_url.clone().map(|url| ("portal", url))));
     let hint = "With the setting app.url, this is also printed as a link and a QR code.";
     print_lines(&format!("{shown}\n{}", url.as_deref().unwrap_or(hint)))?;
     url.as_deref().map_or(Ok(()), print_qr_code)

@@ -120,7 +120,7 @@ fn newcomers_are_invited_once_and_hear_of_a_changed_number() {
         lab.admin.modify(ALICE, "replace", "mobile", "+49 171 3920001");
         source.run();
         assert_eq!(numbers(&node.user("alice")), ["+491713920001"]);
-        mailbox.line("You can sign in with something new");
+        mailbox.line("was added to your account");
         assert_eq!(mailbox.wait_for(2, "To: a.adams@example.org"), 2);
     });
 }

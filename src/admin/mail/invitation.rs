@@ -1,0 +1,241 @@
+//! The words of invitations and reminders, and where their links lead.
+
+use watchword_api::{Offer, PORTAL_PAGE};
+use watchword_auth::APP_PAGE;
+use watchword_core::client::{PORTAL, Source};
+use watchword_core::id::UserId;
+use watchword_core::settings::Settings;
+use watchword_core::state::State;
+use watchword_core::time::Timestamp;
+use watchword_core::user::User;
+use watchword_core::user::device::PhoneOrigin;
+use watchword_core::user::reminder::Grace;
+use watchword_delivery::Message;
+use watchword_delivery::letter::{Button, Letter, Phrase, Sentence, typed_address};
+
+use super::Reader;
+
+/// Applications that an invitation names.
+const APPLICATIONS_MAX: usize = 3;
+/// The offers of the portal with which somebody gets a first method.
+const METHODS: [Offer; 6] =
+    [Offer::App, Offer::Passkey, Offer::Text, Offer::Call, Offer::Authenticator, Offer::Token];
+
+const SUBJECT: Phrase = [
+    "Set up two-step verification for {organisation}",
+    "Richten Sie die Bestätigung in zwei Schritten für {organisation} ein",
+    "Configure la verificación en dos pasos para {organisation}",
+    "Configurez la validation en deux étapes pour {organisation}",
+];
+const SUBJECT_BY: Phrase = [
+    "Set up two-step verification by {day}",
+    "Richten Sie die Bestätigung in zwei Schritten bis zum {day} ein",
+    "Configure la verificación en dos pasos antes del {day}",
+    "Configurez la validation en deux étapes avant le {day}",
+];
+const SUBJECT_FURTHER: Phrase = [
+    "Add a sign-in method to your account {user}",
+    "Fügen Sie Ihrem Konto {user} eine Anmeldemethode hinzu",
+    "Añada un método de inicio de sesión a su cuenta {user}",
+    "Ajoutez une méthode de connexion à votre compte {user}",
+];
+const SUBJECT_PHONE: Phrase = [
+    "Set up your new phone for your account {user}",
+    "Richten Sie Ihr neues Smartphone für Ihr Konto {user} ein",
+    "Configure su nuevo teléfono para su cuenta {user}",
+    "Configurez votre nouveau téléphone pour votre compte {user}",
+];
+const REMINDER: Phrase = [
+    "Reminder: {subject}",
+    "Erinnerung: {subject}",
+    "Recordatorio: {subject}",
+    "Rappel : {subject}",
+];
+const WHY: Phrase = [
+    "{organisation} protects your account {user} with a second step when you sign in, such as a tap on your phone. Setting it up takes about two minutes.",
+    "{organisation} schützt Ihr Konto {user} mit einem zweiten Schritt bei der Anmeldung, etwa einer Bestätigung auf Ihrem Smartphone. Die Einrichtung dauert etwa zwei Minuten.",
+    "{organisation} protege su cuenta {user} con un segundo paso al iniciar sesión, como un toque en su teléfono. Configurarlo lleva unos dos minutos.",
+    "{organisation} protège votre compte {user} par une deuxième étape lors de la connexion, comme une confirmation sur votre téléphone. La configuration prend environ deux minutes.",
+];
+const WHY_BY: Phrase = [
+    "From {day}, signing in to {application} as {user} takes a second step, such as a tap on your phone. Setting it up takes about two minutes.",
+    "Ab dem {day} braucht die Anmeldung bei {application} als {user} einen zweiten Schritt, etwa eine Bestätigung auf Ihrem Smartphone. Die Einrichtung dauert etwa zwei Minuten.",
+    "A partir del {day}, para iniciar sesión en {application} como {user} necesitará un segundo paso, como un toque en su teléfono. Configurarlo lleva unos dos minutos.",
+    "À partir du {day}, la connexion à {application} en tant que {user} demandera une deuxième étape, comme une confirmation sur votre téléphone. La configuration prend environ deux minutes.",
+];
+const WHY_FURTHER: Phrase = [
+    "Your help desk has invited you to add a sign-in method to your account {user}. This takes about two minutes.",
+    "Ihr Helpdesk lädt Sie ein, Ihrem Konto {user} eine Anmeldemethode hinzuzufügen. Das dauert etwa zwei Minuten.",
+    "Su servicio de asistencia le invita a añadir un método de inicio de sesión a su cuenta {user}. Lleva unos dos minutos.",
+    "Votre assistance vous invite à ajouter une méthode de connexion à votre compte {user}. Cela prend environ deux minutes.",
+];
+const WHY_PHONE: Phrase = [
+    "Your help desk has invited you to set up a new phone for your account {user}. After that, your old phone can no longer approve sign-ins.",
+    "Ihr Helpdesk lädt Sie ein, ein neues Smartphone für Ihr Konto {user} einzurichten. Danach kann Ihr altes keine Anmeldungen mehr bestätigen.",
+    "Su servicio de asistencia le invita a configurar un nuevo teléfono para su cuenta {user}. Después, el anterior ya no podrá aprobar inicios de sesión.",
+    "Votre assistance vous invite à configurer un nouveau téléphone pour votre compte {user}. Ensuite, l'ancien ne pourra plus approuver de connexions.",
+];
+const ON_THE_PHONE: Phrase = [
+    "Open this email on the phone that you want to use.",
+    "Öffnen Sie diese E-Mail auf dem Smartphone, das Sie verwenden möchten.",
+    "Abra este correo en el teléfono que quiera usar.",
+    "Ouvrez cet e-mail sur le téléphone que vous souhaitez utiliser.",
+];
+const SET_UP: Phrase = ["Set it up", "Jetzt einrichten", "Configurar", "Configurer"];
+const BY_HAND: Phrase = [
+    "The link opens {address}. You can also type that address, sign in, and enter the code {code}. The link and the code work until {until}.",
+    "Der Link öffnet {address}. Sie können diese Adresse auch eintippen, sich anmelden und den Code {code} eingeben. Link und Code gelten bis zum {until}.",
+    "El enlace abre {address}. También puede escribir esa dirección, iniciar sesión e introducir el código {code}. El enlace y el código son válidos hasta el {until}.",
+    "Le lien ouvre {address}. Vous pouvez aussi saisir cette adresse, vous connecter et entrer le code {code}. Le lien et le code sont valables jusqu'au {until}.",
+];
+const BY_HAND_IN_APP: Phrase = [
+    "The link opens {address}. You can also type that address on your phone, and enter the code {code}. It works once, until {until}.",
+    "Der Link öffnet {address}. Sie können diese Adresse auch auf dem Smartphone eintippen und den Code {code} eingeben. Er gilt einmal, bis zum {until}.",
+    "El enlace abre {address}. También puede escribir esa dirección en su teléfono e introducir el código {code}. Sirve una vez, hasta el {until}.",
+    "Le lien ouvre {address}. Vous pouvez aussi saisir cette adresse sur votre téléphone et entrer le code {code}. Il est valable une fois, jusqu'au {until}.",
+];
+
+/// Why somebody is invited.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Occasion {
+    FirstMethod,
+    Reminder,
+    FurtherMethod,
+    NewPhone,
+}
+
+/// What an invitation says.
+pub(crate) struct InvitationLetter<'a> {
+    pub(crate) occasion: Occasion,
+    pub(crate) code: &'a str,
+    pub(crate) expires: Timestamp,
+    pub(crate) grace: Option<Grace>,
+    /// If not, its link leads to the app.
+    pub(crate) leads_to_portal: bool,
+}
+
+/// The mail with the code of a valid invitation. `None`: the user or the invitation is gone.
+pub(crate) fn invitation_mail(
+    state: &State,
+    id: UserId,
+    code: &str,
+    is_reminder: bool,
+    now: Timestamp,
+) -> Option<Message> {
+    let (user, invitation) = (state.user(id)?, state.activations().of_user(id, now)?);
+    let has_own = state
+        .devices_of(user)
+        .any(|(_, it)| it.is_everyday() && it.origin != Some(PhoneOrigin::Source));
+    let occasion = match invitation.replaces {
+        Some(_) => Occasion::NewPhone,
+        None if is_reminder => Occasion::Reminder,
+        None if has_own => Occasion::FurtherMethod,
+        None => Occasion::FirstMethod,
+    };
+    let invitation = InvitationLetter {
+        occasion,
+        code,
+        expires: invitation.expires,
+        grace: state.grace_of(user, now),
+        leads_to_portal: occasion != Occasion::NewPhone && portal_obstacle(state, user).is_none(),
+    };
+    let letter = invitation.write(state.settings(), &Reader::of(state, id)?);
+    Some(letter.to(user.profile.mail.clone()))
+}
+
+/// Why the portal would be a dead end for `user`. Then an invitation leads to the app, which needs no
+/// password.
+pub(crate) fn portal_obstacle(state: &State, user: &User) -> Option<&'static str> {
+    let settings = state.settings();
+    let knows = |source: &Source| *source != Source::Local || user.password.is_some();
+    let portal = state.client(PORTAL);
+    if !state.rules().invites_to_portal {
+        Some("the upgrade is not finished")
+    } else if !settings.is_portal_open(user) {
+        Some("the portal is closed for this user")
+    } else if !METHODS.iter().any(|offer| settings.offers(user).contains(offer)) {
+        Some("the portal offers this user no method")
+    } else if !portal.is_some_and(|it| it.policy.first_factor.sources().iter().any(knows)) {
+        Some("this user has no local password, and the client portal asks no directory")
+    } else {
+        None
+    }
+}
+
+/// The link with the code of an invitation. `None`: the settings do not say where the nodes are.
+pub(crate) fn invitation_url(settings: &Settings, code: &str, to_portal: bool) -> Option<String> {
+    let url = settings.app_url();
+    let site = url.trim_end_matches('/');
+    // A browser never sends the part after the number sign to a server, so no proxy logs it.
+    (!site.is_empty()).then(|| match to_portal {
+        true => format!("{site}{PORTAL_PAGE}invitation#{code}"),
+        false => format!("{site}{APP_PAGE}#{code}"),
+    })
+}
+
+impl InvitationLetter<'_> {
+    pub(crate) fn write(&self, settings: &Settings, reader: &Reader) -> Letter {
+        let language = reader.language;
+        let url = invitation_url(settings, self.code, self.leads_to_portal).unwrap_or_default();
+        let until = Letter::new(settings, language).moment(self.expires);
+        let link = [("{url}", &*url), ("{until}", &*until)];
+        let own = settings.own_message("app.invitation_message", language);
+        let own = || own.as_ref().map(|text| Sentence::new(text, &link));
+        if let Some(letter) = Letter::of_own_text(settings, language, own()) {
+            return letter;
+        }
+
+        let mut letter = Letter::greeting(settings, language, &reader.full_name);
+        let (subject, why) = self.beginning(&letter, settings, reader);
+        letter.about(&subject);
+        letter.paragraph(own().unwrap_or(why));
+        if !self.leads_to_portal && own().is_none() {
+            letter.paragraph(letter.say(ON_THE_PHONE, &[]));
+        }
+        let as_text = match own() {
+            Some(_) => String::new(),
+            None => Sentence::new(&settings.app_invitation_message(language), &link).text(),
+        };
+        let label = language.pick(SET_UP);
+        letter.button(Button { label, url: url.clone(), as_text, is_alarm: false });
+        let site = settings.app_url();
+        let (by_hand, address) = match self.leads_to_portal {
+            true => (BY_HAND, typed_address(&site)),
+            false => (BY_HAND_IN_APP, typed_address(url.split('#').next().unwrap_or_default())),
+        };
+        let values = [("{address}", address), ("{code}", self.code), ("{until}", &*until)];
+        letter.small_print(letter.say(by_hand, &values));
+        letter.close();
+        letter
+    }
+
+    /// The subject, and why the reader should act.
+    fn beginning(
+        &self,
+        letter: &Letter,
+        settings: &Settings,
+        reader: &Reader,
+    ) -> (Sentence, Sentence) {
+        let (subject, why) = match (self.occasion, &self.grace) {
+            (Occasion::NewPhone, _) => (SUBJECT_PHONE, WHY_PHONE),
+            (Occasion::FurtherMethod, _) => (SUBJECT_FURTHER, WHY_FURTHER),
+            (Occasion::FirstMethod | Occasion::Reminder, Some(_)) => (SUBJECT_BY, WHY_BY),
+            (Occasion::FirstMethod | Occasion::Reminder, None) => (SUBJECT, WHY),
+        };
+        let day = self.grace.as_ref().map(|grace| letter.day(grace.until)).unwrap_or_default();
+        let applications = self.grace.iter().flat_map(|grace| &grace.applications);
+        let applications: Vec<_> = applications.take(APPLICATIONS_MAX).map(|it| &**it).collect();
+        let (applications, organisation) = (applications.join(", "), settings.portal_name());
+        let values = [
+            ("{user}", &*reader.username),
+            ("{organisation}", &*organisation),
+            ("{day}", &*day),
+            ("{application}", &*applications),
+        ];
+        let mut subject = letter.say(subject, &values);
+        if self.occasion == Occasion::Reminder {
+            subject = letter.say(REMINDER, &[("{subject}", &subject.text())]);
+        }
+        (subject, letter.say(why, &values))
+    }
+}

@@ -1,0 +1,61 @@
+//! The mails that people get.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::operation::operations;
+use crate::wire::Json;
+
+/// The kinds of mail, each with when it goes out.
+pub const MAIL_KINDS: [(&str, &str); 13] = [
+    ("invitation", "Invitation"),
+    ("reminder", "Reminder to enrol"),
+    ("new-phone", "Invitation to replace a phone"),
+    ("refused", "An LDAP application has refused somebody without a method"),
+    ("added", "A method was added in place of another"),
+    ("removed", "A method was removed"),
+    ("password", "The password was changed"),
+    ("pin", "The PIN was changed"),
+    ("pin-removed", "The PIN was removed"),
+    ("bypass", "A bypass was granted"),
+    ("address", "The mail address was changed"),
+    ("renamed", "The user was renamed"),
+    ("fraud", "A fraud was reported (to administrators)"),
+];
+
+operations! {
+    tag: "Settings";
+
+    /// Show a mail, such as `invitation`, as it would go out now.
+    PreviewMail: GET "/mails/{kind}" {
+        audience: Needs(SeeSettings),
+        path: { kind: String },
+        query: MailReader,
+        answer: Json<MailView>,
+    }
+}
+
+/// Who would read a mail.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct MailReader {
+    /// A user whom the caller may see. Absent: an example.
+    pub user: Option<String>,
+    /// Two letters. Absent: the user's language, or else the setting `user.language`.
+    pub language: Option<String>,
+}
+
+/// A mail. Its link and its code do not work.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct MailView {
+    /// The subject.
+    pub subject: String,
+    /// The version in plain text.
+    pub text: String,
+    /// The version in HTML, with the logo inside.
+    pub html: String,
+    /// The SMS that goes out with it, if there is one.
+    pub sms: Option<String>,
+    /// What would make it better, or keeps it from going out.
+    pub advice: Vec<String>,
+}

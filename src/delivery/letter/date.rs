@@ -1,0 +1,77 @@
+//! Days and moments in words.
+
+use chrono::{DateTime, Datelike, FixedOffset, Local};
+use chrono_tz::Tz;
+use watchword_core::language::Language;
+use watchword_core::time::Timestamp;
+
+use super::Phrase;
+
+const MONTHS: Phrase = [
+    "January February March April May June July August September October November December",
+    "Januar Februar März April Mai Juni Juli August September Oktober November Dezember",
+    "enero febrero marzo abril mayo junio julio agosto septiembre octubre noviembre diciembre",
+    "janvier février mars avril mai juin juillet août septembre octobre novembre décembre",
+];
+
+/// Whether `name` is a time zone, such as `Europe/Berlin`.
+pub fn is_time_zone(name: &str) -> bool {
+    name.parse::<Tz>().is_ok()
+}
+
+/// The day of `time` in the time zone `zone`. Empty: in that of this host.
+pub(super) fn day(time: Timestamp, zone: &str, language: Language) -> String {
+    let time = local(time, zone);
+    if !Language::BUILT_IN.contains(&language) {
+        return time.format("%Y-%m-%d").to_string();
+    }
+    let month = language.pick(MONTHS).split(' ').nth(time.month0() as usize).unwrap_or_default();
+    let (day, year) = (time.day(), time.year());
+    match language {
+        Language::GERMAN => format!("{day}. {month} {year}"),
+        Language::SPANISH => format!("{day} de {month} de {year}"),
+        Language::FRENCH if day == 1 => format!("1er {month} {year}"),
+        _ => format!("{day} {month} {year}"),
+    }
+}
+
+/// The same with the time of day. It names the zone, because the reader may be elsewhere.
+pub(super) fn moment(time: Timestamp, zone: &str, language: Language) -> String {
+    let shown = local(time, zone);
+    let place = match zone.rsplit_once('/') {
+        Some((region, city)) if region != "Etc" => city.replace('_', " "),
+        _ if shown.offset().local_minus_utc() == 0 => "UTC".to_owned(),
+        _ => shown.format("UTC%:z").to_string(),
+    };
+    format!("{}, {} ({place})", day(time, zone, language), shown.format("%H:%M"))
+}
+
+fn local(time: Timestamp, zone: &str) -> DateTime<FixedOffset> {
+    let time = i64::try_from(time.0).ok().and_then(DateTime::from_timestamp_millis);
+    let time = time.unwrap_or_default();
+    match zone.parse::<Tz>() {
+        Ok(zone) => time.with_timezone(&zone).fixed_offset(),
+        Err(_) => time.with_timezone(&Local).fixed_offset(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_moment_is_written_as_its_reader_would_write_it() {
+        let time = Timestamp(1_797_899_795_000);
+        let italian = "it".parse().expect("a language");
+        for (zone, language, expected) in [
+            ("UTC", Language::ENGLISH, "22 December 2026, 00:36 (UTC)"),
+            ("America/New_York", Language::ENGLISH, "21 December 2026, 19:36 (New York)"),
+            ("Europe/Berlin", Language::GERMAN, "22. Dezember 2026, 01:36 (Berlin)"),
+            ("Europe/Madrid", Language::SPANISH, "22 de diciembre de 2026, 01:36 (Madrid)"),
+            ("Etc/GMT-1", Language::FRENCH, "22 décembre 2026, 01:36 (UTC+01:00)"),
+            ("Europe/Rome", italian, "2026-12-22, 01:36 (Rome)"),
+        ] {
+            assert_eq!(moment(time, zone, language), expected);
+        }
+    }
+}

@@ -1,0 +1,58 @@
+//! Where the link of an invitation leads.
+//!
+//! Its code stands behind the number sign, so only a script can send it; without script, people type it.
+//! Nothing here uses the code up, because programs that check mail open links, too.
+
+use askama::Template;
+use axum::Form;
+use serde::Deserialize;
+use watchword_api::{InvitationCode, LookUpInvitation};
+use watchword_sign_in::{
+    Page, PageError, PageResult, SiteProfile, Translation, Visitor, english, render,
+};
+
+use crate::portal::profile::Portal;
+
+#[derive(Template)]
+#[template(path = "portal/invitation.html")]
+struct InvitationPage<'a> {
+    page: Page,
+    code: &'a str,
+}
+
+#[derive(Deserialize)]
+pub(crate) struct CodeForm {
+    code: String,
+}
+
+pub(crate) async fn ask(visitor: Visitor) -> PageResult {
+    render(&InvitationPage { page: visitor.page().await, code: "" })
+}
+
+/// Keeps the code, and leads to the sign-in in the language of the mail.
+pub(crate) async fn take(visitor: Visitor, Form(CodeForm { code }): Form<CodeForm>) -> PageResult {
+    let look_up = LookUpInvitation { body: InvitationCode { code: code.clone() } };
+    let Some(invitation) = PageError::optional(visitor.call(look_up).await)? else {
+        return ended(&visitor, &code).await;
+    };
+    let response = visitor.set_invitation(visitor.redirect("invitation/sign-in"), &code);
+    Ok(match invitation.language.as_deref().and_then(Translation::of) {
+        Some(translation) => visitor.set_language(response, translation.code),
+        None => response,
+    })
+}
+
+/// The sign-in with the invited person's name. It leads on to the choice of a method.
+pub(crate) async fn sign_in(visitor: Visitor) -> PageResult {
+    let Some(invitation) = visitor.invitation().await? else { return ended(&visitor, "").await };
+    let welcome = english("Welcome! First, sign in with your usual password.");
+    let page = visitor.page().await.with_notice(Some(welcome));
+    Ok(visitor.set_return_to(Portal.sign_in_form(page, &invitation.username)?, Some("add")))
+}
+
+async fn ended(visitor: &Visitor, code: &str) -> PageResult {
+    let why = english(
+        "This invitation has expired or was already used, or the code is mistyped. Use the link in your latest email, or ask your help desk for a new one.",
+    );
+    render(&InvitationPage { page: visitor.page().await.with_error(why), code })
+}

@@ -1,0 +1,51 @@
+//! `mail …`: shows the mails that people get.
+
+use clap::builder::{PossibleValue, PossibleValuesParser};
+use clap::{Args, Subcommand};
+use watchword_api::{MAIL_KINDS, MailReader, PreviewMail};
+
+use crate::cli::terminal::output::{Format, FormatArgs, print_exactly, print_json, print_note};
+use crate::cli::{Done, NodeArgs};
+
+#[derive(Subcommand)]
+pub(crate) enum MailCommand {
+    /// Show a mail as it would go out now; nothing is sent
+    Preview(PreviewArgs),
+}
+
+#[derive(Args)]
+#[command(after_help = "Examples:\n  watchword mail preview invitation --user jo\n  \
+                        watchword mail preview added --language de --html > mail.html")]
+pub(crate) struct PreviewArgs {
+    /// Which mail
+    #[arg(value_parser = PossibleValuesParser::new(MAIL_KINDS.map(|(kind, when)| PossibleValue::new(kind).help(when))))]
+    kind: String,
+    /// Who gets it [default: an example]
+    #[arg(long)]
+    user: Option<String>,
+    /// The language, as two letters [default: the user's, or the setting user.language]
+    #[arg(long)]
+    language: Option<String>,
+    /// Print the version in HTML, which a browser can open
+    #[arg(long, conflicts_with = "format")]
+    html: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+pub(crate) fn run(MailCommand::Preview(args): MailCommand) -> Done {
+    let query = MailReader { user: args.user, language: args.language };
+    let mail = args.node.call(PreviewMail { kind: args.kind, query })?;
+    match args.format.format {
+        Format::Json => return print_json(&mail),
+        Format::Table if args.html => print_exactly(&mail.html)?,
+        Format::Table => {
+            let sms = mail.sms.map(|sms| format!("\n\nSMS: {sms}")).unwrap_or_default();
+            print_exactly(&format!("Subject: {}\n\n{}{sms}", mail.subject, mail.text))?;
+        }
+    }
+    mail.advice.iter().for_each(|advice| print_note(advice));
+    Ok(())
+}

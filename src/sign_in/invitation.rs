@@ -1,0 +1,57 @@
+//! Somebody who has come by the link of an invitation need not type its code: the browser keeps it, and
+//! the sign-in shows it after the password.
+
+use axum::response::Response;
+use watchword_api::{
+    InvitationCode, InvitationView, LoginState, LoginView, LookUpInvitation, PageStep, SignIn,
+};
+
+use crate::error_page::PageError;
+use crate::visitor::Visitor;
+
+/// The cookie with the code.
+pub(crate) const INVITATION: &str = "watchword-invitation";
+/// How long the browser keeps it, in seconds.
+const KEPT_SECONDS: u32 = 3_600;
+
+impl Visitor {
+    /// Keeps the code of an invitation for the next sign-ins.
+    pub fn set_invitation(&self, mut response: Response, code: &str) -> Response {
+        let code: String = code.chars().filter(char::is_ascii_alphanumeric).collect();
+        self.set_cookie(&mut response, INVITATION, &code, Some(KEPT_SECONDS));
+        response
+    }
+
+    /// The invitation whose code the browser has, if it is still valid.
+    ///
+    /// # Errors
+    /// When no node answers.
+    pub async fn invitation(&self) -> Result<Option<InvitationView>, PageError> {
+        let Some(code) = self.invitation_code.clone() else { return Ok(None) };
+        PageError::optional(self.call(LookUpInvitation { body: InvitationCode { code } }).await)
+    }
+
+    /// The step that answers the question after the `first` step with the kept code. Somebody else's
+    /// code, or one that has ended, is not sent: it would count as a wrong guess.
+    pub(crate) async fn invitation_step(
+        &self,
+        first: &SignIn,
+        login: &LoginView,
+    ) -> Result<Option<SignIn>, PageError> {
+        let is_asked =
+            login.status == LoginState::Open && login.ways.iter().any(|way| way == "invitation");
+        let invited = if is_asked { self.invitation().await? } else { None };
+        let progress = login.progress.clone().unwrap_or_default();
+        let names = [first.username.trim(), progress.username.as_str()];
+        if !invited
+            .is_some_and(|it| names.iter().any(|name| it.username.eq_ignore_ascii_case(name)))
+        {
+            return Ok(None);
+        }
+        let key = first.page.as_ref().map(|page| page.key.clone()).unwrap_or_default();
+        let page =
+            PageStep { key, ticket: progress.ticket, way: progress.way, ..PageStep::default() };
+        let (login, passcode) = (login.id.clone(), self.invitation_code.clone());
+        Ok(Some(SignIn { login, passcode, page: Some(page), ..SignIn::default() }))
+    }
+}
