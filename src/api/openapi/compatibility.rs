@@ -37,8 +37,20 @@ fn breaks(old: &Value, new: &Value, at: &str) -> Vec<String> {
             lost.chain(demands_more.then(|| at.to_owned())).collect()
         }
         (old, new) if old == new => Vec::new(),
+        (Value::String(old), Value::String(new)) if parent == "pattern" && has_more(old, new) => {
+            Vec::new()
+        }
         _ => vec![at.to_owned()],
     }
+}
+
+/// Whether both patterns are lists of words, and `new` has all those of `old`.
+fn has_more(old: &str, new: &str) -> bool {
+    let words = |pattern: &str| {
+        let words = pattern.strip_prefix("^(")?.strip_suffix(")$")?.split('|');
+        Some(words.map(str::to_owned).collect::<Vec<_>>())
+    };
+    words(old).zip(words(new)).is_some_and(|(old, new)| old.iter().all(|word| new.contains(word)))
 }
 
 /// Whether `at` holds the methods of one path.
@@ -67,5 +79,7 @@ fn a_renamed_operation_a_lost_field_and_a_new_demand_are_noticed() {
     assert_eq!(changed("/components/schemas/BlockSpec/required", json!(["reason", "seconds"])), 1);
     let restricted = json!({ "type": "string", "maxLength": 4 });
     assert_eq!(changed("/components/schemas/PinView/properties/pin", restricted), 1);
+    let method = "/components/schemas/AccountEdit/properties/method/pattern";
+    assert_eq!(changed(method, json!("^(app|call|text|any)$")), 1);
     assert_eq!(changed("/paths/~1users/get/summary", json!("Find users")), 0);
 }

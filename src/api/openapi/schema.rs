@@ -91,7 +91,7 @@ words! {
     watchword_core::user::device::Contact as Contact: Text Call Reply;
     watchword_core::directory::Probe as Probe: Status Login;
     watchword_core::directory::Security as Security: Tls StartTls None;
-    watchword_core::user::Method as Method: App Call Text Passcode;
+    watchword_core::user::Method as Method: App Call Text Passcode Passkey;
     watchword_core::provider::Medium as Medium: Text Call Push Mail Alert;
     watchword_core::provider::WebhookFormat as WebhookFormat: Json Teams Slack PagerDuty;
 }

@@ -259,7 +259,7 @@ pub struct AccountEdit {
     #[schemars(regex(pattern = "^([a-z]{2}|any)$"))]
     pub language: Option<String>,
     /// How to be asked: `app`, `call`, `text`, `passcode` or `passkey`; `any` leaves that open.
-    #[schemars(regex(pattern = "^(app|call|text|passcode|any)$"))]
+    #[schemars(regex(pattern = "^(app|call|text|passcode|passkey|any)$"))]
     pub method: Option<String>,
     /// A new PIN.
     pub pin: Option<String>,

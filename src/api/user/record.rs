@@ -164,7 +164,7 @@ pub struct UserEdit {
     /// can only forbid it.
     pub mschap: Option<bool>,
     /// How the user wants to be asked: `app`, `call`, `text`, `passcode` or `passkey`; `any` leaves that open.
-    #[schemars(regex(pattern = "^(app|call|text|passcode|any)$"))]
+    #[schemars(regex(pattern = "^(app|call|text|passcode|passkey|any)$"))]
     pub method: Option<String>,
 }
 
