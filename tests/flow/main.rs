@@ -26,6 +26,7 @@ mod combined_features;
 mod determinism;
 mod distance;
 mod failover;
+mod forms;
 mod gateway;
 mod history;
 mod ldap;

@@ -52,6 +52,20 @@ impl Scene {
         Browser { scene: self.clone(), pages, cookies: BTreeMap::new() }
     }
 
+    /// Has the pages at this node answer one request.
+    pub(crate) async fn serve(&self, pages: Pages, request: Request<Body>) -> Loaded {
+        let loaded = self.host().run(move |node| {
+            let api = in_process_api(node.admin);
+            let mut site = match pages {
+                Pages::Console => console(NodeApi::in_process(api), CancellationToken::new()),
+                Pages::Portal => portal(NodeApi::in_process(api)),
+                Pages::PortalInDmz => portal(NodeApi::new(api)),
+            };
+            load(async move { site.call(request).await.expect("an answer") })
+        });
+        loaded.await.expect("the node runs")
+    }
+
     /// Calls the API with these headers. `route` is a method, a path and perhaps a body.
     pub(crate) async fn request(
         &self,
@@ -131,17 +145,7 @@ impl Browser {
             .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
             .header("sec-fetch-site", "same-origin")
             .body(Body::from(form.unwrap_or_default().to_owned()));
-        let (request, pages) = (request.expect("a request"), self.pages);
-        let loaded = self.scene.host().run(move |node| {
-            let api = in_process_api(node.admin);
-            let mut site = match pages {
-                Pages::Console => console(NodeApi::in_process(api), CancellationToken::new()),
-                Pages::Portal => portal(NodeApi::in_process(api)),
-                Pages::PortalInDmz => portal(NodeApi::new(api)),
-            };
-            load(async move { site.call(request).await.expect("an answer") })
-        });
-        let page = loaded.await.expect("the node runs");
+        let page = self.scene.serve(self.pages, request.expect("a request")).await;
         for line in page.headers.get_all(SET_COOKIE) {
             let cookie =
                 line.to_str().ok().and_then(|line| line.split(';').next()?.split_once('='));

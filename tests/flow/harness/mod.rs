@@ -10,6 +10,7 @@ mod counters;
 mod distance;
 mod drive;
 mod external_services;
+mod html;
 mod ldap_application;
 mod ldap_connection;
 #[path = "../../../src/front/ldap/message/testing.rs"]
@@ -25,6 +26,7 @@ mod program;
 mod question;
 mod scene;
 mod session;
+mod tab;
 mod user;
 
 pub(crate) use administration::{text, texts};
@@ -32,6 +34,8 @@ pub(crate) use app::approval;
 pub(crate) use browser::{Browser, Loaded, Pages};
 pub(crate) use company::ReadFault;
 pub(crate) use drive::{days, flow, flow_at_both_levels, flow_of, flow_of_three, minutes};
+pub(crate) use external_services::ProviderLog;
+pub(crate) use html::Html;
 pub(crate) use ldap_application::{BindAnswer, LdapApplication};
 pub(crate) use ldap_connection::LdapConnection;
 pub(crate) use nas::Nas;
@@ -40,6 +44,7 @@ pub(crate) use plug_in::{PlugIn, PlugInReply};
 pub(crate) use program::{Call, Reply};
 pub(crate) use question::{Answer, Question, SECRET, Sent};
 pub(crate) use scene::Scene;
+pub(crate) use tab::{Tab, Visit};
 pub(crate) use user::User;
 pub(crate) use watchword_radius::packet::Code::{
     AccessAccept as Accepted, AccessChallenge as Asked, AccessReject as Rejected,

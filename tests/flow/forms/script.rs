@@ -1,0 +1,37 @@
+//! Reads `script.txt`, which says how to get to each form and what to type there.
+
+/// One form, and the way to it.
+#[derive(Debug, Default)]
+pub(super) struct Case {
+    /// The route that takes the form.
+    pub(super) route: String,
+    pub(super) name: String,
+    /// What the person has, and does. The last step sends the form.
+    pub(super) steps: Vec<(String, String)>,
+    /// What the page says if a second tab sends its own form afterwards. `None`: the same.
+    pub(super) second_tab: Option<String>,
+    /// Whether that is a request of its own, which counts.
+    pub(super) counts_again: bool,
+    pub(super) needs_upgrade: bool,
+}
+
+pub(super) fn cases() -> Vec<Case> {
+    let script = std::fs::read_to_string("../flow/forms/script.txt").expect("the script");
+    let mut cases: Vec<Case> = Vec::new();
+    for line in script.lines().map(str::trim).filter(|it| !it.is_empty() && !it.starts_with('#')) {
+        let (word, rest) = line.split_once(' ').unwrap_or((line, ""));
+        let (word, rest) = (word.to_owned(), rest.to_owned());
+        if word.starts_with('/') {
+            cases.push(Case { route: word, name: line.to_owned(), ..Case::default() });
+            continue;
+        }
+        let case = cases.last_mut().expect("a route comes first");
+        match word.as_str() {
+            "second-tab" => case.second_tab = Some(rest),
+            "counts-again" => case.counts_again = true,
+            "needs-upgrade" => case.needs_upgrade = true,
+            _ => case.steps.push((word, rest)),
+        }
+    }
+    cases
+}
