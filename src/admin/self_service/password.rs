@@ -41,6 +41,10 @@ impl Admin {
         let (name, sealed) = sign_in.login.as_deref().map(split_id).unzip();
         let (name, sealed) = (name.map(str::to_owned), sealed.flatten().map(str::to_owned));
         sign_in.login = name;
+        if let Some(replaced) = sign_in.page.as_mut().and_then(|page| page.replaces.as_mut()) {
+            let length = split_id(replaced).0.len();
+            replaced.truncate(length);
+        }
         let typed = sign_in.password.clone().filter(|_| sign_in.login.is_none());
         let login = self.own_login(asker(sign_in.portal), sign_in.username.as_str().into());
         OldPassword { login, typed: typed.map(Zeroizing::new), sealed }

@@ -47,6 +47,11 @@ mod slow {
     }
 
     #[test]
+    fn local_passwords_are_changed_in_the_sign_in_and_in_the_portal() {
+        go_by("../portal/passwords.js", "chromium");
+    }
+
+    #[test]
     fn a_host_in_the_dmz_serves_the_same_and_learns_nothing_else() {
         in_namespaces(|| go_through("remote"));
     }
