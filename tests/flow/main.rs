@@ -33,6 +33,7 @@ mod ldap;
 mod limits;
 mod lockout;
 mod log_flooding;
+mod mail;
 mod mschap;
 mod own_methods;
 mod owner;

@@ -97,10 +97,10 @@ fn a_person_hears_of_a_bypass_and_of_an_invited_phone() {
         at.wait(LOOK).await;
         at.bypass("jo", None).await.done();
         let (_, first) = carrier.text(0).await;
-        assert!(first.contains("only%20the%20password"), "{first}");
+        assert!(first.contains("only%20your%20password"), "{first}");
         at.app("jo").await;
         let (_, second) = carrier.text(1).await;
-        assert!(second.contains("something%20new"), "{second}");
+        assert!(second.contains("Added%20to%20your%20account"), "{second}");
         let link = first.split_once("not-me%2F").map(|(_, link)| link.to_owned());
         assert_eq!(link.is_some(), at.is_upgraded(), "{first}");
         if let Some(link) = link {

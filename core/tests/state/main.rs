@@ -26,6 +26,7 @@ mod format2;
 mod golden;
 mod history;
 mod ldap;
+mod message;
 mod names;
 mod node;
 mod notice;

@@ -735,3 +735,19 @@ fn the_passcode_of_an_app_never_passes_for_an_approval() {
     assert!(!state.may_change_methods(user_id(1), access_id(SESSION)));
     assert!(!remembers(state, state.time(), &wants_app, user_id(1), client_id(1), None));
 }
+
+#[test]
+fn an_invitation_opens_the_portal_until_the_first_method_is_there() {
+    let mut replica = Replica::default();
+    assert_eq!(replica.apply(new_user(1, "alice", Vec::new())), Applied::Done);
+    replica.apply(invite(7));
+    let (invited, accepted) =
+        (Proof::Invited { code: [7; 32] }, Verdict::Accepted(Acceptance::Invited));
+    // She is interrupted, and opens the link again.
+    assert_eq!(replica.verdict(portal_login(&replica.state, 1, invited)), accepted);
+    assert_eq!(sign_in(&mut replica, 2, invited), accepted);
+    replica.apply(own(1, begin(NewMethod::Device(hotp_device(9)), &[])));
+    assert!(matches!(replica.verdict(tries(5, 9, 3)), Verdict::Accepted(_)));
+    assert_eq!(sign_in(&mut replica, 6, invited), Verdict::Refused(Reason::PasscodeUsed));
+    assert_eq!(replica.apply(activate(7, 10)), refused(Refusal::ActivationUnknown));
+}

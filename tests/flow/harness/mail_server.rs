@@ -1,6 +1,7 @@
 //! A mail server, which refuses mailboxes called `unknown` and takes all other mail.
 
 use std::cell::RefCell;
+use std::mem::take;
 use std::rc::Rc;
 
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
@@ -14,9 +15,9 @@ use super::scene::Scene;
 /// Its name in the network.
 const HOST: &str = "mail";
 
-/// The mail server, with the recipients of the mails that it has taken.
+/// The mail server, with the mails that it has taken, each after its recipient.
 #[derive(Clone, Default)]
-pub(crate) struct MailServer(Rc<RefCell<Vec<String>>>);
+pub(crate) struct MailServer(Rc<RefCell<Vec<(String, String)>>>);
 
 impl Scene {
     /// Adds a mail server as a provider. Its host is called `mail`.
@@ -50,9 +51,14 @@ impl Scene {
 impl MailServer {
     /// The recipient of each mail so far, sorted.
     pub(crate) fn recipients(&self) -> Vec<String> {
-        let mut recipients = self.0.borrow().clone();
+        let mut recipients = self.0.borrow().iter().map(|(to, _)| to.clone()).collect::<Vec<_>>();
         recipients.sort();
         recipients
+    }
+
+    /// The mails so far, in their order. Wrapped lines are joined (RFC 2045 section 6.7).
+    pub(crate) fn mails(&self) -> Vec<String> {
+        self.0.borrow().iter().map(|(_, mail)| mail.replace("=\n", "")).collect()
     }
 
     async fn serve(self) -> turmoil::Result {
@@ -67,6 +73,7 @@ impl MailServer {
     async fn converse(&self, stream: TcpStream) -> std::io::Result<()> {
         let (mut stream, mut recipient, mut is_data) =
             (BufReader::new(stream), String::new(), false);
+        let mut mail = String::new();
         stream.write_all(b"220 mail\r\n").await?;
         loop {
             let mut line = String::new();
@@ -75,11 +82,14 @@ impl MailServer {
             }
             let reply = match (is_data, line.trim_end()) {
                 (true, ".") => {
-                    self.0.borrow_mut().push(std::mem::take(&mut recipient));
+                    self.0.borrow_mut().push((take(&mut recipient), take(&mut mail)));
                     is_data = false;
                     "250 taken"
                 }
-                (true, _) => continue,
+                (true, line) => {
+                    mail.extend([line, "\n"]);
+                    continue;
+                }
                 (false, "DATA") => {
                     is_data = true;
                     "354 go on"

@@ -180,6 +180,19 @@ module.exports = {
     await go(me, 'Remove it', 'chat is removed');
   },
 
+  async 'a mail is seen before it goes out'(scene) {
+    const { me } = scene;
+    await go(me, 'Settings', 'Change several');
+    await go(me, 'Mails', 'Set up two-step verification', 'mails');
+    await me.choose('Mail', 'The PIN was changed');
+    await me.choose('Language', 'Deutsch');
+    await go(me, 'Show', 'Die PIN Ihres Kontos jo wurde geändert');
+    assert.match(await me.page.evaluate(() => document.querySelector('iframe').contentDocument.body.innerText), /Das war ich nicht/);
+    await open(scene, 'people/named/nothing/invite');
+    await me.see('Reminders follow');
+    await me.look('invitation-for-a-chosen-time');
+  },
+
   async 'settings: search, difference, apply, roll back'({ me, company }) {
     const minutes = () => company.run('settings', 'get', 'lockout.minutes').trim();
     await go(me, 'Settings', 'Change several', 'settings');

@@ -146,17 +146,16 @@ module.exports = {
   },
 
   async 'a change that was not mine, in another browser'({ me, company, person }) {
-    const [, link] = await company.hear(0, /Was this not you\? Then open (\S+)/);
+    const [, link] = await company.hear(0, /Not you\? Open (\S+)/);
     const owner = await person();
     await owner.open(link);
-    await owner.see('Did you not make this change?');
+    await owner.see('Report this change?');
     await owner.look('not-my-change');
-    await owner.press('It was not me: block my account');
+    await owner.press('Report and block my account');
     await owner.see('Your account is blocked');
     await owner.look('blocked');
     await owner.open(link);
-    await owner.press('It was not me: block my account');
-    await owner.see('This link has ended');
+    await owner.see('This link is no longer valid');
     await owner.open(company.url);
     await signIn(owner, company.newcomer);
     await owner.see('is wrong, or you cannot sign in');

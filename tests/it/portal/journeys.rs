@@ -52,6 +52,11 @@ mod slow {
     }
 
     #[test]
+    fn mails_can_be_read_and_lead_somewhere() {
+        go_by("../portal/mails.js", "chromium");
+    }
+
+    #[test]
     fn a_host_in_the_dmz_serves_the_same_and_learns_nothing_else() {
         in_namespaces(|| go_through("remote"));
     }

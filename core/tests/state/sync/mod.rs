@@ -6,6 +6,7 @@ mod names;
 mod owners;
 mod people;
 mod phones;
+mod reminders;
 mod replication;
 mod runs;
 mod scim;

@@ -107,7 +107,7 @@ fn newcomers_are_invited_once_and_hear_of_a_changed_number() {
         let (lab, node) = (Domain::lab(), Node::start());
         let (source, mailbox) = (Source::lab(&node, &lab, "reader"), with_mail(&node));
         source.add_rule(&["--group", "Pilot", "--phone", "mobile", "--invite"]).run();
-        mailbox.wait_for(3, "https://mfa.example.org/");
+        mailbox.wait_for(3, "Subject: Set up two-step verification");
         source.cli("run", &["--full"]).done();
         lab.admin.modify(PILOT, "add", "member", ERIN);
         source.run();

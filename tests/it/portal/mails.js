@@ -1,0 +1,127 @@
+// From a mail to the portal: an invitation, a notice, an objection. Each kind of mail is looked at. travel.js says how to run it.
+const assert = require('assert/strict');
+const { SMTPServer } = require('smtp-server');
+const { passcode } = require('./passcode.js');
+const { until } = require('./person.js');
+const { choose } = require('./steps.js');
+const { travel } = require('./travel.js');
+
+const JO = { name: 'jo.example', password: 'correct horse battery' };
+const inbox = [];
+
+/** The content of the first part of this type, as a mail program reads it. */
+function part(mail, type) {
+  const [, head, body] = mail.match(new RegExp(`(Content-Type: ${type}.*?)\r\n\r\n(.*?)\r\n--`, 's'));
+  if (head.includes('base64')) return Buffer.from(body, 'base64');
+  if (!head.includes('quoted-printable')) return Buffer.from(body);
+  return Buffer.from(body.replace(/=\r\n/g, '').replace(/=([0-9A-F]{2})/g, (_, byte) => String.fromCharCode(parseInt(byte, 16))), 'latin1');
+}
+
+/** Shows a document as a mail program does, which loads nothing. */
+async function show(reader, html) {
+  const loaded = [];
+  await reader.open('about:blank');
+  const note = (request) => loaded.push(request.url());
+  reader.page.on('request', note);
+  await reader.page.setContent(html);
+  reader.page.off('request', note);
+  assert.deepEqual(loaded.filter((url) => !url.startsWith('data:')), []);
+}
+
+/** Waits for the next mail with this subject, and shows it. Returns where its button leads. */
+async function read(reader, subject) {
+  const mail = await until(async () => `no "${subject}" in ${inbox}`, async () => inbox.find((one) => one.includes(`Subject: ${subject}`)));
+  inbox.splice(inbox.indexOf(mail), 1);
+  assert.match(mail, /^From: "?Example Ltd"? <mfa@example.org>/m);
+  const logo = `data:image/png;base64,${part(mail, 'image/png').toString('base64')}`;
+  await show(reader, String(part(mail, 'text/html')).replace('cid:logo@watchword', logo));
+  const link = await reader.page.evaluate(() => document.querySelector('a').href);
+  assert.ok(String(part(mail, 'text/plain')).includes(link), 'the text has the same link');
+  return link;
+}
+
+async function followInvitation(me, link) {
+  await me.open(link);
+  if (!me.hasScript) {
+    await me.type('Code from the email', link.split('#')[1]);
+    await me.press('Continue');
+  }
+}
+
+travel({
+  async 'an invitation outlasts a scanner and a pause, and leads to any method'(scene) {
+    const { me, company, person } = scene;
+    const server = new SMTPServer({
+      disabledCommands: ['AUTH', 'STARTTLS'],
+      onData: async (stream, _, done) => { inbox.push((await stream.toArray()).join('')); done(); },
+    });
+    await new Promise((resolve) => { server.listen(0, '127.0.0.1', resolve); });
+    company.run('provider', 'add', 'smtp', 'mail', '--address', `127.0.0.1:${server.server.address().port}`, '--security', 'none', '--sender', 'mfa@example.org');
+    const settings = { 'portal.name': 'Example Ltd', 'portal.help': 'IT desk, extension 4711', 'user.time_zone': 'Europe/Berlin' };
+    for (const setting of Object.entries(settings)) company.run('settings', 'set', ...setting);
+    const day = new Date(Date.now() + 36 * 86_400_000).toISOString().slice(0, 10);
+    company.run('client', 'edit', 'demo', '--application', 'Office VPN', '--exempt', `unenrolled:${day}`);
+    company.run('user', 'import', company.write('jo.csv', `username,password,mail,full_name\n${JO.name},${JO.password},jo@example.org,Jo Example\n`));
+    company.run('device', 'invite', JO.name, '--mail', '--for', '30d');
+
+    scene.reader = await person();
+    scene.link = await read(scene.reader, 'Set up two-step verification by');
+    await scene.reader.see(`signing in to Office VPN as ${JO.name} takes a second step`);
+    await scene.reader.look('mail-invitation-as-sent');
+    const scanner = await scene.browser.person();
+    await scanner.open(scene.link);
+    await scanner.see('Welcome!');
+
+    for (const browser of [await person(), me]) {
+      await followInvitation(browser, scene.link);
+      await browser.see('Welcome!');
+      if (browser === me) await me.look('invitation-sign-in');
+      await browser.type('Password', JO.password);
+      await browser.press('Continue');
+      await browser.see('Choose a method');
+    }
+    await choose(me, 'Authenticator app');
+    await me.see('Scan the QR code');
+    const [key] = await me.read('#key');
+    await me.type('Verification code', passcode(key));
+    await me.press('Verify');
+    await me.see('ready to use');
+  },
+
+  async 'a used invitation says so'({ person, link }) {
+    const late = await person();
+    await followInvitation(late, link);
+    await late.see('This invitation has expired or was already used');
+    await late.look('invitation-ended');
+  },
+
+  async 'a notice names the change, and its page what will go'({ reader, person, company }) {
+    const link = await read(reader, `A sign-in method was added to your account ${JO.name}`);
+    assert.match(await reader.text(), /Added\s+Authenticator app\s+When\s.*\(Berlin\)[^]*Chrome on Linux\s+IP address\s+127\.0\.0\.1/);
+    await reader.look('mail-notice-as-sent');
+    const owner = await person();
+    await owner.open(link);
+    await owner.see(`A sign-in method was added to your account ${JO.name}`);
+    await owner.see('This method is removed: Authenticator app');
+    await owner.look('objection');
+    await owner.press('Report and block my account');
+    await owner.see('No one can sign in as you now');
+    await owner.page.reload();
+    await owner.see('No one can sign in as you now');
+    await owner.open(link);
+    await owner.see('This link is no longer valid');
+    assert.deepEqual(await owner.read('main button'), []);
+    await owner.look('objection-used');
+    assert.equal(JSON.parse(company.run('user', 'show', JO.name, '--format', 'json')).state, 'blocked');
+  },
+
+  async 'each mail can be seen before it goes out'({ reader, company }) {
+    const kinds = [...company.run('mail', 'preview', '--help').matchAll(/^ +- ([a-z-]+): /gm)].map(([, kind]) => kind);
+    const mails = kinds.filter((kind) => !['table', 'json'].includes(kind)).map((kind) => [kind, 'en']);
+    assert.ok(mails.length > 10, String(kinds));
+    for (const [kind, language] of [...mails, ['invitation', 'de'], ['added', 'de'], ['added', 'es'], ['reminder', 'fr'], ['added', 'fr']]) {
+      await show(reader, company.run('mail', 'preview', kind, '--language', language, '--html'));
+      await reader.look(`mail-${kind}-${language}`);
+    }
+  },
+});
