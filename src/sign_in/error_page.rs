@@ -141,9 +141,10 @@ pub(crate) async fn of_port(visitor: Visitor, Path(status): Path<u16>) -> Respon
     let status = StatusCode::from_u16(status).ok().filter(|status| status.as_u16() >= 400);
     let status = status.unwrap_or(StatusCode::NOT_FOUND);
     let (title, text) = match status {
-        StatusCode::UNAUTHORIZED => {
-            (english("This address is for programs"), english("A program needs a key to use it."))
-        }
+        StatusCode::UNAUTHORIZED => (
+            english("This address is for programs"),
+            english("Programs need an API key to use it."),
+        ),
         StatusCode::REQUEST_TIMEOUT | StatusCode::PAYLOAD_TOO_LARGE => BROKEN_FORM,
         _ if status.is_server_error() => (UNAVAILABLE, visitor.site.profile.unavailable_text()),
         _ => NO_SUCH_PAGE,
@@ -182,7 +183,7 @@ async fn explain_error(
             visitor.redirect(&request.page.replace("wait=true", ""))
         }
         PageError::NotFound(reason) | PageError::Refused(reason) => {
-            let (text, next) = profile.refusal(&reason, request);
+            let (text, next) = profile.refusal(visitor.in_words(&reason), request);
             let message =
                 MessagePage::new(visitor.page().await, english("That did not work"), &text);
             render_as(status, &message.leading_to(next))

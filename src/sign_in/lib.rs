@@ -21,6 +21,7 @@ mod page;
 mod page_calls;
 mod passkey_first;
 mod pending;
+mod refusal;
 mod remembered_browser;
 mod second_factor;
 mod session;

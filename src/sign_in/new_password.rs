@@ -72,7 +72,7 @@ pub(crate) async fn change(visitor: Visitor, Form(typed): Form<NewPasswordForm>)
         None => match send(&visitor, &typed.login, Some(typed.password)).await {
             Ok(Some(changed)) => return Ok(go_on(&visitor, &changed.login)),
             Ok(None) => return too_late(&visitor).await,
-            Err(error) => error.into_form_error()?,
+            Err(error) => visitor.form_error(error)?,
         },
     };
     match form(&visitor, &typed.login, Some(&form_error)).await? {

@@ -78,7 +78,7 @@ pub(crate) async fn answer(visitor: Visitor, Form(mut form): Form<PasskeyForm>) 
         Ok(step) => step,
         Err(error) => {
             return profile
-                .sign_in_form(visitor.page().await.with_error(&error.into_form_error()?), "");
+                .sign_in_form(visitor.page().await.with_error(&visitor.form_error(error)?), "");
         }
     };
     if let Some(secret) = step.session.and_then(|session| session.secret) {

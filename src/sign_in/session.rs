@@ -55,7 +55,7 @@ pub(crate) async fn begin_with(
             return next_page(visitor, Some(signed_in), &PromptAnswer::default()).await;
         }
         Ok(SignedIn { login, .. }) => why_over(&login).unwrap_or(NOT_LET_IN).to_owned(),
-        Err(error) => error.into_form_error()?,
+        Err(error) => visitor.form_error(error)?,
     };
     again(visitor.page().await.with_error(&form_error))
 }

@@ -75,7 +75,7 @@ impl Translation {
     }
 
     /// Whether there are words for people for this English text.
-    pub fn knows(english: &str) -> bool {
+    pub(crate) fn knows(english: &str) -> bool {
         let (shape, _) = pattern(english);
         Self::all().iter().any(|translation| translation.texts.contains_key(&shape))
     }

@@ -14,7 +14,6 @@ use watchword_sign_in::{MessagePage, Page, PageResult, english, render};
 use crate::portal::application::Applications;
 use crate::portal::home::LastAction;
 use crate::portal::method::OwnMethod;
-use crate::portal::refusal::above_form;
 use crate::portal::signed_in_user::{
     AccountExt, ConfirmedUser, PortalUser, not_offered, offer_named,
 };
@@ -227,9 +226,10 @@ pub(crate) async fn begin(person: PortalUser, Form(new): Form<NewMethodForm>) ->
     preference::adopt_language(&person).await?;
     match person.visitor.call(BeginEnrolment { body: spec }).await {
         Ok(enrolment) => try_method::go_on(person, enrolment).await,
-        Err(error) if is_numbered => {
-            render(&NumberPage { page: person.page.with_error(&above_form(error)?), new })
-        }
+        Err(error) if is_numbered => render(&NumberPage {
+            page: person.page.with_error(&person.visitor.form_error(error)?),
+            new,
+        }),
         Err(error) => Err(error),
     }
 }

@@ -11,7 +11,6 @@ use watchword_api::{
 use watchword_sign_in::{Page, PageResult, Translation, english, render};
 
 use crate::portal::hex_id::HexId;
-use crate::portal::refusal::above_form;
 use crate::portal::signed_in_user::{AccountExt, ConfirmedUser, PortalUser};
 
 /// Recovery codes at which the page warns.
@@ -176,7 +175,7 @@ pub(crate) async fn change(
             let body = MethodName { label: label.clone() };
             let renamed = visitor.call(RenameOwnMethod { id: method.id.clone(), body }).await;
             if let Err(error) = renamed {
-                let page = person.page.with_error(&above_form(error)?);
+                let page = person.page.with_error(&visitor.form_error(error)?);
                 return show(&id, PortalUser { page, ..person }, Some(label));
             }
             Ok("?done=changed")

@@ -18,7 +18,6 @@ mod preference;
 mod profile;
 mod qr;
 mod recovery;
-mod refusal;
 mod signed_in_user;
 mod step_up;
 mod try_method;

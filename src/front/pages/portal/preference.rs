@@ -6,7 +6,6 @@ use serde::Deserialize;
 use watchword_api::{AccountEdit, AccountView, EditAccount, Offer, PinRules};
 use watchword_sign_in::{Page, PageError, PageResult, Translation, Visitor, english, render};
 
-use crate::portal::refusal::above_form;
 use crate::portal::signed_in_user::{AccountExt, ConfirmedUser, PortalUser};
 
 #[derive(Template)]
@@ -61,7 +60,7 @@ pub(crate) async fn set_pin(
     let body = AccountEdit { pin: Some(new.pin), ..AccountEdit::default() };
     match visitor.call(EditAccount { body }).await {
         Ok(_) => Ok(visitor.redirect("?done=changed")),
-        Err(error) => render(&PinPage::new(page.with_error(&above_form(error)?), &account)),
+        Err(error) => render(&PinPage::new(page.with_error(&visitor.form_error(error)?), &account)),
     }
 }
 

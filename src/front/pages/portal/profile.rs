@@ -6,7 +6,7 @@ use watchword_sign_in::{
     FailedRequest, Page, PageResult, SiteProfile, Translation, Visitor, render,
 };
 
-use crate::portal::{PORTAL_PATH, refusal};
+use crate::portal::PORTAL_PATH;
 
 /// Everybody may sign in, in any language, and confirms changes with a second factor.
 pub(super) struct Portal;
@@ -36,10 +36,6 @@ impl SiteProfile for Portal {
         // Somebody who follows a bookmark has not been signed out.
         let sign_in = if visitor.has_session() || request.is_form { "?done=ended" } else { "" };
         visitor.set_return_to(visitor.redirect(sign_in), Some(&request.back))
-    }
-
-    fn refusal<'a>(&self, reason: &str, _: &'a FailedRequest) -> (String, &'a str) {
-        (refusal::for_people(reason).to_owned(), "")
     }
 
     fn ask_to_step_up(&self, visitor: &Visitor, request: &FailedRequest) -> Response {

@@ -11,7 +11,6 @@ use watchword_api::{
 };
 use watchword_sign_in::{Page, PageResult, Visitor, english, render};
 
-use crate::portal::refusal::above_form;
 use crate::portal::signed_in_user::{AccountExt, ConfirmedUser, PortalUser};
 
 /// Fewest questions that the page has room for.
@@ -53,7 +52,7 @@ pub(crate) async fn set_questions(
     match visitor.call(ReplaceOwnQuestions { body: QuestionsSpec { questions: answered } }).await {
         Ok(()) => Ok(visitor.redirect("?done=changed")),
         Err(error) => {
-            render(&QuestionsPage { page: page.with_error(&above_form(error)?), questions })
+            render(&QuestionsPage { page: page.with_error(&visitor.form_error(error)?), questions })
         }
     }
 }
