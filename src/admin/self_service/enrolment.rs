@@ -24,9 +24,9 @@ use zeroize::Zeroizing;
 
 use crate::login::page::cause;
 use crate::login::{reply, timeout, view};
+use crate::mail::invitation::invitation_url;
 use crate::self_service::account::SessionHolder;
 use crate::user::device::parse_id;
-use crate::user::invitation::activation_url;
 use crate::user::otpauth_uri::otpauth_uri;
 use crate::{Admin, AdminError, Handler};
 
@@ -185,7 +185,7 @@ impl Admin {
         match spec.kind.as_str() {
             "app" => {
                 let (code, digest) = auth::new_activation(&self.keys, &self.draw()?)?;
-                let url = activation_url(state, &code);
+                let url = invitation_url(state.settings(), &code, false);
                 let secrets =
                     EnrolmentSecrets { code: Some(code), url, ..EnrolmentSecrets::default() };
                 Ok((NewMethod::App(digest), secrets))

@@ -6,7 +6,7 @@ use watchword_api::{
     AssignToken, Assignment, BlockSpec, BlockUser, BypassSpec, BypassUser, DeviceType, EndSessions,
     Invitation, InvitationSpec, InviteUser, MethodName, NoFields, PreviewMail, ProviderReport,
     RemoveMethod, RenameMethod, ResyncSpec, ResyncToken, TestPhone, UnblockReason, UnblockUser,
-    UserState, VerifyCaller, WithdrawBypass, WithdrawInvitation,
+    UserState, UserView, VerifyCaller, WithdrawBypass, WithdrawInvitation,
 };
 use watchword_sign_in::{PageError, PageResult};
 
