@@ -57,6 +57,11 @@ mod slow {
     }
 
     #[test]
+    fn the_app_loses_no_key_and_says_when_it_cannot_be_woken() {
+        go_by("../portal/app-keys.js", "chromium");
+    }
+
+    #[test]
     fn a_host_in_the_dmz_serves_the_same_and_learns_nothing_else() {
         in_namespaces(|| go_through("remote"));
     }

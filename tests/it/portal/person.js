@@ -187,13 +187,13 @@ function weight() {
 /** Looks for words of another language. Weighs each page once, checks it with axe, and takes pictures of it if there is a folder for them. */
 function looker(page, folder, weights) {
   const axe = fs.readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8');
-  return async (name) => {
+  return async (name, bytesMax = PAGE_BYTES_MAX) => {
     await assertOneLanguage(page);
     if (weights.has(name)) return;
     progress(`check ${name}`);
     const before = page.viewport();
     weights.set(name, await page.evaluate(weight));
-    if (weights.get(name) > PAGE_BYTES_MAX) throw new Error(`"${name}" has ${weights.get(name)} bytes`);
+    if (weights.get(name) > bytesMax) throw new Error(`"${name}" has ${weights.get(name)} bytes`);
     if (!await page.evaluate(() => document.querySelector('.brand img').naturalWidth)) throw new Error('the logo is not shown');
     await page.evaluate(axe);
     for (const scheme of SCHEMES) {
