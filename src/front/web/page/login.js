@@ -13,7 +13,7 @@ let shown = [];
 export function showLogins(all, changed) {
   const has = (logins, { login }) => logins.some((other) => other.login === login);
   const busy = shown.filter(({ login }) => answering.has(login));
-  const open = [...all, ...busy].filter((one, at, both) => !one.approved && !answered.has(one.login) && !has(both.slice(0, at), one));
+  const open = [...busy, ...all].filter((one, at, both) => !one.approved && !answered.has(one.login) && !has(both.slice(0, at), one));
   const ended = shown.filter((one) => !has(open, one));
   if (open.some((one) => !has(shown, one))) {
     // What it says is about a login before.
@@ -76,7 +76,10 @@ async function answer(login, word, [number = null, pin = null], flaw) {
   try {
     await nodes.answer(login.key, login, word, number, pin);
     answered.add(login.login);
-    tell({ approve: approval(login), decline: say('Declined.'), fraud: say('Reported. Nobody was signed in. Change your password now, because someone else may know it.') }[word]);
+    // The page says what has become of a trial.
+    if (!login.key.isOnTrial || word !== 'approve') {
+      tell(outcome(login, word));
+    }
   } catch (error) {
     const reason = nodes.explain(error, { not_found: say('The request has expired, or was answered elsewhere.') });
     if (['not_found', 'wrong_number'].includes(error.code)) {
@@ -90,11 +93,12 @@ async function answer(login, word, [number = null, pin = null], flaw) {
   }
 }
 
-function approval(login) {
-  if (login.key.isOnTrial) {
-    return say('Approved. Go back to the page where you started.');
-  }
-  return login.needs_enter ? say('Approved. Now press Enter where you are signing in.') : say('Approved.');
+function outcome(login, word) {
+  return {
+    approve: login.needs_enter ? say('Approved. Now press Enter where you are signing in.') : say('Approved.'),
+    decline: say('Declined.'),
+    fraud: say('Reported. Nobody was signed in. Change your password now, because someone else may know it.'),
+  }[word];
 }
 
 function warning(days) {

@@ -16,7 +16,6 @@ LANGUAGES.de = {
   'Approve': 'Bestätigen',
   'Approve a test sign-in?': 'Testanmeldung bestätigen?',
   'Approved.': 'Bestätigt.',
-  'Approved. Go back to the page where you started.': 'Bestätigt. Kehren Sie zu der Seite zurück, auf der Sie begonnen haben.',
   'Approved. Now press Enter where you are signing in.': 'Bestätigt. Drücken Sie jetzt im Anmeldefenster die Eingabetaste.',
   'Are you speaking to {name} from the help desk?': 'Sprechen Sie gerade mit {name} vom Helpdesk?',
   'Browser': 'Browser',
@@ -33,8 +32,8 @@ LANGUAGES.de = {
   'Enter the two-digit number.': 'Geben Sie die zweistellige Zahl ein.',
   'Enter your PIN.': 'Geben Sie Ihre PIN ein.',
   'Enter your activation code.': 'Geben Sie Ihren Aktivierungscode ein.',
-  'Go back to the page where you started. It will ask you to approve a request here.':
-    'Kehren Sie zu der Seite zurück, auf der Sie begonnen haben. Sie werden dann gebeten, hier eine Anfrage zu bestätigen.',
+  'Go back to the page where you started, and follow the steps there.':
+    'Kehren Sie zu der Seite zurück, auf der Sie begonnen haben, und folgen Sie dort den Schritten.',
   'If you report this, your account is blocked for a day.': 'Wenn Sie das melden, wird Ihr Konto für einen Tag gesperrt.',
   'If you report this, your account is blocked for {days} days.':
     'Wenn Sie das melden, wird Ihr Konto für {days} Tage gesperrt.',

@@ -16,7 +16,6 @@ LANGUAGES.es = {
   'Approve': 'Aprobar',
   'Approve a test sign-in?': '¿Aprobar un inicio de sesión de prueba?',
   'Approved.': 'Aprobado.',
-  'Approved. Go back to the page where you started.': 'Aprobado. Vuelva a la página en la que empezó.',
   'Approved. Now press Enter where you are signing in.': 'Aprobado. Ahora pulse Intro en la ventana de inicio de sesión.',
   'Are you speaking to {name} from the help desk?': '¿Está hablando con {name}, del servicio de asistencia?',
   'Browser': 'Navegador',
@@ -30,11 +29,11 @@ LANGUAGES.es = {
   'Decline': 'Rechazar',
   'Declined.': 'Rechazado.',
   'Dismiss': 'Cerrar',
-  'Enter the two-digit number.': 'Introduzca el número de dos cifras.',
-  'Enter your PIN.': 'Introduzca su PIN.',
-  'Enter your activation code.': 'Introduzca su código de activación.',
-  'Go back to the page where you started. It will ask you to approve a request here.':
-    'Vuelva a la página en la que empezó. Se le pedirá que apruebe aquí una solicitud.',
+  'Enter the two-digit number.': 'Escriba el número de dos cifras.',
+  'Enter your PIN.': 'Escriba su PIN.',
+  'Enter your activation code.': 'Escriba su código de activación.',
+  'Go back to the page where you started, and follow the steps there.':
+    'Vuelva a la página en la que empezó y siga allí los pasos.',
   'If you report this, your account is blocked for a day.': 'Si lo denuncia, su cuenta se bloqueará durante un día.',
   'If you report this, your account is blocked for {days} days.': 'Si lo denuncia, su cuenta se bloqueará durante {days} días.',
   'Is someone else trying to sign in as you?': '¿Otra persona intenta iniciar sesión con su cuenta?',
@@ -119,7 +118,7 @@ LANGUAGES.es = {
   'Without them, your phone cannot tell you about a sign-in request.':
     'Sin ellas, el teléfono no puede avisarle de las solicitudes de inicio de sesión.',
   'Works without a connection. Enter it where you are asked for a code, or after your password and a comma.':
-    'Funciona sin conexión. Introdúzcalo donde se le pida un código, o después de su contraseña y una coma.',
+    'Funciona sin conexión. Escríbalo donde se le pida un código, o después de su contraseña y una coma.',
   'Yes, report it': 'Sí, denunciarlo',
   'You are an owner, and need this phone to sign in to the console. Add another method in the portal first.':
     'Usted administra este servicio y necesita este teléfono para iniciar sesión en la consola. Añada antes otro método en el portal.',

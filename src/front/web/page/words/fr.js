@@ -16,7 +16,6 @@ LANGUAGES.fr = {
   'Approve': 'Approuver',
   'Approve a test sign-in?': 'Approuver une connexion de test ?',
   'Approved.': 'Approuvé.',
-  'Approved. Go back to the page where you started.': 'Approuvé. Revenez à la page où vous avez commencé.',
   'Approved. Now press Enter where you are signing in.': 'Approuvé. Appuyez maintenant sur Entrée dans la fenêtre de connexion.',
   'Are you speaking to {name} from the help desk?': 'Parlez-vous avec {name}, du service d’assistance ?',
   'Browser': 'Navigateur',
@@ -33,8 +32,8 @@ LANGUAGES.fr = {
   'Enter the two-digit number.': 'Saisissez le nombre à deux chiffres.',
   'Enter your PIN.': 'Saisissez votre code PIN.',
   'Enter your activation code.': 'Saisissez votre code d’activation.',
-  'Go back to the page where you started. It will ask you to approve a request here.':
-    'Revenez à la page où vous avez commencé. Elle vous demandera d’approuver une demande ici.',
+  'Go back to the page where you started, and follow the steps there.':
+    'Revenez à la page où vous avez commencé et suivez-y les étapes.',
   'If you report this, your account is blocked for a day.': 'Si vous le signalez, votre compte sera bloqué pendant un jour.',
   'If you report this, your account is blocked for {days} days.':
     'Si vous le signalez, votre compte sera bloqué pendant {days} jours.',
