@@ -28,9 +28,19 @@ async fn touch(at: &Scene, flags: u8) -> EarlySignature {
 }
 
 async fn send_to(at: &Scene, portal: bool, passkey: &EarlySignature) -> PasskeySignedIn {
+    send_form(at, portal, passkey, "").await
+}
+
+/// Copies of one form have the same `key`.
+async fn send_form(
+    at: &Scene,
+    portal: bool,
+    passkey: &EarlySignature,
+    key: &str,
+) -> PasskeySignedIn {
     let id = HEXLOWER.decode(at.view("jo").await.id.as_bytes()).expect("an id");
     let (user_handle, passkey) = (BASE64URL_NOPAD.encode(&id), passkey.clone());
-    let body = PasskeySignIn { portal, user_handle, passkey };
+    let body = PasskeySignIn { portal, user_handle, passkey, key: key.to_owned() };
     at.perform(api::SignInWithPasskey { body }).await.done()
 }
 
@@ -153,5 +163,22 @@ fn a_passkey_alone_admits_nobody_whom_the_password_might_not() {
         at.perform(api::BlockUser { user: "jo".into(), body }).await.done();
         assert_eq!(result().await, PasskeyResult::Refused);
         assert_eq!(at.last_reason().await, "user blocked");
+    });
+}
+
+#[test]
+fn only_a_copy_of_the_same_form_and_signature_gets_the_same_session() {
+    flow(async |at| {
+        enrol(&at).await;
+        allow(&at).await;
+        let secret = async |signed: &EarlySignature, key: &str| {
+            send_form(&at, true, signed, key).await.session.and_then(|session| session.secret)
+        };
+        let signed = touch(&at, SYNCED).await;
+        let first = secret(&signed, "form").await;
+        assert!(first.is_some());
+        assert_eq!(secret(&signed, "form").await, first);
+        assert_eq!(secret(&signed, "another form").await, None);
+        assert_eq!(secret(&touch(&at, UNVERIFIED).await, "form").await, None);
     });
 }

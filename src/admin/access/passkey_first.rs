@@ -40,7 +40,12 @@ impl Handler<api::SignInWithPasskey> for Admin {
             asker: Asker::Client(client),
             id: RequestId(match sign_in.key.as_str() {
                 "" => self.draw()?,
-                key => self.keys.short_digest("passkey page", &[&client.0, key.as_bytes()])?,
+                // A copy gets the session, so it must have the same signature, too.
+                key => {
+                    let signature = sign_in.passkey.answer.signature.as_bytes();
+                    self.keys
+                        .short_digest("passkey page", &[&client.0, key.as_bytes(), signature])?
+                }
             }),
             username: SmolStr::default(),
             remote: self.context.from.clone(),

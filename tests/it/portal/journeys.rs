@@ -62,6 +62,11 @@ mod slow {
     }
 
     #[test]
+    fn people_sign_in_with_a_passkey_first_or_in_a_remembered_browser() {
+        go_by("../portal/quick_sign_in.js", "chromium");
+    }
+
+    #[test]
     fn a_host_in_the_dmz_serves_the_same_and_learns_nothing_else() {
         in_namespaces(|| go_through("remote"));
     }

@@ -63,6 +63,16 @@ function addKeyToFirefox(port) {
   });
 }
 
+/** A virtual authenticator takes the first passkey that the name field offers, at once. This waits until the person does. */
+function waitForPick() {
+  const get = navigator.credentials?.get.bind(navigator.credentials);
+  if (!get) return;
+  navigator.credentials.get = (options) => (options.mediation !== 'conditional' ? get(options) : new Promise((resolve, reject) => {
+    globalThis.pickPasskey = () => { get(options).then(resolve, reject); };
+    options.signal.addEventListener('abort', () => { delete globalThis.pickPasskey; reject(options.signal.reason); });
+  }));
+}
+
 class Person {
   constructor(page, { look = () => {}, marionette, hasScript }) {
     Object.assign(this, { page, look, marionette, hasScript });
@@ -135,10 +145,18 @@ class Person {
   /** Puts a security key into the computer, which is touched whenever a page asks for it. Chromium takes other `traits`, too. */
   async passkeys(traits = {}) {
     if (this.marionette) return addKeyToFirefox(this.marionette);
+    this.waitsForPick ??= await this.page.evaluateOnNewDocument(waitForPick);
     const devtools = await this.page.createCDPSession();
     await devtools.send('WebAuthn.enable');
     const options = { protocol: 'ctap2', transport: 'usb', hasUserVerification: true, isUserVerified: true, ...traits };
     return { devtools, ...await devtools.send('WebAuthn.addVirtualAuthenticator', { options }) };
+  }
+
+  /** Takes the passkey that the browser offers in the name field. */
+  async pickPasskey() {
+    progress('pick a passkey');
+    await until(async () => `no passkey is offered at ${this.page.url()}`, () => this.page.evaluate(() => Boolean(globalThis.pickPasskey)));
+    await this.page.evaluate(() => globalThis.pickPasskey());
   }
 
   /** Presses a key. For a moment after its window has come to the front, Firefox hears none. */
