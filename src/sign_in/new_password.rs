@@ -111,10 +111,12 @@ async fn send(
 /// Leads to the rest of the sign-in `login`. The first page after it says what has been done.
 fn go_on(visitor: &Visitor, login: &str) -> Response {
     let next = visitor.set_login_id(visitor.redirect(NEXT), login);
-    match (visitor.site.profile.is_self_service(), &visitor.return_to) {
-        (true, None) => visitor.set_return_to(next, Some("?done=password")),
-        (true, Some(_)) => next,
-        (false, _) => visitor.set_notice(next, Some(PASSWORD_CHANGED)),
+    if !visitor.site.profile.is_self_service() {
+        return visitor.set_notice(next, Some(PASSWORD_CHANGED));
+    }
+    match visitor.return_to.as_deref().unwrap_or_default() {
+        page if page.contains('?') => next,
+        page => visitor.set_return_to(next, Some(&format!("{page}?done=password"))),
     }
 }
 

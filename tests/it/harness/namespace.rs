@@ -37,6 +37,7 @@ pub(crate) fn in_namespaces(body: impl FnOnce()) {
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     let (stdout, stderr) = (text(&done.stdout), text(&done.stderr));
     assert!(done.status.success() && stdout.contains("1 passed"), "{stdout}\n{stderr}");
+    print!("{stdout}");
 }
 
 /// The name of the current test, with its modules. The test runner gives it to the test's thread.

@@ -10,7 +10,13 @@ fn go_through(browser: &str) {
 
 /// The same with the journeys of this script.
 pub(crate) fn go_by(journeys: &str, browser: &str) {
+    go_with(journeys, browser, &[]);
+}
+
+/// The same with these variables in the script's environment.
+pub(super) fn go_with(journeys: &str, browser: &str, variables: &[(&str, String)]) {
     let mut command = script(journeys);
+    command.envs(variables.iter().cloned());
     command.arg(watchword().get_program()).arg(browser);
     let mut process = Process::spawn(browser, &mut command);
     // The script prints each step.

@@ -1,21 +1,12 @@
 // From a mail to the portal: an invitation, a notice, an objection. Each kind of mail is looked at. travel.js says how to run it.
 const assert = require('assert/strict');
-const { SMTPServer } = require('smtp-server');
+const { inbox, part, startMailServer } = require('./inbox.js');
 const { passcode } = require('./passcode.js');
 const { until } = require('./person.js');
 const { choose } = require('./steps.js');
 const { travel } = require('./travel.js');
 
 const JO = { name: 'jo.example', password: 'correct horse battery' };
-const inbox = [];
-
-/** The content of the first part of this type, as a mail program reads it. */
-function part(mail, type) {
-  const [, head, body] = mail.match(new RegExp(`(Content-Type: ${type}.*?)\r\n\r\n(.*?)\r\n--`, 's'));
-  if (head.includes('base64')) return Buffer.from(body, 'base64');
-  if (!head.includes('quoted-printable')) return Buffer.from(body);
-  return Buffer.from(body.replace(/=\r\n/g, '').replace(/=([0-9A-F]{2})/g, (_, byte) => String.fromCharCode(parseInt(byte, 16))), 'latin1');
-}
 
 /** Shows a document as a mail program does, which loads nothing. */
 async function show(reader, html) {
@@ -51,12 +42,7 @@ async function followInvitation(me, link) {
 travel({
   async 'an invitation outlasts a scanner and a pause, and leads to any method'(scene) {
     const { me, company, person } = scene;
-    const server = new SMTPServer({
-      disabledCommands: ['AUTH', 'STARTTLS'],
-      onData: async (stream, _, done) => { inbox.push((await stream.toArray()).join('')); done(); },
-    });
-    await new Promise((resolve) => { server.listen(0, '127.0.0.1', resolve); });
-    company.run('provider', 'add', 'smtp', 'mail', '--address', `127.0.0.1:${server.server.address().port}`, '--security', 'none', '--sender', 'mfa@example.org');
+    await startMailServer(company);
     const settings = { 'portal.name': 'Example Ltd', 'portal.help': 'IT desk, extension 4711', 'user.time_zone': 'Europe/Berlin' };
     for (const setting of Object.entries(settings)) company.run('settings', 'set', ...setting);
     const day = new Date(Date.now() + 36 * 86_400_000).toISOString().slice(0, 10);

@@ -2,3 +2,4 @@
 
 mod guard;
 pub(crate) mod journeys;
+mod newcomer;

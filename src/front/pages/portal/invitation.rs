@@ -45,7 +45,7 @@ pub(crate) async fn take(visitor: Visitor, Form(CodeForm { code }): Form<CodeFor
 /// The sign-in with the invited person's name. It leads on to the choice of a method.
 pub(crate) async fn sign_in(visitor: Visitor) -> PageResult {
     let Some(invitation) = visitor.invitation().await? else { return ended(&visitor, "").await };
-    let welcome = english("Welcome! First, sign in with your usual password.");
+    let welcome = english("Welcome! First, sign in with your password.");
     let page = visitor.page().await.with_notice(Some(welcome));
     Ok(visitor.set_return_to(Portal.sign_in_form(page, &invitation.username)?, Some("add")))
 }
