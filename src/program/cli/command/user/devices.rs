@@ -138,7 +138,7 @@ enum AlgorithmArg {
 #[derive(Args)]
 #[command(
     after_help = "Examples:\n  watchword device invite jo\n  watchword device invite jo --mail --for 30d\n  watchword device invite jo --withdraw\n\n\
-                  The code is good once, and only until the user is invited again. Phones open the link, or read the QR code;\n\
+                  The code adds one method, and works only until the user is invited again. Phones open the link, or read the QR code;\n\
                   the setting app.url says where they reach the nodes.\n\
                   The nodes must answer apps: [https] in their files (see docs/app.md)."
 )]
@@ -276,7 +276,7 @@ fn add(args: AddDeviceArgs) -> Done {
             let AddDeviceArgs { user, node, format, .. } = args;
             return invite(&InviteArgs {
                 user,
-                time: INVITATION,
+                time: None,
                 mail: false,
                 withdraw: false,
                 node,
@@ -353,7 +353,7 @@ fn add_codes(args: &AddDeviceArgs) -> Done {
 }
 
 fn invite(args: &InviteArgs) -> Done {
-    let usual = if args.mail { InvitationSpec::AS_SET } else { 600 };
+    let usual = if args.mail { InvitationSpec::AS_SET } else { INVITATION.as_secs() };
     // No time at all is too short, and must not mean the usual one.
     let seconds = args.time.map_or(usual, |time| time.as_secs().max(1));
     let spec = InvitationSpec { seconds, mail: args.mail, replaces: None };
