@@ -24,7 +24,7 @@ async fn slip_at_every_form(at: Scene) {
     let carrier = at.carrier().await;
     at.set(
         "portal.offers",
-        "app, text, authenticator, codes, questions, pin, method, language, bypass",
+        "app, passkey, text, authenticator, codes, questions, pin, method, language, bypass",
     )
     .await;
     let (mut serial, mut faults) = (0, Vec::new());
@@ -33,9 +33,6 @@ async fn slip_at_every_form(at: Scene) {
         Person::new(&at, &carrier, serial).await
     };
     for case in script::cases().iter().filter(|case| at.is_upgraded() || !case.needs_upgrade) {
-        if case.steps.is_empty() {
-            continue;
-        }
         let plain = Trial::new(case, person().await).await.plain().await;
         println!("{}: {plain:?}", case.name);
         for slip in SLIPS {

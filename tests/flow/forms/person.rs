@@ -1,9 +1,9 @@
 //! Somebody who follows the steps of the script, and what that does at the nodes.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::time::Duration;
 
-use data_encoding::BASE32_NOPAD;
+use data_encoding::{BASE32_NOPAD, BASE64URL_NOPAD, HEXLOWER};
 use watchword_api::{self as api, AttemptQuery, AuditQuery, SignIn};
 use watchword_base::clock;
 use watchword_core::factor::{Algorithm, Generator};
@@ -11,11 +11,14 @@ use watchword_core::user::device::Contact;
 use watchword_sim::provider::ProviderRequest;
 
 use super::script::Case;
+use crate::harness::passkey::{PAGE, created, sign};
 use crate::harness::{
     Html, Outcome as _, Pages, ProviderLog, Scene, Tab, User, Visit, minutes, text,
 };
+use crate::passkey::SYNCED;
 
 const PASSWORD: &str = "correct-horse";
+const NEW_PASSWORD: &str = "battery-staple";
 
 /// A new user with a token and a telephone.
 pub(super) struct Person {
@@ -26,13 +29,16 @@ pub(super) struct Person {
     user: User,
     /// How often the token's button was pressed.
     presses: Cell<u64>,
+    /// What the person or the script of a page knows, by the name of the field that takes it.
+    known: RefCell<Vec<(&'static str, String)>>,
 }
 
 impl Person {
     pub(super) async fn new(at: &Scene, carrier: &ProviderLog, serial: usize) -> Self {
         let (name, number) = (format!("jo{serial:04}"), format!("44207946{serial:04}"));
         let user = at.user(&name).with_password(PASSWORD).with_hotp().await;
-        Self { at: at.clone(), carrier: carrier.clone(), name, number, user, presses: Cell::new(0) }
+        let (presses, known) = Default::default();
+        Self { at: at.clone(), carrier: carrier.clone(), name, number, user, presses, known }
     }
 
     /// Does all steps but the last. Returns the tab with the form.
@@ -54,6 +60,7 @@ impl Person {
                     let link = links.rfind(|link| link.contains(part));
                     tab.open(&link.unwrap_or_else(|| panic!("no {part}: {:?}", tab.page))).await;
                 }
+                ("pick-passkey", _) => self.pick_passkey(&tab).await,
                 ("send", form) => self.send(&mut tab, form).await,
                 _ => panic!("{word} is no step"),
             }
@@ -66,16 +73,62 @@ impl Person {
         match what {
             "phone" => at.add_phone(name, &format!("+{}", self.number), Contact::Text).await,
             "codes" => drop(at.add_codes(name, 10).await),
-            "session" => {
-                let (username, password) = (name.to_owned(), text(PASSWORD));
-                let passcode = Some(self.passcode());
-                let body =
-                    SignIn { username, password, passcode, portal: true, ..SignIn::default() };
-                at.sign_in(body).await;
+            "session" => drop(self.session().await),
+            "temporary-password" => {
+                let edit = |it: &mut api::UserEdit| {
+                    (it.password, it.password_temporary) = (text(PASSWORD), Some(true));
+                };
+                at.edit_user(name, edit).await.done();
+            }
+            "invitation" => {
+                let body = api::InvitationSpec { seconds: 600, mail: false, replaces: None };
+                let code =
+                    at.perform(api::InviteUser { user: name.to_owned(), body }).await.done().code;
+                self.known.borrow_mut().push(("code", code));
+            }
+            "remembered-browser" => {
+                at.edit_client("portal", |it| it.remember_browser_seconds = Some(86_400))
+                    .await
+                    .done();
+                let remember = api::RememberOwnBrowser { body: api::NoFields {} };
+                at.perform_as(&self.session().await, remember).await.done();
+            }
+            "passkey-alone" => {
+                at.edit_client("portal", |it| it.passkey_alone = Some(true)).await.done();
             }
             setting => {
                 let (key, value) = setting.split_once('=').expect("a setting");
                 at.set(key, value).await;
+            }
+        }
+    }
+
+    async fn session(&self) -> String {
+        let (username, password) = (self.name.clone(), text(PASSWORD));
+        let passcode = Some(self.passcode());
+        self.at
+            .sign_in(SignIn { username, password, passcode, portal: true, ..SignIn::default() })
+            .await
+    }
+
+    /// Does what the script of the sign-in does when somebody picks a passkey in the name field.
+    async fn pick_passkey(&self, tab: &Tab) {
+        let offer = tab.ask(&tab.to("/sign-in/passkey/question", None)).await.text;
+        let offer: api::PasskeyOffer = serde_json::from_str(&offer).expect("an offer");
+        let id = HEXLOWER.decode(self.at.view(&self.name).await.id.as_bytes()).expect("an id");
+        let mut known = signed(&offer.passkey.expect("a challenge").challenge);
+        known.extend([("question", offer.question), ("user_handle", BASE64URL_NOPAD.encode(&id))]);
+        self.known.replace(known);
+    }
+
+    /// What the script of a page, or the person, puts into the empty fields of `form`.
+    fn known_for(&self, form: &Html) -> Vec<(&'static str, String)> {
+        match (form.get("data-create-passkey").as_str(), form.get("data-passkey").as_str()) {
+            ("", "") => self.known.borrow().clone(),
+            ("", challenge) => signed(challenge),
+            (challenge, _) => {
+                let new = created(challenge);
+                vec![("client_data", new.client_data), ("attestation", new.attestation)]
             }
         }
     }
@@ -112,6 +165,9 @@ impl Person {
             "/confirm/next answer=$passcode",
             "/confirm",
         ];
+        let has_changed = self.record().await.iter().any(|action| action == "user.password");
+        let password = if has_changed { "$new" } else { "$password" };
+        let forms = forms.map(|form| form.replace("$password", password));
         for _ in 0..forms.len() {
             let Some(visit) = forms.iter().find_map(|form| self.fill(tab, form)) else { return };
             tab.go(visit).await;
@@ -132,7 +188,7 @@ impl Person {
         let typed: Vec<_> = typed.split('&').filter_map(|field| field.split_once('=')).collect();
         let control = |form: &Html, name: &str| {
             let mut controls = form.all("input").into_iter().chain(form.all("button"));
-            controls.find(|control| control.get("name") == name)
+            controls.rfind(|control| is_named(control, name))
         };
         let form = tab.page.all("form").into_iter().find(|form| {
             tab.to(&form.get("action"), None).path.contains(address)
@@ -141,10 +197,16 @@ impl Person {
         let is_sent = |input: &Html| {
             let is_choice = ["radio", "checkbox"].contains(&input.get("type").as_str());
             (!is_choice || input.has("checked"))
-                && typed.iter().all(|&(name, _)| input.get("name") != name)
+                && typed.iter().all(|&(name, _)| !is_named(input, name))
         };
         let given = form.all("input").into_iter().filter(is_sent);
         let mut fields: Vec<_> = given.map(|it| (it.get("name"), it.get("value"))).collect();
+        for (name, known) in self.known_for(&form) {
+            let empty = fields.iter_mut().find(|(one, value)| one == name && value.is_empty());
+            if let Some((_, value)) = empty {
+                *value = known;
+            }
+        }
         for &(name, value) in &typed {
             let value = match value {
                 "$name" => self.name.clone(),
@@ -152,15 +214,16 @@ impl Person {
                 "$number" => format!("+{}", self.number),
                 "$passcode" => self.passcode(),
                 "$texted" => self.texts().into_iter().rfind(|text| is_passcode(text))?,
-                "$offered" => control(&form, name)?.get("value"),
+                "$last" => control(&form, name)?.get("value"),
                 "$totp" => {
                     let key = control(&form, "key")?.get("value");
                     let key = BASE32_NOPAD.decode(key.as_bytes()).expect("a key");
                     Generator::new(&key, Algorithm::Sha1, 6).passcode(clock::now().0 / 30_000)
                 }
+                "$new" => NEW_PASSWORD.to_owned(),
                 value => value.to_owned(),
             };
-            fields.push((name.to_owned(), value));
+            fields.push((control(&form, name)?.get("name"), value));
         }
         let fields: Vec<_> =
             fields.iter().map(|(name, value)| format!("{name}={}", encoded(value))).collect();
@@ -184,6 +247,22 @@ impl Person {
         );
         all
     }
+}
+
+fn signed(challenge: &str) -> Vec<(&'static str, String)> {
+    let signed = sign(challenge, PAGE, SYNCED, 0);
+    vec![
+        ("credential", signed.credential),
+        ("client_data", signed.client_data),
+        ("authenticator_data", signed.authenticator_data),
+        ("signature", signed.signature),
+    ]
+}
+
+/// A name with a hyphen at its end stands for all that begin so.
+fn is_named(control: &Html, name: &str) -> bool {
+    let own = control.get("name");
+    own == name || name.ends_with('-') && own.starts_with(name)
 }
 
 fn is_passcode(text: &str) -> bool {

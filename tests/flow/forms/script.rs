@@ -10,7 +10,11 @@ pub(super) struct Case {
     pub(super) steps: Vec<(String, String)>,
     /// What the page says if a second tab sends its own form afterwards. `None`: the same.
     pub(super) second_tab: Option<String>,
-    /// Whether that is a request of its own, which counts.
+    /// The same for the second of two clicks.
+    pub(super) second_click: Option<String>,
+    /// What the page says if the form has ended during a pause.
+    pub(super) too_late: Option<String>,
+    /// Whether what a second tab sends is a request of its own, which counts.
     pub(super) counts_again: bool,
     pub(super) needs_upgrade: bool,
 }
@@ -28,6 +32,8 @@ pub(super) fn cases() -> Vec<Case> {
         let case = cases.last_mut().expect("a route comes first");
         match word.as_str() {
             "second-tab" => case.second_tab = Some(rest),
+            "second-click" => case.second_click = Some(rest),
+            "too-late" => case.too_late = Some(rest),
             "counts-again" => case.counts_again = true,
             "needs-upgrade" => case.needs_upgrade = true,
             _ => case.steps.push((word, rest)),

@@ -104,7 +104,7 @@ impl<'a> Trial<'a> {
             Slip::DoubleClick => {
                 let first = self.tab.clone();
                 join(first.ask(&form), self.tab.go(form.clone())).await;
-                same(&self.ending(&before).await, plain)
+                self.same_for_copy(self.ending(&before).await, plain)
             }
             Slip::SlowLine => {
                 self.tab.delay = Duration::from_millis(500);
@@ -114,13 +114,20 @@ impl<'a> Trial<'a> {
                     self.tab.go(form.clone()).await;
                 };
                 join(first.ask(&form), second).await;
-                same(&self.ending(&before).await, plain)
+                self.same_for_copy(self.ending(&before).await, plain)
             }
             Slip::Reload => self.reload(form, plain).await,
             Slip::Back => self.back(form, plain).await,
             Slip::SecondTab => self.second_tab(form, plain).await,
             Slip::Pause(count) => self.pause(count, form, plain).await,
         }
+    }
+
+    fn same_for_copy(&self, mut found: Ending, plain: &Ending) -> Result<(), String> {
+        if says(&found, &self.case.second_click) {
+            found.said.clone_from(&plain.said);
+        }
+        same(&found, plain)
     }
 
     async fn reload(&mut self, form: Visit, plain: &Ending) -> Result<(), String> {
@@ -149,7 +156,9 @@ impl<'a> Trial<'a> {
             return Ok(());
         }
         let again = self.send(form).await;
-        let is_true = again.said == plain.said || again.said.contains(REPEATED);
+        let is_true = again.said == plain.said
+            || again.said.contains(REPEATED)
+            || says(&again, &self.case.second_click);
         check(again.done.is_empty() && is_true, "the form as it was", &again)
     }
 
@@ -160,7 +169,7 @@ impl<'a> Trial<'a> {
         let form = self.filled(&other).ok_or_else(|| format!("no form: {}", said(&other)))?;
         self.tab = other;
         let second = self.send(form).await;
-        let is_true = second.said.contains(self.case.second_tab.as_ref().unwrap_or(&plain.said));
+        let is_true = second.said == plain.said || says(&second, &self.case.second_tab);
         let is_once = second.done.is_empty() || self.case.counts_again;
         check(is_true && is_once, "the second tab", &second)
     }
@@ -171,14 +180,12 @@ impl<'a> Trial<'a> {
         let late = self.send(form).await;
         // A session that has ended by itself cannot end again.
         let is_done = late.done == plain.done || plain.done == ["end of session"];
-        if late.said == plain.said
-            && (is_done || late.done.iter().all(|it| plain.done.contains(it)))
-        {
-            return check(is_done || !late.done.is_empty(), "the page claims too much", &late);
+        if late.said == plain.said {
+            return check(is_done, "the page claims too much", &late);
         }
         let is_harmless = |one: &String| one.starts_with("login: ");
         check(late.done.iter().all(is_harmless), "it does something else", &late)?;
-        let is_explained = !self.tab.page.news().is_empty();
+        let is_explained = !self.tab.page.news().is_empty() || says(&late, &self.case.too_late);
         self.person.verify(&mut self.tab).await;
         let said = said(&self.tab);
         if !said.contains(UNSENT) {
@@ -186,8 +193,8 @@ impl<'a> Trial<'a> {
         }
         // The form may have been a later step, which has ended with the session.
         let Some(form) = self.filled(&self.tab) else {
-            let sends = self.case.steps.iter().filter(|(word, _)| word == "send").count();
-            return check(sends > 1 || self.case.second_tab.is_some(), "the form is gone", &said);
+            let is_expected = self.case.too_late.as_ref().is_some_and(|text| said.contains(text));
+            return check(is_expected, "the form is gone", &said);
         };
         same(&self.send(form).await, plain)
     }
@@ -197,6 +204,10 @@ impl<'a> Trial<'a> {
 fn said(tab: &Tab) -> String {
     let heading = tab.page.all("h1").first().map(|it| it.text()).unwrap_or_default();
     format!("{heading}: {}", tab.page.news().join(" ")).replace(|it: char| it.is_ascii_digit(), "")
+}
+
+fn says(ending: &Ending, text: &Option<String>) -> bool {
+    text.as_ref().is_some_and(|text| ending.said.contains(text))
 }
 
 fn has_id(form: &Visit) -> bool {

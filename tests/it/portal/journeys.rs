@@ -73,6 +73,12 @@ mod slow {
     }
 
     #[test]
+    fn a_double_click_on_a_slow_line_does_nothing_twice() {
+        go_by("../portal/forms.js", "chromium");
+        go_by("../portal/forms.js", "plain");
+    }
+
+    #[test]
     fn a_host_in_the_dmz_serves_the_same_and_learns_nothing_else() {
         in_namespaces(|| go_through("remote"));
     }

@@ -1,0 +1,126 @@
+// Real double clicks and reloads on a line with half a second of delay, a session that has ended, and the names of browsers and
+// dates. tests/flow/forms has every form. travel.js says how to run this, also as `plain`.
+const assert = require('assert/strict');
+const net = require('net');
+const { passcode } = require('./passcode.js');
+const { home, signIn } = require('./steps.js');
+const { kind, travel } = require('./travel.js');
+
+const DELAY_MS = 500;
+const CLICKS_APART_MS = 150;
+const pause = (ms) => new Promise((resolve) => { setTimeout(resolve, ms); });
+const changes = (company) => JSON.parse(company.run('audit', '--user', company.newcomer.name, '--json')).map(({ action }) => action);
+
+/** Delays all that passes, in both directions, and counts the forms. */
+function slowLine(port) {
+  const line = net.createServer({ allowHalfOpen: true }, (near) => {
+    const far = net.connect({ port, host: '127.0.0.1', allowHalfOpen: true });
+    near.on('data', (part) => { if (String(part).startsWith('POST ')) line.forms += 1; });
+    for (const [from, to] of [[near, far], [far, near]]) {
+      from.on('data', (part) => setTimeout(() => to.write(part), DELAY_MS));
+      from.on('end', () => setTimeout(() => to.end(), DELAY_MS));
+      from.on('error', () => setTimeout(() => to.destroy(), DELAY_MS));
+    }
+  });
+  line.forms = 0;
+  return new Promise((resolve) => { line.listen(0, '127.0.0.1', () => resolve(line)); });
+}
+
+/** Clicks twice on a button. Without script, the browser sends the form twice. */
+async function doubleClick({ me, line }, name) {
+  await me.reach(name);
+  const { x, y, width, height } = await me.page.evaluate(() => document.activeElement.getBoundingClientRect().toJSON());
+  const [before, arrival] = [line.forms, me.page.waitForNavigation()];
+  // A click is over only when the next page is there, so the second does not wait for the first.
+  const click = () => me.page.mouse.click(x + width / 2, y + height / 2);
+  await Promise.all([click(), pause(CLICKS_APART_MS).then(click), arrival]);
+  assert.equal(line.forms - before, me.hasScript ? 1 : 2, `forms sent by "${name}"`);
+}
+
+travel({
+  async 'a double click and a reload show the same key, and add one method'(scene) {
+    const { me, company } = scene;
+    scene.line = await slowLine(new URL(company.url).port);
+    scene.portal = `http://localhost:${scene.line.address().port}/MultiFactorAuth/`;
+    await me.open(scene.portal);
+    await signIn(me, company.newcomer);
+    await me.see('Choose a method');
+    await me.press('Authenticator app');
+    await doubleClick(scene, 'Continue');
+    const key = () => me.page.$eval('[name=key]', (field) => field.value);
+    scene.key = await key();
+    await me.page.reload();
+    assert.equal(await key(), scene.key);
+    await me.page.type('#answer', passcode(scene.key));
+    await doubleClick(scene, 'Verify');
+    await me.see('Your new sign-in method is ready to use');
+    assert.equal(JSON.parse(company.run('user', 'show', company.newcomer.name, '--json')).devices.length, 1);
+  },
+
+  async 'a double click makes one sheet of codes'(scene) {
+    const { me, company } = scene;
+    const before = changes(company).length;
+    await doubleClick(scene, 'Show codes');
+    scene.codes = await me.read('.codes li');
+    await doubleClick(scene, 'I have saved them');
+    await me.see('Your new recovery codes are ready to use');
+    assert.equal(changes(company).length, before + 1);
+  },
+
+  async 'a double click sends one text'(scene) {
+    const { me, company } = scene;
+    await me.open(`${scene.portal}add/text`);
+    await me.page.type('#number', '+442079460123');
+    const before = company.said.length;
+    await doubleClick(scene, 'Send code');
+    const [, code] = await company.hear(before, /text to \S+: (\d{6}) is your/);
+    await me.page.type('#answer', code);
+    await doubleClick(scene, 'Continue');
+    await me.see('Your new sign-in method is ready to use');
+    assert.equal(company.said.slice(before).match(/\d{6} is your/g).length, 1);
+  },
+
+  async 'after the end of the session, the form is back and says that nothing was saved'(scene) {
+    const { me, company } = scene;
+    await me.open(`${scene.portal}pin`);
+    const fill = async () => {
+      for (const field of ['#pin', '#again']) await me.page.type(field, '8302');
+      await doubleClick(scene, 'Save');
+    };
+    // A block ends the session.
+    for (const command of ['block', 'unblock']) company.run('user', command, company.newcomer.name, '--reason', 'a test');
+    await fill();
+    await me.see('You have been signed out');
+    await signIn(me, company.newcomer);
+    await me.see('Enter');
+    await me.page.type('#answer', passcode(scene.key, Math.floor(Date.now() / 30_000) + 1));
+    await doubleClick(scene, 'Continue');
+    await me.see('Your change was not saved');
+    await me.look('not-saved');
+    const before = changes(company).length;
+    await fill();
+    await home(me);
+    assert.doesNotMatch(await me.text(), /was not saved/);
+    assert.equal(changes(company).length, before + 1);
+  },
+
+  async 'sessions and sign-ins name the browser, and dates follow its region'({ me, company }) {
+    const browser = `${kind === 'firefox' ? 'Firefox' : 'Chrome'} on Linux`;
+    for (const page of ['sessions', 'sign-ins']) {
+      await me.open(`${company.url}/MultiFactorAuth/${page}`);
+      await me.see(browser);
+      await me.look(page);
+    }
+    await me.press('This was not me');
+    await me.see('Report this sign-in?');
+    await me.see(browser);
+    await me.look('report');
+    if (kind !== 'chromium') return;
+    const devtools = await me.page.createCDPSession();
+    for (const [acceptLanguage, date] of [['en-US', /^[A-Z][a-z]+ \d+, \d{4}.*[AP]M$/], ['en-GB', /^\d+ [A-Z][a-z]+ \d{4}, \d\d:\d\d$/], ['ja-JP', /^\d+ [A-Z][a-z]+ \d{4}/]]) {
+      await devtools.send('Emulation.setUserAgentOverride', { userAgent: 'Chrome/', acceptLanguage });
+      await me.page.reload();
+      assert.match((await me.read('time'))[0], date, acceptLanguage);
+    }
+  },
+});
