@@ -34,6 +34,7 @@ mod limits;
 mod lockout;
 mod log_flooding;
 mod mail;
+mod mistakes;
 mod mschap;
 mod own_methods;
 mod owner;

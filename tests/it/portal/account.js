@@ -1,6 +1,6 @@
 // Journeys of somebody who has methods: PIN, questions, bypass, language, and what goes wrong.
 const assert = require('assert/strict');
-const { add, approve, byText, goOn, home, pressUntil, signIn, signInAgain, useAnotherWay } = require('./steps.js');
+const { add, approve, byText, goOn, home, pressUntil, signIn, signInAgain, useAnotherWay, useApp } = require('./steps.js');
 
 module.exports = {
   async 'security questions'(scene) {
@@ -16,7 +16,7 @@ module.exports = {
     await me.press('Save questions');
     await me.see('Your changes have been saved');
     await signInAgain(scene);
-    await useAnotherWay(me, 'By my questions');
+    await useAnotherWay(me, 'Answer security questions');
     const answers = new Map([['What was your first concert?', 'the lake'], ['Where is the boat?', 'the harbour']]);
     while (answers.size) {
       const question = await me.see(...answers.keys());
@@ -40,23 +40,22 @@ module.exports = {
     await home(me);
   },
 
-  async 'a change needs a second factor, and who declines is not asked again'(scene) {
+  async 'a change needs a second factor, and a request that was denied can be sent again'(scene) {
     const { me, phone } = scene;
     await phone.page.bringToFront();
     await phone.page.reload();
     await me.press('Set a PIN');
-    await me.see('Confirm that it is you');
+    await me.see('Verify your identity');
     await me.look('confirm');
-    await me.press('Ask me now');
+    await me.press('Verify now');
+    await useApp(me);
     await me.see('Confirm on your phone');
     await phone.page.bringToFront();
     await phone.see('This is not me');
     await pressUntil(phone, 'Decline', 'No sign-in requests');
     await goOn(me);
-    await me.see('That did not work');
-    await me.press('Continue');
-    await me.see('Confirm that it is you');
-    await me.press('Ask me now');
+    await me.see('Request denied');
+    await me.press('Send a new request');
     await approve(scene);
     await me.see('Choose a new PIN');
   },
@@ -93,7 +92,7 @@ module.exports = {
     const { me, company } = scene;
     [scene.pin] = company.run('user', 'pin', company.newcomer.name, '--generate', '--temporary').match(/\d+/);
     await signIn(me, company.newcomer);
-    await byText(scene, () => useAnotherWay(me, 'By a text'));
+    await byText(scene, () => useAnotherWay(me, 'Get a text message'));
     await me.see('Choose a new PIN');
     await me.look('expired-pin');
     for (const asked of ['Your PIN has expired', 'Enter the new PIN once more']) {

@@ -130,7 +130,7 @@ fn what_goes_wrong_ends_on_a_page_that_says_so() {
         ("sign-ins/first", &[], "Page not found"),
         ("sign-in", &[], "Manage your sign-in methods"),
         ("sign-in", &["--data", "username=jo"], "did not receive the whole form"),
-        ("sign-in/next", &[], "it took too long"),
+        ("sign-in/next", &[], "This sign-in has ended"),
         ("pin", &[], "You have been signed out"),
         ("not-me/7-00", &["--data", ""], "This link is no longer valid"),
     ] {

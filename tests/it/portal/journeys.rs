@@ -43,6 +43,16 @@ mod slow {
     }
 
     #[test]
+    fn a_mistake_costs_one_step() {
+        go_by("../portal/mistakes.js", "chromium");
+    }
+
+    #[test]
+    fn a_mistake_costs_one_step_without_script() {
+        go_by("../portal/mistakes.js", "plain");
+    }
+
+    #[test]
     fn passkeys_and_security_keys_work_as_they_come() {
         go_by("../portal/passkeys.js", "chromium");
     }

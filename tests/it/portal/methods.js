@@ -1,7 +1,7 @@
 // Journeys in which somebody adds, uses, replaces and loses methods. Each begins and ends on the first page.
 const assert = require('assert/strict');
 const { passcode } = require('./passcode.js');
-const { add, approve, byCall, byText, choose, connect, home, signIn, signInAgain, useAnotherWay } = require('./steps.js');
+const { add, approve, byCall, byText, choose, connect, home, signIn, signInAgain, useAnotherWay, useApp } = require('./steps.js');
 
 const WORKS = 'Your new sign-in method is ready to use';
 /** The key of RFC 4226, appendix D. */
@@ -18,10 +18,10 @@ async function newPhone(me, old, where) {
 
 async function signInByCode(scene, code) {
   await signInAgain(scene);
-  await useAnotherWay(scene.me, 'With a code');
+  await useAnotherWay(scene.me, 'Enter a code');
   await scene.me.see('Enter your code');
   await scene.me.look('code');
-  await scene.me.type('Your token or an app on your phone shows it', code);
+  await scene.me.type('The code that your token', code);
   await scene.me.press('Continue');
   await home(scene.me);
 }
@@ -73,6 +73,7 @@ module.exports = {
   async 'a node dies between password and approval'(scene) {
     const { me, company } = scene;
     await signInAgain(scene);
+    await useApp(me);
     await me.see('enter this number');
     await me.look('confirm-on-your-phone');
     if (company.host) {
@@ -108,7 +109,7 @@ module.exports = {
     await byCall(scene, () => me.press('Call me'));
     await me.see(WORKS);
     await signInAgain(scene);
-    await byCall(scene, () => useAnotherWay(me, 'By a call'));
+    await byCall(scene, () => useAnotherWay(me, 'Get a phone call'));
     await home(me);
   },
 
@@ -120,7 +121,7 @@ module.exports = {
     const [key] = await me.read('#key');
     await me.type('Verification code', passcode(key, Math.floor(Date.now() / 30_000) + 14));
     await me.press('Verify');
-    await me.see('the clock may be wrong');
+    await me.see('sets its time automatically');
     await me.look('wrong-code');
     assert.deepEqual(await me.read('#key'), [key]);
     await me.type('Verification code', passcode(key).replace(/.../, '$& '));
@@ -169,10 +170,10 @@ module.exports = {
     await signInAgain(scene);
     await me.see('Lost your phone?');
     await me.press('Lost your phone?');
-    await me.see('How do you want to confirm?');
-    await me.press('With a recovery code');
+    await me.see('How do you want to verify your identity?');
+    await me.press('Use a recovery code');
     await me.see('Enter a recovery code');
-    await me.type('It is on the sheet', codes[0]);
+    await me.type('One of the codes', codes[0]);
     await me.press('Continue');
     await me.see('9 left');
     await newPhone(me, ['Phone', 'Authenticator app'], 'I no longer have it');

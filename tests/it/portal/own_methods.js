@@ -98,7 +98,7 @@ travel({
     await me.see('Your current codes then stop working');
     const draft = me.page.url();
     await signInAgain(scene);
-    await useAnotherWay(me, 'With a recovery code');
+    await useAnotherWay(me, 'Use a recovery code');
     await me.see('Enter a recovery code');
     await send(me, { '#answer': codes[0] });
     await me.see('9 left');

@@ -86,7 +86,7 @@ travel({
     await me.see('Enter your PIN');
     await me.look('our-pin');
     assert.equal((await asked(me)).userVerification, 'preferred');
-    await me.type('Your key has not asked', scene.pin);
+    await me.type('Your security key did not ask', scene.pin);
     await me.press('Continue');
     await home(me);
   },
@@ -109,12 +109,12 @@ travel({
     });
     await usePasskey(me);
     await me.see('Enter your PIN');
-    await me.type('Your key has not asked', pin);
+    await me.type('Your security key did not ask', pin);
     await me.press('Continue');
     await me.see('People');
   },
 
-  async 'the dialog ends with the sign-in'({ me, company, device }) {
+  async 'the dialog ends in time, and can be opened again'({ me, company, device }) {
     await send(device, 'setAutomaticPresenceSimulation', { enabled: false });
     // The new role has ended the session in the portal.
     await me.open(`${company.url}/MultiFactorAuth/`);
@@ -122,7 +122,11 @@ travel({
     await me.see('Use your passkey');
     await me.page.$eval('form[data-passkey]', (form) => { form.dataset.seconds = 2; });
     await me.press('Use a passkey');
-    await me.see('The time is up');
+    await me.see('The request has timed out');
     await me.look('too-late');
+    await send(device, 'setAutomaticPresenceSimulation', { enabled: true });
+    await Promise.all([me.page.waitForNavigation(), me.press('Try again')]);
+    await usePasskey(me);
+    await me.see('Enter your PIN');
   },
 });

@@ -14,7 +14,7 @@ async function pressUntil(phone, button, ...wanted) {
 
 /** Without script, the page goes on when its button is pressed. */
 async function goOn(me) {
-  if (!me.hasScript) await me.press('I have done it');
+  if (!me.hasScript) await me.press('I have');
 }
 
 /** Approves on the phone what the page asks for, with the number that it shows, if there is one. */
@@ -44,9 +44,15 @@ async function signInAgain({ me, company }) {
 async function useAnotherWay(me, way) {
   await me.see('Use another way');
   await me.press('Use another way');
-  await me.see('How do you want to confirm?');
+  await me.see('How do you want to verify your identity?');
   await me.look('another-way');
   await me.press(way);
+}
+
+/** The way of the last sign-in comes first, and that may be another. */
+async function useApp(me) {
+  const asked = await me.see('Confirm on your phone', 'Enter your code', 'Use your passkey');
+  if (asked !== 'Confirm on your phone') await useAnotherWay(me, 'Approve in the app');
 }
 
 async function choose(me, method) {
@@ -103,4 +109,4 @@ async function home(me) {
   return me.read('[aria-labelledby=methods] strong');
 }
 
-module.exports = { add, approve, byCall, byText, choose, connect, goOn, home, pressUntil, signIn, signInAgain, useAnotherWay };
+module.exports = { add, approve, byCall, byText, choose, connect, goOn, home, pressUntil, signIn, signInAgain, useAnotherWay, useApp };
