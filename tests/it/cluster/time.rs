@@ -9,10 +9,9 @@ use watchword_radius::packet::Code;
 use crate::cluster::backup;
 use crate::cluster::faults::login;
 use crate::cluster::replication::with_alice;
-use crate::harness::{Directory, Nas, Node, Question, code_of, get, oathtool, run};
+use crate::harness::{Directory, FAKETIME, Nas, Node, Question, code_of, get, oathtool, run};
 use crate::radius::login::{KEY, node_for_passcodes};
 
-const FAKETIME: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1";
 /// The library for clocks that change while the node runs.
 const FAKETIME_WITH_THREADS: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
 /// The command for an administrator who finds that the clocks are right.

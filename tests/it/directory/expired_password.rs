@@ -154,8 +154,8 @@ fn by_openldap() {
 fn by_samba() {
     let certificates = Certificates::new();
     let (samba, people) = (Samba::start(&certificates), ["newbie", "quicker", "moved", "aged"]);
-    samba.add(&people);
-    samba.add(&["reader"]);
+    samba.add(&["newbie", "quicker", "moved", "reader"]);
+    samba.add_with_expired_password("aged");
     let given = "Given-by-the-he1p-desk";
     for name in &people[..3] {
         samba.tool(&format!(
@@ -195,9 +195,8 @@ fn by_samba() {
     assert_eq!(portal.renew(&login, NEW)["status"], 404);
     assert_eq!(portal.node.user("moved")["password_failures"], 1);
 
-    samba.expire_password("aged");
     let login = portal.reach_form("aged", &Samba::password("aged"), false);
-    portal.assert_refused(&login, NEW, "too recently");
+    portal.assert_changed(&login, "aged");
 }
 
 mod slow {

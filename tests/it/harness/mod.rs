@@ -53,3 +53,6 @@ pub(crate) use smsc::{Kannel, Smsc};
 pub(crate) use tcp_relay::{RelayFault, TcpRelay};
 pub(crate) use voice_service::VoiceService;
 pub(crate) use witness::Witness;
+
+/// The library that gives a program another clock.
+pub(crate) const FAKETIME: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1";

@@ -14,7 +14,7 @@ use std::time::Instant;
 
 use tempfile::TempDir;
 
-use super::{Certificates, Process, may_look_again, run, sh};
+use super::{Certificates, FAKETIME, Process, may_look_again, run, sh};
 
 /// The account that may do everything in the domain.
 const ADMINISTRATOR: &str = "Administrator";
@@ -129,23 +129,12 @@ impl Samba {
         run(python.args(["-c", program, &conf, &count.to_string()]), "").done();
     }
 
-    /// Gives a person a policy under which a password has expired at once, yet must be kept for a day.
-    pub(crate) fn expire_password(&self, name: &str) {
-        self.tool("domain passwordsettings pso create brief 1 --min-pwd-age=1");
-        self.tool(&format!("domain passwordsettings pso apply brief {name}"));
-        // samba-tool counts in days, and Windows in steps of 100 ns.
-        let change = "dn: CN=brief,CN=Password Settings Container,CN=System,DC=lab,DC=test\n\
-                      changetype: modify\nreplace: msDS-MaximumPasswordAge\n\
-                      msDS-MaximumPasswordAge: -1\n";
-        let program = "import sys\n\
-            from samba.auth import system_session\n\
-            from samba.param import LoadParm\n\
-            from samba.samdb import SamDB\n\
-            settings = LoadParm()\n\
-            settings.load(sys.argv[1])\n\
-            SamDB(session_info=system_session(), lp=settings).modify_ldif(sys.stdin.read())\n";
-        let conf = self.path("dc/etc/smb.conf");
-        run(Command::new("/usr/bin/python3").args(["-c", program, &conf]), change).done();
+    /// Adds a person whose password is older than the domain's 42 days.
+    pub(crate) fn add_with_expired_password(&self, name: &str) {
+        let (conf, password) = (self.path("dc/etc/smb.conf"), Self::password(name));
+        sh(&format!(
+            "LD_PRELOAD={FAKETIME} FAKETIME=-60d samba-tool user create {name} '{password}' -s {conf}"
+        ));
     }
 
     /// Returns one attribute of a person's entry.
