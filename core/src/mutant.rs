@@ -99,6 +99,8 @@ pub enum Mutant {
     InviteAgain,
     RemindAgain,
     RemindLeavers,
+    RemindAnyAddress,
+    KeepReminders,
     DismissEarly,
     TrustEmptyDirectory,
     ForgetUnsent,

@@ -6,8 +6,9 @@
 //! | session, method on trial, remembered login or browser, burst | its user is blocked, disabled or deleted |
 //! | method on trial | the portal closes for its user |
 //! | remembered login or browser, burst | its user reports a fraud |
-//! | remembered browser | its user loses a device or gets another password, or its client shortens the time |
+//! | remembered browser | its user loses a device, gets another password or is signed out everywhere, or its client shortens the time |
 //! | invitation, its reminders, bypass | its user is blocked, disabled or deleted, or its [`Issuer`] could no longer issue it |
+//! | reminders, an invitation that a source or a reminder has made | its user gets a method or a role |
 //! | join token | its issuer could no longer issue it |
 //! | recovery codes | their user gets a first role, and their issuer may not change administrators |
 //! | all but recovery codes | entries may be lost, because of a restore or `recover` |
@@ -139,6 +140,7 @@ impl State {
         }
         let mut users = self.users_with_bypass();
         users.extend(self.activations.iter().map(|invitation| invitation.user));
+        users.extend(self.activations.reminders.iter().map(|(&user, _)| user));
         users.extend(self.enrolments.records().iter().map(|(_, enrolment)| enrolment.user));
         let revoked = users.into_iter().map(|id| self.revoke_unauthorised_of(id, false));
         tokens.len() + revoked.sum::<usize>()
@@ -164,6 +166,7 @@ impl State {
         if ends_invitation {
             self.activations.withdraw(id);
         }
+        self.revoke_reminders_of(id);
         if ends_bypass {
             self.remove_bypass(id);
         }

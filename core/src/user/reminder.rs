@@ -7,12 +7,14 @@ use std::sync::Arc;
 use crate::access::revocation::Issuer;
 use crate::client::{SecondFactor, built_in};
 use crate::command::InviteApp;
+use crate::history::Digest;
 use crate::id::UserId;
 use crate::mutant::Mutant;
 use crate::state::State;
 use crate::sync::Standing;
 use crate::time::Timestamp;
 use crate::user::User;
+use crate::user::activation::CodeDigest;
 
 /// A day, in milliseconds.
 pub const DAY_MS: u64 = 24 * 60 * 60 * 1000;
@@ -38,6 +40,16 @@ pub struct Reminder {
     pub mailed: Timestamp,
     /// How many reminders there were.
     pub count: u32,
+    /// See [`mailbox_of`]. Whoever can change the address must not get the code with the next reminder.
+    pub mailbox: Digest,
+    /// The code that a source or a reminder has made. No administrator has asked for it, so it is only
+    /// for somebody without a role and without a method.
+    pub automatic: Option<CodeDigest>,
+}
+
+/// Tells whether `user` still has the address that was invited.
+pub(crate) fn mailbox_of(user: &User) -> Digest {
+    Digest::default().then(user.profile.mail.to_ascii_lowercase().as_bytes())
 }
 
 /// The time until which applications let somebody in without a second factor.
@@ -65,13 +77,12 @@ impl State {
     pub fn next_reminder(&self, id: UserId, now: Timestamp) -> Option<Timestamp> {
         let (reminder, user) = (self.reminder(id)?, self.user(id)?);
         let days = self.settings.reminder_days();
-        let may_invite = |issuer| self.permits(issuer, InviteApp::PERMISSION, Some(id));
         // A leaver who waits for an approval is still enabled.
         let is_there = user.link.as_ref().is_none_or(|link| link.standing == Standing::Present);
         let is_wanted = days > 0
             && !user.profile.mail.is_empty()
-            && self.needs_method(id)
-            && reminder.issuer.is_none_or(may_invite)
+            && (reminder.mailbox == mailbox_of(user) || Mutant::RemindAnyAddress.is_active())
+            && self.may_remind(id, reminder)
             && (is_there && self.is_admitted(id) || Mutant::RemindLeavers.is_active());
         if !is_wanted {
             return None;
@@ -85,6 +96,24 @@ impl State {
         let expires = self.activations.of_user(id, now).map(|invitation| invitation.expires);
         let is_near = |expires: &Timestamp| expires.ms_since(due.max(now)) < DAY_MS / 4;
         Some(expires.filter(is_near).map_or(due, |expires| expires.max(due)))
+    }
+
+    fn may_remind(&self, id: UserId, reminder: &Reminder) -> bool {
+        let may_invite = |issuer| self.permits(issuer, InviteApp::PERMISSION, Some(id));
+        self.needs_method(id) && reminder.issuer.is_none_or(may_invite)
+    }
+
+    /// Ends the reminders of somebody who has got a method or a role, or whose invitation's issuer has
+    /// lost the right. If they only paused, a phone that is lost years later would have a new code mailed.
+    pub(crate) fn revoke_reminders_of(&mut self, id: UserId) {
+        let Some(&reminder) = self.reminder(id) else { return };
+        if self.may_remind(id, &reminder) || Mutant::KeepReminders.is_active() {
+            return;
+        }
+        self.activations.end_reminders(id);
+        if let Some(code) = reminder.automatic {
+            self.activations.forget(&code);
+        }
     }
 
     /// The period of grace of `user` that ends first after `now`.

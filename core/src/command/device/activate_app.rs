@@ -65,7 +65,6 @@ impl Apply for ActivateApp {
         replace_devices(state, at, user, old.as_slice(), None);
         record_own_change(state, at, user, "device.add", subject, &before);
         state.activations.forget(&self.digest);
-        state.activations.end_reminders(user);
         // The issuer has seen the code, and so has anybody who has read the mail.
         state.announce_change(at.index, &account, NoticeAuthor::Invited);
         state.record_event(

@@ -39,7 +39,9 @@ pub(in crate::command) fn adopt(
             state.accesses.end_others_of(user, session, state.time);
         }
     }
+    let owner = device.user;
     state.insert_device(id, Arc::new(device));
+    owner.into_iter().for_each(|user| state.revoke_reminders_of(user));
 }
 
 /// Gives a token in stock to a user, or takes it back.

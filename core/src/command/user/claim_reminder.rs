@@ -34,8 +34,8 @@ impl Apply for ClaimReminder {
         let due = state.reminder(user).filter(|_| is_due || Mutant::RemindAgain.is_active());
         let earlier = *due.ok_or(Refusal::NoChange)?;
         let about = state.user(user).ok_or(Refusal::UserUnknown)?.name.text();
-        match state.activations.of_user(user, at.now) {
-            Some(open) if open.digest == digest => {}
+        let automatic = match state.activations.of_user(user, at.now) {
+            Some(open) if open.digest == digest => earlier.automatic,
             // A code that somebody has got in another way stays.
             Some(_) => return Err(Refusal::NoChange),
             None if state.invitation_room(at.now) == 0 => return Err(Refusal::NoChange),
@@ -44,13 +44,14 @@ impl Apply for ClaimReminder {
                 let expires = state.capped_expiry(issuer, at.now.plus_ms(earlier.for_ms));
                 let invitation = Activation { digest, user, expires, replaces: None, issuer };
                 state.activations.invite(invitation, at.now);
+                Some(digest)
             }
-        }
+        };
         let count = earlier.count.saturating_add(1);
         state
             .activations
             .reminders
-            .insert(user, Reminder { seed, mailed: at.now, count, ..earlier });
+            .insert(user, Reminder { seed, mailed: at.now, count, automatic, ..earlier });
         let after = Some(count.to_string().into());
         state.add_record(Record::Event(Box::new(Event {
             time: at.now,

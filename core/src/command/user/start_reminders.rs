@@ -1,11 +1,13 @@
 //! Records that invitations were mailed, so that reminders follow.
 
+use crate::access::revocation::Issuer;
 use crate::command::refusal::check_count;
 use crate::command::{Apply, Countable, Moment, Refusal};
 use crate::limits::BATCH_PEOPLE_MAX;
 use crate::state::State;
-use crate::user::activation::CodeDigest;
-use crate::user::reminder::{CodeSeed, Reminder};
+use crate::sync::InvitationState;
+use crate::user::activation::{Activation, CodeDigest};
+use crate::user::reminder::{CodeSeed, Reminder, mailbox_of};
 
 /// Starts the reminders of people whose invitations a mail server has accepted. An invitation that has
 /// ended meanwhile starts none.
@@ -26,11 +28,15 @@ impl Apply for StartReminders {
         }
         for &(digest, seed) in codes {
             let Some(&invitation) = state.activations.get(&digest, at.now) else { continue };
-            if state.needs_method(invitation.user) {
-                let (issuer, mailed) = (invitation.issuer, at.now);
-                let reminder = Reminder { seed, for_ms, issuer, mailed, count: 0 };
-                state.activations.reminders.insert(invitation.user, reminder);
-            }
+            let Activation { user: id, issuer, .. } = invitation;
+            let Some(user) = state.user(id) else { continue };
+            let is_of_source = issuer == Some(Issuer::Host)
+                && user.link.as_ref().is_some_and(|it| it.invitation == InvitationState::Sending);
+            let (mailbox, automatic) = (mailbox_of(user), is_of_source.then_some(digest));
+            let reminder =
+                Reminder { seed, for_ms, issuer, mailed: at.now, count: 0, mailbox, automatic };
+            state.activations.reminders.insert(id, reminder);
+            state.revoke_reminders_of(id);
         }
         Ok(())
     }

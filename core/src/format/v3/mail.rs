@@ -6,6 +6,7 @@ use crate::access::revocation::Issuer;
 use crate::command::{ClaimReminder, StartReminders};
 use crate::factor::Factor;
 use crate::format::layout::layouts;
+use crate::history::Digest;
 use crate::id::UserId;
 use crate::login::browser::Browser;
 use crate::node::NodeId;
@@ -33,6 +34,8 @@ layouts! { V3:
         issuer: Option<Issuer>,
         mailed: Timestamp,
         count: u32,
+        mailbox: Digest,
+        automatic: Option<CodeDigest>,
     }
     struct StartReminders {
         codes: Vec<(CodeDigest, CodeSeed)>,

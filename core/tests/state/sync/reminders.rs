@@ -1,8 +1,10 @@
 //! Reminders follow a mailed invitation until its person has enrolled.
 
 use watchword_core::Refusal;
+use watchword_core::access::role::Grant;
 use watchword_core::command::{
-    AddDevice, BlockUser, ClaimReminder, InviteApp, StartReminders, WithdrawInvitation,
+    AddDevice, BlockUser, ClaimReminder, GrantRoles, InviteApp, InvitePeople, RevokeDevice,
+    StartReminders, WithdrawInvitation,
 };
 use watchword_core::state::State;
 
@@ -132,6 +134,67 @@ fn no_reminder_makes_a_code_that_its_issuer_could_not_make() {
     assert!(claim(&mut replica.clone(), user, 2));
     replica.change(&root(), depose(2));
     assert!(!claim(&mut replica, user, 2));
+    replica.change(&root(), grant(2, "helpdesk", &[]));
+    assert!(!claim(&mut replica, user, 2), "nothing comes back with the role");
+}
+
+/// A token and a role for `user`, each with the change that takes it away again.
+fn method_and_role(user: UserId) -> [[Command; 2]; 2] {
+    let grants = vec![Grant { role: "helpdesk".into(), groups: [].into() }];
+    [
+        [
+            AddDevice { user: Some(user), device: hotp_device(9) }.into(),
+            RevokeDevice { device: device_id(9) }.into(),
+        ],
+        [GrantRoles { user, grants }.into(), GrantRoles { user, grants: Vec::new() }.into()],
+    ]
+}
+
+#[test]
+fn reminders_do_not_come_back_when_a_method_or_a_role_is_gone() {
+    let (replica, user) = with_invited();
+    for [give, take] in method_and_role(user) {
+        let mut replica = replica.clone();
+        replica.change(&root(), give);
+        replica.now += 400 * DAY_MS;
+        replica.change(&root(), take);
+        assert!(!claim(&mut replica, user, 2));
+    }
+}
+
+#[test]
+fn a_method_or_a_role_ends_a_code_that_no_administrator_has_asked_for() {
+    let (asked_for, user) = with_invited();
+    let mut of_reminder = asked_for.clone();
+    of_reminder.now += 30 * DAY_MS;
+    assert!(claim(&mut of_reminder, user, 2));
+    let mut of_source = with_people(vec![SourcePerson { invites: true, ..person(1, "jo") }]);
+    let jo = of_source.linked(1).0;
+    let codes = vec![(jo, [1; 32])];
+    let invited = InvitePeople { source: CORP, node: 1, codes, for_ms: 30 * DAY_MS };
+    assert_eq!(of_source.apply(invited.into()), Applied::Done);
+    note_mailed(&mut of_source, 1, 30);
+    for (replica, user, stays) in
+        [(asked_for, user, true), (of_reminder, user, false), (of_source, jo, false)]
+    {
+        let has_code = |it: &Replica| it.state.activations().invites(user, Timestamp(it.now));
+        assert!(has_code(&replica));
+        for [give, _] in method_and_role(user) {
+            let mut replica = replica.clone();
+            replica.change(&root(), give);
+            assert_eq!(has_code(&replica), stays);
+        }
+    }
+}
+
+#[test]
+fn a_reminder_goes_only_to_the_address_that_was_invited() {
+    let (mut replica, user) = with_invited();
+    replica.run(vec![with_mail(person(1, "p1"), "other@corp.example")]);
+    assert_eq!(reminded_on(&mut replica, user, 10), [0; 0]);
+    replica.change(&root(), invite(user, 1, 30));
+    note_mailed(&mut replica, 1, 30);
+    assert_eq!(reminded_on(&mut replica, user, 10), [7]);
 }
 
 #[test]
