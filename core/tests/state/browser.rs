@@ -3,9 +3,9 @@
 use watchword_core::access::actor::Actor;
 use watchword_core::client::{CONSOLE, ClientPolicy, FirstFactor, PORTAL, Source};
 use watchword_core::command::{
-    AddClient, AddDevice, BeginEnrolment, CorrectTime, DisownLogin, EditClient, ErasePerson,
-    Finding, FirstProof, ForgetBrowsers, LoginClaim, LoseDevice, NewDevice, NewMethod, NewPassword,
-    OpenSession, Proof, PutClient, Recover, RememberBrowser, RevokeDevice, StepUp,
+    AddClient, AddDevice, BeginEnrolment, CorrectTime, DisownLogin, EditClient, EndSessions,
+    ErasePerson, Finding, FirstProof, ForgetBrowsers, LoginClaim, LoseDevice, NewDevice, NewMethod,
+    NewPassword, OpenSession, Proof, PutClient, Recover, RememberBrowser, RevokeDevice, StepUp,
 };
 use watchword_core::id::{BrowserId, ClientId};
 use watchword_core::limits::{BROWSER_MS_MAX, DECISION_MS, USER_BROWSERS_MAX};
@@ -174,7 +174,7 @@ fn a_remembered_browser_ends_for_good_when_somebody_else_may_have_it() {
     let (user, session) = (user_id(1), access_id(50));
     let password = NewPassword::new(Sealed::new(b"another"));
     let forget = |browser| Command::from(ForgetBrowsers { user, browser });
-    let endings: [(&Actor, Command); 12] = [
+    let endings: [(&Actor, Command); 13] = [
         (&root(), block(1)),
         (&root(), edit(1, |it| it.enabled = Some(false))),
         (&root(), edit(1, |it| it.password = Some(Some(password)))),
@@ -182,6 +182,7 @@ fn a_remembered_browser_ends_for_good_when_somebody_else_may_have_it() {
         (&root(), RevokeDevice { device: device_id(2) }.into()),
         (&alice, LoseDevice { device: device_id(2) }.into()),
         (&alice, DisownLogin { user, session, reason: "login 0".into() }.into()),
+        (&root(), EndSessions { user }.into()),
         (&root(), portal(29)),
         (&root(), portal(0)),
         (&root(), ErasePerson { user }.into()),

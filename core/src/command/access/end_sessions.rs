@@ -9,7 +9,8 @@ use crate::mutant::Mutant;
 use crate::state::State;
 use crate::user::self_service::SelfService;
 
-/// Ends all sessions of a user.
+/// Ends all sessions of a user, and the remembered browsers: whoever has a lost laptop may also have
+/// the password that its browser has saved.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EndSessions {
     /// The user.
@@ -26,6 +27,7 @@ impl Apply for EndSessions {
         let Self { user } = *self;
         state.user(user).ok_or(Refusal::UserUnknown)?;
         state.accesses.end_all_of(user, at.now);
+        state.browsers.end_all_of(user);
         Ok(())
     }
 }
