@@ -141,9 +141,11 @@ impl Logins {
             LoginHandle::Token { token, .. } => {
                 let login = self.pending(asker, &token)?;
                 match login.expected {
-                    Expected::Factor { first, .. } => Some((login.user, first)),
+                    Expected::Factor { first, .. } | Expected::PasskeyPin { first, .. } => {
+                        Some((login.user, first))
+                    }
                     Expected::Answer(progress) => Some((login.user, progress.first)),
-                    _ => None,
+                    Expected::Pin(_) => None,
                 }
             }
         }

@@ -93,3 +93,46 @@ fn a_passkey_alone_admits_nobody_whom_the_directory_has_disabled_or_lost() {
     slapd.kill();
     assert_eq!(portal.sign_in(&alice, 11)["status"], 503, "in doubt, nobody gets in");
 }
+
+#[test]
+fn a_password_that_must_be_changed_stops_a_remembered_browser_but_no_passkey() {
+    let certificates = Certificates::new();
+    let policy = format!("cn=policy,{PEOPLE}");
+    let entries = format!(
+        "dn: {policy}\nobjectClass: device\nobjectClass: pwdPolicy\ncn: policy\n\
+         pwdAttribute: userPassword\npwdMustChange: TRUE\n\n{}",
+        Slapd::person("alice", &format!("pwdPolicySubentry: {policy}\n"))
+    );
+    let access = "access to attrs=userPassword by self write by anonymous auth by * none\n";
+    let slapd = Slapd::load(&certificates, access, &entries);
+    let portal = Portal::start(&certificates, &slapd);
+    portal.node.cli(&["client", "edit", "portal", "--remember-browser", "30d"]).done();
+    let alice = portal.enrol();
+    portal.node.cli_with(&["user", "pin", "alice"], "8302\n").done();
+    slapd.admin.modify(&format!("uid=alice,{PEOPLE}"), "add", "pwdReset", "TRUE");
+    let post = |path: &str, mut body: Value| {
+        body["portal"] = json!(true);
+        portal.call("", path, Some(body))
+    };
+    let with_password = |field: &str, value: Value| {
+        let mut body = json!({ "username": "alice", "password": Slapd::password("alice") });
+        body[field] = value;
+        post("/sessions", body)["login"].clone()
+    };
+
+    let session = text(&portal.sign_in(&alice, 7)["session"]["secret"]);
+    let browser = text(&portal.call(&session, "/account/browsers", Some(json!({})))["secret"]);
+    assert_eq!(with_password("browsers", json!([browser]))["asks"], "passcode");
+
+    // The key has not verified her, so the old password must also travel past the PIN.
+    let offer = portal.call("", "/sessions/passkey?portal=true", None);
+    let answer = sign(&text(&offer["passkey"]["challenge"]), PAGE, TOUCHED, 8);
+    let signed = json!({ "question": offer["question"], "answer": answer });
+    let asked = with_password("first_passkey", signed);
+    assert_eq!(asked["asks"], "passkey_pin");
+    let due = post("/sessions", json!({ "login": asked["id"], "passcode": "8302" }));
+    let new = json!({ "login": due["login"]["id"], "password": "Quite-another-0ne" });
+    let changed = post("/sessions/password", new);
+    let secret = text(&post("/sessions", json!({ "login": text(&changed["login"]) }))["secret"]);
+    assert_eq!(portal.call(&secret, "/account/browsers", None), json!([]));
+}
