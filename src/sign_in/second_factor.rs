@@ -343,7 +343,7 @@ impl SecondFactorPrompt<'_> {
             ),
             PromptType::Invitation => (
                 page.say("Enter the code from your help desk"),
-                page.say("The code has 16 letters and digits, and works once."),
+                page.say("If you were invited by email, the code is in that email. It has 16 letters and digits."),
                 false,
             ),
             PromptType::Step(LoginStep::Text) => {
