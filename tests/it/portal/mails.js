@@ -1,5 +1,7 @@
 // From a mail to the portal: an invitation, a notice, an objection. Each kind of mail is looked at. travel.js says how to run it.
 const assert = require('assert/strict');
+const { execFile } = require('child_process');
+const { promisify } = require('util');
 const { inbox, part, startMailServer } = require('./inbox.js');
 const { passcode } = require('./passcode.js');
 const { until } = require('./person.js');
@@ -48,7 +50,8 @@ travel({
     const day = new Date(Date.now() + 36 * 86_400_000).toISOString().slice(0, 10);
     company.run('client', 'edit', 'demo', '--application', 'Office VPN', '--exempt', `unenrolled:${day}`);
     company.run('user', 'import', company.write('jo.csv', `username,password,mail,full_name\n${JO.name},${JO.password},jo@example.org,Jo Example\n`));
-    company.run('device', 'invite', JO.name, '--mail', '--for', '30d');
+    // The command waits for the mail server, which runs in this process.
+    await promisify(execFile)(company.program, ['device', 'invite', JO.name, '--mail', '--for', '30d', '--config', company.config]);
 
     scene.reader = await person();
     scene.link = await read(scene.reader, 'Set up two-step verification by');
