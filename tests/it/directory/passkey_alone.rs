@@ -134,5 +134,5 @@ fn a_password_that_must_be_changed_stops_a_remembered_browser_but_no_passkey() {
     let new = json!({ "login": due["login"]["id"], "password": "Quite-another-0ne" });
     let changed = post("/sessions/password", new);
     let secret = text(&post("/sessions", json!({ "login": text(&changed["login"]) }))["secret"]);
-    assert_eq!(portal.call(&secret, "/account/browsers", None), json!([]));
+    assert_eq!(portal.call(&secret, "/account/browsers", None)["items"], json!([]));
 }
