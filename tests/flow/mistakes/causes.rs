@@ -95,8 +95,9 @@ fn a_request_that_was_denied_or_missed_is_sent_again_without_the_password() {
         }
         assert!(app.logins().await.is_empty(), "a reload makes no phone ring");
 
+        at.set("app.seconds", "10").await;
         press(&mut tab, "Send a new request").await;
-        at.wait(Duration::from_secs(70)).await;
+        at.wait(Duration::from_secs(13)).await;
         tab.reload().await;
         assert_says(&tab, "No response", "did not get a response");
 

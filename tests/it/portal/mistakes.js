@@ -11,7 +11,7 @@ const CODE = /text to \S+: (\d{6}) is your/g;
 const TOKEN_KEY = 'GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ';
 
 const texts = (company) => [...company.said.matchAll(CODE)].map(([, code]) => code);
-const failures = (company) => JSON.parse(company.run('user', 'show', company.newcomer.name, '--json')).passcode_failures;
+const failures = (company) => Number(company.run('user', 'show', company.newcomer.name).match(/(\d+) passcodes?/)[1]);
 const value = (me, selector) => me.page.$eval(selector, (field) => field.value);
 const pause = (ms) => new Promise((resolve) => { setTimeout(resolve, ms); });
 

@@ -184,7 +184,13 @@ impl Logins {
         let PageRequest { question, mut way, last_way, action, .. } = step;
         let (is_look, is_answer) =
             (matches!(action, PageAction::Look), matches!(action, PageAction::Answer(_)));
-        let before = self.question_status(login, question.as_deref()).await?;
+        let mut before = self.question_status(login, question.as_deref()).await?;
+        // The phone may have answered at another node a moment ago. While no fresh state can be read,
+        // the page shows the question, and goes on waiting.
+        let waits = matches!(&before, Some(LoginStatus::Open(open)) if !open.action.is_typed());
+        if is_look && waits && self.cluster.catch_up().await.is_ok() {
+            before = self.question_status(login, question.as_deref()).await?;
+        }
         let mut status = match action {
             PageAction::Begin(_) => {
                 let (first, is_chosen) = self.first_way(&standing, last_way.as_deref())?;
