@@ -112,7 +112,12 @@ fn a_stranger_learns_nothing_of_a_temporary_password() {
         let mut browser = at.browser(Pages::Portal);
         let of_joan = browser.send("/sign-in", "username=joan&password=a+guess").await;
         let of_nobody = browser.send("/sign-in", "username=nemo&password=a+guess").await;
-        assert_eq!(of_joan.text, of_nobody.text.replace("nemo", "joan"));
+        // Each form has a random value of its own.
+        let same = |page: &str| {
+            let lines = page.lines().filter(|line| !line.contains(r#"name="step""#));
+            lines.collect::<String>().replace("nemo", "joan")
+        };
+        assert_eq!(same(&of_joan.text), same(&of_nobody.text));
         assert_eq!(at.view("joan").await.password_failures, 1);
     });
 }
