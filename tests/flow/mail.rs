@@ -8,13 +8,11 @@ use watchword_api::{
 };
 
 use crate::harness::{
-    Outcome as _, Pages, Scene, days, flow, flow_at_both_levels, flow_of_three, text,
+    Outcome as _, Pages, Scene, flow, flow_at_both_levels, flow_of_three, minutes, text,
 };
 
 const URL: &str = "https://mfa.example.org";
-/// Long enough for the leader to look for reminders.
-const LOOK: Duration = Duration::from_secs(62);
-/// The same for notices.
+/// Long enough for the leader to look for notices and reminders.
 const MOMENT: Duration = Duration::from_secs(2);
 
 async fn add_reachable(at: &Scene, name: &str) {
@@ -26,6 +24,16 @@ async fn add_reachable(at: &Scene, name: &str) {
 async fn invite(at: &Scene, name: &str) -> Invitation {
     let body = InvitationSpec { seconds: InvitationSpec::AS_SET, mail: true, replaces: None };
     at.perform(api::InviteUser { user: name.to_owned(), body }).await.done()
+}
+
+/// Lets a day pass, with an entry in each half: a node distrusts a time that is a day beyond its log.
+async fn pass_a_day(at: &Scene) {
+    at.set("reminder.days", "1").await;
+    for _ in 0..2 {
+        at.pass(minutes(12 * 60 + 10)).await;
+        at.set("portal.help", "4711").await;
+    }
+    at.wait(MOMENT).await;
 }
 
 async fn preview(at: &Scene, kind: &str, language: &str) -> MailView {
@@ -130,21 +138,19 @@ fn a_reminder_goes_out_once_with_the_same_link_whoever_leads() {
         let server = at.mail_server().await;
         add_reachable(&at, "jo").await;
         add_reachable(&at, "sam").await;
+        at.set("invitation.days", "2").await;
         let link = invite(&at, "jo").await.portal_url.expect("a link");
-        at.pass(days(7)).await;
-        at.wait(LOOK).await;
+        pass_a_day(&at).await;
         let first = at.leader();
+        let at = at.node((first.number() + 1) % 3);
         first.kill().await;
-        at.wait(LOOK + LOOK / 4).await;
+        at.wait(3 * MOMENT).await;
         assert_eq!(server.recipients(), ["jo@example.org"; 2], "nobody has invited sam");
         let reminder = server.mails().pop().expect("a reminder");
         assert!(reminder.contains("Subject: Reminder: ") && reminder.contains(&link), "{reminder}");
 
         // The next leader goes on, and replaces the link that has expired.
-        first.power_on().await;
-        at.settle().await;
-        at.pass(days(7)).await;
-        at.wait(LOOK).await;
+        pass_a_day(&at).await;
         let mails = server.mails();
         assert!(mails.len() == 3 && !mails[2].contains(&link), "{mails:?}");
         assert!(at.view("jo").await.invited_until.is_some());
@@ -158,10 +164,9 @@ fn a_reminder_waits_for_a_mail_server_that_is_down() {
         add_reachable(&at, "jo").await;
         invite(&at, "jo").await;
         at.cut("mail");
-        at.pass(days(7)).await;
-        at.wait(LOOK).await;
+        pass_a_day(&at).await;
         at.repair("mail");
-        at.wait(LOOK).await;
+        at.wait(20 * MOMENT).await;
         assert_eq!(server.recipients(), ["jo@example.org"; 2]);
     });
 }

@@ -12,6 +12,7 @@ use watchword_core::command::{ClaimReminder, StartReminders};
 use watchword_core::id::UserId;
 use watchword_core::provider::Medium;
 use watchword_core::state::State;
+use watchword_core::time::Timestamp;
 use watchword_core::user::activation::CodeDigest;
 use watchword_core::user::reminder::{CodeSeed, DAY_MS};
 use zeroize::Zeroizing;
@@ -20,8 +21,10 @@ use super::concerns_all_mail;
 use super::invitation::invitation_mail;
 use crate::{Admin, AdminError, metrics};
 
-/// Pause between two looks for reminders that are due.
-const LOOK: Duration = Duration::from_secs(60);
+/// Pause between two looks at the clock and at who leads.
+const LOOK: Duration = Duration::from_secs(1);
+/// Time between two searches for reminders that are due, in milliseconds. A search reads all of them.
+const SEARCH_MS: u64 = 5 * 60 * 1000;
 /// Pause while no mail server takes mail.
 const RETRY: Duration = Duration::from_secs(30);
 
@@ -30,8 +33,15 @@ impl Admin {
     #[compiled_here]
     pub async fn send_reminders(self, stop: CancellationToken) {
         let reminding = async {
+            let mut searched: Option<Timestamp> = None;
             loop {
                 sleep(LOOK).await;
+                let now = clock::now();
+                let is_recent = searched.is_some_and(|then| then.0.abs_diff(now.0) < SEARCH_MS);
+                if is_recent || !self.leads() {
+                    continue;
+                }
+                searched = Some(now);
                 for user in self.reminders_due() {
                     if let Err(error) = self.remind(user).await {
                         tracing::warn!(error = chain(&error), "cannot remind people; will retry");
@@ -68,7 +78,7 @@ impl Admin {
 
     fn reminders_due(&self) -> Vec<UserId> {
         let state = self.cluster.state();
-        match self.leads() && can_mail(&state) {
+        match can_mail(&state) {
             true => state.reminders_due(clock::now()).collect(),
             false => Vec::new(),
         }
