@@ -4,7 +4,7 @@ const fs = require('fs');
 const path = require('path');
 
 const read = (file) => fs.readFileSync(path.join(__dirname, '../../..', file), 'utf8');
-const wordsOf = (text) => text.replace(/\{\w*}|\S*[@/]\S*/g, ' ').toLowerCase().match(/\p{L}{3,}/gu) ?? [];
+const wordsOf = (text) => text.replace(/watchword|\{\w*}|\S*[@/]\S*/gi, ' ').toLowerCase().match(/\p{L}{3,}/gu) ?? [];
 
 /** The words of each language: those of the pages and of the app. English also has what the nodes say to programs. */
 function vocabularies() {

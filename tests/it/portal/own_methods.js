@@ -8,7 +8,7 @@ const { travel } = require('./travel.js');
 
 const WORKS = 'Your new sign-in method is ready to use';
 const portal = (company, page = '') => `${company.url}/MultiFactorAuth/${page}`;
-const shown = (company, name) => JSON.parse(company.run('user', 'show', name, '--json'));
+const shown = (company, name) => JSON.parse(company.run('user', 'show', name, '--format', 'json'));
 const sheetOf = (company) => shown(company, company.newcomer.name).devices.find(({ kind }) => kind === 'recovery')?.id;
 const value = (me, selector) => me.page.$eval(selector, (field) => field.value);
 
