@@ -72,7 +72,7 @@ travel({
   },
 
   async 'an administrator allows a passkey alone and remembered browsers'({ me, company }) {
-    company.run('admin', 'add', company.newcomer.name, '--role', 'administrator');
+    company.run('admin', 'add', company.newcomer.name, '--role', 'owner');
     await me.open(`${company.url}/admin/applications/named/portal/edit`);
     await me.pickPasskey();
     await typePassword(me, company.newcomer.password);
