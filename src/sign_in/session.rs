@@ -45,6 +45,11 @@ pub(crate) async fn begin_with(
     step: SignIn,
     again: impl FnOnce(Page) -> PageResult,
 ) -> PageResult {
+    let refusal = match step.first_passkey {
+        // The passkey has named the person.
+        Some(_) => english("The password is wrong, or you cannot sign in at the moment."),
+        None => NOT_LET_IN,
+    };
     let step = SignIn { browsers: visitor.browser.secrets.clone(), ..step };
     let form_error = match send_first(visitor, step).await {
         Ok(signed_in)
@@ -54,7 +59,7 @@ pub(crate) async fn begin_with(
         {
             return next_page(visitor, Some(signed_in), &PromptAnswer::default()).await;
         }
-        Ok(SignedIn { login, .. }) => why_over(&login).unwrap_or(NOT_LET_IN).to_owned(),
+        Ok(SignedIn { login, .. }) => why_over(&login).unwrap_or(refusal).to_owned(),
         Err(error) => visitor.form_error(error)?,
     };
     again(visitor.page().await.with_error(&form_error))

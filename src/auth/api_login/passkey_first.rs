@@ -11,6 +11,7 @@ use watchword_core::id::{ChallengeId, UserId};
 use watchword_core::limits::CHALLENGE_MS_MAX;
 use watchword_core::login::attempt::Asker;
 use watchword_core::login::challenge::ChallengeRef;
+use watchword_core::node::FOUNDER;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::device::Passkey;
@@ -109,10 +110,13 @@ impl Logins {
     /// The challenge of the question `name`. It differs for each client. It also differs after a restore
     /// or `recover`, which may have lost the entry that closed it.
     fn first_challenge(&self, asker: Asker, name: &str) -> Result<ChallengeRef, Error> {
-        let (cluster, epoch) =
-            self.cluster.look(|state| (state.nodes().cluster(), state.nodes().epoch()));
-        let (epoch, client) = (epoch.to_be_bytes(), client_of(asker));
-        let parts: [&[u8]; 4] = [&cluster.0, &epoch, &client.0, name.as_bytes()];
+        let (cluster, founded, epoch) = self.cluster.look(|state| {
+            let nodes = state.nodes();
+            (nodes.cluster(), nodes.get(FOUNDER).map_or(0, |node| node.admitted.0), nodes.epoch())
+        });
+        let (founded, epoch, client) =
+            (founded.to_be_bytes(), epoch.to_be_bytes(), client_of(asker));
+        let parts: [&[u8]; 5] = [&cluster.0, &founded, &epoch, &client.0, name.as_bytes()];
         let id = self.keys.short_digest("first passkey", &parts).map_err(Error::Challenge)?;
         let expires = name.split_once('.').and_then(|(_, expires)| expires.parse().ok());
         Ok(ChallengeRef { id: ChallengeId(id), expires: Timestamp(expires.unwrap_or(0)) })
