@@ -65,12 +65,12 @@ impl Note {
         response
     }
 
-    /// The note that was left for the page of this request.
+    /// The note that was left for this page, or for a later step of what begins here.
     fn waiting(request: &Request, page: &str) -> Option<Self> {
         let kept = text_in(request.headers(), NOTE)?;
         let (name, wanted) = kept.split_once(' ')?;
         let note = [Self::Repeated, Self::Unsent].into_iter().find(|note| note.name() == name)?;
-        (wanted.is_empty() || wanted == page).then_some(note)
+        (wanted.is_empty() || wanted.starts_with(page)).then_some(note)
     }
 }
 

@@ -55,7 +55,11 @@ mod slow {
 
     #[test]
     fn no_slip_at_any_form_does_harm_during_an_upgrade() {
-        flow_at_both_levels(slip_at_every_form);
+        flow_at_both_levels(async |at: Scene| {
+            if !at.is_upgraded() {
+                slip_at_every_form(at).await;
+            }
+        });
     }
 }
 

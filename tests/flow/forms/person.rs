@@ -236,8 +236,11 @@ impl Person {
         let (user, limit) = (text(&self.name), Some(100));
         let changes = AuditQuery { user: user.clone(), limit, ..AuditQuery::default() };
         let changes = self.at.perform(api::ListChanges { query: changes }).await.done().items;
-        let logins = AttemptQuery { user, limit, ..AttemptQuery::default() };
-        let logins = self.at.perform(api::ListAttempts { query: logins }).await.done().items;
+        let mut logins = Vec::<api::AttemptView>::new();
+        for events in [false, true] {
+            let query = AttemptQuery { user: user.clone(), limit, events, ..Default::default() };
+            logins.extend(self.at.perform(api::ListAttempts { query }).await.done().items);
+        }
         let sessions = self.at.perform(api::ListSessions {}).await.done();
         let mut all: Vec<_> = changes.into_iter().map(|change| change.action).collect();
         all.extend(logins.iter().map(|login| format!("login: {}", login.basis)));

@@ -8,12 +8,12 @@ pub(super) struct Case {
     pub(super) name: String,
     /// What the person has, and does. The last step sends the form.
     pub(super) steps: Vec<(String, String)>,
-    /// What the page says if a second tab sends its own form afterwards. `None`: the same.
-    pub(super) second_tab: Option<String>,
+    /// What else the page may say if a second tab sends its own form afterwards.
+    pub(super) second_tab: Vec<String>,
     /// The same for the second of two clicks.
-    pub(super) second_click: Option<String>,
+    pub(super) second_click: Vec<String>,
     /// What the page says if the form has ended during a pause.
-    pub(super) too_late: Option<String>,
+    pub(super) too_late: Vec<String>,
     /// Whether what a second tab sends is a request of its own, which counts.
     pub(super) counts_again: bool,
     pub(super) needs_upgrade: bool,
@@ -31,9 +31,9 @@ pub(super) fn cases() -> Vec<Case> {
         }
         let case = cases.last_mut().expect("a route comes first");
         match word.as_str() {
-            "second-tab" => case.second_tab = Some(rest),
-            "second-click" => case.second_click = Some(rest),
-            "too-late" => case.too_late = Some(rest),
+            "second-tab" => case.second_tab.push(rest),
+            "second-click" => case.second_click.push(rest),
+            "too-late" => case.too_late.push(rest),
             "counts-again" => case.counts_again = true,
             "needs-upgrade" => case.needs_upgrade = true,
             _ => case.steps.push((word, rest)),

@@ -193,7 +193,7 @@ impl<'a> Trial<'a> {
         }
         // The form may have been a later step, which has ended with the session.
         let Some(form) = self.filled(&self.tab) else {
-            let is_expected = self.case.too_late.as_ref().is_some_and(|text| said.contains(text));
+            let is_expected = self.case.too_late.iter().any(|text| said.contains(text));
             return check(is_expected, "the form is gone", &said);
         };
         same(&self.send(form).await, plain)
@@ -206,8 +206,8 @@ fn said(tab: &Tab) -> String {
     format!("{heading}: {}", tab.page.news().join(" ")).replace(|it: char| it.is_ascii_digit(), "")
 }
 
-fn says(ending: &Ending, text: &Option<String>) -> bool {
-    text.as_ref().is_some_and(|text| ending.said.contains(text))
+fn says(ending: &Ending, texts: &[String]) -> bool {
+    texts.iter().any(|text| ending.said.contains(text))
 }
 
 fn has_id(form: &Visit) -> bool {

@@ -35,7 +35,9 @@ impl SiteProfile for Portal {
     fn ask_to_sign_in(&self, visitor: &Visitor, request: &FailedRequest) -> Response {
         // Somebody who follows a bookmark has not been signed out.
         let sign_in = if visitor.has_session() || request.is_form { "?done=ended" } else { "" };
-        visitor.set_return_to(visitor.redirect(sign_in), Some(&request.back))
+        // The trial of a method has ended with its session.
+        let back = if request.back.starts_with("add/try/") { "add" } else { &request.back };
+        visitor.set_return_to(visitor.redirect(sign_in), Some(back))
     }
 
     fn ask_to_step_up(&self, visitor: &Visitor, request: &FailedRequest) -> Response {
