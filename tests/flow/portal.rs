@@ -45,12 +45,12 @@ fn a_person_hears_of_a_change_though_the_provider_was_away_and_the_node_restarts
         at.repair(CARRIER);
         at.restart().await;
         let (number, said) = carrier.text(0).await;
-        assert!(number == NUMBER[1..] && said.contains("new%20PIN"), "{number}: {said}");
+        assert!(number == NUMBER[1..] && said.contains("PIN%20was%20changed"), "{number}: {said}");
     });
 }
 
 #[test]
-fn an_invited_person_needs_the_code_and_it_counts_once() {
+fn an_invited_person_needs_the_code_until_a_method_is_there() {
     flow(async |at| {
         at.user("jo").with_password(PASSWORD).await;
         let enrol = async |admin: Admin| {
@@ -67,7 +67,7 @@ fn an_invited_person_needs_the_code_and_it_counts_once() {
             assert!(admin.call(api::CreateSession { body: answer }).await?.secret.is_some());
             admin.call(api::CreateSession { body: sign_in(None) }).await
         };
-        assert!(at.admin(enrol).await.done().login.ways.is_empty());
+        assert_eq!(at.admin(enrol).await.done().login.ways, ["invitation"]);
     });
 }
 
