@@ -173,14 +173,15 @@ impl Logins {
     /// token's passcode. Or the user is asked in another way by now: a copy of the request may have
     /// reached a node that knows a new phone already, and that node has sent a text.
     pub(crate) fn still_needs(&self, request: &Request, login: &PendingLogin) -> bool {
-        if !matches!(login.expected, Expected::Factor { .. }) {
-            return true;
-        }
+        let Expected::Factor { first, .. } = login.expected else { return true };
         let now = clock::now();
         self.cluster.look(|state| match UserLookup::in_state(state, request, now) {
             UserLookup::User(context) => {
-                let has_bypass =
-                    !context.needs_second && context.user.bypass_at(context.now).is_some();
+                // A bypass does not count for a login that will change the password.
+                let has_bypass = !context.needs_second
+                    && context.user.bypass_at(context.now).is_some()
+                    && (context.user.devices.is_empty()
+                        || state.password_expiry(context.id, first).is_none());
                 context.id == login.user
                     && !has_bypass
                     && (request.wants_ticket

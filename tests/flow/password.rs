@@ -128,6 +128,25 @@ fn a_bypass_does_not_let_the_password_alone_be_changed() {
         joan(&at).await;
         at.bypass("joan", None).await.done();
         asks(begin(&at, OLD, None).await, LoginStep::Passcode);
+        let form = "username=joan&password=correct+horse";
+        let page = at.browser(Pages::Portal).send("/sign-in", form).await;
+        assert!(page.text.contains(r#"name="answer""#), "{page:?}");
+    });
+}
+
+#[test]
+fn an_invitation_lasts_until_the_new_password_is_chosen() {
+    flow(async |at| {
+        at.user("joan").await;
+        make_temporary(&at).await.done();
+        let body = serde_json::from_str("{}").expect("all fields have defaults");
+        let invited = at.perform(api::InviteUser { user: "joan".to_owned(), body }).await.done();
+        asks(begin(&at, OLD, None).await, LoginStep::Passcode);
+        // She gives up at the form, and comes back.
+        asks(begin(&at, OLD, Some(invited.code.clone())).await, LoginStep::Password);
+        let login = asks(begin(&at, OLD, Some(invited.code)).await, LoginStep::Password);
+        renew(&at, &login, NEW).await.done();
+        assert_eq!(at.view("joan").await.invited_until, None);
     });
 }
 

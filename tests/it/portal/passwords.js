@@ -106,7 +106,8 @@ travel({
     company.run('admin', 'add', NAME, '--role', 'owner');
     giveTemporary(company);
     const me = await person();
-    await me.open(`${company.url}/MultiFactorAuth/admin/`);
+    await me.open(`${company.url}/admin/`);
+    await me.see('Password');
     await me.type('Name', NAME);
     await me.type('Password', GIVEN);
     await me.strike('Enter');
@@ -116,7 +117,7 @@ travel({
     await me.press('Change password');
     await me.see('Your password has been changed');
 
-    await me.open(`${company.url}/MultiFactorAuth/admin/people/named/${company.newcomer.name}/edit`);
+    await me.open(`${company.url}/admin/people/named/${company.newcomer.name}/edit`);
     await me.type('Password', GIVEN);
     await me.press('The person must replace this password');
     await me.press('Save');
