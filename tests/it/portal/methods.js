@@ -21,7 +21,7 @@ async function signInByCode(scene, code) {
   await useAnotherWay(scene.me, 'Enter a code');
   await scene.me.see('Enter your code');
   await scene.me.look('code');
-  await scene.me.type('The code that your token', code);
+  await scene.me.type('Code from your authenticator app', code);
   await scene.me.press('Continue');
   await home(scene.me);
 }

@@ -121,7 +121,7 @@ const journeys = {
     const { me, company, codes } = scene;
     company.run('settings', 'set', 'app.seconds', '10');
     await signInAgain(scene);
-    await me.see('Confirm on your phone');
+    await me.see('Confirm on your phone', 'No response');
     await pause(13_000);
     await goOn(me);
     await me.see('No response');
@@ -175,7 +175,7 @@ const journeys = {
       await me.see('Enter your code');
     };
     const enter = async (code, ...said) => {
-      await me.type('The code that your token', code);
+      await me.type('Code from your authenticator app', code);
       await me.press('Continue');
       await me.see(...said);
     };
@@ -197,7 +197,6 @@ const journeys = {
   },
 
   async 'a text that cannot be sent, and the end of the sign-in'({ person, company }) {
-    company.run('settings', 'set', 'sign_in.seconds', '15');
     company.run('user', 'edit', company.newcomer.name, '--method', 'text');
     company.run('client', 'edit', 'portal', '--second-factor', 'text');
     company.run('provider', 'remove', 'texts');
@@ -207,7 +206,11 @@ const journeys = {
     await signIn(me, company.newcomer);
     await me.see('We could not send you a text message');
     await me.look('not-sent');
-    await pause(15_000);
+    company.run('settings', 'set', 'sign_in.seconds', '10');
+    await me.press('Not you?');
+    await signIn(me, company.newcomer);
+    await me.see('We could not send you a text message');
+    await pause(10_000);
     await me.press('Send a new code');
     await me.see('Your sign-in has timed out');
     await me.look('timed-out');
