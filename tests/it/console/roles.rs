@@ -121,7 +121,10 @@ fn a_help_desk_for_one_group_sees_finds_and_counts_nobody_else() {
         let page = page.replace("applications/named/{name}", "applications/named/gateway");
         let [known, unknown] = ["theirs", "nobody"].map(|name| {
             let said = desk.open(&page.replace("{name}", name));
-            (said.status, said.body.replace(&format!("named/{name}"), ""))
+            // Each page gives its forms another id.
+            let id = said.body.split(r#"name="form-id" value=""#).nth(1);
+            let id = id.and_then(|behind| behind.split('"').next()).unwrap_or_default();
+            (said.status, said.body.replace(id, "").replace(&format!("named/{name}"), ""))
         });
         assert!(!page.contains("{name}") || known == unknown, "{page} tells who exists: {known:?}");
         // The files are UTF-16.

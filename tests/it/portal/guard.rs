@@ -101,7 +101,7 @@ fn a_browser_gets_a_page_whatever_address_it_asks_for() {
         ("/Admin", &[], 200, "This is the console"),
         ("/multifactorauthmobile", &[], 200, "app.js"),
         ("/owa", &[], 404, "Page not found"),
-        ("/owa", &["--header", "Accept-Language: de"], 404, "Diese Seite gibt es nicht"),
+        ("/owa", &["--header", "Accept-Language: de"], 404, "Seite nicht gefunden"),
         ("/MultiFactorAuthMobile/v1/logins", &[], 405, "Page not found"),
         ("/MultiFactorAuthWebServiceSdk/v1/users", &[], 401, "is for programs"),
         ("/MultiFactorAuth/sign-in", &["--data", &long], 413, "did not receive the whole form"),
@@ -131,7 +131,7 @@ fn what_goes_wrong_ends_on_a_page_that_says_so() {
         ("sign-in", &[], "Manage your sign-in methods"),
         ("sign-in", &["--data", "username=jo"], "did not receive the whole form"),
         ("sign-in/next", &[], "This sign-in has ended"),
-        ("pin", &[], "You have been signed out"),
+        ("pin", &["--data", "pin=8302&again=8302"], "You have been signed out"),
         ("not-me/7-00", &["--data", ""], "This link is no longer valid"),
     ] {
         let page = open(path, more);

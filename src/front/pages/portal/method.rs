@@ -162,10 +162,17 @@ pub(crate) async fn change(
 ) -> PageResult {
     let visitor = &person.visitor;
     let method = person.account.methods.iter().find(|method| id.is(&method.id));
-    // Another tab was quicker.
-    let Some(method) = method else { return Ok(visitor.redirect("?done=removed")) };
+    // Another tab may have been quicker, or the first of two clicks.
+    let Some(method) = method else {
+        let is_lost = matches!(change, MethodAction::Lost);
+        return Ok(visitor.redirect(if is_lost { "?done=lost" } else { "?done=removed" }));
+    };
     let remove = |lost| RemoveOwnMethod { id: method.id.clone(), query: Removal { lost } };
     let done = match change {
+        MethodAction::First if way(method) == person.account.method.as_deref() => {
+            Ok("?done=changed")
+        }
+        MethodAction::Rename { label } if label.trim() == method.label => Ok("?done=changed"),
         MethodAction::First => {
             let body =
                 AccountEdit { method: way(method).map(Into::into), ..AccountEdit::default() };

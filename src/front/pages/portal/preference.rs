@@ -88,8 +88,11 @@ pub(crate) async fn set_language(visitor: Visitor, Form(chosen): Form<LanguageFo
         return Ok(visitor.set_language(visitor.redirect(""), code));
     }
     // Messages and calls change along with the pages.
-    let body = AccountEdit { language: Some(code.to_owned()), ..AccountEdit::default() };
-    visitor.call(EditAccount { body }).await?;
+    let PortalUser { visitor, account, .. } = PortalUser::of(visitor).await?;
+    if account.language.as_deref() != Some(code) {
+        let body = AccountEdit { language: Some(code.to_owned()), ..AccountEdit::default() };
+        visitor.call(EditAccount { body }).await?;
+    }
     Ok(visitor.set_language(visitor.redirect("?done=changed"), code))
 }
 

@@ -87,7 +87,10 @@ pub(crate) async fn grant_bypass(visitor: Visitor, Form(lasting): Form<BypassFor
     Ok(visitor.redirect(""))
 }
 
-pub(crate) async fn end_bypass(visitor: Visitor) -> PageResult {
-    visitor.call(EndOwnBypass {}).await?;
+pub(crate) async fn end_bypass(PortalUser { visitor, account, .. }: PortalUser) -> PageResult {
+    // Another tab may have been quicker.
+    if account.bypass_until.is_some() {
+        visitor.call(EndOwnBypass {}).await?;
+    }
     Ok(visitor.redirect("?done=changed"))
 }
