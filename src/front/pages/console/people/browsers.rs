@@ -10,6 +10,9 @@ use crate::console::people::person::PersonRecord;
 use crate::console::request::ConsoleRequest;
 use crate::console::route::Route;
 
+/// What a form names in place of one browser.
+const ALL: &str = "all";
+
 pub(crate) fn routes() -> Vec<Route> {
     vec![Route::new("/people/named/{name}/forget-browser", ForgetBrowser::NEEDS, post(forget))]
 }
@@ -29,7 +32,7 @@ pub(crate) fn card(
         let forget = button("Forget").field("browser", &one.id).about(&name).when(may_forget);
         vec![Cell::text(name).note(note), Cell::actions(forget)]
     };
-    let all = button("Forget all").when(may_forget && browsers.len() > 1);
+    let all = button("Forget all").field("browser", ALL).when(may_forget && browsers.len() > 1);
     let table = Table::new(&["Browser", "Actions"], browsers.iter().map(row));
     let card = Card::new("Remembered browsers").with(table);
     (!browsers.is_empty()).then(|| card.with_all(all.map(|all| Actions::small([all]))))
@@ -38,10 +41,12 @@ pub(crate) fn card(
 async fn forget(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let person = PersonRecord::load(&cx, &name).await?;
     let (page, user) = (&person.page, person.username());
-    let Some(id) = cx.form().text("browser") else {
+    let id = cx.form().text("browser");
+    let id = id.ok_or_else(|| PageError::Refused("There is no such action.".to_owned()))?;
+    if id == ALL {
         cx.call(ForgetBrowsers { user }).await?;
         return cx.done(page, "The person needs the second factor again in every browser.");
-    };
+    }
     // It may have ended by itself meanwhile.
     PageError::optional(cx.call(ForgetBrowser { user, id }).await)?;
     cx.done(page, "The person needs the second factor again in that browser.")
