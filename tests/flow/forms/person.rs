@@ -18,6 +18,7 @@ use crate::harness::{
 use crate::passkey::SYNCED;
 
 const PASSWORD: &str = "correct-horse";
+const PIN: &str = "8302";
 const NEW_PASSWORD: &str = "battery-staple";
 
 /// A new user with a token and a telephone.
@@ -165,9 +166,12 @@ impl Person {
             "/confirm/next answer=$passcode",
             "/confirm",
         ];
-        let has_changed = self.record().await.iter().any(|action| action == "user.password");
-        let password = if has_changed { "$new" } else { "$password" };
-        let forms = forms.map(|form| form.replace("$password", password));
+        let record = self.record().await;
+        let has = |wanted: &str| record.iter().any(|action| action == wanted);
+        let password = if has("user.password") { "$new" } else { "$password" };
+        let passcode = if has("user.pin") { "$with-pin" } else { "$passcode" };
+        let forms =
+            forms.map(|it| it.replace("$password", password).replace("$passcode", passcode));
         for _ in 0..forms.len() {
             let Some(visit) = forms.iter().find_map(|form| self.fill(tab, form)) else { return };
             tab.go(visit).await;
@@ -220,6 +224,8 @@ impl Person {
                     let key = BASE32_NOPAD.decode(key.as_bytes()).expect("a key");
                     Generator::new(&key, Algorithm::Sha1, 6).passcode(clock::now().0 / 30_000)
                 }
+                "$pin" => PIN.to_owned(),
+                "$with-pin" => format!("{}{PIN}", self.passcode()),
                 "$new" => NEW_PASSWORD.to_owned(),
                 value => value.to_owned(),
             };
