@@ -67,7 +67,7 @@ async function activate(phone, link) {
 
 /** Signs in at the gateway. Resolves with whether the user is let in. */
 function atGateway({ said }, name, behind = '') {
-  const [[, server], [, secret]] = [said.match(/node 3 +RADIUS (\S+)/), said.match(/ auth (\w+)/)];
+  const [[, server], [, secret]] = [said.match(/answers RADIUS on ([\d.:]+)/), said.match(/ auth (\w+)/)];
   const client = spawn('radclient', ['-r', '1', '-t', '60', server, 'auth', secret], { stdio: ['pipe', 'ignore', 'ignore'] });
   client.stdin.end(`User-Name = ${name}, User-Password = "${PASSWORD}${behind}", Calling-Station-Id = "192.0.2.7", Message-Authenticator = 0x00`);
   return new Promise((resolve) => { client.on('exit', (status) => resolve(status === 0)); });
