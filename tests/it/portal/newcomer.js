@@ -3,6 +3,7 @@
 const assert = require('assert/strict');
 const { spawn } = require('child_process');
 const { newPhone, pushService } = require('./app-phone.js');
+const { Company } = require('./company.js');
 const { inbox, part, startMailServer } = require('./inbox.js');
 const { foreignWords } = require('./one_language.js');
 const { until } = require('./person.js');
@@ -11,18 +12,22 @@ const { travel } = require('./travel.js');
 const { CA_FILE, READER_PASSWORD, NEWCOMER, GIVEN_PASSWORD } = process.env;
 const CHOSEN = 'Grüner-Tee-um-5';
 const taps = [];
+const foreign = [];
 
-/** Fails if the screen shows a word that is not German. */
-async function assertGerman({ page }) {
-  const { language, text } = await page.evaluate(() => ({ language: document.documentElement.lang, text: `${document.title}\n${document.body.innerText}` }));
+/** Notes the words on the screen that are not German. Only the choice of another language names that in its own words. */
+async function noteForeignWords({ page }) {
+  const { language, text } = await page.evaluate(() => ({
+    language: document.documentElement.lang,
+    text: `${document.title}\n${document.body.innerText}`.replace(document.querySelector('.languages')?.innerText ?? '', ''),
+  }));
   assert.match(language, /^de/);
-  assert.deepEqual(foreignWords(text, 'de'), [], text);
+  foreign.push(...foreignWords(text, 'de').map((word) => `"${word}" in ${text}`));
 }
 
 async function see(screen, wanted, picture) {
   await screen.page.bringToFront();
   await screen.see(wanted);
-  await assertGerman(screen);
+  await noteForeignWords(screen);
   if (picture) await screen.look(`newcomer-${picture}`, 80_000);
 }
 
@@ -57,7 +62,7 @@ async function follow(screen, name, other) {
 const tapOutside = (what) => taps.push(`(${what})`);
 
 function logInToVpn({ said }, password) {
-  const [[, server], [, secret]] = [said.match(/node 3 +RADIUS (\S+)/), said.match(/ auth (\w+)/)];
+  const [[, server], [, secret]] = [said.match(/node 1 +RADIUS (\S+)/), said.match(/ auth (\w+)/)];
   const client = spawn('radclient', ['-r', '1', '-t', '60', server, 'auth', secret], { stdio: ['pipe', 'pipe', 'ignore'] });
   client.stdin.end(`User-Name = ${NEWCOMER}, User-Password = "${password}", Message-Authenticator = 0x00`);
   return client.stdout.toArray().then((output) => output.join('').match(/Received (\S+)/)?.[1]);
@@ -73,6 +78,7 @@ travel({
     const account = ['--account', 'reader', '--account-password-file', company.write('reader', READER_PASSWORD)];
     company.run('directory', 'connect', 'lab.test', '--name', 'corp', '--server', 'ldaps://127.0.0.1', '--ca-file', CA_FILE, ...account, '--sign-in', 'yes');
     company.run('client', 'edit', 'demo', '--first-factor', 'corp', '--application', 'VPN');
+    company.run('client', 'edit', 'demo-ldap', '--application', 'Wiki');
     company.run('sync', 'add', 'corp');
     company.run('sync', 'rule', 'add', 'corp', '--group', 'VPN', '--language', 'de', '--invite');
     company.run('sync', 'run', 'corp');
@@ -87,7 +93,7 @@ travel({
     const logo = `data:image/png;base64,${part(scene.mail, 'image/png').toString('base64')}`;
     await mail.page.setContent(String(part(scene.mail, 'text/html')).replace('cid:logo@watchword', logo));
     await see(mail, 'Jetzt einrichten', 'mail');
-    assert.deepEqual(foreignWords(String(part(scene.mail, 'text/plain')), 'de'), []);
+    foreign.push(...foreignWords(String(part(scene.mail, 'text/plain')), 'de'));
     await follow(mail, 'Jetzt einrichten', portal);
 
     await see(portal, 'Willkommen', 'sign-in');
@@ -133,5 +139,7 @@ travel({
     assert.equal(await login, 'Access-Accept');
     console.log(`radclient: Access-Accept after ${taps.length} taps, ${forSetUp} of them to set up: ${taps.join(', ')}`);
     await see(portal, 'Ihre neue Anmeldemethode ist eingerichtet', 'done');
+    assert.deepEqual(foreign, []);
+    console.log('words that are not German: 0');
   },
-});
+}, { start: (program, kind) => Company.start(program, kind, ['--nodes', '1']) });
