@@ -132,6 +132,7 @@ fn the_app_in_firefox_is_woken_and_approves() {
     node.cli(&["settings", "set", "app.url", &address(&node)]).done();
     let invited = node.cli(&["device", "invite", "jo", "--format", "json"]).json();
     browser.does(&format!("open {}", invited["url"].as_str().expect("a link")));
+    browser.does("see Set up this phone");
     browser.does("twice Activate");
     browser.does("see This phone is set up.");
     browser.does("click Turn on and send a test");

@@ -61,9 +61,12 @@ impl Browser {
 
     /// Does one step, and waits until it is done.
     pub(crate) fn does(&mut self, step: &str) {
-        self.process.write(&format!("{step}\n"));
         let done = format!("done {step}");
-        self.process.wait_for_output(&done, |line| (line == done).then_some(()));
+        // The same step may have been done before.
+        let before = self.process.output().lines().filter(|line| *line == done).count();
+        self.process.write(&format!("{step}\n"));
+        let count = |lines: &[String]| lines.iter().filter(|line| **line == done).count();
+        self.process.wait_for_lines(&done, |lines| count(lines) > before);
     }
 
     /// Returns how many pushes the push service has got.
