@@ -111,12 +111,6 @@ const ONE_SIGN_IN: Phrase = [
     "Un inicio de sesión solo con su contraseña",
     "Une connexion avec votre seul mot de passe",
 ];
-const BY_YOU: Phrase = [
-    "Someone signed in as you",
-    "Jemandem, der als Sie angemeldet war",
-    "Alguien que inició sesión como usted",
-    "Une personne connectée à votre compte",
-];
 const BY_INVITED: Phrase = [
     "Someone with your invitation",
     "Jemandem mit Ihrer Einladung",
@@ -242,7 +236,6 @@ impl<'a> ChangeWords<'a> {
         });
         let author = match &self.notice.author {
             Some(NoticeAuthor::Person { browser, address }) => vec![
-                (BY, say(BY_YOU)),
                 (BROWSER, browser.joined_by(&say(ON)).unwrap_or_default()),
                 (IP_ADDRESS, address.to_string()),
             ],

@@ -91,7 +91,7 @@ travel({
     const owner = await person();
     await owner.open(link);
     await owner.see(`A sign-in method was added to your account ${JO.name}`);
-    await owner.see('This method is removed: Authenticator app');
+    await owner.see('This method will be removed: Authenticator app');
     await owner.look('objection');
     await owner.press('Report and block my account');
     await owner.see('No one can sign in as you now');

@@ -79,7 +79,7 @@ async fn preview(
 
 fn ended(page: Page) -> PageResult {
     let text = english(
-        "It was already used, or is more than a week old. If you have just reported the change, that has worked. For anything else, contact your help desk.",
+        "It was already used, or is more than a week old. To report a change or get back into your account, contact your help desk.",
     );
     render(&MessagePage::new(page, english("This link is no longer valid"), text).last())
 }
