@@ -179,7 +179,8 @@ impl<'a> Trial<'a> {
         self.person.at.pass(minutes(count)).await;
         let late = self.send(form).await;
         // A session that has ended by itself cannot end again.
-        let is_done = late.done == plain.done || plain.done == ["end of session"];
+        let wanted = plain.done.iter().filter(|one| count < 60 || *one != "end of session");
+        let is_done = late.done.iter().eq(wanted);
         if late.said == plain.said {
             return check(is_done, "the page claims too much", &late);
         }
