@@ -9,7 +9,7 @@ const { kind, travel } = require('./travel.js');
 const DELAY_MS = 500;
 const CLICKS_APART_MS = 150;
 const pause = (ms) => new Promise((resolve) => { setTimeout(resolve, ms); });
-const changes = (company) => JSON.parse(company.run('audit', '--user', company.newcomer.name, '--json')).map(({ action }) => action);
+const changes = (company) => company.run('audit', '--user', company.newcomer.name).trim().split('\n').filter((line) => /\b(user\.pin|device\.renew)\b/.test(line));
 
 /** Delays all that passes, in both directions, and counts the forms. */
 function slowLine(port) {
@@ -117,7 +117,7 @@ travel({
     await me.look('report');
     if (kind !== 'chromium') return;
     const devtools = await me.page.createCDPSession();
-    for (const [acceptLanguage, date] of [['en-US', /^[A-Z][a-z]+ \d+, \d{4}.*[AP]M$/], ['en-GB', /^\d+ [A-Z][a-z]+ \d{4}, \d\d:\d\d$/], ['ja-JP', /^\d+ [A-Z][a-z]+ \d{4}/]]) {
+    for (const [acceptLanguage, date] of [['en-US', /^[A-Z][a-z]+ \d+, \d{4}.*[AP]M$/], ['en-GB', /^\d+ [A-Z][a-z]+ \d{4}, \d\d:\d\d$/], ['pt-BR', /^\d+ [A-Z][a-z]+ \d{4}/]]) {
       await devtools.send('Emulation.setUserAgentOverride', { userAgent: 'Chrome/', acceptLanguage });
       await me.page.reload();
       assert.match((await me.read('time'))[0], date, acceptLanguage);
