@@ -374,7 +374,7 @@ fn a_code_enrols_one_app_of_its_user() {
     let again = phone("jo.json").activate(&node, &certificates, &invite(&node, "jo")).refused();
     assert!(again.contains("is there already"), "{again}");
     node.cli(&["device", "invite", "nobody"]).refused();
-    node.cli(&["device", "invite", "jo", "--for", "2days"]).refused();
+    node.cli(&["device", "invite", "jo", "--for", "31days"]).refused();
     let devices = node.user("jo")["devices"].clone();
     assert_eq!((&devices[0]["kind"], &devices[1]), (&"app".into(), &Value::Null));
 }
