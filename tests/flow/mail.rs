@@ -33,7 +33,7 @@ async fn pass_a_day(at: &Scene) {
         at.pass(minutes(12 * 60 + 10)).await;
         at.set("portal.help", "4711").await;
     }
-    at.wait(MOMENT).await;
+    at.wait(4 * MOMENT).await;
 }
 
 async fn preview(at: &Scene, kind: &str, language: &str) -> MailView {

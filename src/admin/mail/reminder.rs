@@ -25,6 +25,8 @@ use crate::{Admin, AdminError, metrics};
 const LOOK: Duration = Duration::from_secs(1);
 /// Time between two searches for reminders that are due, in milliseconds. A search reads all of them.
 const SEARCH_MS: u64 = 5 * 60 * 1000;
+/// Pause after the log has not taken a claim, as after an election or a jump of the clock.
+const RECOVERY: Duration = Duration::from_secs(5);
 /// Pause while no mail server takes mail.
 const RETRY: Duration = Duration::from_secs(30);
 
@@ -45,6 +47,8 @@ impl Admin {
                 for user in self.reminders_due() {
                     if let Err(error) = self.remind(user).await {
                         tracing::warn!(error = chain(&error), "cannot remind people; will retry");
+                        searched = None;
+                        sleep(RECOVERY).await;
                         break;
                     }
                 }
