@@ -135,7 +135,7 @@ fn a_bypass_does_not_let_the_password_alone_be_changed() {
 }
 
 #[test]
-fn an_invitation_lasts_until_the_new_password_is_chosen() {
+fn a_newcomer_who_gives_up_at_the_new_password_keeps_the_invitation() {
     flow(async |at| {
         at.user("joan").await;
         make_temporary(&at).await.done();
@@ -145,8 +145,8 @@ fn an_invitation_lasts_until_the_new_password_is_chosen() {
         // She gives up at the form, and comes back.
         asks(begin(&at, OLD, Some(invited.code.clone())).await, LoginStep::Password);
         let login = asks(begin(&at, OLD, Some(invited.code)).await, LoginStep::Password);
-        renew(&at, &login, NEW).await.done();
-        assert_eq!(at.view("joan").await.invited_until, None);
+        let next = renew(&at, &login, NEW).await.done();
+        assert!(go_on(&at, &next, None).await.secret.is_some());
     });
 }
 
