@@ -47,8 +47,21 @@ const CHANGED_BY_RESTORE: [&str; 6] =
 /// The description of a setting, and its range of values. These may differ in each release.
 const OF_THE_RELEASE: [&str; 2] = ["doc", "range"];
 /// Messages to users whose built-in words have been improved since a release.
-const REWORDED: [&str; 4] =
-    ["prompt.passcode_pin", "prompt.text_pin", "prompt.pin_differs", "prompt.pin_weak"];
+const REWORDED: [&str; 13] = [
+    "prompt.passcode_pin",
+    "prompt.text_pin",
+    "prompt.pin_differs",
+    "prompt.pin_weak",
+    "text.message",
+    "text.reply_message",
+    "app.invitation_message",
+    "notify.fraud_message",
+    "notify.change_message",
+    "notify.added",
+    "notify.removed",
+    "notify.pin",
+    "notify.bypass",
+];
 /// The password of the file of tokens that a node writes in the test.
 const TOKENS_PASSWORD: &str = "made up for the tokens";
 

@@ -125,7 +125,6 @@ device add jo hotp --key KEY
 device invite jo
 device list jo
 device resync DEVICE 338314 254676
-device rename DEVICE blue
 device revoke DEVICE
 device import tokens.csv
 device export tokens --password-file secret
