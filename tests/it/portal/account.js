@@ -80,9 +80,9 @@ module.exports = {
     await other.open(me.page.url());
     await other.press('Sign out');
     await other.see('Manage your sign-in methods');
-    // The tab that was left open says what is next, and the browser's way back shows nothing of the account.
+    // The tab that was left open asks for a sign-in, and the browser's way back shows nothing of the account.
     await me.open(`${company.url}/MultiFactorAuth/pin`);
-    await me.see('You have been signed out');
+    await me.see('Manage your sign-in methods');
     await other.page.goBack();
     await other.see('Manage your sign-in methods');
     await other.page.close();
@@ -100,6 +100,9 @@ module.exports = {
       await me.type(asked, '830275');
       await me.press('Continue');
     }
+    // The sign-in leads to the page that was asked for before it.
+    await me.see('Confirm new PIN');
+    await me.press('Watchword');
     await home(me);
   },
 
