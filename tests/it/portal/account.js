@@ -100,8 +100,8 @@ module.exports = {
       await me.type(asked, '830275');
       await me.press('Continue');
     }
-    // The sign-in leads to the page that was asked for before it.
-    await me.see('Confirm new PIN');
+    // The sign-in leads to the page that was last asked for: that of the back button.
+    await me.see('This browser');
     await me.press('Watchword');
     await home(me);
   },
