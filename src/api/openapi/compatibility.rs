@@ -40,6 +40,14 @@ fn breaks(old: &Value, new: &Value, at: &str) -> Vec<String> {
         (Value::String(old), Value::String(new)) if parent == "pattern" && has_more(old, new) => {
             Vec::new()
         }
+        // A wider range still takes every request of an old program.
+        (Value::Number(old), Value::Number(new))
+            if at.contains("Spec/")
+                && (parent == "minimum" && new.as_f64() < old.as_f64()
+                    || parent == "maximum" && new.as_f64() > old.as_f64()) =>
+        {
+            Vec::new()
+        }
         _ => vec![at.to_owned()],
     }
 }
@@ -81,5 +89,9 @@ fn a_renamed_operation_a_lost_field_and_a_new_demand_are_noticed() {
     assert_eq!(changed("/components/schemas/PinView/properties/pin", restricted), 1);
     let method = "/components/schemas/AccountEdit/properties/method/pattern";
     assert_eq!(changed(method, json!("^(app|call|text|any)$")), 1);
+    assert_eq!(
+        changed("/components/schemas/InvitationSpec/properties/seconds/maximum", json!(61)),
+        1
+    );
     assert_eq!(changed("/paths/~1users/get/summary", json!("Find users")), 0);
 }

@@ -160,7 +160,7 @@ pub struct AccountView {
     /// Whether there is a PIN.
     pub has_pin: bool,
     /// What a new PIN must be like.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pin_rules: Option<PinRules>,
     /// The fewest characters of a new password. Absent: the person cannot change a password here.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -212,7 +212,7 @@ pub struct MethodView {
     /// The name that the person has given it.
     pub label: String,
     /// Whether the person can change that name.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_rename: bool,
     /// The last digits of its number (phone), or its serial number (token).
     pub number: Option<String>,
