@@ -121,7 +121,8 @@ const journeys = {
       await phone.show(`set-up-${kind}`);
       assert.equal(/Home Screen/.test(await phone.text()), kind === 'iphone');
       await phone.press('Activate');
-      await phone.see('Almost done');
+      // The first question may come at once.
+      await phone.see('Almost done', 'Decline');
       await phone.see(kind === 'iphone' ? 'Notifications need the Home Screen' : 'does not send notifications');
       await phone.show(`almost-done-${kind}`);
       await phone.page.close();

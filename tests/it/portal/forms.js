@@ -54,7 +54,7 @@ travel({
     await me.page.type('#answer', passcode(scene.key));
     await doubleClick(scene, 'Verify');
     await me.see('Your new sign-in method is ready to use');
-    assert.equal(JSON.parse(company.run('user', 'show', company.newcomer.name, '--json')).devices.length, 1);
+    assert.equal(JSON.parse(company.run('user', 'show', company.newcomer.name, '--format', 'json')).devices.length, 1);
   },
 
   async 'a double click makes one sheet of codes'(scene) {

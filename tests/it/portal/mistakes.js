@@ -188,7 +188,7 @@ const journeys = {
     await enter(passcode(TOKEN_KEY, 0), 'already been used');
     await enter('000000', 'Too many attempts');
     await me.look('locked');
-    company.run('user', 'unlock', admin.name);
+    company.run('user', 'unblock', admin.name);
     await me.press('Try again');
     await me.see('Enter your code');
     await me.press('Not you?');
