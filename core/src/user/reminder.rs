@@ -40,7 +40,7 @@ pub struct Reminder {
     pub mailed: Timestamp,
     /// How many reminders there were.
     pub count: u32,
-    /// See [`mailbox_of`]. Whoever can change the address must not get the code with the next reminder.
+    /// See [`mailbox_of`]. A reminder repeats the code, so it must not go to a changed address.
     pub mailbox: Digest,
     /// The code that a source or a reminder has made. No administrator has asked for it, so it is only
     /// for somebody without a role and without a method.
@@ -67,7 +67,7 @@ impl State {
         self.activations.reminders.get(&user)
     }
 
-    /// The people who are to be reminded at `now`.
+    /// The users whose reminder is due at `now`.
     pub fn reminders_due(&self, now: Timestamp) -> impl Iterator<Item = UserId> {
         let invited = self.activations.reminders.iter().map(|(&user, _)| user);
         invited.filter(move |&user| self.next_reminder(user, now).is_some_and(|due| due <= now))

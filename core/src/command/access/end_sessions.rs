@@ -9,8 +9,8 @@ use crate::mutant::Mutant;
 use crate::state::State;
 use crate::user::self_service::SelfService;
 
-/// Ends all sessions of a user, and the remembered browsers: whoever has a lost laptop may also have
-/// the password that its browser has saved.
+/// Ends all sessions and remembered browsers of a user. The browser of a lost laptop may have saved
+/// the password, too.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EndSessions {
     /// The user.

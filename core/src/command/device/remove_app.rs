@@ -48,7 +48,7 @@ impl Apply for RemoveApp {
         *state = after;
         end_other_sessions(state, at, user, None);
         record_own_change(state, at, user, "device.revoke", subject, &before);
-        // Whoever holds the phone can do this.
+        // The user gets a notice, because a stranger with the phone can remove the app, too.
         let notice = account.notice(at.now, NoticeKind::Removed { label });
         state.add_notice(at.index, notice.by(NoticeAuthor::App));
         Ok(())

@@ -23,7 +23,7 @@ pub(super) fn refuse_expired(
     if Mutant::AcceptExpiredPassword.is_active() {
         return None;
     }
-    // What only replaces a second factor must not give the account to whoever knows the password.
+    // With a bypass or a remembered browser, a stolen password would be enough to set a new one.
     let is_proved = shown.second.is_shown()
         || claim.user.and_then(|user| state.user(user)).is_some_and(|it| it.devices.is_empty())
         || Mutant::RenewByPasswordAlone.is_active();
