@@ -236,7 +236,9 @@ function looker(page, folder, weights, hasLogo) {
     await page.setViewport({ width: 320, height: 800 });
     const assertFits = async (language) => {
       const wide = await page.evaluate(() => document.documentElement.scrollWidth);
-      if (wide > 320) throw new Error(`"${name}" is ${wide} pixels wide on a screen of 320, in ${language}`);
+      if (wide <= 320) return;
+      const culprit = await page.evaluate(() => [...document.querySelectorAll('body *')].findLast((one) => one.getBoundingClientRect().right > 320)?.outerHTML);
+      throw new Error(`"${name}" is ${wide} pixels wide on a screen of 320, in ${language}: ${culprit}`);
     };
     await assertFits('its own language');
     await inOtherLanguages(page, async (code) => {
