@@ -134,7 +134,7 @@ impl Tally {
                 return;
             }
         };
-        add(list, affected(state, one, detail(forecast)));
+        add(list, affected(state, one, detail(state, forecast)));
     }
 
     fn finish(mut self, state: &State, id: SourceId, draft: &SyncSource) -> PreviewView {
@@ -214,13 +214,14 @@ fn new_name(state: &State, person: &SourcePerson) -> String {
     }
 }
 
-fn detail(forecast: &Forecast) -> String {
-    let fields = forecast.fields.join(", ").replace('_', " ");
-    match (&forecast.problem, fields.is_empty()) {
-        (None, _) => fields,
-        (Some(problem), true) => problem.to_string(),
-        (Some(problem), false) => format!("{fields}; {problem}"),
-    }
+fn detail(state: &State, forecast: &Forecast) -> String {
+    // The source can disable a linked user, so the link of an administrator deserves a second look.
+    let linked = forecast.user.filter(|_| forecast.effect == SyncEffect::Linked);
+    let roles = linked.into_iter().flat_map(|user| state.grants(user));
+    let roles = roles.map(|grant| format!("has the role {}", grant.role));
+    let fields = Some(forecast.fields.join(", ").replace('_', " ")).filter(|it| !it.is_empty());
+    let problem = forecast.problem.as_ref().map(ToString::to_string);
+    roles.chain(fields).chain(problem).collect::<Vec<_>>().join("; ")
 }
 
 fn why_it_leaves(person: &SourcePerson) -> &'static str {

@@ -157,6 +157,19 @@ fn people_who_are_too_long_for_one_entry_come_in_several() {
 }
 
 #[test]
+fn a_preview_says_that_somebody_who_would_be_linked_is_an_administrator() {
+    flow(async |at| {
+        at.console("p0", "helpdesk", &[]).await;
+        at.user("p1").await;
+        hire(&at, 2);
+        add_source(&at, "corp", RuleSpec::default()).await;
+        let linked = preview(&at, SourceEdit::default()).await.linked.people;
+        let said = linked.iter().map(|one| one.detail.starts_with("has the role helpdesk"));
+        assert_eq!(said.collect::<Vec<_>>(), [true, false], "{linked:?}");
+    });
+}
+
+#[test]
 fn a_preview_names_whom_a_change_of_the_rules_affects_and_changes_nothing() {
     flow(async |at| {
         at.user("p2").await;
