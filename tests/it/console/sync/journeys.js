@@ -216,6 +216,7 @@ travel({
     await go(me, '0 passed over', 'There are none', 'passed-over');
     await open(scene, SOURCE);
     await go(me, 'All runs', 'ran the source lab.test');
+    await me.see('It was a full run');
   },
 
   async 'a certificate that is no longer the accepted one'(scene) {

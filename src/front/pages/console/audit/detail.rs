@@ -43,6 +43,9 @@ const BOOKKEEPING: [&str; 20] = [
 /// What is worth saying about a new record. All else has its default, or is on the record's page.
 const ESSENTIALS: [&str; 9] =
     ["addresses", "domain", "full_name", "groups", "label", "mail", "sender", "source", "until"];
+/// What a run of a source counts.
+const RUN_COUNTS: [&str; 8] =
+    ["read", "added", "linked", "changed", "returned", "left", "waiting", "passed_over"];
 /// The words of the console, where the state has others.
 const NAMES: &[(&str, &str)] = &[
     ("account.1", "account"),
@@ -79,6 +82,9 @@ pub(super) fn of(change: &AuditView) -> Vec<String> {
     if action == "settings.set" {
         return change.fields.iter().map(setting).collect();
     }
+    if action == "source.run" {
+        return run(&change.fields);
+    }
     let is_new = action.ends_with(".add");
     // A record that is removed loses all its fields.
     let is_gone = [".remove", ".delete", ".revoke", ".end", ".lose", ".forget", ".unblock"];
@@ -91,7 +97,7 @@ pub(super) fn of(change: &AuditView) -> Vec<String> {
             Some(sentence) => Some(sentence),
             None if is_gone || is_bookkeeping(action, field) => None,
             None if is_new && (!is_essential || action == "device.add") => None,
-            None => general(field, is_new || action == "source.run"),
+            None => general(field, is_new),
         }
     };
     let demands = if is_new || is_gone { Vec::new() } else { policy::of(change) };
@@ -111,6 +117,21 @@ fn setting(FieldView { field, before, after }: &FieldView) -> String {
         "revoked" => revoked(after.as_deref().unwrap_or_default()),
         key => change_in_words(key, before.as_deref(), after.as_deref()),
     }
+}
+
+/// What a run of a source has done.
+fn run(fields: &[FieldView]) -> Vec<String> {
+    let value = |name: &str| fields.iter().find(|it| it.field == name)?.after.as_deref();
+    let count = |name: &str| Some(format!("{} {}", value(name)?, name.replace('_', " ")));
+    let counts: Vec<_> = RUN_COUNTS.into_iter().filter_map(count).collect();
+    let counts = match counts.is_empty() {
+        true => "Nobody was changed.".to_owned(),
+        false => format!("People: {}.", counts.join(", ")),
+    };
+    let failure = value("failure").map(|why| format!("It failed: {}.", quoted(why)));
+    let full = value("full").map(|why| format!("It was a full run. {why}"));
+    let server = value("server").map(|server| format!("Server: {server}."));
+    failure.into_iter().chain([counts]).chain(full).chain(server).collect()
 }
 
 fn revoked(count: &str) -> String {
@@ -154,8 +175,8 @@ fn is_bookkeeping(action: &str, FieldView { field, before, after }: &FieldView) 
     is_said || is_own || field.ends_with("last_step") || before.iter().chain(after).any(is_opaque)
 }
 
-/// The sentence for any field. With `is_fact`, the value is a finding, and nothing was replaced.
-fn general(FieldView { field, before, after }: &FieldView, is_fact: bool) -> Option<String> {
+/// The sentence for any field. With `is_new`, the record is new, and nothing was replaced.
+fn general(FieldView { field, before, after }: &FieldView, is_new: bool) -> Option<String> {
     let (name, shown) = (name(field), |value: &str| shown(field, value));
     Some(match (before.as_deref(), after.as_deref()) {
         (None, None) => return None,
@@ -163,7 +184,7 @@ fn general(FieldView { field, before, after }: &FieldView, is_fact: bool) -> Opt
         (_, Some(SECRET)) => format!("Replaced the {name}."),
         (_, Some("yes")) => format!("Turned “{name}” on."),
         (Some("yes"), Some("no")) => format!("Turned “{name}” off."),
-        (None, Some(after)) if is_fact => format!("{}: {}.", capital(&name), shown(after)),
+        (None, Some(after)) if is_new => format!("{}: {}.", capital(&name), shown(after)),
         (None, Some(after)) => format!("Set the {name} to {}.", shown(after)),
         (Some("no" | "0"), None) => return None,
         (Some(SECRET | "yes"), None) => format!("Removed the {name}."),

@@ -29,7 +29,7 @@ const ROWS_BYTES_MAX: usize = 24_000;
 /// The room for the details of a change in a list, in bytes. The change's own page has all.
 const DETAILS_BYTES_MAX: usize = 300;
 /// Kinds of changes, each by how its actions begin.
-const KINDS: [(&str, &str); 20] = [
+const KINDS: [(&str, &str); 21] = [
     ("", "Any"),
     ("user.", "People"),
     ("user.block", "Blocks"),
@@ -40,6 +40,7 @@ const KINDS: [(&str, &str); 20] = [
     ("access.", "Ended keys and sessions"),
     ("directory.", "Directories"),
     ("source.", "Sources of people"),
+    ("source.run", "Runs of sources"),
     ("provider.", "Providers and mail servers"),
     ("settings.", "Settings"),
     ("admin.", "Administrators"),
