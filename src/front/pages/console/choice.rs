@@ -3,7 +3,7 @@
 use watchword_api::{CountPeople, ListUsers, UserFilter, UserView};
 use watchword_sign_in::PageError;
 
-use crate::console::component::{Field, FieldOption, counted};
+use crate::console::component::{Field, FieldOption, headcount};
 use crate::console::form_data::FormData;
 use crate::console::request::ConsoleRequest;
 
@@ -34,7 +34,7 @@ pub(super) fn chosen_person(form: &FormData) -> Result<String, PageError> {
 pub(super) async fn scope(cx: &ConsoleRequest, now: &[String]) -> Result<Vec<Field>, PageError> {
     let all = cx.call_if_allowed(CountPeople {}).await?.unwrap_or_default().groups;
     let option = |name: &str| match all.get(name) {
-        Some(count) => FieldOption::from((name, name, counted(count.total, "person", "people"))),
+        Some(count) => FieldOption::from((name, name, headcount(count.total))),
         None => FieldOption::from((name, name, "Nobody is in this group.")),
     };
     let mut shown = [now.to_vec(), cx.form().ticked("groups")].concat();

@@ -4,7 +4,7 @@ use watchword_api::{CountCoverage, CoverageQuery, CoverageReport, SomeUsers};
 use watchword_sign_in::PageError;
 
 use crate::console::application::policy;
-use crate::console::component::{Field, Impact, Stack, Text, Tone, counted, figure};
+use crate::console::component::{Field, Impact, Stack, Text, Tone, figure, headcount};
 use crate::console::request::ConsoleRequest;
 
 /// What the choices in the form would do. It is empty for a role that may not see people.
@@ -42,7 +42,7 @@ impl Coverage {
             (waived.count, "would get in by password alone"),
         ];
         let effects = effects.into_iter().filter(|(count, _)| *count > 0);
-        let effects = effects.map(|(count, what)| format!("{} {what}", people(count)));
+        let effects = effects.map(|(count, what)| format!("{} {what}", headcount(count)));
         let effects = effects.reduce(|first, second| format!("{first}, and {second}"))?;
         let name = format!("accept-{}-{}", losing.count, waived.count);
         let is_accepted = cx.form().has(&name);
@@ -59,12 +59,12 @@ fn in_words(report: &CoverageReport) -> Stack {
     let CoverageReport { asked, not_asked, lacking, losing, waived } = report;
     let ready = asked - lacking.count;
     let have = if ready == 1 { "has" } else { "have" };
-    let ready = format!("{} of {} {have} one of these.", figure(ready), people(*asked));
+    let ready = format!("{} of {} {have} one of these.", figure(ready), headcount(*asked));
     let text = match (*asked, *not_asked) {
         (0, 0) => "There are no people yet.".to_owned(),
         (0, _) => "Nobody needs a second factor here.".to_owned(),
         (_, 0) => ready,
-        (_, others) => format!("{ready} For {}, the password is enough.", people(others)),
+        (_, others) => format!("{ready} For {}, the password is enough.", headcount(others)),
     };
     let mut effects = vec![
         (Tone::Bad, losing, "would no longer have a method that counts here"),
@@ -79,8 +79,4 @@ fn in_words(report: &CoverageReport) -> Stack {
     let impact =
         (!effects.is_empty()).then(|| effects.iter().fold(Impact::default().folded(), add));
     Stack::default().with(Text::quiet(text)).with_all(impact)
-}
-
-fn people(count: u64) -> String {
-    counted(count, "person", "people")
 }

@@ -6,7 +6,7 @@ use watchword_api::{ClientView, CountPeople, FACTOR_GROUPS_MAX};
 use watchword_sign_in::PageError;
 
 use crate::console::application::policy::{NOTHING_TICKED, PolicyChoices, demanded};
-use crate::console::component::{Field, FieldOption, counted};
+use crate::console::component::{Field, FieldOption, headcount};
 use crate::console::form_data::FormData;
 use crate::console::request::ConsoleRequest;
 use crate::console::url::segment;
@@ -78,7 +78,7 @@ impl<'a> GroupRules<'a> {
         let words = form.search(NEW_GROUP).to_lowercase();
         let found = groups.iter().filter(|(group, _)| group.to_lowercase().contains(&words));
         let found = found.take(GROUPS_LISTED_MAX).map(|(group, people)| {
-            let people = counted(people.total, "person", "people");
+            let people = headcount(people.total);
             FieldOption::from((group, format!("{group} ({people})")))
         });
         let options: Vec<_> = [("", "No group").into()].into_iter().chain(found).collect();

@@ -2,7 +2,7 @@
 
 use askama::Template;
 
-use crate::console::component::{Tone, counted, figure};
+use crate::console::component::{Tone, figure, headcount};
 
 /// The most names for one effect.
 const NAMES_MAX: usize = 60;
@@ -43,7 +43,7 @@ impl Impact {
         if count > 0 {
             let names: Vec<_> = names.into_iter().take(NAMES_MAX).collect();
             let more = (count > names.len()).then(|| figure((count - names.len()) as u64));
-            let people = counted(count as u64, "person", "people");
+            let people = headcount(count as u64);
             self.effects.push(ImpactRow { tone, people, what, names, more });
         }
         self

@@ -248,9 +248,14 @@ pub(super) fn figure(number: u64) -> String {
     }
 }
 
-/// "1 person" or "2 people".
+/// "1 node" or "2 nodes".
 pub(super) fn counted(number: u64, one: &str, many: &str) -> String {
     format!("{} {}", figure(number), if number == 1 { one } else { many })
+}
+
+/// "1 person" or "2 people".
+pub(super) fn headcount(number: u64) -> String {
+    counted(number, "person", "people")
 }
 
 /// A time with its unit. An audit must not round: 150 seconds are not 2 minutes.
@@ -290,6 +295,6 @@ mod tests {
             Prose::of("<b>ö until 2026-12-22T01:36:00Z.").to_string(),
             "&#60;b&#62;ö until <time datetime=\"2026-12-22T01:36:00Z\">2026-12-22 01:36:00 UTC</time>."
         );
-        assert_eq!(counted(1_002_030, "person", "people"), "1,002,030 people");
+        assert_eq!(headcount(1_002_030), "1,002,030 people");
     }
 }

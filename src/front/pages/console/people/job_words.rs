@@ -2,7 +2,7 @@
 
 use watchword_api::{BulkAction, JobCounts, JobState, JobView};
 
-use crate::console::component::{Tone, counted, figure};
+use crate::console::component::{Tone, counted, figure, headcount};
 use crate::console::people::bulk;
 
 pub(super) fn title(job: &JobView) -> String {
@@ -31,7 +31,7 @@ pub(super) fn progress(job: &JobView) -> Option<String> {
     let all = match job.state {
         JobState::Ready | JobState::Cancelled => return None,
         JobState::Preparing => counted(job.total, "row", "rows"),
-        JobState::Running | JobState::Stopped | JobState::Done => people(job.total),
+        JobState::Running | JobState::Stopped | JobState::Done => headcount(job.total),
     };
     Some(format!("{} of {all}", figure(job.done)))
 }
@@ -41,16 +41,16 @@ pub(super) fn headline(job: &JobView) -> String {
     match job.state {
         JobState::Preparing => "Checking the file".to_owned(),
         JobState::Ready if job.action.is_none() => "Preview: nothing is changed yet".to_owned(),
-        JobState::Ready => format!("{}: {}?", title(job), people(job.total)),
+        JobState::Ready => format!("{}: {}?", title(job), headcount(job.total)),
         JobState::Cancelled => "Cancelled: nothing was changed".to_owned(),
         JobState::Running if job.is_undo => "Undoing".to_owned(),
         JobState::Running => "Running".to_owned(),
         JobState::Stopped if job.is_undo => "The undo has stopped".to_owned(),
         JobState::Stopped => "Stopped".to_owned(),
-        JobState::Done if job.is_undo => format!("Undone for {}", people(changed)),
-        JobState::Done if job.action.is_some() => format!("Done for {}", people(changed)),
-        JobState::Done if changed == 0 => format!("{} added", people(added)),
-        JobState::Done => format!("{} added, {} updated", people(added), figure(changed)),
+        JobState::Done if job.is_undo => format!("Undone for {}", headcount(changed)),
+        JobState::Done if job.action.is_some() => format!("Done for {}", headcount(changed)),
+        JobState::Done if changed == 0 => format!("{} added", headcount(added)),
+        JobState::Done => format!("{} added, {} updated", headcount(added), figure(changed)),
     }
 }
 
@@ -58,7 +58,7 @@ pub(super) fn headline(job: &JobView) -> String {
 pub(super) fn explanation(job: &JobView) -> String {
     let JobCounts { refused, changed, added, unchanged, .. } = job.counts;
     let is_import = job.action.is_none() && !job.is_undo;
-    let left_out = if is_import { counted(refused, "row", "rows") } else { people(refused) };
+    let left_out = if is_import { counted(refused, "row", "rows") } else { headcount(refused) };
     let sentences = match (job.state, job.action) {
         (JobState::Preparing | JobState::Running, _) => {
             return "You can close this page. The job goes on, and you find it again under People, Jobs."
@@ -67,13 +67,13 @@ pub(super) fn explanation(job: &JobView) -> String {
         (JobState::Cancelled, _) => return String::new(),
         (JobState::Ready, Some(action)) => return effect(action).to_owned(),
         (JobState::Ready, None) => vec![
-            (refused, format!("This would add {}, and leave out {left_out}.", people(added))),
-            (u64::from(refused == 0), format!("This would add {}.", people(added))),
-            (changed, format!("For {}, the file differs from what is stored.", people(changed))),
-            (unchanged, format!("For {}, it changes nothing.", people(unchanged))),
+            (refused, format!("This would add {}, and leave out {left_out}.", headcount(added))),
+            (u64::from(refused == 0), format!("This would add {}.", headcount(added))),
+            (changed, format!("For {}, the file differs from what is stored.", headcount(changed))),
+            (unchanged, format!("For {}, it changes nothing.", headcount(unchanged))),
         ],
         (JobState::Stopped | JobState::Done, _) => vec![
-            (unchanged, format!("There was nothing to do for {}.", people(unchanged))),
+            (unchanged, format!("There was nothing to do for {}.", headcount(unchanged))),
             (refused, format!("Left out: {left_out}. The list below says why.")),
         ],
     };
@@ -108,16 +108,16 @@ fn effect(action: BulkAction) -> &'static str {
 /// The ways to start a job that is ready: the label of each button, and its order.
 pub(super) fn starts(job: &JobView) -> Vec<(String, &'static str)> {
     let JobCounts { added, changed, .. } = job.counts;
-    let add = format!("Add {}", people(added));
+    let add = format!("Add {}", headcount(added));
     match (job.action, added, changed) {
         (Some(_), ..) if job.total > 0 => {
-            vec![(format!("Yes, for {}", people(job.total)), "start")]
+            vec![(format!("Yes, for {}", headcount(job.total)), "start")]
         }
         (Some(_), ..) | (None, 0, 0) => Vec::new(),
         (None, _, 0) => vec![(add, "start")],
-        (None, 0, _) => vec![(format!("Update {}", people(changed)), "update")],
+        (None, 0, _) => vec![(format!("Update {}", headcount(changed)), "update")],
         (None, ..) => {
-            let both = format!("Add {} and update {}", figure(added), people(changed));
+            let both = format!("Add {} and update {}", figure(added), headcount(changed));
             vec![(format!("{add} only"), "start"), (both, "update")]
         }
     }
@@ -131,20 +131,16 @@ pub(super) fn undoing(job: &JobView) -> String {
             added,
             format!(
                 "This deletes the {} whom the import has added, unless they were changed, invited or have used a token since. ",
-                people(added)
+                headcount(added)
             ),
         ),
         (
             changed,
             format!(
                 "It takes the change back for {}. What somebody has changed since then stays.",
-                people(changed)
+                headcount(changed)
             ),
         ),
     ];
     parts.into_iter().filter(|(count, _)| *count > 0).map(|(_, text)| text).collect()
-}
-
-fn people(count: u64) -> String {
-    counted(count, "person", "people")
 }

@@ -9,7 +9,8 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
-    Action, Actions, Card, Cell, Field, Form, SORTING, Table, View, counted, figure, is_descending,
+    Action, Actions, Card, Cell, Field, Form, SORTING, Table, View, figure, headcount,
+    is_descending,
 };
 use crate::console::csv_export;
 use crate::console::csv_export::CsvChunk;
@@ -201,12 +202,10 @@ fn heading(query: &FormData, report: &PeopleReport) -> String {
     match (query.given("q"), status) {
         (Some(search), _) => format!("Found for “{search}”"),
         (None, _) if query.has("source") => format!("From {}", query.get("source")),
-        (None, Some(status)) => format!(
-            "{}: {}",
-            label(status),
-            counted(all.map_or(0, |all| all.of(status)), "person", "people")
-        ),
-        (None, None) => counted(all.map_or(0, |all| all.total), "person", "people"),
+        (None, Some(status)) => {
+            format!("{}: {}", label(status), headcount(all.map_or(0, |all| all.of(status))))
+        }
+        (None, None) => headcount(all.map_or(0, |all| all.total)),
     }
 }
 

@@ -9,7 +9,7 @@ use watchword_sign_in::{PageError, PageResult};
 use super::control::in_words;
 use super::topic::{ALERTS, Topic, label};
 use super::{page_of, value_of};
-use crate::console::component::{Action, Actions, Card, Cell, Table, Text, View, counted};
+use crate::console::component::{Action, Actions, Card, Cell, Table, Text, View, headcount};
 use crate::console::request::ConsoleRequest;
 
 /// New values by their keys. `None` is the default.
@@ -101,7 +101,7 @@ async fn audience(cx: &ConsoleRequest, values: &NewValues) -> Result<String, Pag
         Some(group) => report.groups.get(group).map_or(0, |count| count.total),
         None => report.all.total,
     });
-    let people = people.map(|count| format!(" ({})", counted(count, "person", "people")));
+    let people = people.map(|count| format!(" ({})", headcount(count)));
     let whom = group.map_or_else(|| "everybody".to_owned(), |group| format!("the group {group}"));
     Ok(format!("This applies to {whom}{}.", people.unwrap_or_default()))
 }

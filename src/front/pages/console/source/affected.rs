@@ -10,7 +10,7 @@ use watchword_api::{
 use watchword_sign_in::PageResult;
 
 use crate::console::component::{
-    Action, Card, Cell, Field, Form, Table, Text, View, capital, counted, figure,
+    Action, Card, Cell, Field, Form, Table, Text, View, capital, figure, headcount,
 };
 use crate::console::people::person;
 use crate::console::request::ConsoleRequest;
@@ -32,7 +32,7 @@ pub(super) fn routes() -> Vec<Route> {
 async fn waiting(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let WaitingLeavers { leavers, version } =
         cx.call(ListWaitingLeavers { name: name.clone() }).await?;
-    let people = counted(leavers.count as u64, "person", "people");
+    let people = headcount(leavers.count as u64);
     let approval = (leavers.count > 0 && cx.may::<ApproveLeavers>()).then(|| {
         let what = "If they have really left, disable them. They keep their methods until they are \
                     deleted. If this is a mistake, correct the directory or the rules: they then \

@@ -10,7 +10,7 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
-    Action, Actions, Card, Impact, Text, Tone, View, counted, sentence,
+    Action, Actions, Card, Impact, Text, Tone, View, counted, headcount, sentence,
 };
 use crate::console::request::ConsoleRequest;
 use crate::console::route::Route;
@@ -74,7 +74,7 @@ fn warning(draft: &SourceDraft, preview: &PreviewView) -> Option<Text> {
     let what = match left {
         0 => return None,
         _ if left >= draft.source.people => "Everybody would leave.".to_owned(),
-        _ => format!("{} would leave.", counted(left as u64, "person", "people")),
+        _ => format!("{} would leave.", headcount(left as u64)),
     };
     let next = match preview.needs_approval {
         true => {

@@ -9,7 +9,7 @@ use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{
     Action, Actions, Card, CardColumns, Cell, Count, Counters, Facts, Live, OrderedItem,
-    OrderedList, Stack, Text, Tone, View, counted, figure, sentence,
+    OrderedList, Stack, Text, Tone, View, counted, figure, headcount, sentence,
 };
 use crate::console::directory;
 use crate::console::request::ConsoleRequest;
@@ -121,7 +121,7 @@ fn counts(draft: &SourceDraft) -> Counters {
 fn rules(cx: &ConsoleRequest, draft: &SourceDraft) -> Card {
     let (views, is_changed) = (draft.rule_views(), draft.order.is_changed());
     let item = |(number, view): (usize, &&RuleView)| {
-        let people = counted(view.people as u64, "person", "people");
+        let people = headcount(view.people as u64);
         let people = (!is_changed && !draft.is_new()).then_some(people);
         let notes: Vec<_> = people.into_iter().chain(rule::what_they_get(&view.rule)).collect();
         let edit = draft.page_in("/rule", &draft.order, Some(number));
