@@ -77,9 +77,9 @@ pub enum StageError {
         /// The directory.
         data_dir: PathBuf,
     },
-    /// Another command was interrupted in this directory.
+    /// Another command was interrupted or refused in this directory.
     #[error(
-        "`watchword {maker}` was interrupted in {data_dir}; run the same command again, or empty the \
+        "`watchword {maker}` has not finished in {data_dir}; run that command again, or empty the \
          directory"
     )]
     CutOff {

@@ -89,7 +89,7 @@ fn an_init_that_is_cut_off_anywhere_is_finished_by_the_same_command() {
         obstacle.stop(&directory, &["init"]);
         assert!(is_being_founded(&directory) && !directory.path("data/raft").exists());
         let cut_off = directory.cli(&["serve"]).refused();
-        assert!(cut_off.contains("`watchword init` was interrupted"), "{cut_off}");
+        assert!(cut_off.contains("`watchword init` has not finished"), "{cut_off}");
         obstacle.clear();
     }
     let said = directory.cli(&["init"]).done();
@@ -155,7 +155,7 @@ fn a_restore_that_is_cut_off_anywhere_is_finished_by_the_same_command() {
         assert!(is_being_founded(&directory) && !directory.path("data/raft").exists());
         for command in ["serve", "init"] {
             let cut_off = directory.cli(&[command]).refused();
-            assert!(cut_off.contains("`watchword restore` was interrupted"), "{cut_off}");
+            assert!(cut_off.contains("`watchword restore` has not finished"), "{cut_off}");
         }
         obstacle.clear();
     }

@@ -120,9 +120,9 @@ fn a_join_that_is_cut_off_anywhere_ends_as_the_same_node() {
         assert_eq!(joiner.path("data/identity.json").exists(), number == last);
         assert_eq!(fs::read(joiner.path("data/join.key")).expect("its key"), key);
         let cut_off = joiner.cli(&["serve"]).refused();
-        assert!(cut_off.contains("`watchword join` was interrupted"), "{cut_off}");
+        assert!(cut_off.contains("`watchword join` has not finished"), "{cut_off}");
         let other = joiner.cli(&["init"]).refused();
-        assert!(other.contains("`watchword join` was interrupted"), "{other}");
+        assert!(other.contains("`watchword join` has not finished"), "{other}");
         obstacle.clear();
     }
     joiner.cli(&join).done();
