@@ -12,6 +12,7 @@ pub mod connect;
 pub mod connection_limit;
 pub mod error_chain;
 pub mod heartbeat;
+pub mod host;
 pub mod log_throttle;
 pub mod output;
 pub mod port_reservation;

@@ -12,6 +12,7 @@ use std::time::Duration;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use watchword_base::connect::is_address;
+use watchword_base::host;
 use watchword_front_ldap::LdapConfig;
 use watchword_front_radius::{RadiusConfig, RadsecConfig};
 use watchword_front_web::{HttpsConfig, MetricsConfig};
@@ -95,17 +96,11 @@ impl PeersConfig {
         match &self.advertise {
             Some(address) => address.clone(),
             None if self.listen.ip().is_unspecified() => {
-                format!("{}:{}", host_name(), self.listen.port())
+                format!("{}:{}", host::name(), self.listen.port())
             }
             None => self.listen.to_string(),
         }
     }
-}
-
-/// The name of this machine.
-pub(crate) fn host_name() -> String {
-    let name = std::fs::read_to_string("/proc/sys/kernel/hostname");
-    name.as_deref().map_or("localhost", str::trim).to_owned()
 }
 
 /// The configuration file of a delivery host, `delivery.toml`. The host keeps nothing else on disk.

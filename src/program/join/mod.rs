@@ -15,11 +15,12 @@ use watchword_core::Refusal;
 use watchword_core::id::ClusterId;
 use watchword_proto::{JoinAnswer, JoinRequest};
 
-use crate::config::{Config, PeersConfig, host_name};
+use crate::config::{Config, PeersConfig};
 use crate::node::setup_stage::{self, SetupCommand, Stage, StageError};
 use crate::node::{self, Naming, NodeError, Witness};
 use watchword_base::clock;
 use watchword_base::connect::is_address;
+use watchword_base::host;
 use watchword_keys::config::KeySource;
 use watchword_keys::identity::{Identity, IdentityError};
 use watchword_keys::pki::{PkiError, PrivateKey, Token};
@@ -232,7 +233,7 @@ async fn ask(
         votes: !options.is_learner,
         proof: proof.into(),
         name: name.clone().unwrap_or_default(),
-        host_name: host_name(),
+        host_name: host::name(),
         site: site.clone().unwrap_or_default(),
     };
     let answer = match options.is_witness {

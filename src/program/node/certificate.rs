@@ -2,10 +2,10 @@
 //! that it makes itself.
 
 use rustls::pki_types::ServerName;
-use watchword_base::clock;
+use watchword_base::{clock, host};
 use watchword_keys::certificate::{CertificateError, ServerCertificate};
 
-use crate::config::{Config, host_name};
+use crate::config::Config;
 
 /// Returns the node's own certificate for HTTPS, or `None` if it has no `[https]`. If that section
 /// names no files, the first call makes one in the data directory, and later calls return the same.
@@ -23,8 +23,8 @@ pub fn https_certificate(config: &Config) -> Result<Option<ServerCertificate>, C
     let listening = listening.filter(|ip| !ip.is_unspecified()).map(|ip| ip.to_string());
     let names = usable(advertised.map(str::to_owned).into_iter().chain(listening));
     // These may change with each start of a container, which is no reason for a new certificate.
-    let further = [host_name(), "localhost".to_owned(), "127.0.0.1".to_owned(), "::1".to_owned()];
-    let further = usable(further.into_iter().chain(full_host_names()));
+    let further = [host::name(), "localhost".to_owned(), "127.0.0.1".to_owned(), "::1".to_owned()];
+    let further = usable(further.into_iter().chain(host::aliases()));
     ServerCertificate::self_signed(&config.data_dir, &names, &further, clock::now()).map(Some)
 }
 
@@ -47,7 +47,7 @@ pub(super) fn full_name(config: &Config) -> Option<String> {
     let advertised = config.peers.advertised();
     let (host, _) = advertised.rsplit_once(':')?;
     let is_full = |name: &String| name.strip_prefix(host).is_some_and(|rest| rest.starts_with('.'));
-    full_host_names().into_iter().filter(|_| host != "localhost").find(is_full)
+    host::aliases().into_iter().filter(|_| host != "localhost").find(is_full)
 }
 
 /// The node's own certificate for LDAP.
@@ -59,15 +59,6 @@ pub(super) fn ldap_certificate(
         Some(ldap) => ldap.certificate().as_ref().map(ServerCertificate::read).transpose(),
         None => Ok(None),
     }
-}
-
-/// The address and the other names that `/etc/hosts` has for this host. Debian's installer writes
-/// the full name there.
-fn full_host_names() -> Vec<String> {
-    let (hosts, own) = (std::fs::read_to_string("/etc/hosts").unwrap_or_default(), host_name());
-    let lines = hosts.lines().filter_map(|line| line.split('#').next());
-    let lines = lines.filter(|line| line.split_whitespace().any(|name| name == own));
-    lines.flat_map(str::split_whitespace).map(str::to_owned).collect()
 }
 
 /// Those of `names` that can be in a certificate.

@@ -16,13 +16,14 @@ use watchword_core::node::{self as replicated, FOUNDER};
 
 use super::recover::still_running;
 use super::{Naming, NodeError, key_source, open_keys, options, prepare_data_dir};
-use crate::config::{Config, host_name};
+use crate::config::Config;
 use crate::node::setup_stage::{SetupCommand, Stage, StageError};
 use watchword_admin::backup_file::Backup;
 use watchword_admin::{Admin, AdminError};
 use watchword_auth::{Backends, Logins};
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
+use watchword_base::host;
 use watchword_base::random;
 use watchword_keys::identity::Identity;
 use watchword_keys::pki::{Authority, PkiError, PrivateKey};
@@ -84,7 +85,7 @@ async fn first_entries(
     let admin = Admin::new(cluster.clone(), keys, reach, logins, CancellationToken::new());
     found(config, identity, &admin).await?;
     admin.enable_newest().await?;
-    admin.name_founder(naming.name.as_deref(), &host_name(), naming.site.as_deref()).await?;
+    admin.name_founder(naming.name.as_deref(), &host::name(), naming.site.as_deref()).await?;
     let token = admin.call(api::AddJoinToken { body: FIRST_TOKEN }).await?;
     let link = match config.https.as_ref().is_some_and(|https| https.certificate_file.is_none()) {
         true => Some(admin.call(api::AddOwnerLink {}).await?),
@@ -143,7 +144,7 @@ pub async fn restore(
     let mut state = state.restored(clock::now(), &found);
     let (name, site) = (naming.name.as_deref(), naming.site.as_deref());
     if state.rules().has_sites {
-        state.name_founder(name, &host_name(), site).map_err(AdminError::from)?;
+        state.name_founder(name, &host::name(), site).map_err(AdminError::from)?;
     } else if name.is_some() || site.is_some() {
         // That is no reason to hold up a restore.
         tracing::warn!(
