@@ -40,7 +40,7 @@ pub struct Reminder {
     pub mailed: Timestamp,
     /// How many reminders there were.
     pub count: u32,
-    /// See [`mailbox_of`]. A reminder repeats the code, so it must not go to a changed address.
+    /// See `mailbox_of`. A reminder repeats the code, so it must not go to a changed address.
     pub mailbox: Digest,
     /// The code that a source or a reminder has made. No administrator has asked for it, so it is only
     /// for somebody without a role and without a method.
