@@ -70,9 +70,9 @@ impl Source {
         matches!(self, Self::Pskc | Self::Table)
     }
 
-    /// Whether it has disabled tokens too, and shows them like the others.
+    /// Whether it may have disabled tokens too, and shows them like the others.
     pub fn hides_state(self) -> bool {
-        matches!(self, Self::PrivacyIdeaCsv | Self::PrivacyIdeaPskc)
+        matches!(self, Self::PrivacyIdeaCsv | Self::PrivacyIdeaPskc | Self::Uris)
     }
 
     /// Whether its program knows authenticator apps only, and no tokens with printed serial numbers.

@@ -74,6 +74,21 @@ fn an_export_that_hides_which_tokens_are_disabled_must_be_confirmed() {
 }
 
 #[test]
+fn a_list_of_uris_must_be_confirmed_too() {
+    flow(async |at| {
+        at.user("ann").await;
+        // multiOTP prints this for a disabled user as well.
+        let uri = "otpauth://totp/multiOTP:ann?secret=ORGLTKP3HVKYG5COUPWOTNGYDHMQXXXC\n";
+        let report = import(&at, file("tokens.txt", uri)).await;
+        assert!(report.refusal.is_some_and(|why| why.contains("a lost token")));
+        assert!(at.view("ann").await.devices.is_empty());
+
+        import(&at, TokenImport { assume_active: true, ..file("tokens.txt", uri) }).await;
+        assert_eq!(at.view("ann").await.devices.len(), 1);
+    });
+}
+
+#[test]
 fn a_pin_whose_hash_would_exhaust_a_node_is_refused() {
     flow(async |at| {
         at.user("ann").await;

@@ -61,7 +61,7 @@ fn form(cx: &ConsoleRequest, report: Option<&TokenImportReport>, is_preview: boo
         Field::switch("short", "Allow short keys", false)
             .hint("Old versions of google-authenticator made keys of only 80 bits."),
         Field::switch("active", "All tokens in the file are active", false)
-            .hint("privacyIDEA’s CSV and PSKC files do not say which tokens are disabled."),
+            .hint("Lists of URIs, and privacyIDEA’s CSV and PSKC files, do not say which are disabled."),
         Field::switch("no-pins", "Leave the PINs behind", false),
         Field::switch("stock", "Put all tokens into stock", false)
             .hint("Otherwise a token goes to the person whom the file names."),
