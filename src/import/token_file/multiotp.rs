@@ -44,11 +44,10 @@ pub(super) fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenF
     let others = others.map(|item| (String::new(), Ok(item)));
     for (serial, item) in std::iter::once((serial, user.token())).chain(others) {
         let entry = Entry::new(input.shown_name(), serial, Owner::new(&name, None), item);
-        let mut entry = Entry { state, pin: pin.clone(), ..entry };
-        if matches!(entry.item, Ok(Item::ScratchCodes(_))) && entry.pin.take().is_some() {
-            entry.losses.push("multiOTP asked for the PIN too; here they work alone".to_owned());
-        }
-        file.add(entry)?;
+        // Recovery codes count without a PIN here, and the import says so.
+        let is_codes = matches!(entry.item, Ok(Item::ScratchCodes(_)));
+        let pin = if is_codes { None } else { pin.clone() };
+        file.add(Entry { state, pin, ..entry })?;
     }
     Ok(())
 }

@@ -161,7 +161,7 @@ fn the_users_of_multiotp_are_read() {
             "cleo disabled []",
         ]
     );
-    assert!(file.entries[4].losses[0].contains("PIN"));
+    assert!(file.entries[4].losses.is_empty());
     let file = read_samples(&["multiotp/uris.txt"]);
     assert_eq!(summaries(&file)[1], "ben active #ben Sha1 6 next 7");
     assert_eq!(file.entries[0].owner, Owner::new("Ann Example", None));
