@@ -174,3 +174,19 @@ fn the_preview_of_an_export_says_what_stays_behind_and_offers_what_it_needs() {
         assert_eq!(serials(&tab), ["jo"]);
     });
 }
+
+#[test]
+fn an_import_of_authenticator_apps_leads_to_their_owners() {
+    flow(async |at| {
+        let mut tab = owner(&at).await;
+        at.user("jo").await;
+        let file = "issuer,username,algorithm,digits,period,secret\n\
+                    example.org,jo,SHA1,6,30,ORGLTKP3HVKYG5COUPWOTNGYDHMQXXXC\n";
+        tab.open("/tokens/import").await;
+        upload(&mut tab, file, &[]).await;
+        upload(&mut tab, file, &[]).await;
+        assert_says(&tab, "1 method added");
+        follow(&mut tab, "See the people").await;
+        assert_says(&tab, "jo");
+    });
+}

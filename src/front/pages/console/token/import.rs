@@ -130,9 +130,14 @@ fn report_view(cx: &ConsoleRequest, report: &TokenImportReport, is_preview: bool
     ];
     let cards = cards.into_iter().filter_map(|(title, outcome)| card(title, report, outcome));
     let view = View::new(title).lead(lead).with_all(refusal.chain(warnings)).with_all(cards);
+    // The list of tokens has only those with a serial number.
+    let (label, page) = match report.entries.iter().any(|entry| entry.serial.is_some()) {
+        true => ("See the tokens", "tokens"),
+        false => ("See the people", "people"),
+    };
     match is_made {
         true => view.with(Actions::new([
-            Action::link("See the tokens", "tokens").first(),
+            Action::link(label, page).first(),
             Action::link("Import another file", "tokens/import"),
         ])),
         false => {
