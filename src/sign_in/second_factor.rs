@@ -393,8 +393,12 @@ impl SecondFactorPrompt<'_> {
                 page.say("Your security key did not ask for a PIN. Enter the PIN of your account."),
                 true,
             ),
-            PromptType::Step(LoginStep::Question) => {
+            PromptType::Step(LoginStep::Question) if self.way() == "questions" => {
                 (page.say("Answer your security question"), asked(), false)
+            }
+            // Another RADIUS server asks, most often for its passcode.
+            PromptType::Step(LoginStep::Question) => {
+                (page.say("Verify your identity"), asked(), false)
             }
             PromptType::Passkey => (page.say("Use your passkey"), String::new(), false),
             _ => (page.say("Enter your code"), asked(), true),

@@ -182,6 +182,7 @@ fn the_portal_demands_the_old_second_factor_for_the_first_method() {
         let mut tab = at.tab(Pages::Portal);
         send(&mut tab, "/sign-in", "username=bob&password=horse").await;
         assert_says(&tab, "Your old passcode?");
+        assert_says(&tab, "Verify your identity");
         send(&mut tab, "/sign-in/next", "answer=999999").await;
         assert_says(&tab, "Choose a method");
 

@@ -20,6 +20,7 @@ module.exports = {
     const answers = new Map([['What was your first concert?', 'the lake'], ['Where is the boat?', 'the harbour']]);
     while (answers.size) {
       const question = await me.see(...answers.keys());
+      await me.see('Answer your security question');
       await me.look('security-question');
       await me.type(question, answers.get(question));
       await me.press('Continue');
