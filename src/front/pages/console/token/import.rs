@@ -60,8 +60,9 @@ fn form(cx: &ConsoleRequest, report: Option<&TokenImportReport>, is_preview: boo
             .hint("Otherwise one bad entry stops the import of another server’s export."),
         Field::switch("short", "Allow short keys", false)
             .hint("Old versions of google-authenticator made keys of only 80 bits."),
-        Field::switch("active", "All tokens in the file are active", false)
-            .hint("Lists of URIs, and privacyIDEA’s CSV and PSKC files, do not say which are disabled."),
+        Field::switch("active", "All tokens in the file are active", false).hint(
+            "Lists of URIs, and privacyIDEA’s CSV and PSKC files, do not say which are disabled.",
+        ),
         Field::switch("no-pins", "Leave the PINs behind", false),
         Field::switch("stock", "Put all tokens into stock", false)
             .hint("Otherwise a token goes to the person whom the file names."),

@@ -68,7 +68,9 @@ async fn list(cx: ConsoleRequest) -> PageResult {
     ];
     let pages: Vec<_> = pages.into_iter().flatten().collect();
     let card = Card::of(table).with_all((!pages.is_empty()).then(|| Actions::new(pages)));
-    let view = View::new("Tokens").lead("Hardware tokens, by their serial numbers. Authenticator apps are on their owners’ pages.");
+    let view = View::new("Tokens").lead(
+        "Hardware tokens, by their serial numbers. Authenticator apps are on their owners’ pages.",
+    );
     cx.show(
         view.offering(offers.into_iter().flatten()).with_all(short_keys).with(filter).with(card),
     )
