@@ -11,7 +11,9 @@ use metrics::{Counter, counter};
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 use watchword_auth::Logins;
-use watchword_core::format::codec;
+use watchword_base::error_chain::chain;
+use watchword_base::log_throttle;
+use watchword_core::format::codec::{self, DecodeError, EncodeError};
 use watchword_core::id::ClientId;
 use watchword_core::node::NodeId;
 use watchword_radius::packet::Packet;
@@ -49,6 +51,8 @@ enum Answer {
     Late,
     /// The login could not be decided.
     Undecided,
+    /// The holder cannot read the question, for this reason.
+    Unreadable(String),
 }
 
 /// The side that forwards.
@@ -78,20 +82,23 @@ impl Forwarder {
         let (until, mut waiting) = (tokio::time::Instant::now() + round.client.timeout, None);
         let packet = round.packet.bytes().to_vec();
         let question = Question { client: round.client.id, source: round.source, packet };
-        let question = codec::encode(&question).map_err(|_| DropCause::Undecided)?;
+        let question = codec::encode(&question).map_err(|error| {
+            log_unencodable(&error);
+            DropCause::Undecided
+        })?;
         loop {
             let asked = self.logins.ask_holder(holder, [TAG, &question].concat(), TIMEOUT).await;
-            let answer = asked.and_then(|bytes| {
-                codec::decode::<Answer, MESSAGE_BYTES_MAX>(&Zeroizing::new(bytes))
-                    .map_err(|_| format!("the answer of node {holder} cannot be read"))
-            });
-            match answer {
+            match asked.and_then(|bytes| read_answer(holder, &Zeroizing::new(bytes))) {
                 Ok(Answer::Reply(reply)) => return Ok(reply),
                 Ok(Answer::Pending) if tokio::time::Instant::now() < until => {
                     waiting.get_or_insert_with(|| self.waiting.clone());
                 }
                 Ok(Answer::Pending | Answer::Undecided) => return Err(DropCause::Undecided),
                 Ok(Answer::Late) => return Err(DropCause::LateRound),
+                Ok(Answer::Unreadable(why)) => {
+                    let why = format!("node {holder} cannot read the round: {why}");
+                    return Ok(Failure::HolderSilent(why).reject(&self.logins, round));
+                }
                 // This node may be the one that is cut off. Then another still reaches the holder.
                 Err(_) if !self.logins.can_decide() => return Err(DropCause::NotReady),
                 Err(why) => return Ok(Failure::HolderSilent(why).reject(&self.logins, round)),
@@ -110,19 +117,66 @@ impl Question {
 }
 
 /// `None` if `bytes` are no forwarded round.
-pub(super) fn read_question(bytes: &[u8]) -> Option<Question> {
-    codec::decode::<Question, MESSAGE_BYTES_MAX>(bytes.strip_prefix(TAG)?).ok()
+pub(super) fn read_question(bytes: &[u8]) -> Option<Result<Question, DecodeError>> {
+    bytes.strip_prefix(TAG).map(codec::decode::<Question, MESSAGE_BYTES_MAX>)
+}
+
+/// The holder's answer to a question that it cannot read. The forwarding node reports the reason.
+pub(super) fn write_refusal(error: &DecodeError) -> Vec<u8> {
+    encode_answer(&Answer::Unreadable(chain(error)))
 }
 
 /// The holder's answer: the result of `answering`, if that comes in time.
 pub(super) async fn write_answer(
     answering: impl Future<Output = Result<Arc<EapReply>, DropCause>>,
-) -> Option<Vec<u8>> {
+) -> Vec<u8> {
     let answer = match timeout(HOLD, answering).await {
         Ok(Ok(reply)) => Answer::Reply(reply),
         Ok(Err(DropCause::LateRound)) => Answer::Late,
         Ok(Err(_)) => Answer::Undecided,
         Err(_) => Answer::Pending,
     };
-    codec::encode(&answer).ok()
+    encode_answer(&answer)
+}
+
+/// Empty if the answer cannot be encoded. The forwarding node then rejects the round.
+fn encode_answer(answer: &Answer) -> Vec<u8> {
+    codec::encode(answer).inspect_err(log_unencodable).unwrap_or_default()
+}
+
+fn read_answer(holder: NodeId, bytes: &[u8]) -> Result<Answer, String> {
+    codec::decode::<Answer, MESSAGE_BYTES_MAX>(bytes)
+        .map_err(|error| format!("the answer of node {holder} cannot be read: {}", chain(&error)))
+}
+
+fn log_unencodable(error: &EncodeError) {
+    log_throttle::once_a_second("eap_forward", |suppressed| {
+        let error = chain(error);
+        tracing::error!(error, suppressed, "EAP message for another node cannot be encoded");
+    });
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn other_requests_between_nodes_are_no_rounds() {
+        assert!(read_question(b"{}").is_none());
+    }
+
+    #[test]
+    fn the_forwarding_node_learns_why_its_question_cannot_be_read() {
+        let Some(Err(error)) = read_question(b"EAP\x09") else { panic!("no error") };
+        let Ok(Answer::Unreadable(why)) = read_answer(2, &write_refusal(&error)) else {
+            panic!("no refusal")
+        };
+        assert!(why.contains("format 9"), "{why}");
+    }
+
+    #[test]
+    fn an_answer_that_cannot_be_read_has_its_reason() {
+        let Err(why) = read_answer(2, &[]) else { panic!("no error") };
+        assert_eq!(why, "the answer of node 2 cannot be read: the record is empty");
+    }
 }

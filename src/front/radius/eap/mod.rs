@@ -132,12 +132,15 @@ impl EapFront {
         question: &[u8],
         clients: &ClientTable,
     ) -> Option<Vec<u8>> {
-        let forwarded = forward::read_question(question)?;
-        forward::write_answer(async {
+        let forwarded = match forward::read_question(question)? {
+            Ok(forwarded) => forwarded,
+            Err(error) => return Some(forward::write_refusal(&error)),
+        };
+        let answer = forward::write_answer(async {
             let client = clients.get(forwarded.client).ok_or(DropCause::Undecided)?;
             self.resume(forwarded.round(&client)?).await
-        })
-        .await
+        });
+        Some(answer.await)
     }
 
     async fn begin(self: &Arc<Self>, round: Round<'_>) -> Result<Arc<EapReply>, DropCause> {
