@@ -95,12 +95,14 @@ impl From<rustls::Error> for Cause {
         use AlertDescription as Alert;
         match error {
             // Windows says "access denied" if its profile names another server or authority.
+            // wpa_supplicant says "internal error" if it names another server.
             rustls::Error::AlertReceived(
                 alert @ (Alert::AccessDenied
                 | Alert::BadCertificate
                 | Alert::CertificateExpired
                 | Alert::CertificateRevoked
                 | Alert::CertificateUnknown
+                | Alert::InternalError
                 | Alert::UnknownCA
                 | Alert::UnsupportedCertificate),
             ) => Self::CertificateRefused(format!("{alert:?}")),

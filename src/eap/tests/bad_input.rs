@@ -232,6 +232,11 @@ fn a_device_that_does_not_trust_the_certificate_is_recognised() {
         peap().rounds(1).say(&unknown_ca).cause(),
         "the device does not trust the server's certificate (TLS alert UnknownCA)"
     );
+    let other_name = [&[PEAP, 0][..], &hex("15030300020250")].concat();
+    assert_eq!(
+        peap().rounds(1).say(&other_name).cause(),
+        "the device does not trust the server's certificate (TLS alert InternalError)"
+    );
     let mut talk = peap();
     talk.rounds(1);
     while matches!(talk.step, Step::Request(_)) {

@@ -10,7 +10,7 @@ use watchword_core::client::EapMethod::{Mschapv2, PeapGtc, PeapMschapv2, TtlsPap
 use watchword_radius::attribute::AttributeType;
 
 use super::device::Device;
-use super::{PASSWORD, Wifi, failures};
+use super::{PASSWORD, Wifi, failures, told};
 use crate::harness::{Accepted, Asked, Outcome as _, Rejected, flow, flow_of_three, text, texts};
 
 /// strongSwan takes the identity for the user, whatever name the accept has.
@@ -79,6 +79,23 @@ fn an_accept_cannot_be_collected_long_after_its_decision() {
         }
         at.pass(Duration::from_secs(90)).await;
         assert_eq!(device.finish(&wifi.nas).await, Rejected);
+    });
+}
+
+#[test]
+fn a_gateway_that_gives_up_during_the_login_is_not_blamed_on_the_certificate() {
+    flow(async |at| {
+        let wifi = Wifi::add(&at, |it| it.second_factor = text("none")).await;
+        at.user("alice").with_password(PASSWORD).await;
+        let mut device = wifi.device(PeapGtc, "alice", PASSWORD);
+        while at.attempts().await.is_empty() {
+            assert_eq!(device.round(&wifi.nas).await.code, Asked);
+        }
+        at.pass(Duration::from_secs(120)).await;
+        at.wait(Duration::from_secs(6)).await;
+        assert_eq!((failures(&at, "timed_out"), failures(&at, "abandoned")), (1, 0));
+        let told = told(&at).await;
+        assert!(told.contains("gave up") && told.contains(device.address), "{told}");
     });
 }
 

@@ -34,6 +34,8 @@ pub(super) enum Failure {
     Overdue,
     #[error("the device stopped answering in the middle of the handshake")]
     Abandoned,
+    #[error("the gateway or the device gave up before the login was finished")]
+    TimedOut,
     #[error("its handshake had to make room for newer ones")]
     Displaced,
 }
@@ -41,18 +43,23 @@ pub(super) enum Failure {
 impl Failure {
     /// Reports the failure, and returns the reply to the round that has met it.
     pub(super) fn reject(&self, logins: &Logins, round: Round<'_>) -> Arc<EapReply> {
-        self.report(logins, round.client.id, round.source);
+        self.report(logins, round.client.id, round.source, round.device().as_deref());
         let first = round.packet.first(AttributeType::EAP_MESSAGE).unwrap_or_default();
         Arc::new(EapReply::Reject { message: watchword_eap::failure(first) })
     }
 
     /// Counts it, keeps it for `client requests`, and logs at most one a second for each cause.
-    pub(super) fn report(&self, logins: &Logins, client: ClientId, source: SocketAddr) {
+    pub(super) fn report(&self, logins: &Logins, client: ClientId, source: SocketAddr, device: Option<&str>) {
         let ((cause, advice), why) = (self.name_and_advice(), self.to_string());
         counter!(EAP_FAILURES, "cause" => cause).increment(1);
         log_throttle::once_a_second(cause, |suppressed| {
-            tracing::warn!(%source, cause, ?why, suppressed, "EAP handshake failed");
+            tracing::warn!(%source, device, cause, ?why, suppressed, "EAP handshake failed");
         });
+        // Many devices share a gateway, and no user is known yet.
+        let why = match device {
+            Some(device) => format!("{why}; the device's address is {device}"),
+            None => why,
+        };
         let from = source.ip().to_canonical();
         logins.failed_handshakes.note(client, cause, FailedHandshake { from, why, advice });
     }
@@ -72,13 +79,18 @@ impl Failure {
                 "It may not trust the certificate, or may be out of range. If all devices stop, long \
                  packets may be lost on the way: lower the gateway's Framed-MTU.",
             ),
+            Self::TimedOut => (
+                "timed_out",
+                "Let the gateway wait as long as this application does, for RADIUS and for EAP. If it \
+                 does, the user or a directory has not answered in time.",
+            ),
             Self::Displaced => (
                 "displaced",
                 "Thousands of handshakes are unfinished. Look for a device that floods this gateway.",
             ),
             Self::Protocol(Cause::NotOffered(_)) => (
                 "method_not_offered",
-                "Choose another method on the device, or add this one to the application's EAP methods.",
+                "Set the device to one of the application's EAP methods, or add this one if Watchword has it.",
             ),
             Self::Protocol(Cause::CertificateRefused(_) | Cause::HandshakeBrokenOff) => (
                 "certificate_refused",

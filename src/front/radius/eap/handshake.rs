@@ -34,6 +34,8 @@ pub(super) struct Handshake {
     /// The client as it was at the latest round.
     client: Arc<KnownClient>,
     source: SocketAddr,
+    /// The device's address, for reports.
+    device: Option<String>,
     /// A hash of the EAP packet of each round. A gateway that turns to another node sends the same
     /// packet in a new request, so the request itself does not identify a round.
     rounds: Vec<u64>,
@@ -79,6 +81,7 @@ impl Handshake {
             state,
             client,
             source,
+            device: None,
             rounds: Vec::new(),
             phase: Phase::Running(conversation.into()),
         }
@@ -98,6 +101,7 @@ impl Handshake {
     /// Takes a round, or a copy of one.
     pub(super) fn receive(&mut self, logins: &Logins, round: Round<'_>) -> Result<Next, DropCause> {
         self.client = round.client.clone();
+        self.device = self.device.take().or_else(|| round.device());
         let message = round.packet.concatenated(AttributeType::EAP_MESSAGE);
         let hash = BuildHasherDefault::<DefaultHasher>::default().hash_one(&message);
         let is_copy = self.rounds.last() == Some(&hash);
@@ -159,8 +163,13 @@ impl Handshake {
         // The identity that follows an EAP-Start begins a handshake of its own.
         let is_left =
             conversation.server.outer_name().is_none() && matches!(failure, Failure::Abandoned);
+        // A device that has shown its password trusts the certificate, and gets long packets.
+        let has_login = conversation.undecided.is_some() || !conversation.granted.is_empty();
+        let timed_out = Failure::TimedOut;
+        let failure =
+            if has_login && matches!(failure, Failure::Abandoned) { &timed_out } else { failure };
         if !conversation.is_refused && !is_left {
-            failure.report(logins, self.client.id, self.source);
+            failure.report(logins, self.client.id, self.source, self.device.as_deref());
         }
     }
 

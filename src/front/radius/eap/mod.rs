@@ -39,6 +39,7 @@ use self::table::{Key, Stage, Table, Token};
 use crate::client::{ClientTable, KnownClient};
 use crate::drop_cause::DropCause;
 use crate::metrics::EAP_HANDSHAKES;
+use crate::user_address::reported;
 
 /// Pause between two looks for handshakes whose time is over.
 const SWEEP: Duration = Duration::from_secs(5);
@@ -64,6 +65,13 @@ pub(crate) struct Round<'a> {
     pub(crate) client: &'a Arc<KnownClient>,
     pub(crate) packet: Packet<'a>,
     pub(crate) source: SocketAddr,
+}
+
+impl Round<'_> {
+    /// The device's address, if the gateway names it.
+    fn device(&self) -> Option<String> {
+        self.packet.first(AttributeType::CALLING_STATION_ID).and_then(reported)
+    }
 }
 
 /// The value of State. The token is random, and counts only for the client that got it. So nobody can
