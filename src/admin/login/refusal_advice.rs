@@ -1,6 +1,7 @@
 //! What a help desk or a user does next when a login was refused.
 
 use watchword_api::{ClientType, LoginAdvice};
+use watchword_core::client::{Client, ClientKind};
 use watchword_core::login::attempt::Reason;
 
 /// The advice for a refusal at this kind of client.
@@ -22,6 +23,31 @@ pub(crate) fn advice_at(kind: Option<ClientType>, reason: Reason) -> &'static st
         }
         _ => advice(reason),
     }
+}
+
+/// The advice for a refusal of `name`, where EAP makes the usual one wrong.
+pub(crate) fn eap_advice(client: &Client, name: &str, reason: Reason) -> Option<&'static str> {
+    use Reason::*;
+    let is_radius = matches!(client.kind, ClientKind::Radius(_) | ClientKind::Radsec(_));
+    let ends_eap = !client.policy.eap.is_empty();
+    match reason {
+        PasswordUncheckable if ends_eap => Some(
+            "MSCHAPv2 needs a Windows domain, a RADIUS directory, or a password here that was set with --mschap. Otherwise set the device to EAP-TTLS with PAP, or to PEAP with GTC.",
+        ),
+        PasscodeMissing if ends_eap => Some(
+            "The device cannot ask for a code. Invite the person to add the app, or have the phone called. Only with PAP or GTC can a token's code follow the password and a comma.",
+        ),
+        UserUnknown | UserNameMalformed if is_radius && !ends_eap && is_outer_name(name) => Some(
+            "PEAP and EAP-TTLS send this name in place of the person's. Choose the application's EAP methods, so that Watchword sees the real one.",
+        ),
+        _ => None,
+    }
+}
+
+/// Whether `name` is what devices usually send outside a tunnel (RFC 7542 section 2.4).
+pub(crate) fn is_outer_name(name: &str) -> bool {
+    let user = name.split_once('@').map_or(name, |(user, _)| user);
+    user.eq_ignore_ascii_case("anonymous") || name.starts_with('@')
 }
 
 /// What a sign-in page may tell the refused user. It does not say which part of a guess was right.
@@ -76,7 +102,7 @@ fn advice(reason: Reason) -> &'static str {
             "The directory refuses the account. Its administrator can change that; nothing here helps."
         }
         PasswordUncheckable => {
-            "The gateway sends the password in a form that no directory can check. Set it to PAP."
+            "The gateway sends the password in a form that no directory can check. Set it to PAP. If it sends EAP, choose the application's EAP methods."
         }
         IdentityDiffers => "The directory knows somebody else by this name. Check its filter.",
         EntryUnknown => {

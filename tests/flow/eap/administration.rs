@@ -2,11 +2,13 @@
 
 use rustls::RootCertStore;
 use watchword_api as api;
-use watchword_core::client::EapMethod::{Mschapv2, TtlsPap};
+use watchword_core::client::EapMethod::{Mschapv2, PeapMschapv2, TtlsPap};
+use watchword_radius::attribute::AttributeType;
 
 use super::{PASSWORD, Wifi, told, trusting, upload_certificate};
 use crate::harness::{
-    Accepted, Outcome as _, Rejected, assert_says, flow, flow_at_both_levels, press, text, texts,
+    Accepted, Outcome as _, Question, Rejected, assert_says, flow, flow_at_both_levels, press,
+    text, texts,
 };
 
 #[test]
@@ -47,6 +49,28 @@ fn tunnels_need_the_certificate_of_the_cluster_and_follow_it() {
         }
         at.rekey().await;
         assert_eq!(wifi.device(TtlsPap, "alice", PASSWORD).finish(&wifi.nas).await, Accepted);
+    });
+}
+
+#[test]
+fn the_advice_for_a_refusal_fits_eap() {
+    flow(async |at| {
+        let wifi = Wifi::add(&at, |_| {}).await;
+        at.user("alice").with_password(PASSWORD).with_hotp().await;
+        at.user("bob").with_mschap(PASSWORD).with_hotp().await;
+        for (user, advice) in [("alice", "set with --mschap"), ("bob", "Only with PAP or GTC")] {
+            assert_eq!(wifi.device(PeapMschapv2, user, PASSWORD).finish(&wifi.nas).await, Rejected);
+            let attempt = at.attempts().await.pop().expect("an attempt");
+            assert!(attempt.advice.contains(advice), "{}: {}", attempt.reason, attempt.advice);
+        }
+        let without_methods = at.client("vpn").await;
+        for name in ["anonymous@example.org", "alice"] {
+            let identity = [&[2, 1, 0, 5 + name.len() as u8, 1][..], name.as_bytes()].concat();
+            let question = Question::named(name).with(AttributeType::EAP_MESSAGE, &identity);
+            assert_eq!(without_methods.ask(&question).await.code, Rejected);
+            let attempt = at.attempts().await.pop().expect("an attempt");
+            assert!(attempt.advice.contains("EAP methods"), "{name}: {}", attempt.advice);
+        }
     });
 }
 

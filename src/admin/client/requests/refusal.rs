@@ -5,6 +5,8 @@ use watchword_core::client::{Client, Source};
 use watchword_core::login::attempt::Reason;
 use watchword_core::state::State;
 
+use crate::login::refusal_advice::is_outer_name;
+
 /// Better advice than `login` has, if there is any.
 pub(super) fn advice(state: &State, client: &Client, login: &AttemptView) -> Option<String> {
     let is_for = |reasons: &[Reason]| {
@@ -24,8 +26,10 @@ pub(super) fn advice(state: &State, client: &Client, login: &AttemptView) -> Opt
             "Watchword has only the people whom the rules of {synchronised} bring in, and those who were added by hand. \
              If the name is right, check that a rule covers a group of {name}. {more}"
         );
-        return (is_for(&[Reason::UserUnknown]) && !synchronised.is_empty())
-            .then(|| advice.trim_end().to_owned());
+        return (is_for(&[Reason::UserUnknown])
+            && !synchronised.is_empty()
+            && !is_outer_name(name))
+        .then(|| advice.trim_end().to_owned());
     };
     if is_for(&[Reason::UserDisabled]) && user.is_leaver() {
         return Some(format!(

@@ -20,7 +20,7 @@ use watchword_core::time::Timestamp;
 
 use crate::client::{find_client, kind_of};
 use crate::history::user_records::RecordOwner;
-use crate::login::refusal_advice::advice_at;
+use crate::login::refusal_advice::{advice_at, eap_advice};
 use crate::login::timeout;
 use crate::{Admin, AdminError, Handler};
 
@@ -347,7 +347,10 @@ pub(crate) fn view(
     let (basis, advice) = match attempt.verdict {
         Verdict::Accepted(by) => (by.name().to_owned(), ""),
         Verdict::Refused(_) if continued || !attempt.asker.is_login() => (reason_of(attempt), ""),
-        Verdict::Refused(reason) => (reason.to_string(), advice_at(client_kind, reason)),
+        Verdict::Refused(reason) => {
+            let of_eap = asking.and_then(|client| eap_advice(client, &attempt.username, reason));
+            (reason.to_string(), of_eap.unwrap_or_else(|| advice_at(client_kind, reason)))
+        }
     };
     AttemptView {
         number,

@@ -49,7 +49,13 @@ impl Failure {
     }
 
     /// Counts it, keeps it for `client requests`, and logs at most one a second for each cause.
-    pub(super) fn report(&self, logins: &Logins, client: ClientId, source: SocketAddr, device: Option<&str>) {
+    pub(super) fn report(
+        &self,
+        logins: &Logins,
+        client: ClientId,
+        source: SocketAddr,
+        device: Option<&str>,
+    ) {
         let ((cause, advice), why) = (self.name_and_advice(), self.to_string());
         counter!(EAP_FAILURES, "cause" => cause).increment(1);
         log_throttle::once_a_second(cause, |suppressed| {
