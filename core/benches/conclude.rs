@@ -88,6 +88,7 @@ fn login(n: u64) -> (UserName, Entry) {
         remote: "192.0.2.1".into(),
         is_remote_signed: true,
         follow_up: Default::default(),
+        note: None,
         browser: Default::default(),
         challenge: None,
         finding: Finding::proven(FirstProof::Client, passcode),

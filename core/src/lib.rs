@@ -8,6 +8,7 @@
 
 /// Keys of programs, and sessions of people.
 pub mod access;
+pub mod alone;
 pub mod backup;
 /// The clients that ask on a user's behalf: VPN gateways and other RADIUS clients.
 pub mod client;

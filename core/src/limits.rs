@@ -269,6 +269,10 @@ pub const VOTERS_MAX: usize = 7;
 pub const NODE_NAME_BYTES_MAX: usize = 63;
 /// Longest name of a site, in characters.
 pub const SITE_LETTERS_MAX: usize = 63;
+/// Hours for which a site may go on alone: up to a week.
+pub const ALONE_HOURS: RangeInclusive<u32> = 1..=168;
+/// Wrong passwords, and wrong passcodes, after which a deputy locks a user at the latest.
+pub const ALONE_FAILURES_MAX: u64 = 5;
 /// Tokens that are remembered, open or not.
 pub const TOKENS_MAX: usize = 256;
 /// Hours between two scheduled backups: up to a week.

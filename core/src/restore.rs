@@ -56,6 +56,7 @@ impl State {
             }
         }
         self.revoke_all();
+        self.leases.lose_all_but(None);
         // Challenges name their cluster. No challenge of the earlier cluster is open in this one.
         self.answered_challenges = AnsweredChallenges::default();
         self.open_challenges = OpenChallenges::default();

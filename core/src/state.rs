@@ -10,6 +10,7 @@ use crate::access::Accesses;
 use crate::access::idempotency::Requests;
 use crate::access::receipt::Receipts;
 use crate::access::role::{Grant, Role};
+use crate::alone::{Fork, Leases};
 use crate::backup::Backups;
 use crate::client::capabilities::CapabilityTable;
 use crate::client::dictionary::Dictionary;
@@ -120,6 +121,9 @@ pub struct State {
     pub(crate) signing_keys: OrdMap<SigningKeyId, Arc<SigningKey>>,
     pub(crate) entra_links: EntraLinks,
     pub(crate) former_names: FormerNames,
+    pub(crate) leases: Leases,
+    /// There if this is the fork on which a deputy decides alone.
+    pub(crate) fork: Option<Box<Fork>>,
     /// The first record of the history that the syslog server lacks.
     pub(crate) forwarded: Option<u64>,
 }
@@ -180,6 +184,8 @@ impl Default for State {
             signing_keys: OrdMap::default(),
             entra_links: EntraLinks::default(),
             former_names: FormerNames::default(),
+            leases: Leases::default(),
+            fork: None,
             forwarded: None,
         }
     }
@@ -192,6 +198,7 @@ impl State {
     /// nothing but the state's time. The caller feeds every index once, in order.
     pub fn apply(&mut self, index: u64, entry: &Entry) -> Applied {
         self.time = self.time.max(entry.time);
+        self.leases.note_time(self.time);
         entry
             .command
             .apply(self, Moment { index, now: self.time, stamped: entry.time, issuer: None })
@@ -324,6 +331,7 @@ impl State {
         let device = self.devices.remove(&id)?;
         self.serials.remove(&device.serial);
         self.spent_steps.remove(&id);
+        self.leases.tokens.remove(&id);
         self.bar_removed(&device);
         Some(device)
     }

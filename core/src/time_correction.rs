@@ -12,7 +12,7 @@ use crate::client::{Client, ClientKind, PreviousSecret, RadiusClient, WebProtoco
 use crate::factor::totp;
 use crate::id::DeviceId;
 use crate::limits::{CHALLENGE_MS_MAX, TIME_AHEAD_MS};
-use crate::login::attempt::{Acceptance, Attempts, Verdict};
+use crate::login::attempt::{Acceptance, Attempt, Attempts, Verdict};
 use crate::login::burst::BurstAnswers;
 use crate::login::challenge::AnsweredChallenges;
 use crate::login::held_reply::HeldReplies;
@@ -137,6 +137,9 @@ impl State {
             redemptions: _,
             entra_links: _,
             former_names: _,
+            // These times stand for steps that a deputy may accept, and it may not hear of this.
+            leases: _,
+            fork: _,
         } = self;
         let ahead = *time;
         *time = now;
@@ -356,9 +359,12 @@ impl Record {
         let mut all = attempts.iter_from(0).map(|(_, attempt)| attempt).peekable();
         let oldest = all.peek().map_or(shift.now, |attempt| attempt.time.min(shift.now));
         let reaches = (attempts.first() > 0).then_some(oldest);
-        for attempt in all {
+        while let Some(attempt) = all.next() {
             if shift.is_ahead(attempt.time) {
-                return Self { ahead_since: attempt.time, reaches, used };
+                // A deputy may have decided logins before this one, and handed them in later.
+                let times = [attempt].into_iter().chain(all).map(Attempt::decided);
+                let first = times.filter(|time| shift.is_ahead(*time)).min();
+                return Self { ahead_since: first.unwrap_or(attempt.time), reaches, used };
             }
             if let Verdict::Accepted(Acceptance::Passcode(device)) = attempt.verdict {
                 used.insert(device, attempt.time);

@@ -233,11 +233,11 @@ impl State {
         self.administrators().filter(|(id, _)| self.is_admitted(*id))
     }
 
-    fn users_with_bypass(&self) -> Vec<UserId> {
+    pub(crate) fn users_with_bypass(&self) -> Vec<UserId> {
         self.users.iter().filter(|(_, user)| user.bypass.is_some()).map(|(id, _)| *id).collect()
     }
 
-    fn remove_bypass(&mut self, id: UserId) {
+    pub(crate) fn remove_bypass(&mut self, id: UserId) {
         if let Some(user) = self.user_mut(id) {
             user.bypass = None;
         }

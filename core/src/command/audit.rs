@@ -78,6 +78,8 @@ pub(super) enum Target {
     SigningKey(SigningKeyId),
     Settings(Vec<Arc<str>>),
     Node(NodeId),
+    /// The terms of a deputy.
+    Lease(NodeId),
     Token(TokenId),
     Role(Arc<str>),
     BackupSchedule,
@@ -206,6 +208,14 @@ impl Subject {
             }
             Target::Node(id) => {
                 state.nodes().get(*id).into_iter().for_each(|it| fields.add("", it))
+            }
+            Target::Lease(id) => {
+                if let Some(terms) = state.leases.of(*id).and_then(|lease| lease.terms.as_ref()) {
+                    fields.add("deputy", id);
+                    fields.add("hours", &terms.hours);
+                    fields.add_texts("clients", terms.clients.iter().map(|it| client_name(state, *it)));
+                    fields.add("groups", &terms.groups);
+                }
             }
             Target::Token(id) => {
                 state.nodes().token(*id).into_iter().for_each(|it| fields.add("", it));

@@ -25,6 +25,14 @@ mod access {
     pub(super) mod step_up;
 }
 
+mod alone {
+    pub(super) mod hand_in;
+    pub(super) mod reclaim_leases;
+    pub(super) mod renew_lease;
+    pub(super) mod return_lease;
+    pub(super) mod set_deputy;
+}
+
 mod client {
     pub(super) mod add_client;
     pub(super) mod edit_client;
@@ -101,6 +109,7 @@ mod https {
 }
 
 mod login {
+    pub(super) mod alone;
     pub(super) mod answer_challenge;
     pub(super) mod burst;
     pub(super) mod challenge;
@@ -187,6 +196,7 @@ mod web {
     pub(super) mod set_entra_link;
 }
 
+pub(crate) use alone::hand_in::apply_effect;
 pub use applied::{Applied, Decision, OpenedChallenge};
 pub use client::put_client::{ClientFields, PutClient, RadiusFields};
 pub use device::new_device::NewDevice;
@@ -272,6 +282,8 @@ commands! {
         access::put_role::PutRole,
         access::remember_browser::RememberBrowser,
         access::remove_role::RemoveRole,
+        alone::reclaim_leases::ReclaimLeases,
+        alone::set_deputy::SetDeputy,
         client::add_client::AddClient,
         client::edit_client::EditClient,
         client::put_dictionary::PutDictionary,
@@ -348,6 +360,9 @@ commands! {
         access::open_request::OpenRequest,
         access::open_session::OpenSession,
         access::step_up::StepUp,
+        alone::hand_in::HandIn,
+        alone::renew_lease::RenewLease,
+        alone::return_lease::ReturnLease,
         client::learn_client::LearnClient,
         cluster::admit_node::AdmitNode,
         cluster::checkpoint::Checkpoint,
@@ -450,6 +465,9 @@ impl Command {
 
     fn check(&self, state: &State) -> Result<(), Refusal> {
         state.check_level(self)?;
+        if state.is_fork() && !self.works_alone() {
+            return Err(Refusal::LeaseInvalid("a site that is alone can change nothing".into()));
+        }
         let is_current =
             self.secrets(state).iter().all(|secret| state.data_keys.is_current(secret));
         match is_current || Mutant::AdmitOtherKeys.is_active() {

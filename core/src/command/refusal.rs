@@ -453,6 +453,12 @@ pub enum Refusal {
     /// A node cannot have this name, site, role, vote or priority, as the sentence says.
     #[error("{0}")]
     NodeInvalid(Arc<str>),
+    /// A site cannot go on alone like this, as the sentence says.
+    #[error("{0}")]
+    LeaseInvalid(Arc<str>),
+    /// Another command has overtaken that of a deputy.
+    #[error("the lease has changed meanwhile")]
+    LeaseChanged,
 }
 
 /// A text that was refused.

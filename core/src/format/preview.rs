@@ -84,6 +84,7 @@ mod tests {
                     },
                     has_reply: false,
                     is_of_session: false,
+                    alone: None,
                 };
                 let record = Record::Attempt { number: time, attempt };
                 let (client, username) = (asker.client(), username.as_bytes().into());

@@ -97,6 +97,8 @@ parts! { |state, side|
     3.. => state.former_names;
     3.. => state.barred_imports;
     3.. => state.accesses.at_clients, state.signing_keys, state.entra_links;
+    3.. => state.leases.by_deputy, state.leases.tokens;
+    3.. => state.leases.lapsed_until, state.leases.lost_until, state.leases.lost_ms;
 }
 
 /// Makes the compiler ask about each new part of the state: list it above, unless it is derived.
@@ -133,6 +135,7 @@ const _: fn(State) = |state| {
         signing_keys: _,
         entra_links: _,
         former_names: _,
+        leases: _,
         unfinished: _,
         sms_dedup: _,
         spent_steps: _,
@@ -155,6 +158,8 @@ const _: fn(State) = |state| {
         names: _,
         respelled: _,
         serials: _,
+        // Never stored.
+        fork: _,
     } = state;
 };
 

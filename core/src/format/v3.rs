@@ -4,6 +4,7 @@
 //! variant takes the next free tag. [`super::layout`] explains both macros. A new field is never
 //! `#[moved]`: that marks the fields that format 2 keeps in twins and side tables.
 
+mod alone;
 mod backup;
 mod eap;
 mod https;
@@ -26,6 +27,7 @@ use crate::access::Access;
 use crate::access::permission::Permission;
 use crate::access::receipt::{EarlierKeys, KeptAnswer, Nonce, Receipt};
 use crate::access::revocation::Issuer;
+use crate::alone::DecidedAlone;
 use crate::client::AddressAttribute;
 use crate::client::EapMethod;
 use crate::client::capabilities::AddressCapabilities;
@@ -50,6 +52,7 @@ use crate::command::{ChangePassword, NewPassword, RenewPassword};
 use crate::command::{ChangeSigningKey, EndClientSession, EnterClient, OpenSession, RefreshTokens};
 use crate::command::{ClaimReminder, StartReminders};
 use crate::command::{ForgetBrowsers, Proof, RememberBrowser};
+use crate::command::{HandIn, ReclaimLeases, RenewLease, ReturnLease, SetDeputy};
 use crate::command::{LinkEntraByName, SetEntraLink};
 use crate::command::{NoteAlerts, NoteTest};
 use crate::command::{NoteBackup, NoteDownload, ScheduleBackups, StopBackups};
@@ -128,6 +131,8 @@ additions! { V3:
         49 => EntryUnknown,
         50 => EntryMismatch,
         51 => NotInGroup,
+        52 => NotItsTurn,
+        53 => NeedsCluster,
     }
     enum Acceptance {
         16 => Burst,
@@ -249,10 +254,12 @@ additions! { V3:
     struct Attempt {
         browser: Browser,
         is_of_session: bool,
+        alone: Option<Arc<DecidedAlone>>,
     }
     struct LoginClaim {
         follow_up: FollowUp,
         browser: Browser,
+        note: Option<u64>,
     }
     struct Conclude {
         #[moved] mark: Option<LoginMark>,
@@ -310,6 +317,8 @@ additions! { V3:
         117 => BrowserNotRemembered,
         180 => OldServerInvalid(Arc<str>),
         140 => WebInvalid(Arc<str>),
+        200 => LeaseInvalid(Arc<str>),
+        201 => LeaseChanged,
     }
     enum Text {
         18 => SourceName,
@@ -388,6 +397,11 @@ additions! { V3:
         143 => ChangeSigningKey(ChangeSigningKey),
         150 => SetEntraLink(SetEntraLink),
         151 => LinkEntraByName(LinkEntraByName),
+        200 => SetDeputy(SetDeputy),
+        201 => ReclaimLeases(ReclaimLeases),
+        202 => RenewLease(RenewLease),
+        203 => ReturnLease(ReturnLease),
+        204 => HandIn(HandIn),
     }
 }
 

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use smol_str::SmolStr;
 
+use crate::alone::DecidedAlone;
 use crate::client::{CONSOLE, PORTAL};
 use crate::id::{ClientId, DeviceId, EnrolmentId, RequestId, UserId};
 use crate::limits::DECISION_MS;
@@ -42,9 +43,16 @@ pub struct Attempt {
     pub verdict: Verdict,
     /// Whether a directory's reply is held for it; see [`crate::login::held_reply`].
     pub has_reply: bool,
+    /// There if a deputy has decided it, and has handed it in at `time`.
+    pub alone: Option<Arc<DecidedAlone>>,
 }
 
 impl Attempt {
+    /// When the client got this decision.
+    pub fn decided(&self) -> Timestamp {
+        self.alone.as_ref().map_or(self.time, |alone| alone.time)
+    }
+
     /// Whether another request has taken its place. Then it is a step of a login, and no refusal.
     pub fn is_superseded(&self) -> bool {
         self.verdict == Verdict::Refused(Reason::Superseded)
@@ -413,6 +421,13 @@ pub enum Reason {
     /// The password was right, but the user is in none of the groups that may use a web application.
     #[error("not in a group that may use this application")]
     NotInGroup,
+    /// The passcode is right, but a site may be [alone](crate::alone), and its time step is not this
+    /// side's. That is no failure.
+    #[error("passcode belongs to the other side of a cut; the next one is needed")]
+    NotItsTurn,
+    /// A deputy cannot know whether the cluster has used this factor up. That is no failure.
+    #[error("not possible while the site is alone")]
+    NeedsCluster,
 }
 
 impl Reason {
@@ -524,7 +539,6 @@ impl Attempts {
     /// Appends `attempt`, keeps at most about `keep` (whole blocks), and returns its number.
     pub(crate) fn record(&mut self, attempt: Attempt, keep: u64) -> u64 {
         let number = self.next;
-        self.decisions.insert(attempt.request, number);
         self.append(attempt);
         while self.blocks.len() as u64 * BLOCK as u64 > keep {
             let Some((&block, _)) = self.blocks.first() else { break };
@@ -608,6 +622,10 @@ impl Attempts {
     }
 
     fn append(&mut self, attempt: Attempt) {
+        // A deputy's accept must not be repeated for somebody who has kept the request.
+        if attempt.alone.is_none() {
+            self.decisions.insert(attempt.request, self.next);
+        }
         let tail = Arc::make_mut(&mut self.tail);
         tail.push(attempt);
         self.next += 1;
@@ -624,10 +642,7 @@ impl Attempts {
             return None;
         }
         let mut record = Self { next: first, ..Self::default() };
-        for attempt in attempts {
-            record.decisions.insert(attempt.request, record.next);
-            record.append(attempt);
-        }
+        attempts.into_iter().for_each(|attempt| record.append(attempt));
         Some(record)
     }
 }
@@ -659,6 +674,7 @@ mod tests {
             verdict: Verdict::Refused(Reason::UserUnknown),
             has_reply: false,
             is_of_session: false,
+            alone: None,
         }
     }
 

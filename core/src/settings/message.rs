@@ -168,6 +168,12 @@ messages! {
         "Geben Sie Ihren Passcode ein, gefolgt von Ihrer PIN:",
         "Escriba su código seguido de su PIN:",
         "Saisissez votre code, suivi de votre code PIN :";
+    prompt_next_passcode, "prompt.next_passcode", "",
+        "Stands before the prompt for a passcode if the last one belongs to the other side of a cut between sites.",
+        "Wait until your passcode changes.",
+        "Warten Sie, bis sich Ihr Passcode ändert.",
+        "Espere a que cambie su código.",
+        "Attendez que votre code change.";
     prompt_no_passkey, "prompt.no_passkey", "",
         "Prompt for a user who has only a passkey, where none can be used. {portal} stands for the portal's address.",
         "Your passkey does not work here. Add another sign-in method in the portal ({portal}). If you have a recovery code, enter it:",

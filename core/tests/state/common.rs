@@ -276,6 +276,7 @@ pub(crate) fn conclude(request: u64, finding: Finding) -> LoginClaim {
         finding,
         reply: None,
         follow_up: Default::default(),
+        note: None,
         browser: Default::default(),
     }
 }

@@ -393,7 +393,7 @@ impl Cluster {
     }
 
     /// Why this node must not decide anything; `None` if it may.
-    pub(crate) fn unfit(&self) -> Option<String> {
+    pub fn unfit(&self) -> Option<String> {
         let fault = self.fault().map(str::to_owned);
         fault.or_else(|| self.inner.survey.time().err())
     }

@@ -32,6 +32,7 @@ impl Apply for Recover {
             node.removed = None;
         }
         state.nodes.epoch += 1;
+        state.leases.lose_all_but(Some(id));
         if state.rules().revokes_early && !Mutant::OutliveRecover.is_active() {
             state.revoke_all();
             // That has stopped them, and the fronts must read these clients again.

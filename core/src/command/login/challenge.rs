@@ -6,6 +6,7 @@ use super::burst::pass_on;
 use super::check::{Examinable, check_first, examinable};
 use super::consequence::count_failure;
 use super::verdict::{conclude, refuse, supersede};
+use crate::alone::JournalItem;
 use crate::command::audit::{Subject, record_own_change};
 use crate::command::{
     Applied, ChallengeReport, ContactFailure, Finding, LoginClaim, Moment, Proof,
@@ -179,6 +180,7 @@ pub(in crate::command) fn end_challenges(state: &mut State, at: Moment, user: Us
 
 /// Blocks the user if the settings say so, because somebody else knows the password.
 pub(in crate::command) fn block_for_fraud(state: &mut State, at: Moment, id: UserId) {
+    state.journal(|| JournalItem::Fraud(id));
     let days = state.settings.fraud_block_days();
     let until = Some(at.now.plus_ms(days * 86_400_000));
     // An administrator's block that lasts longer stays.

@@ -7,6 +7,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use super::alone::{has_turn, needs_cluster};
 use super::expired_password::{device_shown_before, refuse_expired};
 use super::old_server::check_old_server;
 use super::passkey_alone::check_passkey_alone;
@@ -65,6 +66,9 @@ pub(super) fn decide(
         Finding::Failed(_) if is_asking(state, command) => Err(Stale),
         Finding::Failed(reason) if is_over(state, command, policy, reason) => Err(Stale),
         Finding::Failed(reason) => Ok(Verdict::Refused(reason).into()),
+        Finding::Proven { second, .. } if needs_cluster(state, second) => {
+            Ok(Verdict::Refused(Reason::NeedsCluster).into())
+        }
         Finding::Proven { first, second: Proof::OldServer { directory, revision }, .. } => {
             check_old_server(state, at, command, policy, first, (directory, revision))?;
             Ok(Verdict::Accepted(Acceptance::OldServer).into())
@@ -94,6 +98,8 @@ pub(super) fn decide(
                 && pin_of(state, command)
                     .is_some_and(|pin| pin.has_expired(at.now, &state.settings));
             Ok(match has_expired {
+                // A fork cannot take a new PIN.
+                true if state.is_fork() => Verdict::Refused(Reason::NeedsCluster).into(),
                 true => Ruling {
                     verdict: Verdict::Refused(Reason::PinExpired),
                     progress: Some(LoginProgress::Shown { first, second: accepted }),
@@ -254,6 +260,9 @@ pub(in crate::command) enum Examinable<'a> {
 
 /// Whether the finding about a request counts in the current state.
 pub(super) fn examinable<'a>(state: &'a State, at: Moment, command: &LoginClaim) -> Examinable<'a> {
+    if !state.decides_for(command.asker, command.user) {
+        return Examinable::Stale;
+    }
     let policy = match command.asker {
         Asker::AdminTest => None,
         asker => match asker.client().and_then(|id| state.client(id)) {
@@ -408,7 +417,9 @@ fn is_over(
         | Reason::Superseded
         | Reason::TooManyQuestions
         | Reason::Abandoned
-        | Reason::Cancelled => false,
+        | Reason::Cancelled
+        | Reason::NotItsTurn
+        | Reason::NeedsCluster => false,
     }
 }
 
@@ -665,6 +676,8 @@ fn check_second(
                 refused(Reason::PasscodeUsed)
             } else if !in_window {
                 refused(Reason::PasscodeOutsideWindow)
+            } else if !has_turn(state, at, command, (id, moving_factor))? {
+                refused(Reason::NotItsTurn)
             } else {
                 Ok(Verdict::Accepted(Acceptance::Passcode(id)))
             }

@@ -47,6 +47,8 @@ pub struct LoginClaim {
     pub reply: Option<Arc<[u8]>>,
     /// The refusals that the node does not pass on.
     pub follow_up: FollowUp,
+    /// The note that a deputy has given for the passcode; see [`crate::alone::Turn`].
+    pub note: Option<u64>,
 }
 
 impl LoginClaim {

@@ -3,6 +3,7 @@
 
 use super::check::progress;
 use super::verdict::supersede;
+use crate::alone::{Guess, JournalItem};
 use crate::command::audit::{Subject, record_own_change};
 use crate::command::device::resync_device::drift;
 use crate::command::device::trial::{complete_trial, fail_trial};
@@ -75,12 +76,7 @@ pub(super) fn settle(state: &mut State, at: Moment, command: &LoginClaim, verdic
                 state.record_event(at.now, user, &by.into(), UserEventKind::BypassUsed);
             }
         }
-        Verdict::Refused(Reason::PasswordWrong) => {
-            let limits = state.settings.password_limits();
-            if let Some(user) = state.user_mut(user) {
-                user.password_lockout.record_failure(at.now, limits);
-            }
-        }
+        Verdict::Refused(Reason::PasswordWrong) => count_guess(state, at, user, Guess::Password),
         // The provider has failed, not the user. Feature level 1 counts a failure nevertheless.
         Verdict::Refused(Reason::TextLost) if state.rules().forgives_lost_sms => {}
         // If a user does not approve a login, somebody else has probably typed the password. That
@@ -190,16 +186,25 @@ pub(super) fn use_question(state: &mut State, at: Moment, challenge: ChallengeRe
 
 /// Counts a wrong second factor.
 pub(super) fn count_failure(state: &mut State, at: Moment, user: UserId) {
-    let limits = state.settings.passcode_limits();
-    if let Some(user) = state.user_mut(user) {
-        user.passcode_lockout.record_failure(at.now, limits);
-    }
+    count_guess(state, at, user, Guess::Passcode);
+}
+
+/// Counts a wrong password or second factor.
+pub(in crate::command) fn count_guess(state: &mut State, at: Moment, user: UserId, guess: Guess) {
+    state.journal(|| JournalItem::Failure { user, guess, time: at.now });
+    let (password, passcode) = (state.settings.password_limits(), state.settings.passcode_limits());
+    let Some(user) = state.user_mut(user) else { return };
+    match guess {
+        Guess::Password => user.password_lockout.record_failure(at.now, password),
+        Guess::Passcode => user.passcode_lockout.record_failure(at.now, passcode),
+    };
 }
 
 /// Uses up the passcode or the recovery code that the user has shown.
 fn use_up(state: &mut State, at: Moment, finding: Finding) {
     match finding {
         Finding::Proven { second: Proof::Passcode { device, moving_factor }, .. } => {
+            state.journal(|| JournalItem::Step { token: device, step: moving_factor });
             consume(state, at, device, moving_factor);
         }
         Finding::Proven { second: Proof::Recovery { device, code }, .. }
@@ -208,6 +213,7 @@ fn use_up(state: &mut State, at: Moment, finding: Finding) {
             strike_out(state, device, code);
         }
         Finding::Proven { second: Proof::Passkey { device, counter }, .. } => {
+            state.journal(|| JournalItem::Signature { passkey: device, counter });
             let device = state.device_mut(device);
             if let Some(Kind::Passkey(passkey)) = device.map(|device| &mut device.kind) {
                 passkey.counter = counter;
@@ -288,6 +294,11 @@ fn forgive(state: &mut State, user: UserId, accepted: Acceptance, finding: Findi
     });
     if nothing_to_do {
         return;
+    }
+    for (is_shown, guess) in [(shows_first, Guess::Password), (shows_second, Guess::Passcode)] {
+        if is_shown {
+            state.journal(|| JournalItem::Success { user, guess });
+        }
     }
     if let Some(user) = state.user_mut(user) {
         if shows_first {

@@ -61,6 +61,7 @@ impl RedeemLogin {
         // A restored cluster does not know which of the earlier logins were redeemed.
         let founded = state.nodes.get(FOUNDER).map(|founder| founder.admitted);
         has_device
+            && attempt.alone.is_none()
             && Some(attempt.time) > founded
             && attempt.asker == Asker::Client(self.client)
             && attempt.user == self.user

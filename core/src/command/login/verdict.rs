@@ -9,6 +9,7 @@ use super::challenge::end_given_up;
 use super::check::{Ruling, decide};
 use super::consequence::{reply, settle};
 use super::follow_up::await_follow_up;
+use crate::alone::JournalItem;
 use crate::command::{Applied, Decision, Finding, LoginClaim, Moment};
 use crate::history::record::Record;
 use crate::limits::CHALLENGE_MS_MAX;
@@ -146,12 +147,18 @@ fn record(
         is_of_session,
         verdict,
         has_reply,
+        alone: None,
     };
+    let first = match command.finding {
+        Finding::Proven { first, .. } => Some(first),
+        Finding::Failed(_) | Finding::Renewed { .. } => None,
+    };
+    state.journal(|| JournalItem::Login { attempt: attempt.clone(), first });
     store(state, attempt)
 }
 
 /// Adds an attempt to the state and to the history. Returns its number.
-pub(super) fn store(state: &mut State, attempt: Attempt) -> u64 {
+pub(in crate::command) fn store(state: &mut State, attempt: Attempt) -> u64 {
     let keep = state.settings.attempts_kept();
     let number = state.attempts.record(attempt.clone(), keep);
     state.add_record(Record::Attempt { number, attempt });

@@ -1,0 +1,87 @@
+//! Who decides a time step of a token.
+//!
+//! If the deputy had all steps, its death would shut its people out everywhere. With turns, they wait
+//! for one more passcode. Only step numbers are compared, so no clock can make two sides accept one.
+
+use super::Lease;
+use crate::id::DeviceId;
+use crate::mutant::Mutant;
+use crate::node::NodeId;
+use crate::state::State;
+use crate::time::Timestamp;
+use crate::user::device::{Oath, Totp};
+
+/// Whether a state may accept a time step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Turn {
+    /// It may.
+    Ours,
+    /// It may, with the note of a deputy.
+    NeedsNote {
+        /// The deputy.
+        deputy: NodeId,
+        /// The note: the number of the process that holds the lease. Notes are only in that process's
+        /// memory, so they end when another one takes the lease over.
+        note: u64,
+    },
+    /// It may not: the step is the other side's, or nobody's.
+    NotOurs,
+}
+
+impl State {
+    /// Whether this state may accept `step` of `token` at `now`. HOTP has no turns.
+    pub fn turn(&self, token: DeviceId, step: u64, now: Timestamp) -> Turn {
+        let leases = &self.leases;
+        let closed_until = leases.lapsed_until.max(leases.lost_until);
+        // Most clusters have never had a lease.
+        if leases.tokens.len() == 0 && closed_until.0 == 0 && self.fork.is_none() {
+            return Turn::Ours;
+        }
+        let Some(totp) = self.totp(token) else { return Turn::Ours };
+        let begins = Timestamp(step.saturating_mul(u64::from(totp.period_seconds) * 1000));
+        let held = leases.deputy_of(token).and_then(|deputy| Some((deputy, leases.of(deputy)?)));
+        let held = held.filter(|_| !step.is_multiple_of(2));
+        let is_nobodys = (!step.is_multiple_of(2) && begins < closed_until)
+            || held.is_some_and(|(_, lease)| begins < lease.doubt_until);
+        match (&self.fork, held) {
+            _ if is_nobodys => Turn::NotOurs,
+            (None, Some((deputy, &Lease { holder: Some(note), until, .. }))) if begins < until => {
+                Turn::NeedsNote { deputy, note }
+            }
+            (None, _) => Turn::Ours,
+            (Some(_), _) if Mutant::TakeAnyStep.is_active() => Turn::Ours,
+            (Some(fork), Some((deputy, lease)))
+                if deputy == fork.deputy
+                    && (begins < lease.until || Mutant::OutliveLease.is_active())
+                    && begins < now.plus_ms(lease.lead_ms) =>
+            {
+                Turn::Ours
+            }
+            (Some(_), _) => Turn::NotOurs,
+        }
+    }
+
+    /// Whether `step` of `token` can no longer be accepted, because it is used up or the token is gone.
+    pub fn is_used_up(&self, token: DeviceId, step: u64) -> bool {
+        self.totp(token).is_none_or(|totp| totp.last_step >= Some(step))
+    }
+
+    /// The time-based token `id`, or the one inside the app `id`.
+    pub(crate) fn totp(&self, id: DeviceId) -> Option<&Totp> {
+        let device = self.device(id)?;
+        match device.token.as_ref().unwrap_or(device).oath()? {
+            Oath::Totp(totp) => Some(totp),
+            Oath::Hotp(_) => None,
+        }
+    }
+
+    /// Uses up `step` of `token` and all before it. It never moves back.
+    pub(crate) fn use_up_step(&mut self, token: DeviceId, step: u64) {
+        if self.is_used_up(token, step) && !Mutant::RewindOnHandIn.is_active() {
+            return;
+        }
+        if let Some(Oath::Totp(totp)) = self.token_mut(token).and_then(|it| it.oath_mut()) {
+            totp.last_step = Some(step);
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! Brings what a deputy has decided alone into the state and the history.
+
+use std::sync::Arc;
+
+use crate::alone::{DecidedAlone, Guess, JournalEntry, JournalItem};
+use crate::command::login::alone::objection;
+use crate::command::login::challenge::block_for_fraud;
+use crate::command::login::consequence::count_guess;
+use crate::command::login::verdict::store;
+use crate::command::{Apply, FirstProof, Moment, Refusal};
+use crate::login::attempt::Attempt;
+use crate::mutant::Mutant;
+use crate::node::NodeId;
+use crate::state::State;
+use crate::user::device::Kind;
+
+/// A part of a deputy's journal, in its order. Entries that the state has already do nothing.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct HandIn {
+    /// The deputy.
+    pub deputy: NodeId,
+    /// The entries.
+    pub entries: Vec<JournalEntry>,
+}
+
+impl Apply for HandIn {
+    fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
+        let mut lease = state.leases.of(self.deputy).ok_or(Refusal::LeaseChanged)?.clone();
+        let site = state.nodes.get(self.deputy).and_then(|node| node.site.clone());
+        let site = site.unwrap_or_default();
+        for JournalEntry { place, item } in &self.entries {
+            if *place <= lease.handed_in && !Mutant::HandInTwice.is_active() {
+                continue;
+            }
+            lease.handed_in = lease.handed_in.max(*place);
+            apply_effect(state, at, item);
+            if let JournalItem::Login { attempt, first } = item {
+                lease.last_hand_in = Some(at.now);
+                if record(state, at, &site, attempt, *first) {
+                    lease.last_objection = Some(at.now);
+                }
+            }
+        }
+        state.leases.by_deputy.insert(self.deputy, Arc::new(lease));
+        Ok(())
+    }
+}
+
+/// Records a login. Returns whether the cluster would have refused it.
+fn record(
+    state: &mut State,
+    at: Moment,
+    site: &Arc<str>,
+    decided: &Attempt,
+    first: Option<FirstProof>,
+) -> bool {
+    let objection = objection(state, decided, first);
+    let alone = DecidedAlone { site: site.clone(), time: decided.time, objection };
+    let mut attempt =
+        Attempt { time: at.now, has_reply: false, alone: Some(Arc::new(alone)), ..decided.clone() };
+    // The person may have been erased meanwhile.
+    if attempt.user.is_some_and(|user| state.history.erased.contains_key(&user)) {
+        (attempt.user, attempt.username, attempt.remote, attempt.browser) = Default::default();
+    }
+    store(state, attempt);
+    objection.is_some()
+}
+
+/// Applies what `item` means for later logins. It can only take rights away.
+pub(crate) fn apply_effect(state: &mut State, at: Moment, item: &JournalItem) {
+    match *item {
+        JournalItem::Step { token, step } => state.use_up_step(token, step),
+        JournalItem::Signature { passkey, counter } => {
+            if let Some(Kind::Passkey(passkey)) = state.device_mut(passkey).map(|it| &mut it.kind) {
+                passkey.counter = passkey.counter.max(counter);
+            }
+        }
+        // It counts as of now: at its own time, it could end a later lock.
+        JournalItem::Failure { user, guess, time } => {
+            let limits = state.settings.passcode_limits();
+            if at.now.ms_since(time) < limits.reset_ms.max(limits.lock_ms) {
+                count_guess(state, at, user, guess);
+            }
+        }
+        JournalItem::Success { user, guess } if Mutant::ClearLockOnHandIn.is_active() => {
+            match (state.user_mut(user), guess) {
+                (Some(user), Guess::Password) => user.password_lockout.clear(),
+                (Some(user), Guess::Passcode) => user.passcode_lockout.clear(),
+                (None, _) => {}
+            }
+        }
+        JournalItem::Fraud(user) => block_for_fraud(state, at, user),
+        JournalItem::Login { .. } | JournalItem::Success { .. } => {}
+    }
+}

@@ -1,0 +1,99 @@
+//! Allows a site to go on alone, or ends that.
+
+use std::sync::Arc;
+
+use crate::access::actor::Actor;
+use crate::access::permission::Permission;
+use crate::alone::{Lease, Terms};
+use crate::command::audit::{Audited, Subject, Target};
+use crate::command::refusal::{check_count, check_text};
+use crate::command::{Apply, Countable, Moment, Refusal, Text};
+use crate::limits::{ALONE_HOURS, CLIENTS_MAX, USER_GROUPS_MAX};
+use crate::node::NodeId;
+use crate::state::State;
+
+/// Makes a node the deputy of its site, in place of any other. The node then takes its lease itself.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SetDeputy {
+    /// The node.
+    pub node: NodeId,
+    /// What it may decide alone. `None` ends that, as soon as the node hears of it or its lease lapses.
+    pub terms: Option<Terms>,
+}
+
+impl SetDeputy {
+    /// The permission that it needs.
+    pub const PERMISSION: Permission = Permission::EditNodes;
+}
+
+impl Apply for SetDeputy {
+    fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
+        let id = self.node;
+        let Some(terms) = &self.terms else {
+            let lease = state.leases.of_mut(id);
+            lease.ok_or_else(|| invalid(format!("node {id} is not a deputy")))?.terms = None;
+            return Ok(());
+        };
+        let site = site_of(state, id)?;
+        check_terms(state, terms)?;
+        let neighbours = state.nodes.iter().filter(|(_, node)| node.site.as_ref() == Some(&site));
+        for other in neighbours.map(|(other, _)| other).collect::<Vec<_>>() {
+            state.leases.of_mut(other).into_iter().for_each(|lease| lease.terms = None);
+        }
+        let new = || Lease { revision: at.index, ..Lease::default() };
+        let lease = state.leases.of(id).cloned().unwrap_or_else(new);
+        state.leases.by_deputy.insert(id, Arc::new(Lease { terms: Some(terms.clone()), ..lease }));
+        Ok(())
+    }
+}
+
+/// The site of a node that can be a deputy.
+fn site_of(state: &State, id: NodeId) -> Result<Arc<str>, Refusal> {
+    let node = state.nodes.get(id).ok_or(Refusal::NodeUnknown(id))?;
+    if node.removed.is_some() {
+        return Err(Refusal::NodeRemoved(id));
+    }
+    if node.is_witness {
+        return Err(invalid(format!("node {id} is a witness, and cannot decide logins")));
+    }
+    node.site.clone().ok_or_else(|| invalid(format!("node {id} has no site; give it one first")))
+}
+
+fn check_terms(state: &State, terms: &Terms) -> Result<(), Refusal> {
+    if !ALONE_HOURS.contains(&terms.hours) {
+        let (min, max) = (ALONE_HOURS.start(), ALONE_HOURS.end());
+        return Err(invalid(format!("a site can go on alone for {min} to {max} hours")));
+    }
+    check_count(terms.clients.len(), CLIENTS_MAX, Countable::Clients)?;
+    check_count(terms.groups.len(), USER_GROUPS_MAX, Countable::Groups)?;
+    terms.groups.iter().try_for_each(|group| check_text(group, true, Text::Profile))?;
+    for &id in terms.clients.iter() {
+        let name = &state.client(id).ok_or(Refusal::ClientUnknown)?.name;
+        if !terms.cover_client(state, id) {
+            return Err(invalid(format!(
+                "{name} needs the cluster; a site that is alone serves only RADIUS, LDAP and the \
+                 API's logins"
+            )));
+        }
+    }
+    Ok(())
+}
+
+fn invalid(why: String) -> Refusal {
+    Refusal::LeaseInvalid(why.into())
+}
+
+impl Audited for SetDeputy {
+    fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
+        state.check_permission(actor, Self::PERMISSION, None)
+    }
+
+    fn action(&self) -> &'static str {
+        if self.terms.is_some() { "site.allow_alone" } else { "site.forbid_alone" }
+    }
+
+    fn subject(&self, state: &State) -> Subject {
+        let site = state.nodes.get(self.node).and_then(|node| node.site.as_deref());
+        Subject::new(site.unwrap_or_default(), Target::Lease(self.node))
+    }
+}
