@@ -28,7 +28,8 @@ impl Logins {
     /// Authenticates one request.
     ///
     /// A copy of a request that was decided in the last minute gets the same decision, whichever
-    /// node it reaches.
+    /// node it reaches. A front that serves while its site is alone calls this on
+    /// [`Logins::for_client`].
     ///
     /// # Errors
     /// When nothing could be decided. That is not a refusal: the front must answer in a way that
@@ -89,6 +90,7 @@ impl Logins {
             if let Some(reason) = self.cluster.cannot_examine().await {
                 return Err(Error::NodeUnfit(reason));
             }
+            self.check_alone(request)?;
             if round == 0 {
                 self.fetch_newcomer(request, until).await?;
             }
@@ -104,6 +106,7 @@ impl Logins {
                     continue;
                 }
             }
+            let (examination, note) = self.take_turn(request, examination).await?;
             if examination.reveals_success() {
                 self.wait_for_guesses(request).await;
                 // The client has given up, so a right passcode must not be used up.
@@ -184,7 +187,7 @@ impl Logins {
                     let reply = self.seal_reply_attributes(request, reply_attributes.as_ref())?;
                     let claim = conclusion_of(request, user, challenge, finding, reply);
                     let follow_up = self.follow_up(request, false);
-                    (LoginClaim { follow_up, ..claim }, reply_attributes)
+                    (LoginClaim { follow_up, note, ..claim }, reply_attributes)
                 }
             };
             let applied = match self.session_of(request, &conclude)? {
@@ -344,6 +347,7 @@ fn is_mistyped(finding: Finding) -> bool {
                 | Reason::PasscodeUsed
                 | Reason::PasscodeMissing
                 | Reason::PinWrong
+                | Reason::NotItsTurn
         )
     )
 }
@@ -373,5 +377,6 @@ pub(crate) fn conclusion_of(
         finding,
         reply,
         follow_up: FollowUp::default(),
+        note: None,
     }
 }

@@ -35,7 +35,7 @@ impl Logins {
     /// Records that a directory's server signs its replies, so that all nodes demand signatures. No
     /// login waits for this.
     pub(crate) fn learn_server(&self, directory: DirectoryId, revision: u64, server: Option<u8>) {
-        let Some(server) = server else { return };
+        let Some(server) = server.filter(|_| !self.cluster.is_fork()) else { return };
         let cluster = self.cluster.clone();
         tokio::spawn(async move {
             let learn = LearnServer { directory, revision, server }.into();

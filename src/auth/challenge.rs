@@ -53,7 +53,7 @@ pub(crate) enum ChallengeToken {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct PendingLogin {
     /// The cluster that has asked. A cluster that was restored from a backup has the same data key,
-    /// but another id.
+    /// but another id. So has the fork of a deputy.
     pub(crate) cluster: ClusterId,
     /// Whose login it is.
     pub(crate) user: UserId,
@@ -100,6 +100,8 @@ pub(crate) enum PromptKind {
     Number,
     /// The passcode that was texted.
     Text,
+    /// The next passcode of a token, because the last one was the other side's.
+    NextPasscode,
 }
 
 /// A question that a directory has asked. It must fit into RADIUS State together with the
@@ -173,7 +175,10 @@ impl Logins {
     /// token's passcode. Or the user is asked in another way by now: a copy of the request may have
     /// reached a node that knows a new phone already, and that node has sent a text.
     pub(crate) fn still_needs(&self, request: &Request, login: &PendingLogin) -> bool {
-        let Expected::Factor { first, .. } = login.expected else { return true };
+        let Expected::Factor { first, prompted } = login.expected else { return true };
+        if prompted == PromptKind::NextPasscode {
+            return true;
+        }
         let now = clock::now();
         self.cluster.look(|state| match UserLookup::in_state(state, request, now) {
             UserLookup::User(context) => {

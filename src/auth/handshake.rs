@@ -18,14 +18,13 @@ const TRIPS: u32 = 4;
 impl Logins {
     /// This node.
     pub fn node(&self) -> NodeId {
-        self.cluster.node_id()
+        self.cluster.replica().node_id()
     }
 
     /// Whether a handshake that begins here can be expected to end in a decision. A node that was
     /// drained still decides the logins that reach it.
     pub fn can_decide(&self) -> bool {
-        let status = self.cluster.status();
-        status.is_ready() || status.drained
+        self.serves() || self.cluster.replica().status().drained
     }
 
     /// Sends `question` to the full node `holder`, which needs at most the time `work` for its answer.
@@ -40,7 +39,7 @@ impl Logins {
         question: Vec<u8>,
         work: Duration,
     ) -> Result<Vec<u8>, String> {
-        let asked = self.cluster.query_member(holder, question);
+        let asked = self.cluster.replica().query_member(holder, question);
         match tokio::time::timeout(self.cluster.timeout(work, TRIPS), asked).await {
             Ok(answer) => answer.map_err(|error| error.to_string()),
             Err(_) => Err(format!("node {holder} does not answer")),

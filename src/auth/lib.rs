@@ -5,6 +5,7 @@
 //! that entry has been applied.
 
 mod accounting;
+mod alone;
 mod api_login;
 mod authenticate;
 mod backends;
@@ -40,6 +41,7 @@ use watchword_core::state::State;
 use watchword_core::{Applied, Command};
 use watchword_keys::Keyring;
 
+use crate::alone::{Decider, DeputyParts};
 use crate::bind::BindMemory;
 use crate::limit::refusal_batch::RefusalBatch;
 use crate::limit::user_lock::UserLocks;
@@ -53,6 +55,7 @@ use crate::out_of_band::waiting_phones::WaitingPhones;
 use crate::retry::failure_cache::FailureCache;
 
 pub use accounting::AccountingResult;
+pub use alone::{AlonePeriod, DeputyStatus, JournalFile, JournalStorage, MemoryJournal};
 pub use api_login::PasswordPrompt;
 pub use api_login::{ApiLogin, LoginInput, LoginStatus, OpenLogin, UserAction, UserAnswer};
 pub use api_login::{FirstQuestion, PasskeyStart};
@@ -105,7 +108,8 @@ impl Deref for Logins {
 
 /// What [`Logins`] share.
 pub struct LoginParts {
-    cluster: Cluster,
+    cluster: Decider,
+    deputy: DeputyParts,
     keys: Arc<Keyring>,
     passwords: PasswordVerifierPool,
     backends: Backends,
@@ -115,9 +119,9 @@ pub struct LoginParts {
     refusals: RefusalBatch,
     failure_cache: FailureCache,
     seen_replies: SeenReplies,
-    write_limits: WriteLimits,
+    write_limits: Arc<WriteLimits>,
     newcomers: Newcomers,
-    binds: BindMemory,
+    binds: Arc<BindMemory>,
     calls: Arc<Calls>,
     counters: LoginCounters,
     page_ports: OnceLock<PagePorts>,
@@ -125,11 +129,45 @@ pub struct LoginParts {
     /// Why requests of web applications were refused lately.
     pub web_refusals: web::WebRefusalLog,
     /// Recent errors that kept this node from deciding logins.
-    pub recent_errors: RecentErrors,
+    pub recent_errors: Arc<RecentErrors>,
     /// How far the latest requests of each client have got.
     pub request_log: RequestLog,
     /// Why EAP handshakes have failed lately.
     pub failed_handshakes: HandshakeLog,
+}
+
+impl LoginParts {
+    fn new(
+        cluster: Decider,
+        keys: Arc<Keyring>,
+        backends: Backends,
+        passwords: PasswordVerifierPool,
+    ) -> Self {
+        Self {
+            cluster,
+            deputy: DeputyParts::default(),
+            keys,
+            passwords,
+            backends,
+            user_locks: UserLocks::default(),
+            waiting: Arc::default(),
+            waiting_phones: Arc::default(),
+            refusals: RefusalBatch::default(),
+            failure_cache: FailureCache::default(),
+            seen_replies: SeenReplies::default(),
+            write_limits: Arc::default(),
+            newcomers: Newcomers::default(),
+            binds: Arc::default(),
+            calls: Arc::default(),
+            counters: LoginCounters::new(),
+            page_ports: OnceLock::new(),
+            web: web::WebMemory::default(),
+            web_refusals: web::WebRefusalLog::default(),
+            recent_errors: Arc::default(),
+            request_log: RequestLog::default(),
+            failed_handshakes: HandshakeLog::default(),
+        }
+    }
 }
 
 impl Logins {
@@ -145,34 +183,26 @@ impl Logins {
         backends: Backends,
         passwords: PasswordVerifierPool,
     ) -> Self {
+        Self(Arc::new(LoginParts::new(Decider::cluster(cluster), keys, backends, passwords)))
+    }
+
+    /// Logins that `cluster` decides. They share with these what belongs to the node, and nothing that
+    /// depends on a state.
+    fn deciding_by(&self, cluster: Decider) -> Self {
+        let (keys, backends) = (self.keys.clone(), self.backends.clone());
         Self(Arc::new(LoginParts {
-            cluster,
-            keys,
-            passwords,
-            backends,
-            user_locks: UserLocks::default(),
-            waiting: Arc::default(),
-            waiting_phones: Arc::default(),
-            refusals: RefusalBatch::default(),
-            failure_cache: FailureCache::default(),
-            seen_replies: SeenReplies::default(),
-            write_limits: WriteLimits::default(),
-            newcomers: Newcomers::default(),
-            binds: BindMemory::default(),
-            calls: Arc::default(),
-            counters: LoginCounters::new(),
-            page_ports: OnceLock::new(),
-            web: web::WebMemory::default(),
-            web_refusals: web::WebRefusalLog::default(),
-            recent_errors: RecentErrors::default(),
-            request_log: RequestLog::default(),
-            failed_handshakes: HandshakeLog::default(),
+            write_limits: self.write_limits.clone(),
+            binds: self.binds.clone(),
+            calls: self.calls.clone(),
+            page_ports: self.page_ports.clone(),
+            recent_errors: self.recent_errors.clone(),
+            ..LoginParts::new(cluster, keys, backends, self.passwords.clone())
         }))
     }
 
     /// How many requests only wait for their users' answers.
     pub fn waiting(&self) -> usize {
-        self.waiting.count()
+        self.waiting.count() + self.alone().map_or(0, |alone| alone.waiting.count())
     }
 
     /// Looks at this node's state, for fronts that look clients up; see [`Cluster::look`].
@@ -190,9 +220,14 @@ impl Logins {
         self.cluster.look(|state| state.recording(spoken).cloned())
     }
 
-    /// Whether this node can commit decisions now.
+    /// Whether this side can commit decisions now. [`Logins::serves`] asks both.
     pub fn is_ready(&self) -> bool {
-        self.cluster.status().is_ready()
+        self.cluster.is_ready()
+    }
+
+    /// Whether this node can decide logins now: with the cluster, or alone as a deputy.
+    pub fn serves(&self) -> bool {
+        self.is_ready() || self.alone().is_some_and(|alone| alone.is_ready())
     }
 
     /// Proposes a command, and proposes it again if its fate is unknown. That is safe: both entries

@@ -19,7 +19,7 @@ use watchword_core::settings::Settings;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::User;
-use watchword_core::user::device::{Device, Passkey, Question};
+use watchword_core::user::device::{Contact, Device, Passkey, Question};
 use watchword_keys::KeyError;
 
 use crate::examine::old_server::old_server_for;
@@ -72,8 +72,10 @@ pub(crate) struct LoginContext<'a> {
     /// The second factor that was typed for this same login, if the login was accepted a moment
     /// ago. Its client may not have got the reply.
     pub(crate) previous_proof: Option<Proof>,
-    /// This cluster, which its challenges name.
+    /// This cluster.
     pub(crate) cluster: ClusterId,
+    /// The cluster or the fork, which its challenges name.
+    pub(crate) decider: ClusterId,
     /// What each provider carries, such as texts. Empty if the user has no phone.
     pub(crate) provider_media: Vec<Medium>,
     /// Phones whose latest texts did not arrive.
@@ -92,7 +94,8 @@ impl<'a> UserLookup<'a> {
         }
         let Some((id, user)) = found else { return Self::Unknown };
         let allowed = |(id, device): (DeviceId, &Arc<Device>)| {
-            request.policy.allows(user, device).then(|| (id, device.clone()))
+            (request.policy.allows(user, device) && !asks_in_vain(state, device))
+                .then(|| (id, device.clone()))
         };
         let devices: Vec<_> = state.devices_for(request.asker, user).filter_map(allowed).collect();
         let app_tokens = state.app_tokens_for(request.asker, user).filter_map(allowed).collect();
@@ -140,6 +143,7 @@ impl<'a> UserLookup<'a> {
             settings: state.settings().clone(),
             previous_proof: None,
             cluster: state.nodes().cluster(),
+            decider: state.decider_id(),
         })
     }
 }
@@ -234,6 +238,13 @@ impl LoginContext<'_> {
         };
         policy::takes_first(Some(&self.request.policy), first, present)
     }
+}
+
+/// Whether a deputy that is alone would refuse the answer to a question on `device`.
+fn asks_in_vain(state: &State, device: &Device) -> bool {
+    state.is_fork()
+        && (device.questions().is_some()
+            || device.phone().is_some_and(|phone| phone.contact == Contact::Reply))
 }
 
 /// The proof of a first factor that the client has checked. From feature level 2 on, it says

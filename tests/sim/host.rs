@@ -22,7 +22,7 @@ use tokio_util::task::TaskTracker;
 use tonic::service::Routes;
 use turmoil::net::{TcpListener, UdpSocket};
 use watchword_admin::{Admin, PeopleReader, with_keyring};
-use watchword_auth::{Backends, Logins, PasswordVerifierPool};
+use watchword_auth::{Backends, Logins, MemoryJournal, PasswordVerifierPool};
 use watchword_base::clock;
 use watchword_cluster::{
     Cluster, Credentials, MemoryDisk, NodeId, Options, Transport, node_name, witness_name,
@@ -151,6 +151,8 @@ pub struct Host {
     pub identity: RefCell<Option<Rc<Identity>>>,
     /// Its disk.
     pub disk: RefCell<MemoryDisk>,
+    /// The journal of a deputy, on the same disk.
+    pub journal: Arc<MemoryJournal>,
     /// The running node, unless it is a witness.
     pub running: RefCell<Option<Handles>>,
     /// The replica of the running node, also of a witness.
@@ -175,6 +177,7 @@ impl Host {
             name: format!("n{}", number + 1),
             identity: RefCell::default(),
             disk: RefCell::new(MemoryDisk::new(sync)),
+            journal: Arc::default(),
             running: RefCell::default(),
             replica: RefCell::default(),
             is_ready: Cell::new(false),
@@ -364,11 +367,12 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
 
     spawn_local(follow_data_keys(cluster.clone(), keys.clone()));
     let exchanges = Arc::new(RadiusHandler::new(logins.clone(), keys, &RadiusConfig::default()));
-    let radius = exchanges.clone();
+    let (radius, deputy) = (exchanges.clone(), logins.clone());
     let routes = cluster.with_management(Routes::default(), move |_, request| {
-        let radius = radius.clone();
-        async move { radius.serve_peer(&request).await }
+        let (radius, note) = (radius.clone(), deputy.serve_peer(&request));
+        async move { if note.is_some() { note } else { radius.serve_peer(&request).await } }
     });
+    spawn_local(logins.clone().serve_as_deputy(host.journal.clone(), CancellationToken::new()));
     serve_peers(cluster.clone(), routes).await?;
     let applications = SimulatedListener(TcpListener::bind(("0.0.0.0", LDAP)).await?);
     let front = LdapFront::new(logins, None, LDAP_CONNECTIONS_MAX);

@@ -34,9 +34,10 @@ impl Terms {
     /// only the cluster can keep.
     pub fn can_serve(kind: &ClientKind) -> bool {
         match kind {
-            ClientKind::Radius(_) | ClientKind::Radsec(_) | ClientKind::Ldap(_) | ClientKind::Sdk => {
-                true
-            }
+            ClientKind::Radius(_)
+            | ClientKind::Radsec(_)
+            | ClientKind::Ldap(_)
+            | ClientKind::Sdk => true,
             ClientKind::PrivacyIdea(_) | ClientKind::Adfs(_) | ClientKind::Web(_) => false,
         }
     }

@@ -213,7 +213,10 @@ impl Subject {
                 if let Some(terms) = state.leases.of(*id).and_then(|lease| lease.terms.as_ref()) {
                     fields.add("deputy", id);
                     fields.add("hours", &terms.hours);
-                    fields.add_texts("clients", terms.clients.iter().map(|it| client_name(state, *it)));
+                    fields.add_texts(
+                        "clients",
+                        terms.clients.iter().map(|it| client_name(state, *it)),
+                    );
                     fields.add("groups", &terms.groups);
                 }
             }

@@ -116,7 +116,7 @@ pub(crate) fn cause(reason: Reason, way: Option<Way>, has_pin: bool) -> LoginCau
         | AnswerWrong
         | CounterFell => LoginCause::Wrong,
         NumberWrong => LoginCause::WrongNumber,
-        PasscodeUsed => LoginCause::Used,
+        PasscodeUsed | NotItsTurn => LoginCause::Used,
         Declined => LoginCause::Denied,
         FraudReported => LoginCause::Reported,
         Undelivered | TextLost => LoginCause::Unsent,

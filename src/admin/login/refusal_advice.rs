@@ -60,6 +60,7 @@ pub(super) fn for_user(reason: Reason) -> LoginAdvice {
         | PasscodeMissing
         | PinWrong
         | AnswerWrong
+        | NotItsTurn
         | NumberWrong => LoginAdvice::Wrong,
         ChallengeExpired | ChallengeAnswered | ChallengeUnknown | RequestReplayed | Unanswered
         | Superseded | Abandoned | Cancelled | PinExpired | DeviceRevoked => LoginAdvice::Expired,
@@ -117,6 +118,12 @@ fn advice(reason: Reason) -> &'static str {
         }
         PasscodeOutsideWindow => "The token's clock or counter is off: resync it.",
         PasscodeUsed => "Each code works once. Ask the person to wait for the next one.",
+        NotItsTurn => {
+            "A site is cut off, or its deputy is down, so only every second code works. Ask the person to try the next one."
+        }
+        NeedsCluster => {
+            "The site was cut off. Until it is back, only the app, time-based codes, SMS codes and calls work there."
+        }
         CounterFell => {
             "The security key is faulty, or somebody has copied it. Verify the caller, remove the key, and send an invitation."
         }

@@ -96,7 +96,7 @@ impl Logins {
     ) -> Result<Option<Vec<u8>>, Error> {
         let is_event = matches!(open.unanswered.asker, Asker::Event(_));
         let Some(user) = open.unanswered.user.filter(|_| !is_event) else { return Ok(None) };
-        let cluster = self.cluster.look(|state| state.nodes().cluster());
+        let cluster = self.cluster.look(|state| state.decider_id());
         let challenge = ChallengeRef { id: open.id, expires: open.expires };
         let expected = Expected::Factor { first: open.first, prompted: PromptKind::Passcode };
         let token = ChallengeToken::Pending(PendingLogin::new(cluster, user, challenge, expected));

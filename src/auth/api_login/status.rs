@@ -283,7 +283,10 @@ impl Logins {
             Some(Expected::Pin(_)) => UserAction::NewPin,
             Some(Expected::PasskeyPin { .. }) => UserAction::PasskeyPin,
             Some(Expected::Answer(_)) | None => UserAction::Question,
-            Some(Expected::Factor { prompted: PromptKind::Passcode, .. }) => UserAction::Passcode,
+            Some(Expected::Factor {
+                prompted: PromptKind::Passcode | PromptKind::NextPasscode,
+                ..
+            }) => UserAction::Passcode,
         }
     }
 

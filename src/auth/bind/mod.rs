@@ -160,7 +160,7 @@ impl Logins {
     #[compiled_here]
     pub async fn bind(&self, bind: BindRequest) -> Result<BindOutcome, Error> {
         // A wrong password must count, even if the application leaves at once.
-        let logins = self.clone();
+        let logins = self.for_client(bind.client);
         let deciding = tokio::spawn(async move { logins.decide_bind(bind).await });
         deciding.await.map_err(|_| Error::UnexpectedResult)?
     }

@@ -26,7 +26,7 @@ impl Logins {
         let client = challenged_client(context.request);
         let login = match ChallengeToken::open(&self.keys, client, token) {
             Some(ChallengeToken::Pending(login) | ChallengeToken::Alias { login, .. })
-                if login.user == context.id && login.cluster == context.cluster =>
+                if login.user == context.id && login.cluster == context.decider =>
             {
                 login
             }
@@ -135,7 +135,7 @@ impl Logins {
                     "second factor: the passkey has not verified its user; the PIN is asked for"
                 ));
                 let expected = Expected::PasskeyPin { first, device, counter: shown.counter };
-                let login = PendingLogin::new(context.cluster, context.id, question, expected);
+                let login = PendingLogin::new(context.decider, context.id, question, expected);
                 // Only our pages get here, and they have their own words.
                 let prompt = SmolStr::default();
                 Ok(Examination::Challenge { login, prompt, reply_attributes: None })

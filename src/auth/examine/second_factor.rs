@@ -287,7 +287,9 @@ impl Logins {
         Ok(match (prompted.filter(|_| choice.is_none()), channels.as_slice().first()) {
             // The user has pressed Enter, so the login that shows a number continues.
             (Some(PromptKind::Number), _) => out_of_band(vec![Channel::App].into_iter(), true),
-            (Some(PromptKind::Passcode | PromptKind::Text), _) => missing(before),
+            (Some(PromptKind::Passcode | PromptKind::NextPasscode | PromptKind::Text), _) => {
+                missing(before)
+            }
             // A user who has only questions need not type `?` for them.
             (None, None) if takes_challenge => {
                 let challenge_step = self.begin_questions(context, first, challenge()?)?;
@@ -298,7 +300,7 @@ impl Logins {
                 let challenge = challenge()?;
                 let prompted = prompted.unwrap_or(PromptKind::Passcode);
                 let expected = Expected::Factor { first, prompted };
-                let login = PendingLogin::new(context.cluster, user, challenge, expected);
+                let login = PendingLogin::new(context.decider, user, challenge, expected);
                 let asker = context.request.asker;
                 let prompt = self.cluster.look(|state| match context.has_only_useless_passkey() {
                     true => no_passkey_prompt(state, asker, &context.user),

@@ -104,7 +104,7 @@ impl Logins {
             let user = attempt.user?;
             let old = state.user(user)?.pin.as_ref()?.revision;
             let expected = Expected::Pin(PinChange { attempt: decision.attempt, old, typed: None });
-            let (cluster, challenge) = (state.nodes().cluster(), ChallengeRef::of_renewal(attempt));
+            let (cluster, challenge) = (state.decider_id(), ChallengeRef::of_renewal(attempt));
             let reply = decision.has_reply.then_some(request.id);
             Some(PendingLogin { reply, ..PendingLogin::new(cluster, user, challenge, expected) })
         });

@@ -33,7 +33,7 @@ impl Logins {
         context.request.trace_step(format_args!("second factor: questions are asked"));
         let answer = QuestionProgress { first, device, asked: 0, latest: 0, is_wrong: false };
         let expected = Expected::Answer(answer);
-        let login = PendingLogin::new(context.cluster, context.id, challenge, expected);
+        let login = PendingLogin::new(context.decider, context.id, challenge, expected);
         self.next_question(context, login, answer).map(Some)
     }
 

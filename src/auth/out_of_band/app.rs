@@ -340,10 +340,14 @@ impl Logins {
         let user =
             self.verify_app_signature(device, signature, &question_text(device, time)).await?;
         if timeout.is_zero() {
-            return Ok(self.cluster.look(|state| questions(state, user, device)));
+            let side = self.alone().unwrap_or_else(|| self.clone());
+            return Ok(side.cluster.look(|state| questions(state, user, device)));
         }
-        let found = self.waiting_phones.find(&self.cluster, user, |state| {
-            Some(questions(state, user, device)).filter(|questions| !questions.is_empty())
+        let found = self.wait_on_either_side(|side| async move {
+            let find = |state: &State| {
+                Some(questions(state, user, device)).filter(|questions| !questions.is_empty())
+            };
+            side.waiting_phones.find(&side.cluster, user, find).await
         });
         Ok(tokio::time::timeout(timeout, found).await.unwrap_or_default())
     }
@@ -388,6 +392,20 @@ impl Logins {
     /// When the app has not signed this, the number is wrong, or the login was answered already.
     #[compiled_here]
     pub async fn answer_login(
+        &self,
+        device: DeviceId,
+        challenge: ChallengeId,
+        word: AppAnswer,
+        number: Option<u8>,
+        pin: TypedPin,
+        signature: &[u8],
+    ) -> Result<(), AppError> {
+        self.for_challenge(challenge)
+            .take_answer(device, challenge, word, number, pin, signature)
+            .await
+    }
+
+    async fn take_answer(
         &self,
         device: DeviceId,
         challenge: ChallengeId,

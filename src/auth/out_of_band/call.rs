@@ -212,7 +212,9 @@ impl Logins {
         let is_abandoned = move |open: &&OpenChallenge| match open.asked {
             // After the user's approval, the end of the node changes nothing.
             open_challenge::ChallengeMethod::Call { by } => {
-                ends && open.approved.is_none() && is_old(open) && !self.cluster.may_run(by)
+                ends && open.approved.is_none()
+                    && is_old(open)
+                    && !self.cluster.replica().may_run(by)
             }
             _ => false,
         };

@@ -122,8 +122,7 @@ impl Logins {
 
     /// Concludes some of them. Returns whether there may be more.
     async fn conclude_expired(&self) -> bool {
-        let status = self.cluster.status();
-        if status.leader != Some(status.node_id) {
+        if !self.cluster.leads() {
             return false;
         }
         let now = clock::now();

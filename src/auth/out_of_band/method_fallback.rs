@@ -99,7 +99,7 @@ impl Logins {
         let passcode = random_passcode()?;
         let digest = || self.text_digest(id, &passcode);
         let asked = match channel {
-            Channel::Call => ChallengeMethod::Call { by: self.cluster.instance() },
+            Channel::Call => ChallengeMethod::Call { by: self.cluster.replica().instance() },
             Channel::Text(phone) => {
                 ChallengeMethod::Text { phone, passcode: digest()?, is_due: true }
             }

@@ -268,7 +268,7 @@ impl Logins {
         let PromptedLogin { user, first, challenge, reply_attributes } = prompted_login;
         let (cluster, seconds, prompt) = self.cluster.look(|state| {
             let prompt = passcode_prompt(state, request.asker, state.user(user).map(Arc::as_ref));
-            (state.nodes().cluster(), state.settings().challenge_seconds(), prompt)
+            (state.decider_id(), state.settings().challenge_seconds(), prompt)
         });
         // The expiry of an earlier question still counts, because the password was not shown again.
         let until = challenge.map(|before| before.expires);
@@ -318,7 +318,7 @@ impl Logins {
                 return Err(Error::UnexpectedResult);
             }
         };
-        let cluster = self.cluster.look(|state| state.nodes().cluster());
+        let cluster = self.cluster.look(|state| state.decider_id());
         let challenge = ChallengeRef { id: opened.id, expires: opened.expires };
         let login =
             PendingLogin::new(cluster, user, challenge, Expected::Factor { first, prompted });

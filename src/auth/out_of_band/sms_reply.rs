@@ -91,8 +91,7 @@ impl Logins {
     /// The node that has sent a text gets the answer, but it may have ended since. So the leader
     /// listens for answers, too.
     async fn listen(self) {
-        let status = self.cluster.status();
-        if status.leader != Some(status.node_id) {
+        if !self.cluster.leads() {
             return;
         }
         let carriers = self.cluster.look(|state| {
@@ -148,10 +147,11 @@ impl Logins {
     pub async fn note_lost_sms(&self, login: ChallengeId, proof: &str) -> Result<(), AppError> {
         let proof = HEXLOWER.decode(proof.as_bytes()).map_err(|_| AppError::Unknown)?;
         verify_slices_are_equal(&self.loss_proof(login)?, &proof).map_err(|_| AppError::Unknown)?;
-        let open = self.find(|state| state.open_challenges().get(login).cloned()).await?;
+        let side = self.for_challenge(login);
+        let open = side.find(|state| state.open_challenges().get(login).cloned()).await?;
         // A provider may send the report again and again.
         if let Some(open) = open.filter(|open| open.missed.is_empty()) {
-            self.report_lost(&open).await?;
+            side.report_lost(&open).await?;
         }
         Ok(())
     }

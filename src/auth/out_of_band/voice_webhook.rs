@@ -37,7 +37,8 @@ impl Logins {
         callback: &ProviderCallback<'_>,
     ) -> Result<String, AppError> {
         let url = self.verify_callback(Medium::Call, callback)?;
-        let callee = self.callee(challenge).await;
+        let side = self.for_challenge(challenge);
+        let callee = side.callee(challenge).await;
         let speech = |prompt| {
             self.cluster.look(|state| {
                 let default = || state.settings().user_language();
@@ -54,7 +55,7 @@ impl Logins {
         let next = match progress.transpose()? {
             None => NextPrompt::Ask(callee.prompt(DialogueStep::Login), DialogueState::FIRST),
             Some(progress) => {
-                self.take_digits(Dialogue { callee, phone, progress }, callback.field("Digits"))
+                side.take_digits(Dialogue { callee, phone, progress }, callback.field("Digits"))
                     .await
             }
         };
@@ -62,7 +63,7 @@ impl Logins {
             NextPrompt::Ask(prompt, progress) => (prompt, progress),
             NextPrompt::End(prompt) => return Ok(end(prompt)),
             NextPrompt::Leave(why) => {
-                self.call_next(callee, phone, why).await;
+                side.call_next(callee, phone, why).await;
                 return Ok(end(Prompt::Refused));
             }
         };
@@ -112,7 +113,8 @@ impl Logins {
         callback: &ProviderCallback<'_>,
     ) -> Result<(), AppError> {
         self.verify_callback(Medium::Call, callback)?;
-        let Some(callee) = self.callee(challenge).await else { return Ok(()) };
+        let side = self.for_challenge(challenge);
+        let Some(callee) = side.callee(challenge).await else { return Ok(()) };
         if missed(&callee.open, device) {
             return Ok(());
         }
@@ -122,12 +124,12 @@ impl Logins {
             Some("failed") => ContactFailure::Refused,
             // Somebody has answered the phone.
             Some("completed" | "canceled") => {
-                tokio::spawn(self.clone().refuse_later(challenge, ContactFailure::HungUp));
+                tokio::spawn(side.refuse_later(challenge, ContactFailure::HungUp));
                 return Ok(());
             }
             _ => return Ok(()),
         };
-        self.call_next(&callee, device, why).await;
+        side.call_next(&callee, device, why).await;
         Ok(())
     }
 

@@ -9,13 +9,13 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tokio::sync::{oneshot, watch};
-use watchword_cluster::Cluster;
 use watchword_core::command::{Decision, OpenedChallenge};
 use watchword_core::id::RequestId;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
 use crate::Error;
+use crate::alone::Decider;
 use crate::login_context::recent_decision;
 
 /// The end of the wait.
@@ -82,7 +82,7 @@ impl WaitingRequests {
     /// When the replica ends before.
     pub(crate) async fn end(
         self: &Arc<Self>,
-        cluster: &Cluster,
+        cluster: &Decider,
         request: RequestId,
     ) -> Result<WaitEnd, Error> {
         // The task sees what is decided from here on. The look below sees what was decided before.
@@ -115,7 +115,7 @@ impl WaitingRequests {
     /// when no request waits.
     async fn watch(
         self: Arc<Self>,
-        cluster: Cluster,
+        cluster: Decider,
         mut changes: watch::Receiver<u64>,
         mut seen: WatchPosition,
     ) {
@@ -148,7 +148,7 @@ impl WaitingRequests {
     }
 }
 
-fn end(cluster: &Cluster, request: RequestId) -> Option<WaitEnd> {
+fn end(cluster: &Decider, request: RequestId) -> Option<WaitEnd> {
     decision(cluster, request).map(WaitEnd::Decided).or_else(|| {
         cluster.look(|state| {
             let open = state.open_challenges().of_request(request)?;
@@ -161,7 +161,7 @@ fn end(cluster: &Cluster, request: RequestId) -> Option<WaitEnd> {
 
 /// Waits until `find` finds something in this node's state. `None`: the replica has ended before.
 pub(crate) async fn wait_for<T>(
-    cluster: &Cluster,
+    cluster: &Decider,
     find: impl Fn(&State) -> Option<T>,
 ) -> Option<T> {
     let mut changes = cluster.changes();
@@ -174,6 +174,6 @@ pub(crate) async fn wait_for<T>(
 }
 
 /// The decision on `request`, if this node has applied it.
-pub(crate) fn decision(cluster: &Cluster, request: RequestId) -> Option<Decision> {
+pub(crate) fn decision(cluster: &Decider, request: RequestId) -> Option<Decision> {
     cluster.look(|state| recent_decision(state, request, state.time()))
 }

@@ -9,10 +9,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tokio::sync::watch;
 use tokio::task::AbortHandle;
-use watchword_cluster::Cluster;
 use watchword_core::id::UserId;
 use watchword_core::login::open_challenge::OpenChallenges;
 use watchword_core::state::State;
+
+use crate::alone::Decider;
 
 /// The phones that wait.
 #[derive(Default)]
@@ -42,7 +43,7 @@ impl WaitingPhones {
     /// changes.
     pub(crate) async fn find<T>(
         self: &Arc<Self>,
-        cluster: &Cluster,
+        cluster: &Decider,
         user: UserId,
         find: impl Fn(&State) -> Option<T>,
     ) -> T {
@@ -57,7 +58,7 @@ impl WaitingPhones {
         }
     }
 
-    fn enter(self: &Arc<Self>, cluster: &Cluster, user: UserId) -> PhoneGuard<'_> {
+    fn enter(self: &Arc<Self>, cluster: &Decider, user: UserId) -> PhoneGuard<'_> {
         let mut phones = self.phones();
         if phones.watcher.is_none() {
             let (changes, seen) = (cluster.changes(), open_challenges(cluster));
@@ -72,7 +73,7 @@ impl WaitingPhones {
     /// Wakes the phones of the users who are asked after `seen`.
     async fn watch(
         self: Arc<Self>,
-        cluster: Cluster,
+        cluster: Decider,
         mut changes: watch::Receiver<u64>,
         mut seen: OpenChallenges,
     ) {
@@ -108,6 +109,6 @@ impl Drop for PhoneGuard<'_> {
     }
 }
 
-fn open_challenges(cluster: &Cluster) -> OpenChallenges {
+fn open_challenges(cluster: &Decider) -> OpenChallenges {
     cluster.look(|state| state.open_challenges().clone())
 }

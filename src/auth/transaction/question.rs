@@ -91,7 +91,7 @@ pub(super) fn login_of(state: &State, open: &OpenChallenge) -> Option<PendingLog
     };
     let challenge = ChallengeRef { id: open.id, expires: open.expires };
     let expected = Expected::Factor { first: open.first, prompted };
-    Some(PendingLogin::new(state.nodes().cluster(), open.unanswered.user?, challenge, expected))
+    Some(PendingLogin::new(state.decider_id(), open.unanswered.user?, challenge, expected))
 }
 
 /// What the user must do about `open` now.

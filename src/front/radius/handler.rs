@@ -366,7 +366,7 @@ impl RadiusHandler {
         service: Service,
     ) -> Result<Disposition, DropCause> {
         let code = match service {
-            Service::Authentication if !self.logins.is_ready() => {
+            Service::Authentication if !self.logins.serves() => {
                 return Err(DropCause::NotReady);
             }
             Service::Authentication => Code::AccessAccept,
@@ -542,7 +542,7 @@ pub(super) async fn decide(
 ) -> Result<Result<Outcome, RejectCause>, DropCause> {
     let note = |stage| logins.request_log.note(client.id, stage, source.ip(), received);
     note(RequestStage::Arrived);
-    let result = logins.authenticate(request).await;
+    let result = logins.for_client(client.id).authenticate(request).await;
     note(RequestStage::of(&result));
     let error = match result {
         Ok(outcome) => return Ok(Ok(outcome)),

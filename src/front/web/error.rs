@@ -238,6 +238,7 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::SourcePaused(_)
         | Refusal::UsedBySource(_)
         | Refusal::RunSuperseded
+        | Refusal::LeaseChanged
         | Refusal::OrderSuperseded
         | Refusal::OwnedBySource { .. }
         | Refusal::NotLinked
@@ -264,6 +265,7 @@ fn classify_refusal(refusal: &Refusal) -> (StatusCode, &'static str) {
         | Refusal::WebInvalid(_)
         | Refusal::CertificateInvalid(_)
         | Refusal::NodeInvalid(_)
+        | Refusal::LeaseInvalid(_)
         | Refusal::PreviousSecretTooLong
         | Refusal::DirectoryMalformed
         | Refusal::DirectoryNameReserved

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use tonic::service::Routes;
 use watchword_admin::Admin;
+use watchword_auth::Logins;
 use watchword_cluster::Cluster;
 use watchword_front_radius::handler::RadiusHandler;
 
@@ -12,11 +13,16 @@ pub(crate) fn beside(
     routes: Routes,
     cluster: &Cluster,
     admin: Admin,
+    logins: Logins,
     radius: Arc<RadiusHandler>,
 ) -> Routes {
     cluster.with_management(routes, move |caller, request| {
         let (admin, radius) = (admin.clone(), radius.clone());
+        let note = logins.serve_peer(&request);
         async move {
+            if note.is_some() {
+                return note;
+            }
             match radius.serve_peer(&request).await {
                 Some(answer) => Some(answer),
                 None => Some(admin.serve_peer(caller, &request).await),

@@ -28,7 +28,7 @@ use crate::config::Config;
 use crate::node::{admission, remote_management};
 use watchword_admin::{Admin, LdapPorts};
 use watchword_api::{PRIVACYIDEA_PATH, SCIM_PATH, SSO_PATH};
-use watchword_auth::{Backends, Logins};
+use watchword_auth::{Backends, JournalFile, Logins};
 use watchword_base::balancer::{BalancedListener, ClosingListener};
 use watchword_base::error_chain::chain;
 use watchword_delivery::RELAY_PROTOCOL;
@@ -233,7 +233,7 @@ impl Sockets {
             tasks.spawn(follower.follow(stop.clone()));
         }
         let node = logins.clone();
-        let is_ready = move || node.is_ready();
+        let is_ready = move || node.serves();
         let gate = PortGate::start(is_ready.clone(), &stop, &tasks);
         if let Some(socket) = self.https {
             let HttpsSocket { listener, certificate, tls, relays, sdk, local, config, .. } = socket;
@@ -306,6 +306,8 @@ impl Sockets {
             tasks.spawn(certificate.follow(stop.clone()));
         }
         tasks.spawn(logins.clone().conclude_unanswered(stop.clone()));
+        let journal = Arc::new(JournalFile::in_dir(&config.data_dir));
+        tasks.spawn(logins.clone().serve_as_deputy(journal, stop.clone()));
         tasks.spawn(logins.clone().process_sms_reports(stop.clone()));
         tasks.spawn(admin.clone().send_notices(stop.clone()));
         tasks.spawn(admin.clone().send_reminders(stop.clone()));
@@ -337,7 +339,13 @@ impl Sockets {
         }
         self.ldap.serve(&logins, &gate, &stop, &tasks);
         let routes = admission::routes(admin.clone());
-        let routes = remote_management::beside(routes, cluster, admin.clone(), exchanges.clone());
+        let routes = remote_management::beside(
+            routes,
+            cluster,
+            admin.clone(),
+            logins.clone(),
+            exchanges.clone(),
+        );
         let peers = Peers::serve(cluster.clone(), self.peers, routes);
         tasks.spawn(upkeep(recorder.clone(), stop.clone()));
         // A client that reads a long file, or waits for an answer, keeps its connection meanwhile.

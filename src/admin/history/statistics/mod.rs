@@ -255,6 +255,7 @@ pub(crate) mod tests {
             verdict,
             has_reply: false,
             is_of_session: false,
+            alone: None,
         };
         Record::Attempt { number, attempt }
     }

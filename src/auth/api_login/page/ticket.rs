@@ -51,7 +51,7 @@ impl Logins {
         let sealed = BASE64URL_NOPAD.decode(text.as_bytes()).ok()?;
         let clear = self.keys.open_bytes(owner(asker), &sealed).ok()?;
         let ticket = codec::decode::<Ticket, TICKET_BYTES_MAX>(&clear).ok()?;
-        (ticket.cluster == self.cluster.look(|state| state.nodes().cluster())).then_some(ticket)
+        (ticket.cluster == self.cluster.look(|state| state.decider_id())).then_some(ticket)
     }
 
     /// The ticket as a browser keeps it.
@@ -66,7 +66,7 @@ impl Logins {
 
     /// The ticket for one request of somebody who is signed in, and shows a second factor again.
     pub fn ticket_of_session(&self, user: UserId, request: RequestId) -> Ticket {
-        let cluster = self.cluster.look(|state| state.nodes().cluster());
+        let cluster = self.cluster.look(|state| state.decider_id());
         let expires = clock::now().plus_ms(CHALLENGE_MS_MAX);
         let life = ChallengeRef { id: ChallengeId(request.0), expires };
         Ticket { cluster, user, first: FirstProof::Signed, life }
@@ -74,9 +74,8 @@ impl Logins {
 
     /// The ticket of a sign-in whose `first` factor no page has asked for.
     pub(crate) fn ticket_for(&self, user: UserId, first: FirstProof, id: [u8; 16]) -> Ticket {
-        let (cluster, seconds) = self
-            .cluster
-            .look(|state| (state.nodes().cluster(), state.settings().sign_in_seconds()));
+        let (cluster, seconds) =
+            self.cluster.look(|state| (state.decider_id(), state.settings().sign_in_seconds()));
         let life =
             ChallengeRef { id: ChallengeId(id), expires: clock::now().plus_ms(seconds * 1000) };
         Ticket { cluster, user, first, life }
@@ -104,7 +103,7 @@ impl Logins {
         let expires = context.now.plus_ms(context.settings.sign_in_seconds() * 1000);
         let life = ChallengeRef { id: self.ticket_id(context.request.id)?, expires };
         let expected = Expected::Factor { first, prompted: PromptKind::Passcode };
-        let login = PendingLogin::new(context.cluster, context.id, life, expected);
+        let login = PendingLogin::new(context.decider, context.id, life, expected);
         Ok(Examination::Challenge { login, prompt: Default::default(), reply_attributes: None })
     }
 

@@ -45,7 +45,7 @@ impl Session {
             }
             // It gives no rights, so the directory need not be asked. Load balancers use it as
             // their health check, perhaps from an address that is no application's.
-            Credentials::Anonymous if self.shared.logins.is_ready() => {
+            Credentials::Anonymous if self.shared.logins.serves() => {
                 count("anonymous");
                 self.relay.respond(&response::result(request, ResultCode::Success, ""));
                 return Ok(());

@@ -198,7 +198,7 @@ impl Session {
 
     /// The application, or the reason why a stranger is not served.
     fn known_application(&self) -> Result<&Application, Refusal> {
-        self.application.as_ref().ok_or_else(|| match self.shared.logins.is_ready() {
+        self.application.as_ref().ok_or_else(|| match self.shared.logins.serves() {
             true => Refusal::UnknownClient(self.source),
             // Its state may be too old to have the client.
             false => Refusal::NotReady,

@@ -225,7 +225,7 @@ pub(super) const MESSAGES: &[(&str, Options)] = &[
         ("prompt.passcode", "Enter the code"), ("prompt.passcode_pin", "Enter the code and the PIN"), ("prompt.text", "Enter the SMS code"),
         ("prompt.text_pin", "Enter the SMS code and the PIN"), ("prompt.app", "Enter the number in the app"), ("prompt.approve", "Approve in the app"),
         ("prompt.call", "Take the call"), ("prompt.reply", "Reply to the SMS"), ("prompt.no_passkey", "A passkey does not work here"),
-        ("prompt.refused", "The sign-in was refused"), ("prompt.ended", "The question is no longer open"),
+        ("prompt.next_passcode", "Wait for the next code"), ("prompt.refused", "The sign-in was refused"), ("prompt.ended", "The question is no longer open"),
     ]),
     ("Prompts for a new PIN", &[
         ("prompt.pin", "Choose a new PIN"), ("prompt.pin_again", "Repeat the new PIN"), ("prompt.pin_differs", "The PINs do not match"),

@@ -1,0 +1,279 @@
+//! The task of a deputy. While it reaches the cluster, it keeps its lease and hands in its journal.
+//! While it does not, it decides alone.
+
+mod cut;
+
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep, timeout};
+use tokio_util::sync::CancellationToken;
+use watchword_base::error_chain::chain;
+use watchword_base::{clock, compiled_here, random};
+use watchword_cluster::{Cluster, ProposeError, off_thread};
+use watchword_core::alone::{Lease, Terms, TokenChanges};
+use watchword_core::command::{HandIn, RenewLease, ReturnLease};
+use watchword_core::id::DeviceId;
+use watchword_core::state::State;
+use watchword_core::{Applied, Command, Refusal};
+
+use super::journal::Journal;
+use super::{JournalStorage, contact};
+use crate::Logins;
+
+/// Pause between two looks at the lease.
+const TICK: Duration = Duration::from_secs(1);
+/// Pause between two renewals. A cut finds the lease shorter by at most this.
+const RENEWAL: Duration = Duration::from_secs(60);
+/// Pause between two searches for tokens to claim or release. It grows with the number of devices.
+const SEARCH: Duration = Duration::from_secs(5);
+const SEARCH_PER_DEVICE: Duration = Duration::from_micros(50);
+/// Tokens in one command.
+const TOKENS_MAX: usize = 2_000;
+/// How long a node that stops tries to give its lease back, besides the round trips.
+const STOP_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Why the deputy must try again.
+#[derive(Debug, thiserror::Error)]
+enum Setback {
+    #[error(transparent)]
+    Propose(#[from] ProposeError),
+    #[error(transparent)]
+    Refused(#[from] Refusal),
+    #[error(transparent)]
+    Work(#[from] io::Error),
+}
+
+struct Deputy {
+    logins: Logins,
+    cluster: Cluster,
+    /// The number of this process in the lease.
+    holder: u64,
+    journal: Journal,
+    /// When this process last asked for a renewal that it got, and on which terms.
+    renewed: Option<(Instant, Option<Terms>)>,
+    next_search: Instant,
+    given_up: GivenUp,
+}
+
+/// What the deputy has proposed to give back. That may be committed at any time, without its
+/// knowledge, until the lease has another revision.
+#[derive(Default)]
+struct GivenUp {
+    revision: u64,
+    tokens: Vec<DeviceId>,
+    is_whole_lease: bool,
+}
+
+impl Logins {
+    /// Until `stop`, does the work of a deputy whenever this node is one.
+    #[compiled_here]
+    pub async fn serve_as_deputy(self, storage: Arc<dyn JournalStorage>, stop: CancellationToken) {
+        while stop.run_until_cancelled(sleep(TICK)).await.is_some() {
+            if self.look(|state| state.leases().of(self.node()).is_none()) {
+                continue;
+            }
+            match Deputy::start(&self, storage.clone()).await {
+                Ok(mut deputy) => {
+                    let (sender, is_cut_off) = watch::channel(false);
+                    tokio::select! {
+                        biased;
+                        () = deputy.serve(is_cut_off, &stop) => {}
+                        never = contact::watch(self.cluster.replica(), sender) => match never {},
+                    }
+                }
+                Err(error) => self.report(Some(format!("it cannot read its journal: {error}"))),
+            }
+        }
+    }
+
+    /// Shows why the deputy is silent, and logs each new reason.
+    fn report(&self, obstacle: Option<String>) {
+        let earlier = std::mem::replace(&mut self.deputy.status().obstacle, obstacle.clone());
+        if let Some(reason) = obstacle.filter(|reason| Some(reason) != earlier.as_ref()) {
+            tracing::warn!(reason, "this deputy cannot decide logins alone");
+        }
+    }
+}
+
+impl Deputy {
+    async fn start(logins: &Logins, storage: Arc<dyn JournalStorage>) -> io::Result<Self> {
+        let holder = u64::from_le_bytes(random::bytes().map_err(io::Error::other)?);
+        let journal = Journal::open(storage).await?;
+        logins.deputy.notes.open(holder, journal.steps());
+        Ok(Self {
+            logins: logins.clone(),
+            cluster: logins.cluster.replica().clone(),
+            holder,
+            journal,
+            renewed: None,
+            next_search: tokio::time::Instant::now(),
+            given_up: GivenUp::default(),
+        })
+    }
+
+    /// Works until `stop`, or until the lease is gone.
+    async fn serve(&mut self, mut is_cut_off: watch::Receiver<bool>, stop: &CancellationToken) {
+        while !stop.is_cancelled() {
+            if self.lease().is_none() {
+                return self.logins.report(None);
+            }
+            let is_cut = *is_cut_off.borrow_and_update();
+            let obstacle = match is_cut {
+                true => self.go_alone(&mut is_cut_off, stop).await.err(),
+                false => None,
+            };
+            self.logins.report(obstacle);
+            let upkeep = async {
+                if let Err(error) = self.upkeep().await {
+                    tracing::debug!(error = chain(&error), "the deputy tries again");
+                }
+                sleep(TICK).await;
+            };
+            tokio::select! {
+                biased;
+                () = stop.cancelled() => {}
+                _ = is_cut_off.changed() => {}
+                () = upkeep => {}
+            }
+            self.tidy_journal().await;
+        }
+        if !*is_cut_off.borrow() {
+            self.resign().await;
+        }
+    }
+
+    /// Gives the lease back at a planned stop, so that nobody is asked for a second passcode.
+    async fn resign(&mut self) {
+        let limit = self.cluster.timeout(STOP_TIMEOUT, 4);
+        let resigning = async {
+            self.hand_in().await?;
+            match self.lease() {
+                Some(lease) if lease.holder == Some(self.holder) => self.give_back(&lease).await,
+                Some(_) | None => Ok(()),
+            }
+        };
+        let resigned = timeout(limit, resigning).await;
+        if let Err(error) = resigned.unwrap_or(Err(ProposeError::OutcomeUnknown.into())) {
+            tracing::warn!(error = chain(&error), "cannot give the deputy's lease back");
+        }
+        self.tidy_journal().await;
+    }
+
+    /// Does what is due. It may be cancelled at any point.
+    async fn upkeep(&mut self) -> Result<(), Setback> {
+        let Some(lease) = self.lease() else { return Ok(()) };
+        let is_mine = lease.holder == Some(self.holder);
+        let is_fresh = self
+            .renewed
+            .as_ref()
+            .is_some_and(|(at, terms)| *terms == lease.terms && at.elapsed() < RENEWAL);
+        let is_due = match lease.terms {
+            Some(_) => !is_mine || !is_fresh || self.has_given_up(&lease),
+            // Only the holder can give a lease back.
+            None => !is_mine && lease.holder.is_some(),
+        };
+        if is_due {
+            self.renew(TokenChanges::default()).await?;
+            self.next_search = tokio::time::Instant::now();
+        }
+        // Nothing is given back before the cluster knows what was used of it.
+        self.hand_in().await?;
+        let Some(lease) = self.lease() else { return Ok(()) };
+        if lease.terms.is_some() {
+            return self.follow_tokens().await;
+        }
+        let is_over = |state: &State| state.has_passed(&lease, lease.doubt_until, clock::now());
+        match lease.holder {
+            Some(holder) if holder == self.holder => self.give_back(&lease).await,
+            None if self.cluster.look(is_over) => self.give_back(&lease).await,
+            Some(_) | None => Ok(()),
+        }
+    }
+
+    async fn hand_in(&mut self) -> Result<(), Setback> {
+        loop {
+            self.journal.forget_through(self.lease().ok_or(Refusal::LeaseChanged)?.handed_in);
+            self.logins.deputy.status().waiting_logins = self.journal.logins();
+            let entries = self.journal.next_batch();
+            if entries.is_empty() {
+                return Ok(());
+            }
+            self.propose(HandIn { deputy: self.cluster.node_id(), entries }.into()).await?;
+        }
+    }
+
+    async fn tidy_journal(&mut self) {
+        self.logins.deputy.status().waiting_logins = self.journal.logins();
+        if let Err(error) = self.journal.tidy().await {
+            tracing::warn!(%error, "cannot empty the deputy's journal");
+        }
+    }
+
+    /// Claims the tokens that the terms cover, and releases the others.
+    async fn follow_tokens(&mut self) -> Result<(), Setback> {
+        if tokio::time::Instant::now() < self.next_search {
+            return Ok(());
+        }
+        let (state, logins, now) =
+            (self.cluster.state(), self.logins.clone(), self.cluster.time()?);
+        let devices = u32::try_from(state.device_count()).unwrap_or(u32::MAX);
+        let search = off_thread(move || {
+            logins.deputy.notes.forget_used_up(&state);
+            state.token_changes(logins.node(), now)
+        });
+        let TokenChanges { claim, release } = search.await?;
+        for tokens in release.chunks(TOKENS_MAX) {
+            self.renew(TokenChanges { release: tokens.to_vec(), claim: Vec::new() }).await?;
+        }
+        for tokens in claim.chunks(TOKENS_MAX) {
+            self.renew(TokenChanges { claim: tokens.to_vec(), release: Vec::new() }).await?;
+        }
+        self.next_search = tokio::time::Instant::now() + SEARCH + SEARCH_PER_DEVICE * devices;
+        Ok(())
+    }
+
+    async fn renew(
+        &mut self,
+        TokenChanges { claim, release }: TokenChanges,
+    ) -> Result<(), Setback> {
+        let Lease { revision, terms, .. } = self.lease().ok_or(Refusal::LeaseChanged)?;
+        self.give_up(revision).tokens.extend(&release);
+        let (deputy, holder, asked) =
+            (self.cluster.node_id(), self.holder, tokio::time::Instant::now());
+        self.propose(RenewLease { deputy, revision, holder, claim, release }.into()).await?;
+        self.renewed = Some((asked, terms));
+        Ok(())
+    }
+
+    async fn give_back(&mut self, lease: &Lease) -> Result<(), Setback> {
+        let (deputy, revision) = (self.cluster.node_id(), lease.revision);
+        self.give_up(revision).is_whole_lease = true;
+        self.propose(ReturnLease { deputy, revision }.into()).await
+    }
+
+    /// What was given up under this `revision` of the lease.
+    fn give_up(&mut self, revision: u64) -> &mut GivenUp {
+        if self.given_up.revision != revision {
+            self.given_up = GivenUp { revision, ..GivenUp::default() };
+        }
+        &mut self.given_up
+    }
+
+    fn has_given_up(&self, lease: &Lease) -> bool {
+        self.given_up.revision == lease.revision && self.given_up.is_whole_lease
+    }
+
+    async fn propose(&self, command: Command) -> Result<(), Setback> {
+        match self.cluster.propose(command).await? {
+            Applied::Refused(refusal) => Err(refusal.into()),
+            _ => Ok(()),
+        }
+    }
+
+    fn lease(&self) -> Option<Lease> {
+        self.cluster.look(|state| state.leases().of(self.cluster.node_id()).cloned())
+    }
+}

@@ -1,0 +1,128 @@
+//! A deputy's notes: its promises not to accept a time step alone.
+//!
+//! They are only in memory, so a login needs no further flush. That is safe because a note names the
+//! process that gave it, and `apply` refuses it once another process has taken the lease over. No
+//! process decides alone before it has done that.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use watchword_base::log_throttle;
+use watchword_core::format::codec;
+use watchword_core::id::DeviceId;
+use watchword_core::mutant::Mutant;
+use watchword_core::node::NodeId;
+use watchword_core::state::State;
+
+use crate::Logins;
+
+/// Begins each request for a note, and tells it from other requests between nodes.
+const MARK: &[u8] = b"NOTE";
+const MESSAGE_BYTES_MAX: usize = 64;
+/// How long a deputy may take, besides the round trips. Then the user is asked for the next passcode.
+const TIMEOUT: Duration = Duration::from_secs(1);
+
+/// What a deputy says about a step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum NoteAnswer {
+    /// The process with this number will not accept it alone.
+    Noted(u64),
+    /// It has accepted this step or a later one alone.
+    Used,
+    /// It gives no notes now, or does not answer.
+    Unavailable,
+}
+
+/// The steps that the replica may not show as used yet.
+#[derive(Default)]
+pub(super) struct Notes(Mutex<Book>);
+
+#[derive(Default)]
+struct Book {
+    /// The number of this process, while it gives notes.
+    holder: Option<u64>,
+    /// The highest step of each token that has got a note.
+    noted: BTreeMap<DeviceId, u64>,
+    /// The highest step of each token that was accepted alone.
+    used: BTreeMap<DeviceId, u64>,
+}
+
+impl Notes {
+    /// Gives notes from now on, except for the steps that the journal has `used`.
+    pub(super) fn open(&self, holder: u64, used: impl Iterator<Item = (DeviceId, u64)>) {
+        let mut book = self.book();
+        used.for_each(|(token, step)| raise(&mut book.used, token, step));
+        book.holder = Some(holder);
+    }
+
+    /// Gives no further notes. Returns the steps that a fork must not accept.
+    pub(super) fn close(&self) -> Vec<(DeviceId, u64)> {
+        let mut book = self.book();
+        book.holder = book.holder.filter(|_| Mutant::NoteWhileAlone.is_active());
+        book.noted.iter().map(|(token, step)| (*token, *step)).collect()
+    }
+
+    /// Forgets the steps that `state` refuses by itself.
+    pub(super) fn forget_used_up(&self, state: &State) {
+        let Book { noted, used, .. } = &mut *self.book();
+        for steps in [noted, used] {
+            steps.retain(|token, step| !state.is_used_up(*token, *step));
+        }
+    }
+
+    fn give(&self, token: DeviceId, step: u64) -> NoteAnswer {
+        let mut book = self.book();
+        let Some(holder) = book.holder else { return NoteAnswer::Unavailable };
+        if book.used.get(&token) >= Some(&step) && !Mutant::NoteUsedStep.is_active() {
+            return NoteAnswer::Used;
+        }
+        raise(&mut book.noted, token, step);
+        NoteAnswer::Noted(holder)
+    }
+
+    fn book(&self) -> MutexGuard<'_, Book> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn raise(steps: &mut BTreeMap<DeviceId, u64>, token: DeviceId, step: u64) {
+    let highest = steps.entry(token).or_default();
+    *highest = step.max(*highest);
+}
+
+impl Logins {
+    /// Asks `deputy`, which may be this node, for its note.
+    pub(super) async fn ask_for_note(
+        &self,
+        deputy: NodeId,
+        token: DeviceId,
+        step: u64,
+    ) -> NoteAnswer {
+        if deputy == self.node() {
+            return self.deputy.notes.give(token, step);
+        }
+        let asked = async {
+            let question = codec::encode(&(token.0, step)).map_err(|error| error.to_string())?;
+            let answer = self.ask_holder(deputy, [MARK, &question].concat(), TIMEOUT).await?;
+            codec::decode::<_, MESSAGE_BYTES_MAX>(&answer).map_err(|error| error.to_string())
+        };
+        asked.await.unwrap_or_else(|error: String| {
+            log_throttle::once_a_second("note", |suppressed| {
+                tracing::warn!(deputy, error, suppressed, "a deputy gives no note for a passcode");
+            });
+            NoteAnswer::Unavailable
+        })
+    }
+
+    /// Answers another node that asks for a note. `None`: `request` is something else.
+    pub fn serve_peer(&self, request: &[u8]) -> Option<Vec<u8>> {
+        let question = codec::decode::<_, MESSAGE_BYTES_MAX>(request.strip_prefix(MARK)?);
+        let answer = question.map_or(NoteAnswer::Unavailable, |(token, step)| {
+            self.deputy.notes.give(DeviceId(token), step)
+        });
+        // The other node reports an empty answer as a broken one.
+        Some(codec::encode(&answer).unwrap_or_default())
+    }
+}
