@@ -20,6 +20,7 @@ mod harness;
 mod accounting;
 mod adfs;
 mod alerts;
+mod alone;
 mod balancer;
 mod catalogue;
 mod challenge;

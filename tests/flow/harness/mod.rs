@@ -16,6 +16,7 @@ mod ldap_application;
 mod ldap_connection;
 #[path = "../../../src/front/ldap/message/testing.rs"]
 pub(crate) mod ldap_message;
+mod link;
 mod mail_server;
 mod nas;
 mod outcome;

@@ -18,6 +18,8 @@ use super::scene::Scene;
 /// How long a client waits for an answer, and how long it listens to check that none comes.
 const TIMEOUT: Duration = Duration::from_secs(120);
 const SILENCE: Duration = Duration::from_secs(1);
+/// Longer than a node tries to get a decision.
+const DECIDING: Duration = Duration::from_secs(12);
 /// How long it waits before it sends the request again.
 const RETRANSMISSION: Duration = Duration::from_secs(1);
 
@@ -94,6 +96,16 @@ impl Nas {
     pub(crate) async fn ask(&self, question: &Question) -> Answer {
         let sent = self.send(question);
         self.receive(&sent).await
+    }
+
+    /// Logs in at a node that may stay silent. `None`: it does.
+    pub(crate) async fn try_login(&self, user: &str, typed: &str) -> Option<Code> {
+        self.try_to_receive(&self.send(&Question::login(user, typed))).await.map(|it| it.code)
+    }
+
+    /// Waits for the answer to `sent` for as long as a node may try to decide it.
+    pub(crate) async fn try_to_receive(&self, sent: &Sent) -> Option<Answer> {
+        self.receive_within(DECIDING, sent).await
     }
 
     /// Asks all questions at once; the answers are in the order of the questions.

@@ -1,6 +1,7 @@
 //! The nodes of a test, and its clock.
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::pin::Pin;
 use std::rc::Rc;
@@ -47,6 +48,8 @@ pub(super) struct World {
     pub(super) driver_actions: RefCell<Vec<DriverAction>>,
     /// How far the clocks have jumped in all.
     pub(super) leapt: Cell<Duration>,
+    /// The numbers of the nodes that are cut off.
+    pub(super) cut_off: RefCell<BTreeSet<usize>>,
     pub(super) counters: Counters,
     pub(super) company: Company,
 }
@@ -65,6 +68,7 @@ impl World {
             setup: ClusterSetup::new(dir).expect("an authority"),
             driver_actions: RefCell::default(),
             leapt: Cell::default(),
+            cut_off: RefCell::default(),
             counters,
             company,
         }
@@ -242,10 +246,13 @@ impl Scene {
         sleep(left).await;
     }
 
-    /// Waits until all running nodes are ready and have applied the same entries.
+    /// Waits until all running nodes are ready and have applied the same entries, except those
+    /// that are [cut off](Self::cut_off).
     pub(crate) async fn settle(&self) {
         let is_settled = || {
             let running = self.world.hosts.iter().filter(|host| host.running.borrow().is_some());
+            let running =
+                running.filter(|host| !self.world.cut_off.borrow().contains(&host.number));
             let mut applied = running.map(|host| {
                 let running = host.running.borrow();
                 let status = running.as_ref().map(|node| node.cluster.status());
@@ -307,6 +314,11 @@ impl Scene {
     /// Puts this node's clock ahead.
     pub(crate) fn put_ahead(&self, by: Duration) {
         entropy::add_skew(self.at, i64::try_from(by.as_millis()).expect("some seconds"));
+    }
+
+    /// Puts this node's clock back.
+    pub(crate) fn put_back(&self, by: Duration) {
+        entropy::add_skew(self.at, -i64::try_from(by.as_millis()).expect("some seconds"));
     }
 
     /// Waits until this node knows everything that was decided before.

@@ -59,6 +59,13 @@ impl NewUser {
         self
     }
 
+    /// Adds a token that shows a new passcode every 30 seconds. Its counter is the time step.
+    pub(crate) fn with_totp(mut self) -> Self {
+        let key = Some(BASE32_NOPAD.encode(KEY));
+        self.row.device = Some(DeviceSpec { key, ..DeviceSpec::new(DeviceKind::Totp) });
+        self
+    }
+
     /// Adds the user to groups.
     pub(crate) fn in_groups(mut self, groups: &[&str]) -> Self {
         self.row.user.groups = groups.iter().map(|&group| group.to_owned()).collect();

@@ -1,0 +1,77 @@
+//! The links between the nodes, and what a test does at a node that has none.
+
+use std::sync::Arc;
+
+use watchword_auth::{DeputyStatus, MemoryJournal};
+use watchword_core::node::NodeId;
+use watchword_core::{Applied, Command, State};
+use watchword_sim::host::Handles;
+
+use super::scene::Scene;
+
+impl Scene {
+    /// Loses all messages between this node and the others. Clients still reach it, and
+    /// [`settle`](Self::settle) no longer waits for it.
+    pub(crate) fn cut_off(&self) {
+        self.break_links(|own, other| turmoil::partition(own, other));
+    }
+
+    /// The same, but only for the messages that this node sends.
+    pub(crate) fn cut_outwards(&self) {
+        self.break_links(|own, other| turmoil::partition_oneway(own, other));
+    }
+
+    /// The same, but only for the messages to this node.
+    pub(crate) fn cut_inwards(&self) {
+        self.break_links(|own, other| turmoil::partition_oneway(other, own));
+    }
+
+    fn break_links(&self, break_link: impl Fn(&str, &str)) {
+        self.world.cut_off.borrow_mut().insert(self.at);
+        for other in self.world.hosts.iter().filter(|other| other.number != self.at) {
+            break_link(&self.host().name, &other.name);
+        }
+    }
+
+    /// Repairs the links to all nodes that are not cut off themselves.
+    pub(crate) fn reconnect(&self) {
+        let mut cut_off = self.world.cut_off.borrow_mut();
+        for other in self.world.hosts.iter().filter(|other| !cut_off.contains(&other.number)) {
+            if other.number != self.at {
+                turmoil::repair(self.host().name.as_str(), other.name.as_str());
+            }
+        }
+        cut_off.remove(&self.at);
+    }
+
+    /// The id of this node.
+    pub(crate) fn node_id(&self) -> NodeId {
+        self.host().node().expect("a node belongs here")
+    }
+
+    /// Looks at this node's replica, however old it is.
+    pub(crate) fn look<T>(&self, look: impl FnOnce(&State) -> T) -> T {
+        self.handles().cluster.look(look)
+    }
+
+    /// What this node does as a deputy.
+    pub(crate) fn deputy_status(&self) -> DeputyStatus {
+        self.handles().logins.deputy_status()
+    }
+
+    /// The disk of this node's journal.
+    pub(crate) fn journal(&self) -> Arc<MemoryJournal> {
+        self.host().journal.clone()
+    }
+
+    /// Proposes a command that must be carried out.
+    pub(crate) async fn carry_out(&self, command: impl Into<Command>) {
+        let command = command.into();
+        let applied = self.run(async move |node| node.cluster.propose(command).await).await;
+        assert_eq!(applied.expect("it is applied"), Applied::Done);
+    }
+
+    fn handles(&self) -> Handles {
+        self.host().running.borrow().clone().expect("the node runs")
+    }
+}
