@@ -83,6 +83,8 @@ pub struct Admin {
     parts: Arc<AdminParts>,
     context: ActorContext,
     freshness: Freshness,
+    /// Present if a deputy's fork decides this request.
+    fork: Option<Logins>,
 }
 
 impl Deref for Admin {
@@ -135,13 +137,18 @@ pub struct AdminParts {
 /// Carries out the operation `O`. Call it by [`Admin::call`], which checks the permission first.
 ///
 /// The futures are boxed, so that each is compiled once, here, and not in each crate that awaits it.
-/// The methods with a default are about requests that are sent again under their idempotency key.
+/// Most methods with a default are about requests that are sent again under their idempotency key.
 #[async_trait]
 #[diagnostic::on_unimplemented(message = "the operation `{O}` is declared, but has no handler")]
 pub trait Handler<O: Operation>: Sync {
     /// Carries it out for a caller who has its permission, for some users at least. If it is about one
     /// user, it must check that the permission covers this user.
     async fn handle(&self, operation: O) -> Result<O::Answer, AdminError>;
+
+    /// Whether a deputy that is alone carries it out on its fork.
+    fn works_alone() -> bool {
+        false
+    }
 
     /// What a copy of this request gets.
     fn repetition(_: &O) -> Repetition {
@@ -281,13 +288,14 @@ impl Admin {
             syslog,
             data_dir,
         };
-        Self { parts: Arc::new(parts), context, freshness: Freshness::default() }
+        Self { parts: Arc::new(parts), context, freshness: Freshness::default(), fork: None }
     }
 
     /// The same, acting for the sender of a request.
     #[must_use]
     pub fn with_context(&self, context: ActorContext) -> Self {
-        Self { context, parts: self.parts.clone(), freshness: self.freshness.clone() }
+        let (parts, freshness) = (self.parts.clone(), self.freshness.clone());
+        Self { context, parts, freshness, fork: self.fork.clone() }
     }
 
     /// Adds the certificates that the node shows. Each has the name of the section in the node's
@@ -363,6 +371,11 @@ impl Admin {
             self.check_only_reads(&O::DECLARATION)?;
             return self.handle(operation).await;
         }
+        if <Self as Handler<O>>::works_alone()
+            && let Some(alone) = self.on_fork()
+        {
+            return alone.handle(operation).await;
+        }
         match self.context.key().filter(|_| !O::DECLARATION.is_safe()) {
             Some(request) => self.call_once(request, operation).await,
             None => self.handle(operation).await,
@@ -420,6 +433,9 @@ impl Admin {
         is_signed: bool,
         propose: impl Fn() -> F,
     ) -> Result<T, AdminError> {
+        if self.lacks_cluster() {
+            return Err(ProposeError::NoLeader.into());
+        }
         let mut proposals = 0;
         loop {
             proposals += 1;
@@ -432,7 +448,7 @@ impl Admin {
 
     /// Makes a change that nobody asks for, or whose permission needs no check.
     async fn propose_alone(&self, command: Command) -> Result<(), AdminError> {
-        done(self.cluster.propose(command).await.map_err(|error| self.unless_removed(error))?)
+        done(self.until_known(false, || self.cluster.propose(command.clone())).await?)
     }
 
     /// Draws an id or a secret. A request that is sent again under its key gets the same, at any

@@ -36,6 +36,10 @@ impl Logins {
     /// makes the client ask another node.
     #[compiled_here]
     pub async fn authenticate(&self, request: Request) -> Result<Outcome, Error> {
+        if self.lacks_cluster() {
+            let reason = "its site is alone, and this kind of login needs the cluster";
+            return Err(Error::NodeUnfit(reason.to_owned()));
+        }
         let (id, until) = (request.id, tokio::time::Instant::now() + request.timeout);
         let logins = self.clone();
         let mut deciding = Box::pin(async move { logins.decide(request, until).await });
@@ -99,7 +103,7 @@ impl Logins {
             // A node that is behind may not know of a new phone or a bypass, and `apply` cannot tell
             // whether this request could have used them.
             if examination.lacks_second_factor() && !has_caught_up {
-                self.cluster.catch_up().await?;
+                self.catch_up().await?;
                 has_caught_up = true;
                 if *self.cluster.changes().borrow() != examined_at {
                     request.trace_step(format_args!("the state changed; examining again"));
@@ -123,7 +127,7 @@ impl Logins {
                 Examination::DirectoryChallenge { user, token, reply_attributes } => {
                     // A question from a directory may also reveal that the password is right. See
                     // the next arm.
-                    self.cluster.catch_up().await?;
+                    self.catch_up().await?;
                     if self.may_be_challenged(request, user) {
                         request.trace_step(format_args!(
                             "the directory asks the user something itself"
@@ -139,7 +143,7 @@ impl Logins {
                     // this, even if the lock came while the password waited for its comparison. A
                     // node that is cut off cannot count failures, so it must not reveal this to
                     // anybody.
-                    self.cluster.catch_up().await?;
+                    self.catch_up().await?;
                     let login =
                         self.hold_reply_attributes(request, login, reply_attributes).await?;
                     if self.may_be_challenged(request, Some(login.user))
@@ -220,7 +224,7 @@ impl Logins {
                 // behind. Examine again, on a state at least as new as the one that `apply` saw.
                 Applied::Stale => {
                     request.trace_step(format_args!("the state changed; examining again"));
-                    self.cluster.catch_up().await?;
+                    self.catch_up().await?;
                 }
                 Applied::Nothing
                 | Applied::Done

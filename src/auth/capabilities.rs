@@ -23,6 +23,10 @@ impl Logins {
         (address, gateway): (IpAddr, GatewayMark),
         capabilities: RadiusCapabilities,
     ) -> Result<(), ProposeError> {
+        // Each login would try again, for as long as the cut lasts.
+        if self.alone().is_some() {
+            return Ok(());
+        }
         let rules = self.cluster.look(State::rules);
         let gateway = if rules.learns_by_gateway { gateway } else { 0 };
         let origin = rules.learns_by_address.then_some(LoginOrigin { revision, address });

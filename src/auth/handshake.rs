@@ -21,10 +21,10 @@ impl Logins {
         self.cluster.replica().node_id()
     }
 
-    /// Whether a handshake that begins here can be expected to end in a decision. A node that was
-    /// drained still decides the logins that reach it.
+    /// Whether a handshake that begins here can be expected to end in a decision on this side. A node
+    /// that was drained still decides the logins that reach it.
     pub fn can_decide(&self) -> bool {
-        self.serves() || self.cluster.replica().status().drained
+        self.is_ready() || self.cluster.replica().status().drained
     }
 
     /// Sends `question` to the full node `holder`, which needs at most the time `work` for its answer.

@@ -230,9 +230,26 @@ impl Logins {
         self.is_ready() || self.alone().is_some_and(|alone| alone.is_ready())
     }
 
+    /// Whether this node decides alone, and hears no leader. What needs the cluster then fails at once,
+    /// so that its caller has time to ask another node.
+    pub fn lacks_cluster(&self) -> bool {
+        self.alone().is_some() && !self.cluster.replica().status().in_contact
+    }
+
+    /// Waits until this side's state has everything that was decided before.
+    async fn catch_up(&self) -> Result<(), ReadError> {
+        if self.lacks_cluster() {
+            return Err(ReadError::NoQuorum);
+        }
+        self.cluster.catch_up().await
+    }
+
     /// Proposes a command, and proposes it again if its fate is unknown. That is safe: both entries
     /// have the same request id, so the second repeats the decision of the first.
     async fn propose(&self, command: Command) -> Result<Applied, ProposeError> {
+        if self.lacks_cluster() {
+            return Err(ProposeError::NoLeader);
+        }
         let mut proposals = 0;
         loop {
             proposals += 1;
@@ -249,7 +266,7 @@ impl Logins {
         if let Some(found) = self.cluster.look(&find) {
             return Ok(Some(found));
         }
-        self.cluster.catch_up().await?;
+        self.catch_up().await?;
         Ok(self.cluster.look(find))
     }
 }

@@ -83,7 +83,7 @@ impl Logins {
         // A slow lookup goes on, so that the user's next try works.
         let fetching = tokio::spawn(fetch(request.username.clone()));
         let _ = timeout_at(deadline, fetching).await;
-        Ok(self.cluster.catch_up().await?)
+        Ok(self.catch_up().await?)
     }
 }
 

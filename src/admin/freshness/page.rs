@@ -108,6 +108,9 @@ impl Admin {
     /// Waits until this node's state has everything that was committed before the page began, or
     /// before this call if there is no page.
     pub(super) async fn catch_up_once(&self) -> Result<(), ReadError> {
+        if self.lacks_cluster() {
+            return Err(ReadError::NoQuorum);
+        }
         let Some(page) = self.page() else { return self.cluster.catch_up().await };
         let caught_up = page.caught_up.get_or_init(|| async move {
             match self.context.actor {

@@ -84,10 +84,10 @@ impl Admin {
         id: &str,
         timeout: Duration,
     ) -> Result<Option<LoginStatus>, AdminError> {
-        let standing = self.logins.login_status(asker, id, timeout);
+        let standing = self.side().login_status(asker, id, timeout);
         Ok(match self.stop.run_until_cancelled(standing).await {
             Some(standing) => standing?,
-            None => self.logins.login_status(asker, id, Duration::ZERO).await?,
+            None => self.side().login_status(asker, id, Duration::ZERO).await?,
         })
     }
 

@@ -1,5 +1,6 @@
 //! Logins that programs ask for.
 
+mod alone;
 pub(crate) mod confirmation;
 pub(crate) mod page;
 mod redemption;
@@ -87,8 +88,12 @@ impl Handler<api::Authenticate> for Admin {
             require_user_match: spec.require_user_match,
             ..LoginInput::default()
         };
-        let standing = self.logins.begin_api_login(&login, typed).await?;
+        let standing = self.side().begin_api_login(&login, typed).await?;
         Ok(self.program_view(&standing))
+    }
+
+    fn works_alone() -> bool {
+        true
     }
 
     fn repetition(_: &api::Authenticate) -> Repetition {
@@ -116,6 +121,10 @@ impl Handler<api::ShowAuthentication> for Admin {
         let asker = Asker::Client(self.program()?);
         self.shown(self.awaited(asker, id, timeout(op.query.wait)).await?, id)
     }
+
+    fn works_alone() -> bool {
+        true
+    }
 }
 
 #[async_trait]
@@ -124,7 +133,7 @@ impl Handler<api::AnswerAuthentication> for Admin {
         let (id, answer) = (op.id.as_str(), op.body);
         let asker = Asker::Client(self.program()?);
         // Another key of the same program may have begun the login, and may cover more users.
-        if let Some(user) = self.logins.user_of(asker, id) {
+        if let Some(user) = self.side().user_of(asker, id) {
             let covers = |state: &State| {
                 state.check_permission(
                     &self.context.actor,
@@ -138,7 +147,11 @@ impl Handler<api::AnswerAuthentication> for Admin {
         let (username, remote, browser, text) = Default::default();
         let login = ApiLogin { asker, id: request, username, remote, browser, text };
         let answer = UserAnswer::Typed(Zeroizing::new(answer.answer));
-        self.shown(self.logins.answer_api_login(&login, id, answer).await?, id)
+        self.shown(self.side().answer_api_login(&login, id, answer).await?, id)
+    }
+
+    fn works_alone() -> bool {
+        true
     }
 
     async fn refresh(
@@ -159,7 +172,11 @@ impl Handler<api::CancelAuthentication> for Admin {
     async fn handle(&self, op: api::CancelAuthentication) -> Result<LoginView, AdminError> {
         let id = op.id.as_str();
         let asker = Asker::Client(self.program()?);
-        self.shown(self.logins.cancel(asker, id).await?, id)
+        self.shown(self.side().cancel(asker, id).await?, id)
+    }
+
+    fn works_alone() -> bool {
+        true
     }
 }
 
@@ -169,7 +186,7 @@ impl Admin {
     fn check_password(&self, client: ClientId, is_there: bool) -> Result<(), AdminError> {
         let is_checked_here =
             |state: &State| Some(state.client(client)?.policy.first_factor != FirstFactor::None);
-        let reason = match (self.cluster.look(is_checked_here), is_there) {
+        let reason = match (self.side().look(is_checked_here), is_there) {
             (Some(false), true) => {
                 "leave it out: this program has checked it itself (client edit --first-factor none)"
             }
@@ -212,15 +229,11 @@ impl Admin {
         else {
             return Ok(standing);
         };
-        self.cluster.look(|state| {
-            let user = state.attempts().get(*attempt).and_then(|attempt| attempt.user);
-            match user {
-                Some(_) => {
-                    state.check_permission(&self.context.actor, Permission::LogUsersIn, user)
-                }
-                None => Ok(()),
-            }
-        })?;
+        let user = self.side().look(|state| state.attempts().get(*attempt)?.user);
+        if user.is_some() {
+            let actor = &self.context.actor;
+            self.cluster.look(|state| state.check_permission(actor, Permission::LogUsersIn, user))?;
+        }
         Ok(standing)
     }
 
@@ -293,7 +306,9 @@ impl Admin {
             }
             _ => None,
         };
-        LoginView { advice, ..view(standing, self.may_see_reasons()) }
+        let shown = view(standing, self.may_see_reasons());
+        // In the record, a fork's number is another attempt's, and the program could redeem that one.
+        LoginView { advice, attempt: shown.attempt.filter(|_| self.fork.is_none()), ..shown }
     }
 }
 

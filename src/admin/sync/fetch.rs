@@ -29,7 +29,7 @@ impl Admin {
         let (parts, node) = (Arc::downgrade(&self.parts), self.node());
         self.logins.fetch_users_with(Arc::new(move |typed: SmolStr| {
             let (context, freshness) = (ActorContext::node(node), Default::default());
-            let admin = parts.upgrade().map(|parts| Self { parts, context, freshness });
+            let admin = parts.upgrade().map(|parts| Self { parts, context, freshness, fork: None });
             async move {
                 if let Some(admin) = admin {
                     admin.fetch_person(typed).await;

@@ -130,7 +130,7 @@ pub struct LoginView {
     /// How far the sign-in has got. Only a step of a page gets it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub progress: Option<PageProgress>,
-    /// Number of the attempt in the record.
+    /// Number of the attempt in the record. A login that a site has decided alone has none yet.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub attempt: Option<u64>,
 }

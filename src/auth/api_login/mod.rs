@@ -223,7 +223,7 @@ impl Logins {
             }
             None => return Ok(None),
         };
-        self.cluster.catch_up().await?;
+        self.catch_up().await?;
         if let Some(open) = self.open_challenge_of(asker, id) {
             let cancel = AnswerChallenge {
                 challenge: open.id,
@@ -248,7 +248,7 @@ impl Logins {
         // Whoever cancels it again, at any node, gets the same answer.
         let id = self.keys.short_digest("cancelled", &[&login.challenge.id.0]).map(RequestId);
         let id = id.map_err(Error::Challenge)?;
-        self.cluster.catch_up().await?;
+        self.catch_up().await?;
         let decided = self.cluster.look(|state| {
             let (number, attempt) = state.attempts().of_request(id)?;
             Some(Decision::again(number, attempt))

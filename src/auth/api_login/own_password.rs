@@ -35,7 +35,7 @@ impl Logins {
         let turn = timeout(request.timeout, self.user_locks.of(&name)).await;
         let _turn = turn.map_err(|_| Error::Timeout)?;
         self.wait_for_guesses(&request).await;
-        self.cluster.catch_up().await?;
+        self.catch_up().await?;
         let now = clock::now();
         let user = self.cluster.look(|state| state.user(id).cloned());
         let user = user.ok_or(Error::StateChanging)?;

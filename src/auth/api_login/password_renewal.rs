@@ -85,7 +85,7 @@ impl Logins {
         (refused, sealed): (RequestId, Option<&str>),
         new: &str,
     ) -> Result<Option<Result<RequestId, NewPasswordError>>, Error> {
-        self.cluster.catch_up().await?;
+        self.catch_up().await?;
         let Some(renewal) = self.renewal(login, refused) else { return Ok(None) };
         let (id, user) = (renewal.request.id, renewal.user);
         let name = UserName::canonical(&renewal.request.username);

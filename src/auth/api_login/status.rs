@@ -93,7 +93,7 @@ impl Logins {
     ) -> Result<Option<LoginStatus>, Error> {
         for is_fresh in [false, true] {
             if is_fresh {
-                self.cluster.catch_up().await?;
+                self.catch_up().await?;
             }
             if let Some(decided) = self.decided_status(asker, id).await? {
                 return Ok(Some(decided));
@@ -301,9 +301,12 @@ impl Logins {
         let ours = self.pending(asker, token);
         let expires = match (&ours, asked) {
             (Some(login), _) => {
-                let is_answered =
-                    |state: &State| state.answered_challenges().contains(login.challenge);
-                Some(login.challenge.expires).filter(|_| !self.cluster.look(is_answered))
+                // Only the side that has asked knows the login, and can end it.
+                let is_open = |state: &State| {
+                    login.cluster == state.decider_id()
+                        && !state.answered_challenges().contains(login.challenge)
+                };
+                Some(login.challenge.expires).filter(|_| self.cluster.look(is_open))
             }
             // Only the directory knows whether it has got an answer.
             (None, Some(asked)) => {

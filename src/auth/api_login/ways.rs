@@ -5,7 +5,7 @@ use watchword_core::factor::Factor;
 use watchword_core::id::UserId;
 use watchword_core::login::attempt::Asker;
 use watchword_core::login::policy;
-use watchword_core::user::device::Device;
+use watchword_core::user::device::{Contact, Device};
 
 use crate::challenge::{Expected, PendingLogin};
 use crate::{Error, Logins, PasskeyQuestion};
@@ -37,8 +37,9 @@ impl Logins {
             let devices = devices.chain(state.app_tokens_for(asker, record));
             let devices = devices.map(|(_, device)| device);
             let usable = devices.filter(|one| policy.allows(record, one) && reaches(one));
+            let usable = usable.filter(|one| !state.is_fork() || works_alone(one));
             let mut ways: Vec<_> = usable.map(|device| way(device)).collect();
-            if policy::is_invited(state, asker, user, clock::now()) {
+            if !state.is_fork() && policy::is_invited(state, asker, user, clock::now()) {
                 ways.push("invitation");
             }
             ways.sort_unstable();
@@ -63,5 +64,14 @@ impl Logins {
             Some(login) => self.passkey_question(asker, login.user, login.challenge.id),
             None => Ok(None),
         }
+    }
+}
+
+/// Whether a deputy that is alone takes an answer by `device`.
+fn works_alone(device: &Device) -> bool {
+    match device.factor() {
+        Factor::Totp | Factor::App | Factor::Call | Factor::Passkey => true,
+        Factor::Text => device.phone().is_some_and(|phone| phone.contact != Contact::Reply),
+        Factor::Hotp | Factor::Recovery | Factor::Questions => false,
     }
 }

@@ -5,6 +5,7 @@ use watchword_core::id::{ClientId, UserId};
 use watchword_core::login::attempt::Reason;
 use watchword_core::login::policy;
 use watchword_core::mutant::Mutant;
+use watchword_core::state::State;
 
 use crate::Logins;
 
@@ -26,12 +27,15 @@ impl Logins {
         let Some(id) = bound.user.filter(|_| !Mutant::OutliveBlock.is_active()) else {
             return false;
         };
-        self.cluster.look(|state| {
+        let is_shut_out = |state: &State| {
             let Some(user) = state.user(id) else { return true };
             let exempts_disabled = !bound.is_lookup_account
                 && state.client(client).is_some_and(|it| it.policy.exemptions.disabled);
             let admitted = policy::admit(user, clock::now().max(state.time()), exempts_disabled);
             matches!(admitted, Err(Reason::UserDisabled | Reason::UserBlocked))
-        })
+        };
+        // Only the fork knows of a fraud that was reported there. It does not know newer users.
+        let on_fork = |state: &State| state.user(id).is_some() && is_shut_out(state);
+        self.look(is_shut_out) || self.alone().is_some_and(|alone| alone.look(on_fork))
     }
 }

@@ -172,11 +172,27 @@ impl Logins {
         request.trace_step(format_args!("{dn} is a lookup account, and needs no second factor"));
         let turn = timeout_at(context.until, self.binds.lookup_guesses.turn(dn)).await;
         let turn = turn.map_err(|_| Error::Timeout)?;
-        self.cluster.catch_up().await?;
+        self.catch_up().await?;
+        if self.cluster.is_fork() && self.has_news_of(context, account) {
+            let reason = "its site is alone, and the lookup account has been changed since";
+            return Err(Error::NodeUnfit(reason.to_owned()));
+        }
         match self.cluster.look(|state| is_exempt(state, context, account)) {
             true => Ok(turn),
             false => Err(Error::ClientChanged),
         }
+    }
+
+    /// Whether the replica knows better than the fork. A link that comes and goes brings entries.
+    fn has_news_of(&self, context: &BindContext, account: &LookupAccount) -> bool {
+        let password = |state: &State| match account {
+            LookupAccount::User(id) => Some(state.user(*id)?.password.as_ref()?.revision),
+            LookupAccount::Entry { .. } => None,
+        };
+        let standing = |state: &State| {
+            (is_exempt(state, context, account), obstacle(state, account), password(state))
+        };
+        self.cluster.look(standing) != self.cluster.replica().look(standing)
     }
 
     async fn is_password(&self, id: UserId, request: &Request) -> Result<bool, Error> {

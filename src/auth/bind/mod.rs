@@ -215,7 +215,7 @@ impl Logins {
                         let bind = DirectoryBind::new(directory, person, message.clone(), prepared);
                         // The entry may belong to a user of whom this node has not heard yet.
                         if !matches!(self.identity(&request, &bind), Identity::User(_)) {
-                            self.cluster.catch_up().await?;
+                            self.catch_up().await?;
                         }
                         Subject::Entry(Box::new(bind))
                     }

@@ -119,7 +119,7 @@ impl Logins {
         if is_single_use {
             // A copy of the request may have reached another node, which has asked the directory
             // already.
-            self.cluster.catch_up().await?;
+            self.catch_up().await?;
         }
         if let Some(decision) = self.failure_cache.find(request, || self.user_named(request)) {
             return Ok(Examination::Decided(decision));

@@ -32,7 +32,7 @@ impl Logins {
         // The failure counts even if that time cannot be spent. Otherwise an attacker could keep
         // the node busy and go on guessing.
         drop(self.equalise_time(context.request, compared).await);
-        self.cluster.catch_up().await?;
+        self.catch_up().await?;
         if !self.cluster.look(|state| context.is_current(state)) {
             return Ok(Examination::Stale);
         }
@@ -49,7 +49,7 @@ impl Logins {
     /// node's state up to date.
     pub(super) async fn delay_refusal(&self, request: &Request) -> Result<(), Error> {
         self.equalise_time(request, 0).await?;
-        Ok(self.cluster.catch_up().await?)
+        Ok(self.catch_up().await?)
     }
 
     /// Makes all refusals take the same time, whatever their reason. `compared` comparisons have

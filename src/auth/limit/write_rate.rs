@@ -120,7 +120,7 @@ impl Logins {
         };
         if foreseen(&command).is_some() {
             // This node may be behind.
-            self.cluster.catch_up().await?;
+            self.catch_up().await?;
             if let Some(refused) = foreseen(&command) {
                 return Ok(refused);
             }

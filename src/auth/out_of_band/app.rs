@@ -401,11 +401,11 @@ impl Logins {
         signature: &[u8],
     ) -> Result<(), AppError> {
         self.for_challenge(challenge)
-            .take_answer(device, challenge, word, number, pin, signature)
+            .take_app_answer(device, challenge, word, number, pin, signature)
             .await
     }
 
-    async fn take_answer(
+    async fn take_app_answer(
         &self,
         device: DeviceId,
         challenge: ChallengeId,
@@ -496,6 +496,11 @@ impl Logins {
             Some((app.user?, public_key.clone()))
         });
         let (user, key) = found.await?.ok_or(AppError::Unknown)?;
+        // A link that comes and goes may have told the replica that the app was revoked.
+        let is_revoked = |state: &State| state.app(device).is_none();
+        if self.cluster.is_fork() && self.cluster.replica().look(is_revoked) {
+            return Err(AppError::Unknown);
+        }
         let key = UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, key.as_bytes());
         let is_signed = key.verify(text.as_bytes(), signature).is_ok();
         if is_signed || Mutant::TrustAnyApp.is_active() { Ok(user) } else { Err(AppError::Unknown) }

@@ -192,7 +192,8 @@ impl Logins {
         let typed = Zeroizing::new(typed.as_bytes().to_vec());
         if self.is_pin(callee.user, pin, Some(typed)).await? {
             let old = pin.revision;
-            return Ok(match changes {
+            // A fork takes no new PIN. It refuses an expired one, and counts no failure.
+            return Ok(match changes && !self.cluster.is_fork() {
                 true if self.may_renew(callee, old).await? => {
                     dialogue.ask(DialogueStep::NewPin { old })
                 }
@@ -253,7 +254,7 @@ impl Logins {
     /// Whether the user may still replace the PIN with revision `old`. If the PIN was changed or
     /// the user is locked, the call must not go on: it would reveal whether a PIN is right.
     async fn may_renew(&self, callee: &CalledUser, old: u64) -> Result<bool, Error> {
-        self.cluster.catch_up().await?;
+        self.catch_up().await?;
         Ok(self.cluster.look(|state| {
             let now = clock::now().max(state.time());
             state.open_challenges().get(callee.open.id).is_some()

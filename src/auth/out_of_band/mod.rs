@@ -157,7 +157,7 @@ impl Logins {
                     .map(Some);
             }
             Applied::Stale => {
-                self.cluster.catch_up().await?;
+                self.catch_up().await?;
                 return Ok(None);
             }
             _ => return Err(Error::UnexpectedResult),

@@ -89,7 +89,7 @@ impl Logins {
         self.verify_app_signature(device, signature, &test_push_text(device, time)).await?;
         self.write_limits.admit_push_change(device)?;
         // The app may have subscribed a moment ago, at another node.
-        self.cluster.catch_up().await?;
+        self.catch_up().await?;
         let found = self.cluster.look(|state| match &state.app(device)?.kind {
             Kind::App { push, .. } => Some((state.carriers(Medium::Push), push.clone()?)),
             _ => None,

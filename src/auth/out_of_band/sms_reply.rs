@@ -199,8 +199,15 @@ impl Logins {
     }
 
     async fn process_report(&self, news: &SmsReport) -> Result<(), Error> {
+        // A fork asks for no replies, but its texts can get lost.
+        if let Some(alone) = self.alone().filter(|_| matches!(news.event, SmsEvent::Lost)) {
+            let texted = alone.look(|state| texted(state, news));
+            if !texted.is_empty() {
+                return alone.report_oldest_lost(&texted).await;
+            }
+        }
         // A report comes only once, and perhaps to a node that does not know the login yet.
-        self.cluster.catch_up().await?;
+        self.catch_up().await?;
         let texted = self.cluster.look(|state| texted(state, news));
         let digits = match &news.event {
             SmsEvent::Answered(digits) => digits,

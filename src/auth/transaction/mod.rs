@@ -120,7 +120,7 @@ impl Logins {
             Some(None) => Continuation::Refuse(Reason::ChallengeUnknown, None),
             Some(Some(transaction)) => {
                 let is_same_name = transaction.name == self.name_digest_of(&check)?;
-                let caught_up = tokio::time::timeout(request.timeout, self.cluster.catch_up());
+                let caught_up = tokio::time::timeout(request.timeout, self.catch_up());
                 caught_up.await.map_err(|_| Error::Timeout)??;
                 self.cluster.look(|state| continuation(state, &check, &transaction, is_same_name))
             }

@@ -19,7 +19,7 @@ impl Logins {
         account: &EntraAccount,
         upn: Option<&str>,
     ) -> Result<EntraMatch, Error> {
-        self.cluster.catch_up().await?;
+        self.catch_up().await?;
         Ok(self.cluster.look(|state| state.entra_match(account, upn)))
     }
 

@@ -106,7 +106,7 @@ impl Logins {
         let may_be_old = visitor.session.is_some() || demands.user.is_some();
         let mut is_fresh = may_be_old && demands.since.is_some();
         if is_fresh {
-            self.cluster.catch_up().await?;
+            self.catch_up().await?;
         }
         for _ in 0..EXAMINATIONS_MAX {
             let plan = self.cluster.look(|state| plan(state, client, demands, visitor));
@@ -119,7 +119,7 @@ impl Logins {
             match step {
                 Some(step @ (WebStep::Admitted(_) | WebStep::Refused(_))) => return Ok(step),
                 Some(step) if is_fresh || !may_be_old => return Ok(step),
-                Some(_) | None => self.cluster.catch_up().await?,
+                Some(_) | None => self.catch_up().await?,
             }
             is_fresh = true;
         }
@@ -132,7 +132,7 @@ impl Logins {
     /// When the demands need a fresh state, and none can be read.
     pub async fn next_attempt(&self, demands: Demands) -> Result<u64, Error> {
         if demands.is_fresh || demands.max_age_ms.is_some() {
-            self.cluster.catch_up().await?;
+            self.catch_up().await?;
         }
         Ok(self.cluster.look(|state| state.attempts().next()))
     }

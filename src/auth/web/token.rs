@@ -173,7 +173,7 @@ impl Logins {
             (held.tokens.access == shown && held.tokens.access_until > now).then(|| held.clone())
         };
         if !self.was_ready_lately() {
-            self.cluster.catch_up().await?;
+            self.catch_up().await?;
         }
         Ok(self.find(find).await?)
     }

@@ -1,8 +1,8 @@
 //! Metrics for Prometheus and health for load balancers, on a port of their own. The ports for
 //! HTTPS have health, too.
 //!
-//! `live` says that the process answers. `ready` says that the node can commit, so that clients can
-//! use it. If it cannot, the body gives the reason.
+//! `live` says that the process answers. `ready` says that the node can commit, or decides alone as a
+//! deputy, so that clients can use it. If it cannot, the body gives the reason.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -152,7 +152,8 @@ async fn live() -> &'static str {
 
 async fn ready(State(state): State<HealthState>) -> (StatusCode, String) {
     let status = state.node.status();
-    match status.not_ready {
+    let serves_alone = matches!(&state.node, Monitored::Full(admin) if admin.serves_alone());
+    match status.not_ready.filter(|_| !serves_alone) {
         None => (StatusCode::OK, "ready\n".to_owned()),
         Some(reason) => (StatusCode::SERVICE_UNAVAILABLE, format!("not ready: {reason}\n")),
     }

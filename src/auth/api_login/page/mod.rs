@@ -243,7 +243,7 @@ impl Logins {
         // The phone may have answered at another node a moment ago. While no fresh state can be read,
         // the page shows the question, and goes on waiting.
         let waits = matches!(&known, Some(LoginStatus::Open(open)) if !open.action.is_typed());
-        if is_look && waits && self.cluster.catch_up().await.is_ok() {
+        if is_look && waits && self.catch_up().await.is_ok() {
             return self.question_status(login, question).await;
         }
         Ok(known)

@@ -153,7 +153,7 @@ impl EapFront {
 
     async fn begin(self: &Arc<Self>, round: Round<'_>) -> Result<Arc<EapReply>, DropCause> {
         // Now the gateway can still choose another node. Later rounds would come back here.
-        if !self.logins.can_decide() {
+        if !self.logins.for_client(round.client.id).can_decide() {
             return Err(DropCause::NotReady);
         }
         let offer = match self.offers.of(&self.logins, &round.client.policy.eap) {

@@ -56,8 +56,22 @@ pub(super) fn router(admin: Admin) -> Router {
         .route("/", get(async || page(reference::page())))
         .route("/problems", get(async || page(reference::problems())));
     let all = BodyLimits::otherwise(documents.merge(open).merge(guarded));
-    let all = all.layer(from_fn_with_state(admin, freshness::negotiate));
+    let all = all.layer(from_fn_with_state(admin.clone(), freshness::negotiate));
+    let all = all.layer(from_fn_with_state(admin, explain_cut));
     all.layer(from_fn(problem::translate)).layer(from_fn(label))
+}
+
+/// Says why a node that passes its health check is unavailable for this request.
+async fn explain_cut(State(admin): State<Admin>, request: Request, next: Next) -> Response {
+    let mut response = next.run(request).await;
+    if response.status() == StatusCode::SERVICE_UNAVAILABLE
+        && admin.lacks_cluster()
+        && let Some(details) = response.extensions_mut().get_mut::<ErrorDetails>()
+    {
+        details.message += "; this node's site is cut off, and serves only the logins that it may \
+                            decide alone";
+    }
+    response
 }
 
 /// Tells caches and clients how to treat an answer.
