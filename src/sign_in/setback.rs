@@ -49,6 +49,9 @@ impl Setback<'_> {
             (WrongPin, _) => english("That PIN is not right."),
             (WrongNumber, _) => english("The number entered in the app did not match."),
             (Used, _) => english("That code has already been used. Wait for the next one."),
+            (NextCode, _) => english(
+                "That code cannot be used right now. Wait for the next one, and enter that.",
+            ),
             (Denied, _) => english("The request was denied on your phone."),
             (Reported, _) => english("This sign-in was reported as fraud. Contact your help desk."),
             (Unanswered | Expired, "text") => english("The code that we sent has expired."),

@@ -154,7 +154,8 @@ namespace Watchword.Adfs
         {
             Login before = state.Login;
             // A typing mistake leaves the question open, so the same text still counts.
-            bool isMistake = login.Advice == "wrong" && (AsksForOwnCode || state.Screen == Screen.TextCode);
+            bool isMistake = (login.Advice == "wrong" || login.Advice == "next_code")
+                && (AsksForOwnCode || state.Screen == Screen.TextCode);
             if (isMistake && before != null && api.Show().Status == "open")
             {
                 state.Notice = Texts.ForAdvice(login.Advice);

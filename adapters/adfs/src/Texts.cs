@@ -214,6 +214,11 @@ namespace Watchword.Adfs
                 "Das war nicht richtig oder wurde schon benutzt. Versuchen Sie es noch einmal.",
                 "No es correcto, o ya se ha usado. Inténtelo de nuevo.",
                 "Ce n’est pas correct, ou cela a déjà servi. Réessayez.") },
+            { "next_code", new Text(
+                "That code cannot be used right now. Wait for the next one, and enter that.",
+                "Dieser Code kann gerade nicht verwendet werden. Warten Sie auf den nächsten und geben Sie ihn ein.",
+                "Ese código no se puede usar en este momento. Espere al siguiente e introdúzcalo.",
+                "Ce code ne peut pas être utilisé pour le moment. Attendez le suivant et saisissez-le.") },
             { "expired", new Text(
                 "That took too long. Try again.",
                 "Das hat zu lange gedauert. Versuchen Sie es noch einmal.",

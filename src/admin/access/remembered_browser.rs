@@ -9,7 +9,7 @@ use watchword_core::Refusal;
 use watchword_core::access::actor::Actor;
 use watchword_core::command::{ForgetBrowsers, RememberBrowser};
 use watchword_core::id::{BrowserId, ClientId, UserId};
-use watchword_core::login::attempt::Acceptance;
+use watchword_core::login::attempt::{Acceptance, Reason};
 use watchword_core::login::remembered_browser::RememberedBrowser;
 use watchword_core::state::State;
 
@@ -96,7 +96,9 @@ impl Admin {
         };
         let ms = self.cluster.look(|state| Some(state.client(client)?.policy.remember_browser_ms));
         let seconds = ms.map(|ms| ms / 1000).filter(|seconds| may_remember && *seconds > 0);
-        LoginView { remember_browser_seconds: seconds, ..view(status, false) }
+        let needs_next = matches!(status, LoginStatus::Refused { reason: Reason::NotItsTurn, .. });
+        let advice = needs_next.then_some(api::LoginAdvice::NextCode);
+        LoginView { remember_browser_seconds: seconds, advice, ..view(status, false) }
     }
 
     async fn forget_browser(&self, user: UserId, id: &str) -> Result<(), AdminError> {

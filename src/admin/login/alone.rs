@@ -27,7 +27,9 @@ impl Admin {
         // Only the log keeps receipts. Here the id of a login follows from the idempotency key and the
         // fork. So a copy gets the same decision from this fork, and is a new login anywhere else.
         let context = match self.context.key() {
-            Some(key) => self.context.without_receipt(ActorContext::request(key, &fork.to_string())),
+            Some(key) => {
+                self.context.without_receipt(ActorContext::request(key, &fork.to_string()))
+            }
             None => self.context.clone(),
         };
         Some(Self { fork: Some(side), ..self.with_context(context) })

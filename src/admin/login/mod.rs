@@ -232,7 +232,8 @@ impl Admin {
         let user = self.side().look(|state| state.attempts().get(*attempt)?.user);
         if user.is_some() {
             let actor = &self.context.actor;
-            self.cluster.look(|state| state.check_permission(actor, Permission::LogUsersIn, user))?;
+            self.cluster
+                .look(|state| state.check_permission(actor, Permission::LogUsersIn, user))?;
         }
         Ok(standing)
     }

@@ -116,7 +116,8 @@ pub(crate) fn cause(reason: Reason, way: Option<Way>, has_pin: bool) -> LoginCau
         | AnswerWrong
         | CounterFell => LoginCause::Wrong,
         NumberWrong => LoginCause::WrongNumber,
-        PasscodeUsed | NotItsTurn => LoginCause::Used,
+        PasscodeUsed => LoginCause::Used,
+        NotItsTurn => LoginCause::NextCode,
         Declined => LoginCause::Denied,
         FraudReported => LoginCause::Reported,
         Undelivered | TextLost => LoginCause::Unsent,

@@ -60,8 +60,8 @@ pub(super) fn for_user(reason: Reason) -> LoginAdvice {
         | PasscodeMissing
         | PinWrong
         | AnswerWrong
-        | NotItsTurn
         | NumberWrong => LoginAdvice::Wrong,
+        NotItsTurn => LoginAdvice::NextCode,
         ChallengeExpired | ChallengeAnswered | ChallengeUnknown | RequestReplayed | Unanswered
         | Superseded | Abandoned | Cancelled | PinExpired | DeviceRevoked => LoginAdvice::Expired,
         Declined => LoginAdvice::Declined,

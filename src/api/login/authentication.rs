@@ -150,6 +150,8 @@ state_words! {
     LoginAdvice {
         /// The code, the PIN, the number or an answer was wrong.
         Wrong = "wrong",
+        /// A site is cut off, and the code is the other side's. The next one works.
+        NextCode = "next_code",
         /// The question took too long, or has ended.
         Expired = "expired",
         /// The user has declined.

@@ -69,6 +69,8 @@ state_words! {
         WrongNumber = "wrong_number",
         /// The code was used before.
         Used = "used",
+        /// A site is cut off, and the code is the other side's. The next one works.
+        NextCode = "next_code",
         /// The person has denied the request.
         Denied = "denied",
         /// The person has reported it as a fraud.

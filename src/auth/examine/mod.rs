@@ -71,7 +71,10 @@ impl Examination {
             Self::Conclude { finding: Finding::Failed(reason), .. } => {
                 matches!(
                     reason,
-                    Reason::PasswordExpired | Reason::PasswordMustChange | Reason::NotInGroup
+                    Reason::PasswordExpired
+                        | Reason::PasswordMustChange
+                        | Reason::NotInGroup
+                        | Reason::NotItsTurn
                 )
             }
             Self::Conclude { .. } => true,

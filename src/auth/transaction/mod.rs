@@ -244,6 +244,7 @@ impl Logins {
             Reason::ChallengeUnknown | Reason::ChallengeExpired | Reason::ChallengeAnswered => {
                 Settings::prompt_ended
             }
+            Reason::NotItsTurn => Settings::prompt_next_passcode,
             _ => Settings::prompt_refused,
         };
         self.cluster.look(|state| {

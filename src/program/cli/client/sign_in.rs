@@ -158,6 +158,11 @@ fn sign_in(node: &Connection, user: &str) -> Result<String, Failure> {
                 "the password of {user:?} has expired; change it in the directory, and sign in again"
             )));
         }
+        if advice == Some(LoginAdvice::NextCode) {
+            return Err(Failure::new(
+                "a site is cut off, so only every second passcode works; sign in again with the next one",
+            ));
+        }
         if status != LoginState::Open {
             return Err(Failure::new(format!(
                 "the sign-in of {user:?} was refused; to see why, run on a node: watchword attempts --user {user:?}"

@@ -4,7 +4,8 @@ use axum::extract::Path;
 use axum::routing::post;
 use watchword_api::{
     ConfirmationState, ConfirmationView, DeviceType, DeviceView, LoginStep, NoFields,
-    ShowVerification, UserView, VerificationSpec, VerifyByMethod, VerifyCaller, Wait,
+    ShowVerification, UserView, VerificationMethod, VerificationSpec, VerifyByMethod, VerifyCaller,
+    Wait,
 };
 use watchword_sign_in::{PageError, PageResult};
 
@@ -100,6 +101,15 @@ async fn verify(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
             }
             (ConfirmationState::Open, Some(LoginStep::Call | LoginStep::Reply)) => {
                 Ok(cx.visitor.redirect(&address(&person.page, [("verification", id)])))
+            }
+            (ConfirmationState::Open, Some(LoginStep::Passcode))
+                if method == VerificationMethod::Passcode =>
+            {
+                Err(PageError::Refused(
+                    "not verified yet: a site is cut off, so only every second code works. Ask the \
+                     caller for the next one"
+                        .to_owned(),
+                ))
             }
             // The nodes ask for a token's code instead.
             (ConfirmationState::Open, _) => Err(PageError::Refused(
