@@ -1,5 +1,8 @@
 //! A branch that goes on alone while it is cut off.
 
+mod fronts;
+mod programs;
+
 use std::cell::Cell;
 use std::time::Duration;
 

@@ -18,7 +18,7 @@ use crate::harness::{Accepted, Answer, Asked, Nas, Question, SECRET, Sent};
 const MS_MPPE_SEND_KEY: u8 = 16;
 const MS_MPPE_RECV_KEY: u8 = 17;
 
-pub(super) struct Device {
+pub(crate) struct Device {
     pub(super) peer: Peer,
     outer_name: String,
     /// Its MAC address.
@@ -78,7 +78,7 @@ impl Device {
     }
 
     /// The request of the next round.
-    pub(super) fn question(&self) -> Question {
+    pub(crate) fn question(&self) -> Question {
         let question = Question::named(&self.outer_name)
             .with(AttributeType::CALLING_STATION_ID, self.address.as_bytes())
             .with(AttributeType::NAS_IDENTIFIER, self.access_point.as_bytes());
@@ -107,7 +107,7 @@ impl Device {
     }
 
     /// One round.
-    pub(super) async fn round(&mut self, nas: &Nas) -> Answer {
+    pub(crate) async fn round(&mut self, nas: &Nas) -> Answer {
         let sent = nas.send(&self.question());
         let answer = nas.receive(&sent).await;
         self.take(&answer, &sent);
@@ -115,7 +115,7 @@ impl Device {
     }
 
     /// All rounds that are left, at these nodes in turn. Returns the last answer.
-    pub(super) async fn finish_at(&mut self, nas: &Nas, nodes: &[usize]) -> Answer {
+    pub(crate) async fn finish_at(&mut self, nas: &Nas, nodes: &[usize]) -> Answer {
         for node in nodes.iter().cycle().take(50) {
             let answer = self.round(&nas.at(*node)).await;
             if answer.code != Asked {

@@ -23,14 +23,14 @@ const SERVER: &str = "radius.example.org";
 const PASSWORD: &str = "swordfish";
 
 /// A client that offers all methods, and what its devices trust.
-struct Wifi {
-    nas: Nas,
+pub(crate) struct Wifi {
+    pub(crate) nas: Nas,
     trust: Arc<ClientConfig>,
 }
 
 impl Wifi {
     /// Adds the client `wifi`, and gives the cluster a certificate.
-    async fn add(at: &Scene, change: impl FnOnce(&mut PolicyChange)) -> Self {
+    pub(crate) async fn add(at: &Scene, change: impl FnOnce(&mut PolicyChange)) -> Self {
         let trust = upload_certificate(at).await;
         let nas = at.client_with("wifi", |policy| {
             policy.eap = Some(EapMethod::ALL.map(|method| method.name().to_owned()).into());
@@ -41,7 +41,7 @@ impl Wifi {
     }
 
     /// A device of `user`, who types `typed`.
-    fn device(&self, method: EapMethod, user: &str, typed: &str) -> Device {
+    pub(crate) fn device(&self, method: EapMethod, user: &str, typed: &str) -> Device {
         let outer_name = if method.has_tunnel() { "anonymous" } else { user };
         Device::new(method, outer_name, (user, typed), self.trust.clone())
     }

@@ -73,6 +73,12 @@ impl App {
         self.scene.run(async move |node| phone.subscribe(&node, &subscription).await).await
     }
 
+    /// Asks the node to wake it through the provider, as the app of `user`.
+    pub(crate) async fn subscribe(&self, user: &str) -> Result<(), AppError> {
+        let (phone, subscription) = (self.phone.clone(), self.phone.subscription(user));
+        self.scene.run(async move |node| phone.subscribe(&node, &subscription).await).await
+    }
+
     /// Hands over the key of its passcodes.
     pub(crate) async fn give_key(&self) -> Result<(), AppError> {
         let phone = self.phone.clone();
