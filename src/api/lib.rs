@@ -17,12 +17,14 @@ mod problem;
 mod self_service;
 mod state_word;
 mod system;
+mod unaware;
 mod user;
 pub mod wire;
 mod wording;
 
 pub use client::{CallError, Client, Transport};
 pub use cluster::join_command::NewNode;
+pub use cluster::lease_wording::{ALONE_PRICE, RECLAIM_RISK, lost_leases_note};
 pub use cluster::site::{SiteAdvice, SiteAdviceKind, SiteView, SurvivalView};
 pub use common::{DryRun, NoFields, Versioned, WAIT_SECONDS_MAX, Wait};
 pub use freshness::{LAST_STATE, LAST_STATE_ALLOWED, PAGE, STATE_AGE, state_age};
@@ -34,6 +36,7 @@ pub use operation::{Audience, Declaration, Operation, Visit};
 pub use page::{PAGE_MAX, Page, PageQuery, Paged, Records, collect_pages, page_size};
 pub use problem::{Problem, ProblemKind};
 pub use system::setting::picture_uri;
+pub use unaware::{UNAWARE, UnawareSite};
 pub use user::phone_number::{Country, CountryError, calling_code, parse_phone};
 pub use user::token_key::{parse_key, parse_short_key, read_algorithm};
 pub use watchword_core::access::permission::Permission;
@@ -115,6 +118,7 @@ modules! {
     system::reply,
     cluster::status,
     cluster::member,
+    cluster::lease,
     cluster::backup_schedule,
     cluster::maintenance,
     system::certificate,

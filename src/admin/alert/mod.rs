@@ -9,7 +9,7 @@ mod send;
 use std::collections::BTreeMap;
 
 use async_trait::async_trait;
-use watchword_api::{self as api, AlertKind, AlertView, StatusView};
+use watchword_api::{self as api, AlertKind, AlertView, LeaseState, LeaseView, StatusView};
 use watchword_auth::RecentError;
 use watchword_base::clock;
 use watchword_base::clock::rfc3339;
@@ -21,7 +21,7 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
 use super::backup::schedule::alerts_of_backups;
-use super::cluster::site;
+use super::cluster::{lease, site};
 use super::history::statistics::{HOUR_MS, HourlyCounts};
 use super::sync::alerts_of_sources;
 use super::{Admin, AdminError, Handler};
@@ -101,8 +101,7 @@ impl Admin {
         let own = self.status();
         // It cannot tell whether the others are down, nor what they could still lose.
         if own.state_age_seconds.is_some() {
-            let of_itself = statuses.into_iter().flat_map(of_status);
-            return [cut_off(own.node)].into_iter().chain(of_itself).collect();
+            return statuses.into_iter().flat_map(of_status).chain(of_cut_off(&own)).collect();
         }
         let down = state.nodes().present().filter(|(id, _)| own.down.contains(id));
         let mut alerts: Vec<_> = down.map(|(id, node)| silent(id, node)).collect();
@@ -112,6 +111,8 @@ impl Admin {
         }
         alerts.extend(own.survival.as_ref().and_then(|it| site::alert(it, state.nodes())));
         alerts.extend(statuses.into_iter().flat_map(of_status));
+        // What a deputy has said about itself comes first, and so counts.
+        alerts.extend(lease::alert::of_leases(&self.leases(state)));
         alerts
     }
 
@@ -167,12 +168,20 @@ impl Admin {
     }
 }
 
-/// The alert of a node that reaches no leader.
-fn cut_off(node: NodeId) -> AlertView {
+/// The alerts of a node that reaches no leader. It can speak only for its own site.
+fn of_cut_off(own: &StatusView) -> Vec<AlertView> {
+    let node = own.node;
+    let leases = own.alone.leases.iter().filter(|lease| own.site.as_ref() == Some(&lease.site));
+    let is_alone = |lease: &LeaseView| lease.deputy == node && lease.state == LeaseState::Alone;
     let text = format!(
         "Node {node} reaches no leader: nobody can sign in there. It is cut off, or most nodes are down."
     );
-    AlertKind::Leader.about(node, text)
+    let stopped = (!leases.clone().any(is_alone)).then(|| AlertKind::Leader.about(node, text));
+    // The leader has sent the others, or will.
+    let of_site = leases.flat_map(lease::alert::of_lease);
+    let of_site =
+        of_site.filter(|alert| matches!(alert.kind, AlertKind::Alone | AlertKind::Deputy));
+    stopped.into_iter().chain(of_site).collect()
 }
 
 /// The alert about a node that is down. At night, its name and its site say more than its id.
@@ -186,7 +195,9 @@ fn silent(id: NodeId, node: &Node) -> AlertView {
 
 /// What a node says about itself.
 fn of_status(status: StatusView) -> Vec<AlertView> {
-    let StatusView { node, certificates, disk_free_bytes, mut alerts, .. } = status;
+    let StatusView { node, certificates, disk_free_bytes, alone, mut alerts, .. } = status;
+    let as_deputy = alone.leases.iter().filter(|lease| lease.deputy == node);
+    alerts.extend(as_deputy.flat_map(lease::alert::of_lease));
     alerts.extend(certificates.into_iter().filter_map(|one| {
         let text = format!("The certificate \"{}\" of node {node} {}.", one.name, one.warning?);
         Some(AlertKind::Certificate.about(format!("{node} {}", one.name), text))

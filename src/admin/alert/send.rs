@@ -1,5 +1,5 @@
 //! Sends alerts by mail and to webhooks. Only the leader does, so that each goes out once. A node that reaches
-//! no leader says that itself.
+//! no leader says that itself, and says if its site is alone.
 //!
 //! An alert must go out also when little else works, so it never waits for the log. Afterwards the
 //! leader records what it has sent, and the next leader starts from that.
@@ -150,7 +150,12 @@ impl Admin {
         for alert in alerts.iter().filter(|alert| alert.kind != AlertKind::Gateway) {
             let waits = matches!(
                 alert.kind,
-                AlertKind::Node | AlertKind::Leader | AlertKind::Tolerance | AlertKind::Site
+                AlertKind::Node
+                    | AlertKind::Leader
+                    | AlertKind::Tolerance
+                    | AlertKind::Site
+                    | AlertKind::Alone
+                    | AlertKind::Deputy
             );
             let due = if waits { now + DOWN_MIN } else { now };
             for recipient in &recipients {
@@ -192,7 +197,7 @@ impl Admin {
             }
             Ok(_) => Ok(AlertsToSend::default()),
             Err(AdminError::Read(ReadError::NoLeader | ReadError::NoQuorum)) => {
-                Ok(AlertsToSend { alerts: vec![super::cut_off(self.node())], recorded: None })
+                Ok(AlertsToSend { alerts: super::of_cut_off(&self.status()), recorded: None })
             }
             Err(error) => Err(error),
         }

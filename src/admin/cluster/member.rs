@@ -23,7 +23,7 @@ use watchword_core::node::{Authority, FOUNDER, Node, NodeId, VotePolicy};
 use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command, Refusal};
 
-use crate::cluster::reachability;
+use crate::cluster::{lease, reachability};
 use crate::{Admin, AdminError, Handler, Repetition};
 use watchword_base::clock;
 use watchword_keys::Owner;
@@ -184,6 +184,9 @@ impl Handler<api::EditMember> for Admin {
         // Before the node tries the address.
         let state = self.state_for(api::EditMember::NEEDS).await?;
         let known = state.nodes().get(node).filter(|known| known.removed.is_none());
+        if let (Some(_), Some(site)) = (known, &edit.site) {
+            lease::check_stays(&state, node, site)?;
+        }
         if let (Some(known), Some(address)) = (known, &edit.address)
             && *known.address != **address
         {
@@ -271,7 +274,10 @@ impl Admin {
         let left = self.cluster.wait_until_left(id).await;
         let node = self.cluster.look(|state| state.nodes().get(id).cloned());
         let node = node.ok_or(Refusal::NodeUnknown(id))?;
+        let lease = self.cluster.look(|state| state.leases().of(id).cloned());
+        let lease = lease.filter(|lease| lease.is_running(clock::now()));
         Ok(RemovalView {
+            lease_until: lease.map(|lease| rfc3339(lease.until)),
             left,
             name: node.name.as_deref().map(Into::into),
             site: node.site.as_deref().map(Into::into),

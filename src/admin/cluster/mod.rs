@@ -4,6 +4,7 @@ mod api_port;
 pub(crate) mod clock;
 pub(crate) mod keyring;
 pub(crate) mod ldap_ports;
+pub(crate) mod lease;
 mod left_behind;
 pub(crate) mod member;
 pub(crate) mod per_node;

@@ -24,12 +24,15 @@ use crate::{ActorContext, Admin, AdminError, Handler, Repetition};
 
 /// How long another node may take to say how it is, besides the round trips.
 const STATUS_TIMEOUT: Duration = Duration::from_millis(500);
+/// How long it may take for a fresh read, besides the round trips.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// What a node is asked to do.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum NodeTask {
     Status,
+    CatchUp,
     Sightings { client: String },
     Drain { drained: bool },
     Transfer { to: Option<NodeId> },
@@ -42,6 +45,7 @@ impl NodeTask {
         let instead = match self {
             Self::Status => "see `watchword members`, or run on its host: watchword status",
             Self::Sightings { .. } => "it gets no requests from applications",
+            Self::CatchUp => "it decides no logins",
             Self::Jobs(_) => "it runs no jobs",
             Self::Drain { .. } => "it serves no logins, so you need not drain it",
             Self::Transfer { .. } => "it hands the lead over by itself, so try again in a moment",
@@ -163,6 +167,19 @@ impl Admin {
         tokio::time::timeout(self.cluster.timeout(STATUS_TIMEOUT, 4), asked).await.ok()?.ok()
     }
 
+    /// Whether `node` confirms that it has every change that this node has made so far.
+    pub(crate) async fn has_caught_up(&self, node: NodeId) -> bool {
+        if node == self.node() {
+            return true;
+        }
+        if !self.is_full_member(node) || self.cluster.status().down().contains(&node) {
+            return false;
+        }
+        let asked = self.ask::<()>(node, NodeTask::CatchUp);
+        let timeout = self.cluster.timeout(CATCH_UP_TIMEOUT, 6);
+        matches!(tokio::time::timeout(timeout, asked).await, Ok(Ok(())))
+    }
+
     /// Passes a request on to the node that has the jobs.
     pub(crate) async fn ask_about_jobs(
         &self,
@@ -184,8 +201,9 @@ impl Admin {
             return Err(task.refusal_of_witness(node));
         }
         let by = self.cluster.look(|state| self.caller_name(state)).to_string();
-        let only_reads = matches!(task, NodeTask::Status | NodeTask::Sightings { .. })
-            || matches!(&task, NodeTask::Jobs(request) if request.only_reads());
+        let only_reads =
+            matches!(task, NodeTask::Status | NodeTask::CatchUp | NodeTask::Sightings { .. })
+                || matches!(&task, NodeTask::Jobs(request) if request.only_reads());
         let request = serde_json::to_vec(&NodeRequest { task, by });
         let request = request.map_err(|_| AdminError::UnexpectedResult)?;
         let answer = match only_reads {
@@ -231,6 +249,9 @@ impl Admin {
         let log = |what: &str| tracing::info!(by, caller, what, "request from another node");
         let done = match task {
             NodeTask::Status => Ok(serde_json::to_value(self.status())),
+            NodeTask::CatchUp => {
+                self.cluster.catch_up().await.map(|()| Ok(Value::Null)).map_err(AdminError::from)
+            }
             NodeTask::Sightings { client } => Ok(serde_json::to_value(self.own_sightings(&client))),
             NodeTask::Jobs(request) => self.serve_jobs(request).await.map(serde_json::to_value),
             NodeTask::Drain { drained } => {

@@ -5,7 +5,8 @@ use std::path::Path;
 use async_trait::async_trait;
 use rustls::pki_types::CertificateDer;
 use watchword_api::{
-    self as api, CertificateView, DataTransferView, NodeRole, StatusView, TransferredData,
+    self as api, CertificateView, DataTransferView, LeasesView, NodeRole, StatusView,
+    TransferredData,
 };
 use watchword_base::clock::rfc3339;
 use watchword_cluster::{Cluster, DataKind, DataTransfer, Role};
@@ -35,8 +36,13 @@ impl Admin {
             ldap: self.ldap_listeners(&state),
             api: self.api_listener(&state),
             https: self.own_https(&state),
+            alone: self.leases(&state),
             ..replica_status(&self.cluster, self.data_dir.as_deref())
         };
+        // Balancers must go on sending clients to a deputy that is alone.
+        if self.serves_alone() {
+            (status.ready, status.not_ready) = (true, None);
+        }
         let shown = self.shown.iter().filter_map(|(name, shown)| certificate(name, &shown.chain()));
         status.certificates.extend(shown);
         status
@@ -71,6 +77,7 @@ pub(super) fn replica_status(cluster: &Cluster, data_dir: Option<&Path>) -> Stat
         states_equal_at: status.equal_at,
         states_differ_at: status.differs_at,
         survival: site::view(&cluster.survival(), state.nodes(), &voters),
+        alone: LeasesView::default(),
         voters,
         failure_tolerance: status.failure_tolerance(),
         down: status.down().into_iter().collect(),

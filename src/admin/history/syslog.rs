@@ -183,7 +183,7 @@ fn parts(state: &State, number: u64, record: &Record) -> Option<(u8, String, &'s
             let priority = if view.accepted || view.continued { INFO } else { NOTICE };
             let kind = if attempt.asker.is_login() { "login" } else { "confirmation" };
             let view = AttemptView { advice: String::new(), ..view };
-            (priority, rfc3339(attempt.time), kind, json!(view))
+            (priority, rfc3339(attempt.decided()), kind, json!(view))
         }
         Record::Event(event) => {
             (NOTICE, rfc3339(event.time), "change", json!(audit::view(number, event)))

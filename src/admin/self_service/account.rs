@@ -457,7 +457,7 @@ fn last_uses(state: &State, user: UserId) -> BTreeMap<DeviceId, Timestamp> {
     let theirs = latest.filter(|(_, attempt)| attempt.user == Some(user));
     // A later use takes the place of an earlier one.
     let uses = theirs.filter_map(|(_, attempt)| match attempt.verdict {
-        Verdict::Accepted(by) => Some((by.device()?, attempt.time)),
+        Verdict::Accepted(by) => Some((by.device()?, attempt.decided())),
         Verdict::Refused(_) => None,
     });
     uses.collect()

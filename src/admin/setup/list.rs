@@ -166,7 +166,7 @@ fn application(state: &State) -> Progress {
 fn sign_in(state: &State) -> Progress {
     let has_second_factor = |attempt: &Attempt| matches!(attempt.verdict, Verdict::Accepted(by) if by.device().is_some());
     if let Some((name, attempt)) = latest_request(state, has_second_factor) {
-        let time = rfc3339(attempt.time);
+        let time = rfc3339(attempt.decided());
         return (Done, format!("Somebody signed in to {name} with a second factor at {time}."));
     }
     match latest_request(state, |_| true) {

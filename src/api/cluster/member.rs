@@ -254,6 +254,23 @@ pub struct RemovalView {
     /// What an administrator had decided about its vote.
     #[serde(default, skip_serializing_if = "MemberVote::is_automatic")]
     pub vote: MemberVote,
+    /// If it was a deputy: until when it may decide logins alone, should it still run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lease_until: Option<String>,
+}
+
+impl RemovalView {
+    /// What an administrator must know if the node was a deputy.
+    pub fn lease_warning(&self) -> Option<String> {
+        Some(format!(
+            "It held a lease as the deputy of {}. If it still runs and is cut off, \
+             it may decide sign-ins until {}, and those never reach the record. Until then, its people \
+             may have to enter a second time-based code. If it is switched off for good, run: \
+             watchword site reclaim",
+            self.site.as_deref().unwrap_or("its site"),
+            self.lease_until.as_ref()?
+        ))
+    }
 }
 
 /// A token to make.

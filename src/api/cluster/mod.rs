@@ -2,6 +2,8 @@
 
 pub(crate) mod backup_schedule;
 pub(crate) mod join_command;
+pub(crate) mod lease;
+pub(crate) mod lease_wording;
 pub(crate) mod maintenance;
 pub(crate) mod member;
 pub(crate) mod site;

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::operation::operations;
 use crate::state_word::state_words;
 use crate::wire::Json;
-use crate::{AlertView, SurvivalView};
+use crate::{AlertView, LeasesView, SurvivalView};
 
 operations! {
     tag: "Nodes";
@@ -71,10 +71,13 @@ pub struct StatusView {
     /// Which sites may be lost. Absent at a witness, and at a node that has no state yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub survival: Option<SurvivalView>,
+    /// The sites that may go on alone. Absent if there are none, and at a witness.
+    #[serde(default, skip_serializing_if = "LeasesView::is_empty")]
+    pub alone: LeasesView,
     /// Ids of the members that do not answer, or have stopped.
     #[serde(default)]
     pub down: Vec<u64>,
-    /// Whether this node can commit.
+    /// Whether this node can decide logins: with the cluster, or alone as a deputy.
     pub ready: bool,
     /// Why it cannot.
     pub not_ready: Option<String>,

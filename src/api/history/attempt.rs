@@ -58,6 +58,13 @@ pub struct AttemptQuery {
     /// What users have confirmed or declined in place of logins: events, new methods, and their second
     /// factor in the portal.
     pub events: bool,
+    /// Only attempts that a site has decided alone.
+    // A node of an earlier release refuses these two fields.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub alone: bool,
+    /// Only attempts that a site has accepted alone, and that the cluster would have refused.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub objected: bool,
     /// If there is no attempt yet, wait for one, for at most so many seconds, and no longer than
     /// 50.
     pub wait_seconds: Option<u64>,
@@ -102,4 +109,27 @@ pub struct AttemptView {
     /// What a help desk does about a refusal. Empty if there is nothing to do.
     #[serde(default)]
     pub advice: String,
+    /// Present if a site has decided it alone. Such an attempt gets its number when the site hands it
+    /// in, so its time is earlier than that of the attempts before it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub alone: Option<DecidedAloneView>,
+}
+
+/// Marks an attempt that a site has decided while it was cut off.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct DecidedAloneView {
+    /// The site.
+    pub site: String,
+    /// When the cluster has got it.
+    pub handed_in: String,
+    /// Why the cluster would have refused this accepted login, by what it knew at that time.
+    pub objection: Option<String>,
+}
+
+impl DecidedAloneView {
+    /// "decided alone at Lisbon", with the objection if there is one.
+    pub fn summary(&self) -> String {
+        let objection = self.objection.as_ref().map(|why| format!("; the cluster objects: {why}"));
+        format!("decided alone at {}{}", self.site, objection.unwrap_or_default())
+    }
 }

@@ -44,7 +44,7 @@ operations! {
 pub struct AlertView {
     /// What it is about.
     pub kind: AlertKind,
-    /// Which one: a node's id, the name of a directory, a provider or a user, or a gateway's address.
+    /// Which one: a node's id, the name of a site, a directory, a provider or a user, or a gateway's address.
     pub subject: String,
     /// What is wrong, in a sentence or two.
     pub text: String,
@@ -90,6 +90,14 @@ pub enum AlertKind {
     Restore,
     /// A node reaches no leader. The node itself sends this; no list has it.
     Leader,
+    /// A site is alone, or may be.
+    Alone,
+    /// A site's deputy cannot decide logins alone.
+    Deputy,
+    /// Every second time-based code is refused, because a deputy may have accepted it.
+    Codes,
+    /// A site that was alone has accepted logins that the cluster would have refused.
+    Objection,
 }
 
 impl AlertKind {
@@ -97,7 +105,13 @@ impl AlertKind {
     pub fn is_critical(self) -> bool {
         matches!(
             self,
-            Self::Node | Self::Leader | Self::Tolerance | Self::Directory | Self::Provider
+            Self::Node
+                | Self::Leader
+                | Self::Tolerance
+                | Self::Directory
+                | Self::Provider
+                | Self::Alone
+                | Self::Deputy
         )
     }
 
@@ -108,7 +122,15 @@ impl AlertKind {
 
     /// Whether it keeps people from logging in. Help desks need to know that, too.
     pub fn stops_logins(self) -> bool {
-        matches!(self, Self::Directory | Self::Provider | Self::Gateway)
+        matches!(
+            self,
+            Self::Directory
+                | Self::Provider
+                | Self::Gateway
+                | Self::Alone
+                | Self::Deputy
+                | Self::Codes
+        )
     }
 }
 

@@ -197,7 +197,7 @@ mod tests {
     use crate::{AddUser, ImportUsers, Operation, RequestParts, Visit, visit_all};
 
     fn refusal<O: Operation>(body: &str) -> Option<(String, String)> {
-        let path = ["user", "name", "id", "entry"].map(|name| (name, "1"));
+        let path = ["user", "name", "id", "entry", "site"].map(|name| (name, "1"));
         let refused =
             O::read(&RequestParts { path: &path, query: "", body: body.as_bytes() }).err();
         refused.map(|InvalidRequest { reason, pointer }| (reason, pointer))

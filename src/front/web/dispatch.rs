@@ -5,12 +5,14 @@ use std::sync::Arc;
 use axum::Router;
 use axum::body::{Body, Bytes};
 use axum::extract::{FromRequestParts, RawPathParams, Request, State};
-use axum::http::{Method, Response};
+use axum::http::{Method, Response, StatusCode};
 use axum::routing::{MethodFilter, on};
 use futures::future::BoxFuture;
 use watchword_admin::{Admin, Handler};
 use watchword_api::wire::AnswerFormat;
-use watchword_api::{Declaration, InvalidRequest, Operation, RequestParts, Visit, visit_all};
+use watchword_api::{
+    Declaration, InvalidRequest, Operation, RequestParts, UNAWARE, Visit, visit_all,
+};
 use watchword_base::connection_limit::ConnectionSlot;
 use watchword_base::sender::Sender;
 
@@ -108,8 +110,15 @@ async fn serve(
     if is_remote && route.declaration.is_slow {
         return slow_answer::answer(operation).await;
     }
-    let response = operation.await?;
+    let mut response = operation.await?;
     journal::record(&route, &head, &request);
+    // A new record shuts nobody out.
+    if journal::is_change(&route.declaration, &request) && response.status() != StatusCode::CREATED
+    {
+        let sites = admin.unaware_sites(&route.declaration).await;
+        let headers = sites.iter().filter_map(|site| Some((UNAWARE, site.header().ok()?)));
+        response.headers_mut().extend(headers);
+    }
     let response =
         if method.is_safe() { precondition::apply(&demanded, response)? } else { response };
     Ok(response.map(Body::from))

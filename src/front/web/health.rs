@@ -1,10 +1,11 @@
 //! Metrics for Prometheus and health for load balancers, on a port of their own. The ports for
 //! HTTPS have health, too.
 //!
-//! `live` says that the process answers. `ready` says that the node can commit, or decides alone as a
-//! deputy, so that clients can use it. If it cannot, the body gives the reason.
+//! `live` says that the process answers. `ready` says that the node can decide logins, with the
+//! cluster or alone, so that clients can use it. If it cannot, the body gives the reason.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::time::Duration;
 
 use axum::Router;
@@ -87,9 +88,12 @@ pub fn with_health(
 async fn render(State(state): State<HealthState>) -> impl IntoResponse {
     let status = state.node.status();
     record_status(&status);
+    if let Monitored::Full(admin) = &state.node {
+        gauge!("watchword_odd_steps_closed_seconds").set(admin.seconds_of_closed_steps() as f64);
+    }
     let mut text = state.recorder.render();
     if let Monitored::Full(admin) = &state.node {
-        text.extend([round_trips(admin), sites(&status), sources(admin)]);
+        text.extend([round_trips(admin), sites(&status), sources(admin), deputies(admin)]);
         // These end with the schedule, so they do not go through the recorder either.
         let gauge = |(name, value)| format!("# TYPE {name} gauge\n{name} {value}\n");
         text.extend(admin.backup_gauges().into_iter().map(gauge));
@@ -135,12 +139,26 @@ fn sites(status: &StatusView) -> String {
 
 /// The gauges of sources do not go through the recorder either, because a source can be removed.
 fn sources(admin: &Admin) -> String {
+    let label = |source: &str| format!("source=\"{}\"", sanitize_label_value(source));
+    labelled(admin.source_gauges().into_iter().map(|(source, gauges)| (label(&source), gauges)))
+}
+
+/// Nor those of deputies, because a lease ends.
+fn deputies(admin: &Admin) -> String {
+    labelled(admin.deputy_gauges().into_iter().map(|(site, deputy, gauges)| {
+        (format!("site=\"{}\",deputy=\"{deputy}\"", sanitize_label_value(&site)), gauges)
+    }))
+}
+
+/// Writes the gauges of several things, each with its labels. The lines of one gauge stand together.
+fn labelled<G: IntoIterator<Item = (&'static str, V)>, V: Display>(
+    things: impl Iterator<Item = (String, G)>,
+) -> String {
     let mut by_name = BTreeMap::new();
-    for (source, gauges) in admin.source_gauges() {
-        let source = sanitize_label_value(&source);
+    for (labels, gauges) in things {
         for (name, value) in gauges {
             let lines = by_name.entry(name).or_insert_with(|| format!("# TYPE {name} gauge\n"));
-            lines.push_str(&format!("{name}{{source=\"{source}\"}} {value}\n"));
+            lines.push_str(&format!("{name}{{{labels}}} {value}\n"));
         }
     }
     by_name.into_values().collect()
@@ -152,8 +170,7 @@ async fn live() -> &'static str {
 
 async fn ready(State(state): State<HealthState>) -> (StatusCode, String) {
     let status = state.node.status();
-    let serves_alone = matches!(&state.node, Monitored::Full(admin) if admin.serves_alone());
-    match status.not_ready.filter(|_| !serves_alone) {
+    match status.not_ready {
         None => (StatusCode::OK, "ready\n".to_owned()),
         Some(reason) => (StatusCode::SERVICE_UNAVAILABLE, format!("not ready: {reason}\n")),
     }

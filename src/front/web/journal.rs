@@ -31,9 +31,7 @@ const FIELDS_BYTES_MAX: usize = 64 * 1024;
 pub(super) fn record(route: &OperationRoute, head: &Parts, request: &RequestParts<'_>) {
     let Some(process) = head.extensions.get::<ConnectInfo<LocalProcess>>() else { return };
     let operation = &route.declaration;
-    let is_change = !operation.is_safe() && operation.needs().is_some();
-    let is_unlogged = UNLOGGED.iter().any(|one| one.name == operation.name);
-    if !is_change || request.query.contains("dry_run=true") || is_unlogged {
+    if !is_change(operation, request) {
         return;
     }
     let body = if request.body.len() > FIELDS_BYTES_MAX { &[] } else { request.body };
@@ -42,6 +40,14 @@ pub(super) fn record(route: &OperationRoute, head: &Parts, request: &RequestPart
     let (of, fields) = (subject(operation.path, named, &body), fields(&body));
     let (by, what) = (process.name(), format!("{} {}", operation.method, route.path));
     tracing::info!(by, what, of, fields, "an administrator has changed something");
+}
+
+/// Whether this is a change that an administrator asks for, and no test or dry run.
+pub(super) fn is_change(operation: &Declaration, request: &RequestParts<'_>) -> bool {
+    !operation.is_safe()
+        && operation.needs().is_some()
+        && !request.query.contains("dry_run=true")
+        && UNLOGGED.iter().all(|one| one.name != operation.name)
 }
 
 /// What a request to `path` is about: the name in the path, or the name of the new record.

@@ -59,6 +59,9 @@ enum Command {
     Join(host::join::JoinArgs),
     /// List the nodes of the cluster
     Members(command::cluster::members::MembersArgs),
+    /// Sites: which go on alone when they are cut off
+    #[command(subcommand)]
+    Site(command::cluster::site::SiteCommand),
     /// Tokens that let nodes join
     #[command(subcommand)]
     Token(command::cluster::join_tokens::TokenCommand),
@@ -219,7 +222,9 @@ pub fn main() -> ExitCode {
     let matches = Arguments::command().get_matches();
     let arguments = Arguments::from_arg_matches(&matches)
         .unwrap_or_else(|error| error.format(&mut Arguments::command()).exit());
-    match client::last_state::around(&matches, || run(arguments.command)) {
+    let done = client::last_state::around(&matches, || run(arguments.command));
+    client::unaware::warn();
+    match done {
         Ok(()) => ExitCode::SUCCESS,
         Err(Failure(reason)) => {
             let reason = terminal::local_time::localised(&reason.replace('\n', " "));
@@ -252,6 +257,7 @@ fn run(command: Command) -> Done {
         Command::Status(args) => command::cluster::status::run(&args),
         Command::Join(args) => host::join::run(&args),
         Command::Members(args) => command::cluster::members::members(&args),
+        Command::Site(command) => command::cluster::site::run(command),
         Command::Token(command) => command::cluster::join_tokens::run(command),
         Command::Clock(args) => command::cluster::clock::run(&args),
         Command::Transfer(args) => command::cluster::members::transfer(&args),

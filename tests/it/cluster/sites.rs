@@ -65,3 +65,41 @@ fn a_followers_failed_post_leaves_no_alert_that_nothing_would_end() {
     let alerts = follower.cli(&["alert", "list"]).done();
     assert!(!alerts.contains("hook"), "{alerts}");
 }
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn the_commands_for_a_site_that_may_go_on_alone_say_what_they_mean() {
+        let [first, _second, third] = Node::three();
+        first.cli(&["user", "add", "jo"]).done();
+        first.cli(&["members", "edit", "3", "--name", "lis-1", "--site", "Lisbon"]).done();
+        assert!(first.cli(&["site", "list"]).done().contains("no site may go on alone"));
+        let said = first.cli(&["site", "allow-alone", "Lisbon", "--hours", "8"]).done();
+        assert!(said.contains("its deputy is lis-1") && said.contains("The price"), "{said}");
+        let is = |state: &'static str| {
+            move |status: &serde_json::Value| status["alone"]["leases"][0]["state"] == state
+        };
+        first.wait_for_status("the lease", is("ready"));
+        let alone = || first.samples()["watchword_site_alone{site=\"Lisbon\",deputy=\"3\"}"];
+        assert_eq!(alone(), 0.0);
+        let edit = first.cli(&["user", "edit", "jo", "--full-name", "Jo"]);
+        assert!(edit.stderr.is_empty(), "{edit}");
+
+        let _killed = third.kill();
+        first.wait_for_status("the loss of the deputy", is("out of reach"));
+        assert_eq!(alone(), 1.0);
+        assert!(first.cli(&["status"]).done().contains("Lisbon may be alone"));
+        let block = first.cli(&["user", "block", "jo", "--reason", "has left"]);
+        assert!(block.stderr.contains("Lisbon does not know of this change yet"), "{block}");
+        assert!(first.cli(&["remove", "lis-1"]).refused().contains("it is the deputy of Lisbon"));
+        assert!(first.cli(&["remove", "lis-1", "--yes"]).done().contains("site reclaim"));
+
+        let unasked = first.cli(&["site", "reclaim"]).refused();
+        assert!(unasked.contains("count twice") && unasked.contains("--yes"), "{unasked}");
+        assert!(first.cli(&["site", "list"]).done().contains("was removed"));
+        first.cli(&["site", "reclaim", "--yes"]).done();
+        first.wait_for_status("the end of the lease", is("ending"));
+        assert!(first.cli(&["site", "report"]).done().contains("no login that was decided alone"));
+    }
+}

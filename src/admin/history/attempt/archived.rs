@@ -11,6 +11,7 @@ use watchword_core::history::record::Record;
 use watchword_core::limits::CHALLENGE_MS_MAX;
 use watchword_core::login::attempt::{Attempt, Verdict};
 use watchword_core::state::State;
+use watchword_core::time::Timestamp;
 
 use crate::history::attempt::{AttemptFilter, has_words, view};
 use crate::history::audit::{first_since, visit_places};
@@ -97,14 +98,24 @@ impl ArchiveSearch<'_> {
             ControlFlow::Continue(())
         };
         let key = wanted.owner.as_ref().and_then(RecordOwner::key);
-        let may_be_wanted =
-            |login: &LoginPreview<'_>| numbers.contains(&login.number) && wanted.may_be(login);
+        let last_hand_in = self.last_hand_in();
+        let may_be_wanted = |login: &LoginPreview<'_>| {
+            numbers.contains(&login.number) && wanted.may_be(login, last_hand_in)
+        };
         let mut places = self.places(&numbers, key.is_some());
         if order == Order::NewestFirst {
             places.reverse();
         }
         visit_places(cluster, places, order, key, may_be_wanted, see)?;
         Ok(found)
+    }
+
+    /// Until this time, records may be about logins that a site has decided much earlier. The state
+    /// forgets a lease that has ended, and the statistics may not have read the latest records.
+    fn last_hand_in(&self) -> Timestamp {
+        let of_leases = self.state.leases().iter().filter_map(|(_, lease)| lease.last_hand_in);
+        let of_archive = self.shared_statistics.current().map(|statistics| statistics.last_hand_in);
+        of_leases.chain(of_archive).max().unwrap_or_default()
     }
 
     /// The records among which the wanted attempts with these numbers are, the oldest first.
@@ -137,11 +148,11 @@ impl ArchiveSearch<'_> {
 
 impl AttemptFilter<'_> {
     /// Whether this attempt may be wanted, so that it is worth reading.
-    fn may_be(&self, login: &LoginPreview<'_>) -> bool {
+    fn may_be(&self, login: &LoginPreview<'_>, last_hand_in: Timestamp) -> bool {
         let AttemptQuery { since, until, accepted, .. } = self.query;
         since.is_none_or(|since| login.time.0 >= since)
             // A later one shows that the page has ended.
-            && until.is_none_or(|until| login.time.0 < until.saturating_add(CHALLENGE_MS_MAX + 1))
+            && until.is_none_or(|until| login.time.0 <= until.saturating_add(CHALLENGE_MS_MAX).max(last_hand_in.0))
             && accepted.is_none_or(|accepted| accepted == login.is_accepted)
             && self.takes_client(login.client)
             && self.origin.as_ref().is_none_or(|origin| origin.may_take(&login.remote))
@@ -149,8 +160,8 @@ impl AttemptFilter<'_> {
     }
 
     /// Whether attempts like this one may be wanted.
-    fn may_be_like(&self, AttemptKind { asker, verdict }: &AttemptKind) -> bool {
-        let AttemptQuery { events, accepted, .. } = self.query;
+    fn may_be_like(&self, AttemptKind { asker, verdict, is_alone }: &AttemptKind) -> bool {
+        let AttemptQuery { events, accepted, alone, objected, .. } = self.query;
         let is_accepted = matches!(verdict, Verdict::Accepted(_));
         // The reason of an accepted attempt may end with the id of a device, and the sample has only one of them.
         let may_name_device = |words: &str| {
@@ -159,6 +170,7 @@ impl AttemptFilter<'_> {
         };
         let may_have = |words: &str| has_words(*verdict, *asker, words) || may_name_device(words);
         asker.is_login() != *events
+            && (*is_alone || !(*alone || *objected))
             && accepted.is_none_or(|wanted| wanted == is_accepted)
             && self.takes_client(asker.client())
             && self.reason.as_deref().is_none_or(may_have)

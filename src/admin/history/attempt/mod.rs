@@ -210,8 +210,10 @@ impl<'a> AttemptFilter<'a> {
             && attempt.time >= *kept_since
             && owner.as_ref().is_none_or(|owner| owner.is(state, attempt.user, &attempt.username))
             && self.takes_client(attempt.asker.client())
-            && query.since.is_none_or(|since| attempt.time.0 >= since)
-            && query.until.is_none_or(|until| attempt.time.0 < until)
+            && query.since.is_none_or(|since| attempt.decided().0 >= since)
+            && query.until.is_none_or(|until| attempt.decided().0 < until)
+            && (!query.alone || attempt.alone.is_some())
+            && (!query.objected || attempt.alone.as_ref().is_some_and(|it| it.objection.is_some()))
             && query.accepted.is_none_or(|wanted| wanted == is_accepted && !went_on())
             && reason.as_ref().is_none_or(|words| has_words(attempt.verdict, attempt.asker, words))
             && origin.as_ref().is_none_or(|origin| origin.takes(attempt))
@@ -354,7 +356,7 @@ pub(crate) fn view(
     };
     AttemptView {
         number,
-        time: rfc3339(attempt.time),
+        time: rfc3339(attempt.decided()),
         username: escaped(&attempt.username).into_owned(),
         client,
         client_kind,
@@ -372,5 +374,10 @@ pub(crate) fn view(
         text: text.unwrap_or_default().to_owned(),
         basis,
         advice: advice.to_owned(),
+        alone: attempt.alone.as_ref().map(|alone| api::DecidedAloneView {
+            site: alone.site.to_string(),
+            handed_in: rfc3339(attempt.time),
+            objection: alone.objection.map(|reason| reason.to_string()),
+        }),
     }
 }

@@ -19,12 +19,15 @@ const ATTEMPTS: u64 = if cfg!(test) { 4 } else { 2_048 };
 pub(crate) struct AttemptKind {
     pub(crate) asker: Asker,
     pub(crate) verdict: Verdict,
+    pub(crate) is_alone: bool,
 }
 
 impl AttemptKind {
     fn is_like(&self, other: &Self) -> bool {
         let asker = |sample: &Self| (sample.asker.client(), discriminant(&sample.asker));
-        asker(self) == asker(other) && without_device(self.verdict) == without_device(other.verdict)
+        asker(self) == asker(other)
+            && self.is_alone == other.is_alone
+            && without_device(self.verdict) == without_device(other.verdict)
     }
 }
 
@@ -45,7 +48,8 @@ impl BlockIndex {
     pub(crate) fn see(&mut self, number: u64, record: &Record) {
         let (attempt, sample) = match record {
             Record::Attempt { number, attempt } => {
-                (*number, Some(AttemptKind { asker: attempt.asker, verdict: attempt.verdict }))
+                let (asker, verdict) = (attempt.asker, attempt.verdict);
+                (*number, Some(AttemptKind { asker, verdict, is_alone: attempt.alone.is_some() }))
             }
             Record::WentOn { attempt, .. } | Record::Explained { attempt, .. } => (*attempt, None),
             Record::Event(_) | Record::Signed(_) => return,

@@ -40,8 +40,8 @@ impl HourlyCounts {
                 if attempt.asker.is_login() && !attempt.is_superseded() =>
             {
                 let ending = LoginResult::of(state, attempt);
-                *self.count(attempt.time, ending) += 1;
-                self.recent.push_back((*number, attempt.time, Some(ending)));
+                *self.count(attempt.decided(), ending) += 1;
+                self.recent.push_back((*number, attempt.decided(), Some(ending)));
                 while let Some((_, time, _)) = self.recent.front()
                     && (attempt.time.ms_since(*time) > CHALLENGE_MS_MAX
                         || self.recent.len() > RECENT_MAX)

@@ -56,6 +56,8 @@ pub(crate) struct StatisticsCache {
     changes: ChangeIndex,
     /// When users have reported a fraud.
     pub(crate) frauds: Vec<(Timestamp, UserId)>,
+    /// When a site has last handed in a login that it had decided alone. Zero: never.
+    pub(crate) last_hand_in: Timestamp,
 }
 
 impl StatisticsCache {
@@ -113,14 +115,20 @@ impl StatisticsCache {
         self.blocks.see(number, record);
         if let Record::Attempt { attempt, .. } = record {
             self.names.add(&attempt.username);
+            if attempt.alone.is_some() {
+                self.last_hand_in = attempt.time;
+            }
         }
         match record {
             Record::Attempt {
-                attempt: Attempt { user: Some(user), time, verdict, asker, .. },
+                attempt: attempt @ Attempt { user: Some(user), time, verdict, asker, .. },
                 ..
             } => match verdict {
                 Verdict::Accepted(_) if asker.is_login() => {
-                    self.last_logins.insert(*user, *time);
+                    // A site may hand in a login that is older than the last one.
+                    let known = self.last_logins.get(user).filter(|_| attempt.alone.is_some());
+                    let last = attempt.decided().max(known.copied().unwrap_or_default());
+                    self.last_logins.insert(*user, last);
                 }
                 Verdict::Refused(Reason::FraudReported) => self.frauds.push((*time, *user)),
                 Verdict::Accepted(_) | Verdict::Refused(_) => {}

@@ -126,6 +126,12 @@ pub(super) fn notices(cx: &ConsoleRequest, alerts: &[AlertView]) -> Vec<Text> {
             AlertKind::Tolerance | AlertKind::Site | AlertKind::Certificate => {
                 (Tone::Warn, ListMembers::NEEDS, "See the nodes", "nodes".to_owned())
             }
+            AlertKind::Alone | AlertKind::Deputy | AlertKind::Codes => {
+                (Tone::Warn, ListMembers::NEEDS, "See the nodes", "nodes".to_owned())
+            }
+            AlertKind::Objection => {
+                (Tone::Bad, ListAttempts::NEEDS, "See the sign-ins", "sign-ins".to_owned())
+            }
             AlertKind::Backup => (
                 Tone::Warn,
                 watchword_api::ShowBackups::NEEDS,

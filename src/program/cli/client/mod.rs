@@ -6,3 +6,4 @@ pub(crate) mod last_state;
 pub(crate) mod sign_in;
 pub(crate) mod transport;
 pub(crate) mod trust;
+pub(crate) mod unaware;

@@ -24,6 +24,7 @@ use watchword_keys::tls::tls_client;
 
 use crate::cli::Failure;
 use crate::cli::client::last_state::LastState;
+use crate::cli::client::unaware;
 use crate::config::Config;
 use crate::node::setup_stage::silence;
 
@@ -85,6 +86,7 @@ impl Transport for HttpTransport {
         if let Some(age) = state_age(&head.headers) {
             self.last_state.note(age);
         }
+        unaware::note(&head.headers);
         Ok(Response::from_parts(head, body))
     }
 }

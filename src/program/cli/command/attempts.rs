@@ -46,6 +46,9 @@ pub(crate) struct AttemptsArgs {
     /// Show only logins that were not accepted
     #[arg(long)]
     refused: bool,
+    /// Show only logins that a site has decided alone
+    #[arg(long)]
+    alone: bool,
     /// Show confirmations of events, such as payments, in place of logins
     #[arg(long)]
     events: bool,
@@ -87,7 +90,7 @@ pub(crate) fn run(args: &AttemptsArgs) -> Done {
                     attempt.username,
                     attempt.client,
                     verdict(attempt),
-                    attempt.reason
+                    reason(attempt)
                 ))?,
             }
         }
@@ -111,6 +114,7 @@ impl AttemptsArgs {
             reason: self.reason.clone(),
             accepted: (self.accepted || self.refused).then_some(self.accepted),
             events: self.events,
+            alone: self.alone,
             ..AttemptQuery::default()
         }
     }
@@ -158,8 +162,11 @@ fn print_file(dialect: Dialect, attempts: Vec<AttemptView>) -> Done {
         "text",
         "basis",
         "advice",
+        "alone_at",
+        "objection",
     ];
     let row = |attempt: AttemptView| {
+        let (site, objection) = attempt.alone.map(|it| (it.site, it.objection)).unwrap_or_default();
         [
             Cell::Number(attempt.number),
             Cell::Time(attempt.time),
@@ -174,6 +181,8 @@ fn print_file(dialect: Dialect, attempts: Vec<AttemptView>) -> Done {
             Cell::Text(attempt.text),
             Cell::Text(attempt.basis),
             Cell::Text(attempt.advice),
+            Cell::Text(site),
+            Cell::Text(objection.unwrap_or_default()),
         ]
     };
     print_records(dialect, headings, attempts.into_iter().map(row))
@@ -190,7 +199,7 @@ fn listing(attempts: &[AttemptView]) -> Listing {
             attempt.client.clone(),
             attempt.remote.clone(),
             verdict(attempt).to_owned(),
-            attempt.reason.clone(),
+            reason(attempt),
         ]);
     }
     table
@@ -210,6 +219,13 @@ fn events(attempts: &[AttemptView]) -> Listing {
         ]);
     }
     table
+}
+
+fn reason(attempt: &AttemptView) -> String {
+    match &attempt.alone {
+        Some(alone) => format!("{} ({})", attempt.reason, alone.summary()),
+        None => attempt.reason.clone(),
+    }
 }
 
 fn verdict(attempt: &AttemptView) -> &'static str {

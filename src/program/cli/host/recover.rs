@@ -68,7 +68,9 @@ pub(crate) fn recover(args: &RecoverArgs) -> Done {
     print_lines(&format!(
         "{found}{warnings}\nthis node continues alone; run it: {run}\nthen let other nodes join, \
          also those that are left, each with an empty data directory: watchword token create --config {file}\n\
-         for a witness, add --witness to that command"
+         for a witness, add --witness to that command\n\
+         if another node was a site's deputy, it may still be alone, so every second time-based code is \
+         refused for the length of its lease; to see until when: watchword site list --config {file}"
     ))
 }
 

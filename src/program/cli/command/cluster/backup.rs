@@ -153,6 +153,9 @@ pub(crate) fn restore(args: &RestoreArgs) -> Done {
         )
     });
     let stopped: String = stopped.collect();
+    let leases = restored.leases().lost_until(clock::now());
+    let leases = leases.map(|until| watchword_api::lost_leases_note(&rfc3339(until)) + "\n");
+    let leases = leases.unwrap_or_default();
     let witness = match has_witness {
         true => {
             "\nThe witness joins again, too, with an empty data directory; add --witness for its token."
@@ -160,7 +163,7 @@ pub(crate) fn restore(args: &RestoreArgs) -> Done {
         false => "",
     };
     print_lines(&format!(
-        "restored: {described}\n{warning}{leavers}{stopped}{totp}HOTP tokens continue {} later; for a token that is further ahead, run: \
+        "restored: {described}\n{warning}{leavers}{stopped}{leases}{totp}HOTP tokens continue {} later; for a token that is further ahead, run: \
          watchword device resync\nRun the node: {run}\nand let others join: \
          watchword token create --config {file}{witness}",
         counted(restored.settings().hotp_look_ahead(), "passcode")

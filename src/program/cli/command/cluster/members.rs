@@ -7,7 +7,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use watchword_api::{
     AddJoinToken, DrainMember, DrainThisNode, EditMember, LeaderView, ListMembers, MemberEdit,
     MemberQuery, MemberRole, MemberView, MemberVote, NewNode, RemovalView, RemoveMember,
-    TransferLeadership, TransferOwnLeadership, listed,
+    ShowStatus, TransferLeadership, TransferOwnLeadership, listed,
 };
 use watchword_base::clock;
 use watchword_core::node::{NodeId, is_same_site};
@@ -353,8 +353,10 @@ pub(crate) fn remove(args: &RemoveMemberArgs) -> Done {
     let node = Connection::open(&args.node)?;
     // An old list could name the wrong node, and a removal is for ever.
     let id = id_of(&node, &args.member, MemberQuery::default())?;
-    check_meant(&args.member, args.yes)?;
-    print_line(&describe_removal(id, &node.call(RemoveMember { id })?))
+    check_meant(&node, (id, &args.member), args.yes)?;
+    let removal = node.call(RemoveMember { id })?;
+    print_line(&describe_removal(id, &removal))?;
+    warn_of_lease(&removal)
 }
 
 #[derive(Args)]
@@ -376,7 +378,7 @@ pub(crate) fn replace(args: &ReplaceArgs) -> Done {
     let node = Connection::open(&args.node)?;
     let members = node.call(ListMembers { query: MemberQuery::default() })?;
     let id = args.member.parse().unwrap_or_else(|_| id_by_name(&members, &args.member));
-    check_meant(&args.member, args.yes)?;
+    check_meant(&node, (id, &args.member), args.yes)?;
     let new = match members.iter().find(|member| member.node == id) {
         Some(old) => NewNode::in_place_of(old),
         // The node has left already. To remove it again changes nothing, and tells what it was.
@@ -390,13 +392,30 @@ pub(crate) fn replace(args: &ReplaceArgs) -> Done {
         describe_removal(id, &removal),
         token.expires,
         new.join_command(&members, &token.token),
-    ))
+    ))?;
+    warn_of_lease(&removal)
+}
+
+fn warn_of_lease(removal: &RemovalView) -> Done {
+    removal.lease_warning().map_or(Ok(()), |warning| print_line(&format!("WARNING: {warning}")))
 }
 
 /// Refuses to remove a node without `--yes`.
-fn check_meant(node: &str, yes: bool) -> Done {
-    let refused = format!("this removes node {node} for ever; add --yes to do it");
-    if yes { Ok(()) } else { Err(Failure::new(refused)) }
+fn check_meant(node: &Connection, (id, typed): (NodeId, &str), yes: bool) -> Done {
+    if yes {
+        return Ok(());
+    }
+    // A role that may not see the nodes gets no advice.
+    let leases = node.call(ShowStatus {}).map(|status| status.alone.leases).unwrap_or_default();
+    let advice = leases.iter().find(|it| it.deputy == id && it.until.is_some()).map(|lease| {
+        format!(
+            "; it is the deputy of {}, and a removed node can neither give its lease back nor hand in \
+             its logins, so first stop it while it reaches the cluster, if you can",
+            lease.site
+        )
+    });
+    let advice = advice.unwrap_or_default();
+    Err(Failure::new(format!("this removes node {typed} for ever{advice}; add --yes to do it")))
 }
 
 fn describe_leader(leader: &LeaderView) -> String {

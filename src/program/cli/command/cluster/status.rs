@@ -1,11 +1,12 @@
 //! `status`: shows the state of the node and the cluster.
 
+use std::iter;
 use std::time::Duration;
 
 use clap::Args;
 use watchword_api::{
-    CertificateView, LdapListenerView, ShowStatus, SiteAdviceKind, SiteView, StatusView,
-    SurvivalView, listed,
+    CertificateView, LdapListenerView, LeasesView, ShowStatus, SiteAdviceKind, SiteView,
+    StatusView, SurvivalView, listed,
 };
 use watchword_base::clock::in_words;
 
@@ -53,6 +54,7 @@ pub(crate) fn run(args: &StatusArgs) -> Done {
             ("down", if status.down.is_empty() { "none".to_owned() } else { list(&status.down) }),
             ("failure tolerance", status.failure_tolerance.to_string()),
             ("sites", status.survival.as_ref().map_or("not known yet".to_owned(), sites)),
+            ("alone", alone(&status.alone)),
             (
                 "log",
                 format!(
@@ -88,6 +90,9 @@ pub(crate) fn run(args: &StatusArgs) -> Done {
             ("LDAP", ldap(status)),
             ("version", status.version.clone()),
         ];
+        // Most clusters have no such row.
+        let rows =
+            rows.into_iter().filter(|(name, _)| *name != "alone" || !status.alone.is_empty());
         match status.is_witness {
             true => properties(of_witness(status, rows)),
             false => properties(rows),
@@ -171,10 +176,17 @@ fn site(site: &SiteView) -> String {
     format!("{}: {}", site.label(), facts.into_iter().flatten().collect::<Vec<_>>().join(", "))
 }
 
+fn alone(view: &LeasesView) -> String {
+    let lines =
+        view.leases.iter().flat_map(|lease| iter::once(lease.summary()).chain(lease.notes()));
+    lines.chain(view.lost_note()).collect::<Vec<_>>().join("\n")
+}
+
 fn readiness(status: &StatusView) -> String {
     let age = status.state_age_seconds.map(|seconds| in_words(Duration::from_secs(seconds)));
     match (&status.not_ready, age) {
-        (None, _) => "yes".to_owned(),
+        (None, None) => "yes".to_owned(),
+        (None, Some(age)) => format!("yes, but ALONE, and only for logins; its state is {age} old"),
         (Some(reason), None) => format!("no: {reason}"),
         (Some(reason), Some(age)) => format!("no: {reason}; its state is {age} old"),
     }

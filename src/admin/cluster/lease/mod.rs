@@ -1,0 +1,191 @@
+//! Lets sites go on alone when they are cut off, and shows what their deputies do.
+//!
+//! An administrator only sets the terms. The deputy takes and keeps its lease itself.
+
+pub(crate) mod alert;
+mod gauges;
+mod unaware;
+mod view;
+mod warning;
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use watchword_api::{self as api, AloneSpec, AloneView, LeasesView, listed};
+use watchword_cluster::{Status, off_thread};
+use watchword_core::alone::Terms;
+use watchword_core::command::{ReclaimLeases, SetDeputy};
+use watchword_core::node::{Node, NodeId, is_same_site};
+use watchword_core::state::State;
+use watchword_core::{Applied, Command, Entry};
+
+use crate::client::find_client;
+use crate::{Admin, AdminError, Handler, Repetition};
+
+#[async_trait]
+impl Handler<api::ShowLeases> for Admin {
+    async fn handle(&self, _: api::ShowLeases) -> Result<LeasesView, AdminError> {
+        let state = self.state_for(api::ShowLeases::NEEDS).await?;
+        let mut view = self.leases(&state);
+        if view.leases.is_empty() {
+            return Ok(view);
+        }
+        // A deputy knows best what it does.
+        for status in self.statuses(&state).await {
+            let own = status.alone.leases.into_iter().find(|lease| lease.deputy == status.node);
+            let known = view.leases.iter_mut().find(|lease| lease.deputy == status.node);
+            let Some((own, known)) = own.zip(known) else { continue };
+            known.waiting_logins = own.waiting_logins;
+            if matches!(own.state, api::LeaseState::Alone | api::LeaseState::Silent) {
+                (known.state, known.since, known.until, known.obstacle) =
+                    (own.state, own.since, own.until, own.obstacle);
+            }
+        }
+        Ok(view)
+    }
+}
+
+#[async_trait]
+impl Handler<api::AllowAlone> for Admin {
+    fn repetition(op: &api::AllowAlone) -> Repetition {
+        Repetition::unless(op.query.dry_run)
+    }
+
+    async fn handle(&self, op: api::AllowAlone) -> Result<AloneView, AdminError> {
+        let (state, status) =
+            (self.state_for(api::AllowAlone::NEEDS).await?, self.cluster.status());
+        let deputy = choose_deputy(&state, &status, &op.site, op.body.deputy.as_deref())?;
+        let terms = terms_of(&state, &op.body)?;
+        let command: Command = SetDeputy { node: deputy, terms: Some(terms.clone()) }.into();
+        state.check_level(&command)?;
+        if op.query.dry_run {
+            let entry = Entry { time: state.time(), command };
+            if let Applied::Refused(refusal) = state.clone().apply(u64::MAX, &entry) {
+                return Err(refusal.into());
+            }
+        } else {
+            self.propose(command).await?;
+        }
+        let described = off_thread(move || {
+            let (users, warnings) = warning::review(&state, &status, deputy, &terms);
+            AloneView {
+                site: view::site_of(&state, deputy),
+                deputy,
+                deputy_name: view::name_of(&state, deputy),
+                terms: view::terms(&state, &terms),
+                users,
+                warnings,
+            }
+        });
+        described.await.map_err(|_| AdminError::UnexpectedResult)
+    }
+}
+
+#[async_trait]
+impl Handler<api::ForbidAlone> for Admin {
+    async fn handle(&self, op: api::ForbidAlone) -> Result<(), AdminError> {
+        let state = self.state_for(api::ForbidAlone::NEEDS).await?;
+        let Some(node) = deputy_of(&state, &op.site) else {
+            nodes_at(&state, &op.site)?;
+            let reason = format!("{} is not allowed to go on alone; nothing was changed", op.site);
+            return Err(AdminError::Conflict(reason));
+        };
+        self.propose(SetDeputy { node, terms: None }.into()).await
+    }
+
+    async fn recall(&self, _: api::ForbidAlone) -> Result<(), AdminError> {
+        Ok(())
+    }
+}
+
+#[async_trait]
+impl Handler<api::ReclaimLeases> for Admin {
+    async fn handle(&self, _: api::ReclaimLeases) -> Result<(), AdminError> {
+        let command = ReclaimLeases.into();
+        self.state_for(api::ReclaimLeases::NEEDS).await?.check_level(&command)?;
+        self.propose(command).await
+    }
+}
+
+/// Refuses to give a deputy another site: that one would be allowed to go on alone, unasked.
+pub(super) fn check_stays(state: &State, node: NodeId, new_site: &str) -> Result<(), AdminError> {
+    let is_deputy = state.leases().of(node).is_some_and(|lease| lease.terms.is_some());
+    let site = view::site_of(state, node);
+    if !is_deputy || is_same_site(&site, new_site) {
+        return Ok(());
+    }
+    Err(AdminError::Conflict(format!(
+        "node {node} is the deputy of {site}; first choose another deputy, or run: watchword site \
+         forbid-alone {}",
+        api::quoted(&site)
+    )))
+}
+
+fn is_at(node: &Node, site: &str) -> bool {
+    node.site.as_deref().is_some_and(|own| is_same_site(own, site))
+}
+
+/// The node that has the terms of `site`. It may have been removed.
+fn deputy_of(state: &State, site: &str) -> Option<NodeId> {
+    let allowed = state.leases().iter().filter(|(_, lease)| lease.terms.is_some());
+    allowed.map(|(id, _)| id).find(|id| state.nodes().get(*id).is_some_and(|it| is_at(it, site)))
+}
+
+/// The nodes of `site`: at least one.
+fn nodes_at<'a>(state: &'a State, site: &str) -> Result<Vec<(NodeId, &'a Node)>, AdminError> {
+    let nodes: Vec<_> = state.nodes().present().filter(|(_, node)| is_at(node, site)).collect();
+    if !nodes.is_empty() {
+        return Ok(nodes);
+    }
+    let sites = state.nodes().present().filter_map(|(_, node)| node.site.as_deref());
+    let advice = match listed(sites.collect::<BTreeSet<_>>(), "and") {
+        none if none.is_empty() => {
+            "no node has a site yet, so run: watchword members edit NODE --site SITE".to_owned()
+        }
+        sites => format!("the cluster has {sites}"),
+    };
+    Err(AdminError::Invalid(format!("there is no site {site:?}; {advice}")))
+}
+
+/// The node that was `named`, or else the one that suits best.
+fn choose_deputy(
+    state: &State,
+    status: &Status,
+    site: &str,
+    named: Option<&str>,
+) -> Result<NodeId, AdminError> {
+    let nodes = nodes_at(state, site)?;
+    if let Some(named) = named {
+        let is_meant = |(id, node): &&(NodeId, &Node)| {
+            id.to_string() == named
+                || node.name.as_deref().is_some_and(|name| name.eq_ignore_ascii_case(named))
+        };
+        return nodes.iter().find(is_meant).map(|(id, _)| *id).ok_or_else(|| {
+            let all = listed(nodes.iter().map(|(id, _)| view::name_of(state, *id)), "and");
+            let reason = format!("{site} has no node {named:?}; it has {all}");
+            AdminError::Field { name: "deputy", reason }
+        });
+    }
+    // The present deputy stays: another would have to wait for its tokens.
+    let present = deputy_of(state, site);
+    let best = nodes.iter().filter(|(_, node)| !node.is_witness).max_by_key(|(id, node)| {
+        (Some(*id) == present, status.up.contains(id), node.priority, Reverse(*id))
+    });
+    best.map(|(id, _)| *id).ok_or_else(|| {
+        AdminError::Invalid(format!("{site} has only a witness, which cannot decide logins"))
+    })
+}
+
+fn terms_of(state: &State, spec: &AloneSpec) -> Result<Terms, AdminError> {
+    let clients = spec.clients.iter().map(|name| find_client(state, name).map(|(id, _)| id));
+    let clients = clients.collect::<Result<BTreeSet<_>, _>>()?;
+    let groups: BTreeSet<Arc<str>> = spec.groups.iter().map(|name| name.trim().into()).collect();
+    if groups.contains("") {
+        let reason = "the name of a group is empty".to_owned();
+        return Err(AdminError::Field { name: "groups", reason });
+    }
+    let (clients, groups) = (clients.into_iter().collect(), groups.into_iter().collect());
+    Ok(Terms { hours: spec.hours, clients, groups })
+}

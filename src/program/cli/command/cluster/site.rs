@@ -1,0 +1,299 @@
+//! `site`: lets sites go on alone when they are cut off, and shows what they have decided.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use clap::{Args, Subcommand};
+use serde::Serialize;
+use watchword_api::{
+    ALONE_PRICE, AllowAlone, AloneSpec, AloneView, AttemptQuery, AttemptView, DryRun, ForbidAlone,
+    LeaseState, LeaseView, LeasesView, ListAttempts, PAGE_MAX, RECLAIM_RISK, ReclaimLeases,
+    ShowLeases,
+};
+use watchword_core::node::is_same_site;
+
+use crate::cli::client::connection::Connection;
+use crate::cli::command::audit::{all_records, ms_ago};
+use crate::cli::terminal::confirm::{ask, can_ask, is_yes};
+use crate::cli::terminal::output::{
+    Format, FormatArgs, Listing, counted, print_json, print_line, print_lines, print_note, table,
+};
+use crate::cli::{Done, Failure, ListArgs, NodeArgs};
+
+#[derive(Subcommand)]
+pub(crate) enum SiteCommand {
+    /// Let a site go on deciding logins when it is cut off, or replace its terms
+    AllowAlone(AllowArgs),
+    /// No longer let a site go on alone
+    ForbidAlone(ForbidArgs),
+    /// Show which sites may go on alone, and which are alone
+    #[command(after_help = "Example:\n  watchword site list")]
+    List(ListArgs),
+    /// End the leases of deputies that are gone and switched off for good
+    Reclaim(ReclaimArgs),
+    /// Count the logins that were decided alone, and list those that the cluster would have refused
+    Report(ReportArgs),
+}
+
+#[derive(Args)]
+#[command(after_help = format!(
+    "Examples:\n  watchword site allow-alone Lisbon --hours 8 --group lisbon\n  \
+     watchword site allow-alone Lisbon --hours 24 --deputy lis-1 --client vpn --group lisbon\n\n\
+     The price: {}",
+    ALONE_PRICE.join(" ")
+))]
+pub(crate) struct AllowArgs {
+    /// The site, as `watchword members` shows it
+    site: String,
+    /// For how long it may decide logins alone: 1 to 168
+    #[arg(long, value_name = "N")]
+    hours: u32,
+    /// The id or name of the node that decides [default: the present deputy, or the best suited]
+    #[arg(long, value_name = "NODE")]
+    deputy: Option<String>,
+    /// Serve only this client; may be repeated [default: all that use RADIUS, LDAP or the API]
+    #[arg(long = "client", value_name = "NAME")]
+    clients: Vec<String>,
+    /// Serve only the members of this group; may be repeated [default: everybody]
+    #[arg(long = "group", value_name = "NAME")]
+    groups: Vec<String>,
+    /// Only show what would be allowed, and the warnings
+    #[arg(long)]
+    dry_run: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = "Example:\n  watchword site forbid-alone Lisbon")]
+pub(crate) struct ForbidArgs {
+    /// The site
+    site: String,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(after_help = format!("Example:\n  watchword site reclaim\n\n{RECLAIM_RISK}"))]
+pub(crate) struct ReclaimArgs {
+    /// Confirm that those deputies are switched off for good. Without a terminal, this is required
+    #[arg(long)]
+    yes: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Args)]
+#[command(
+    after_help = "Examples:\n  watchword site report\n  watchword site report Lisbon --since 7d\n\n\
+                        To see all logins that were decided alone, run: watchword attempts --alone"
+)]
+pub(crate) struct ReportArgs {
+    /// Only this site
+    site: Option<String>,
+    /// The period
+    #[arg(long, value_name = "TIME", default_value = "30d", value_parser = humantime::parse_duration)]
+    since: Duration,
+    #[command(flatten)]
+    node: NodeArgs,
+    #[command(flatten)]
+    format: FormatArgs,
+}
+
+pub(crate) fn run(command: SiteCommand) -> Done {
+    match command {
+        SiteCommand::AllowAlone(args) => allow(args),
+        SiteCommand::ForbidAlone(ForbidArgs { site, node }) => {
+            node.call(ForbidAlone { site: site.clone() })?;
+            print_line(&format!(
+                "{site} may no longer go on alone; its deputy gives the lease back"
+            ))
+        }
+        SiteCommand::List(args) => list(&args),
+        SiteCommand::Reclaim(args) => reclaim(&args),
+        SiteCommand::Report(args) => report(&args),
+    }
+}
+
+fn allow(args: AllowArgs) -> Done {
+    let AllowArgs { site, hours, deputy, clients, groups, dry_run, node, format } = args;
+    let body = AloneSpec { hours, deputy, clients, groups };
+    let allowed = node.call(AllowAlone { site, query: DryRun { dry_run }, body })?;
+    if format.format == Format::Json {
+        return print_json(&allowed);
+    }
+    let AloneView { site, deputy_name, terms, users, warnings, .. } = allowed;
+    let (may, is) = if dry_run { ("would be allowed to", "would be") } else { ("may", "is") };
+    print_line(&format!(
+        "{site} {may} go on alone {} ({}); its deputy {is} {deputy_name}",
+        terms.summary(),
+        counted(users, "user")
+    ))?;
+    print_lines(&format!("\nThe price:\n  * {}", ALONE_PRICE.join("\n  * ")))?;
+    warnings.iter().try_for_each(|warning| print_line(&format!("WARNING: {warning}")))
+}
+
+fn list(args: &ListArgs) -> Done {
+    let view = args.node.call(ShowLeases {})?;
+    if args.format.format == Format::Json {
+        return print_json(&view);
+    }
+    if view.leases.is_empty() {
+        print_line(
+            "no site may go on alone; to allow it: watchword site allow-alone SITE --hours N",
+        )?;
+    } else {
+        args.format.print(&view, listing)?;
+    }
+    // The table says all about a lease that is ready.
+    let unusual = view.leases.iter().filter(|lease| lease.state != LeaseState::Ready);
+    let notes = view.leases.iter().flat_map(LeaseView::notes).chain(view.lost_note());
+    unusual.map(LeaseView::summary).chain(notes).try_for_each(|line| print_line(&line))
+}
+
+fn listing(view: &LeasesView) -> Listing {
+    let mut table =
+        table(&["SITE", "DEPUTY", "STATE", "SINCE", "UNTIL", "HOURS", "CLIENTS", "GROUPS"])
+            .sparing(&["SINCE", "UNTIL"]);
+    let or = |names: &[String], all: &str| match names {
+        [] => all.to_owned(),
+        names => names.join(", "),
+    };
+    for lease in &view.leases {
+        let terms = lease.terms.as_ref();
+        table.add_row([
+            lease.site.clone(),
+            lease.deputy_name.clone(),
+            lease.state.to_string(),
+            lease.since.clone().unwrap_or_default(),
+            lease.until.clone().unwrap_or_default(),
+            terms.map(|terms| terms.hours.to_string()).unwrap_or_default(),
+            terms.map(|terms| or(&terms.clients, "all")).unwrap_or_default(),
+            terms.map(|terms| or(&terms.groups, "everybody")).unwrap_or_default(),
+        ]);
+    }
+    table
+}
+
+/// Unlike most commands, this one does not go ahead unasked in a script: it can break the promise.
+fn reclaim(args: &ReclaimArgs) -> Done {
+    let node = Connection::open(&args.node)?;
+    if !args.yes {
+        if !node.call(ShowLeases {})?.can_reclaim() {
+            return Err(Failure::new("no deputy that is gone holds a lease"));
+        }
+        if !can_ask() {
+            return Err(Failure::new(format!(
+                "nothing was changed. {RECLAIM_RISK} Then add --yes"
+            )));
+        }
+        print_note(RECLAIM_RISK);
+        if !is_yes(&ask("Are they switched off for good? [y/N] ")?) {
+            return Err(Failure::new("nothing was changed"));
+        }
+    }
+    node.call(ReclaimLeases {})?;
+    print_line(
+        "the leases are reclaimed; all time-based codes work again in a few minutes, and `watchword \
+         site list` says when",
+    )
+}
+
+/// What sites have decided alone.
+#[derive(Default, Serialize)]
+struct Report {
+    sites: BTreeMap<String, SiteCounts>,
+    /// The accepted logins that the cluster would have refused.
+    objections: Vec<AttemptView>,
+}
+
+#[derive(Default, Serialize)]
+struct SiteCounts {
+    accepted: u64,
+    refused: u64,
+    objections: u64,
+    first: String,
+    last: String,
+}
+
+impl Report {
+    /// Takes the logins in their order.
+    fn add(&mut self, login: AttemptView) {
+        let Some(alone) = &login.alone else { return };
+        let new = || SiteCounts { first: login.time.clone(), ..SiteCounts::default() };
+        let counts = self.sites.entry(alone.site.clone()).or_insert_with(new);
+        counts.last.clone_from(&login.time);
+        counts.accepted += u64::from(login.accepted);
+        counts.refused += u64::from(!login.accepted && !login.continued);
+        if alone.objection.is_some() {
+            counts.objections += 1;
+            self.objections.push(login);
+        }
+    }
+}
+
+fn report(args: &ReportArgs) -> Done {
+    let (node, since) = (Connection::open(&args.node)?, Some(ms_ago(args.since)));
+    let logins = all_records(|from| {
+        let (from, limit) = (Some(from), Some(PAGE_MAX));
+        let query = AttemptQuery { alone: true, since, from, limit, ..AttemptQuery::default() };
+        node.call(ListAttempts { query })
+    })?;
+    let is_wanted = |login: &AttemptView| {
+        let sites = args.site.as_ref().zip(login.alone.as_ref());
+        sites.is_none_or(|(wanted, alone)| is_same_site(wanted, &alone.site))
+    };
+    let mut report = Report::default();
+    logins.items.into_iter().filter(is_wanted).for_each(|login| report.add(login));
+    if logins.missing > 0 {
+        print_note(
+            "watchword: this node lacks a part of the record, so the report may be incomplete",
+        );
+    }
+    if args.format.format == Format::Json {
+        return print_json(&report);
+    }
+    if report.sites.is_empty() {
+        let site = args.site.as_ref().map(|site| format!(" at {site}")).unwrap_or_default();
+        return print_line(&format!(
+            "the record has no login that was decided alone{site} in this period; a deputy hands its \
+             logins in when its link is back"
+        ));
+    }
+    args.format.print(&report, counts)?;
+    if report.objections.is_empty() {
+        return print_lines("\nThe cluster would have accepted all that were accepted.");
+    }
+    print_lines("\nThe cluster would have refused these, by what it knew at the hand-in:")?;
+    args.format.print(&report, objections)
+}
+
+fn counts(report: &Report) -> Listing {
+    let mut table = table(&["SITE", "ACCEPTED", "REFUSED", "OBJECTIONS", "FIRST", "LAST"]);
+    table.add_rows(report.sites.iter().map(|(site, counts)| {
+        let SiteCounts { accepted, refused, objections, first, last } = counts;
+        let [accepted, refused, objections] = [accepted, refused, objections].map(u64::to_string);
+        [site.clone(), accepted, refused, objections, first.clone(), last.clone()]
+    }));
+    table
+}
+
+fn objections(report: &Report) -> Listing {
+    let mut table = table(&["NUMBER", "TIME", "SITE", "USER", "CLIENT", "FROM", "OBJECTION"])
+        .sparing(&["NUMBER", "FROM"]);
+    for login in &report.objections {
+        let Some(alone) = &login.alone else { continue };
+        table.add_row([
+            login.number.to_string(),
+            login.time.clone(),
+            alone.site.clone(),
+            login.username.clone(),
+            login.client.clone(),
+            login.remote.clone(),
+            alone.objection.clone().unwrap_or_default(),
+        ]);
+    }
+    table
+}
