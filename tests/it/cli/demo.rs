@@ -358,7 +358,10 @@ fn a_demo_in_a_directory_of_its_own_keeps_its_data_there() {
 }
 
 mod slow {
+    use std::time::Instant;
+
     use super::*;
+    use crate::harness::may_look_again;
 
     #[test]
     fn logins_go_on_when_a_site_is_stopped_by_the_lines_that_the_demo_prints() {
@@ -375,5 +378,38 @@ mod slow {
         // The newcomer does not bring the site back.
         let (ended, _) = demo.interrupt();
         assert!(ended.stdout.contains("everything is removed"), "{ended}");
+    }
+
+    #[test]
+    fn each_passcode_counts_on_one_side_of_a_cut_by_the_lines_that_the_demo_prints() {
+        let demo = Demo::start(&["--sites"]);
+        let (_, story) = demo.printed.split_once("Dublin may also").expect("it is printed");
+        let mut lines = story.lines().filter(|line| line.starts_with("  "));
+        let [down, status, code, dublin, frankfurt, up, report] =
+            [(); 7].map(|()| lines.next().expect("a command"));
+        let shell = |line: &str| run(Command::new("sh").args(["-c", line]), "");
+        let wait_for = |line: &str, words: &str| {
+            let begun = Instant::now();
+            while !shell(line).stdout.contains(words) {
+                assert!(may_look_again(begun), "no {words:?}: {}", shell(line));
+            }
+        };
+        wait_for(status, "Dublin would go on alone");
+        assert_eq!(shell(down).done(), "the link is down");
+        wait_for(status, "Dublin has been alone");
+        // The passcode of now and the next one, so that the test need not wait for it.
+        let codes = shell(&format!("{}; echo $code", code.replace("--totp", "--totp -w 1"))).done();
+        let mut accepted = Vec::new();
+        for code in codes.split(' ') {
+            let said = [dublin, frankfurt].map(|line| shell(&line.replace("$code", code)).stdout);
+            let has = |words: &str| said.each_ref().map(|said| said.contains(words));
+            let sides = has("Received Access-Accept");
+            assert_eq!(has("Wait until your passcode changes"), sides.map(|is| !is), "{said:?}");
+            accepted.push(sides);
+        }
+        accepted.sort();
+        assert_eq!(accepted, [[false, true], [true, false]]);
+        assert_eq!(shell(up).done(), "the link is up");
+        wait_for(report, "The cluster would have accepted all");
     }
 }

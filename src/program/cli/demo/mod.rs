@@ -3,7 +3,9 @@
 //! Each node is a separate process, so you can kill one and see what happens. All nodes end with
 //! this process, even if it crashes: a node stops when its standard input is closed.
 
+mod cut;
 mod ldap;
+mod network;
 mod phones;
 mod relying_party;
 mod sites;
@@ -20,6 +22,7 @@ use clap::Args;
 use data_encoding::HEXLOWER;
 use rustix::process::{Pid, Signal, kill_process};
 
+use network::Network;
 use phones::Phones;
 use web_application::WebApplication;
 
@@ -70,7 +73,7 @@ const LOOK: Duration = Duration::from_millis(20);
 
 #[derive(Args)]
 #[command(
-    after_help = "Examples:\n  watchword demo\n  watchword demo --sites            lose a site, and log in\n  watchword demo --ports 20000      beside another one\n\n\
+    after_help = "Examples:\n  watchword demo\n  watchword demo --sites            lose a site or cut one off, and log in\n  watchword demo --ports 20000      beside another one\n\n\
                         Needs no file, no argument and no root; listens on loopback only.\n\
                         Prints a line per node with its process: `kill -9` one and log in at another.\n\
                         Everything is removed on Ctrl-C unless --dir is given."
@@ -167,8 +170,9 @@ pub(super) fn run(args: DemoArgs) -> Done {
     write_certificate(&dir)?;
     let runtime = small_runtime()?;
     let mut stop = runtime.block_on(async { StopSignal::new() })?;
-    // The first port is for the phones and the web application.
+    // The first port is for the phones, the web application and the link between the sites.
     let listener = listen(args.ports.unwrap_or(0))?;
+    let network = args.sites.then(Network::new).transpose()?;
     let mut nodes = Vec::new();
     let numbered = |number| JoinOptions {
         naming: Naming { name: Some(format!("node-{number}")), site: None },
@@ -177,7 +181,7 @@ pub(super) fn run(args: DemoArgs) -> Done {
     let wanted = if args.sites { sites::nodes() } else { (1..=args.nodes).map(numbered).collect() };
     for (number, options) in (1_u8..).zip(&wanted) {
         let ports = args.ports.map(|first| first + 1 + PORTS_OF_NODE * u16::from(number - 1));
-        nodes.push(start(&dir, (number, options), nodes.first(), ports)?);
+        nodes.push(start(&dir, (number, options), nodes.first(), ports, network.as_ref())?);
     }
     let first = nodes.first().ok_or_else(|| Failure::new("a demo needs a node"))?;
     let witnesses = wanted.iter().filter(|options| options.is_witness).count();
@@ -194,12 +198,15 @@ pub(super) fn run(args: DemoArgs) -> Done {
     let keys = phones.keys()?;
     let wiki = WebApplication::add(&connection, &first.local_url()?, address, phones.client())?;
     let wiki_url = wiki.url().to_owned();
-    phones.serve(&runtime, wiki.routes())?;
-    let mut about_sites = String::new();
-    if args.sites {
+    let (mut routes, mut about_sites) = (wiki.routes(), String::new());
+    if let Some(network) = &network {
+        let program = std::env::current_exe()?;
         sites::settle(&connection, full)?;
-        about_sites = sites::explain(&connection, &nodes, (&std::env::current_exe()?, &secret))?;
+        about_sites = sites::explain(&connection, &nodes, (&program, &secret))?;
+        about_sites += &cut::explain(&connection, &nodes, (&program, &secret), address)?;
+        routes = routes.merge(network.routes(cut::branch_processes(&nodes)));
     }
+    phones.serve(&runtime, routes)?;
     let elapsed = clock::in_ms(clock::monotonic().saturating_sub(begun));
     let about_logins =
         explain(full, &secret, &users, (&phone, &keys), (&by_ldap, &wiki_url), elapsed)?;
@@ -218,15 +225,23 @@ fn start(
     (number, options): (u8, &JoinOptions),
     founder: Option<&DemoNode>,
     ports: Option<u16>,
+    network: Option<&Network>,
 ) -> Result<DemoNode, Failure> {
     let dir = dir.join(format!("node{number}"));
     std::fs::DirBuilder::new().mode(0o700).create(&dir)?;
     // The cluster records this address, so the node cannot move to another port if this one is taken.
     let reserved = ReservedPort::any()?;
-    let peers = match ports {
+    let advertised = match ports {
         Some(first) => listen(first)?.local_addr()?,
         None => reserved.address(),
     };
+    let listening = match network {
+        Some(network) => {
+            network.attach(listen(advertised.port())?, cut::is_at_branch(&options.naming))?
+        }
+        None => advertised,
+    };
+    let peers = [listening, advertised];
     let config = write_config(&dir, (number, options), peers, ports)?;
     if number == 1 {
         logging::start(&config.log)?;
@@ -335,12 +350,12 @@ fn addresses(number: u8, ports: Option<u16>) -> Result<[SocketAddr; 5], Failure>
 fn write_config(
     dir: &Path,
     (number, node): (u8, &JoinOptions),
-    peers: SocketAddr,
+    [listening, advertised]: [SocketAddr; 2],
     ports: Option<u16>,
 ) -> Result<Config, Failure> {
     let [radius, ldap, metrics, https, local] = addresses(number, ports)?;
     let mut text = format!(
-        "data_dir = \"data\"\n\n[peers]\nlisten = \"{peers}\"\n\n\
+        "data_dir = \"data\"\n\n[peers]\nlisten = \"{listening}\"\nadvertise = \"{advertised}\"\n\n\
          [metrics]\nlisten = \"{metrics}\"\n\n[raft]\npromote_after = \"100ms\"\n\n\
          [log]\nlevel = \"error\"\n"
     );

@@ -13,8 +13,8 @@ use crate::join::JoinOptions;
 use crate::node::Naming;
 
 /// The preferred site. The newcomer stops it, so that the leader is lost, too.
-const MAIN_SITE: &str = "Frankfurt";
-const OTHER_SITE: &str = "Dublin";
+pub(super) const MAIN_SITE: &str = "Frankfurt";
+pub(super) const OTHER_SITE: &str = "Dublin";
 const WITNESS_SITE: &str = "Helsinki";
 /// How many of the five nodes may fail, once all of them vote.
 const TOLERANCE: usize = 2;
@@ -43,13 +43,22 @@ pub(super) fn settle(first: &Connection, nodes: &[DemoNode]) -> Done {
     let body = SettingsEdit { changes, if_revision: None };
     first.call(EditSettings { query: DryRun::default(), body })?;
     for node in nodes {
-        let (connection, begun) = (Connection::open_node(&node.config)?, clock::monotonic());
-        while connection.call(ShowStatus {})?.failure_tolerance < TOLERANCE {
-            if clock::monotonic().saturating_sub(begun) > TIMEOUT {
-                return Err(Failure::new("the nodes of the demo did not all get a vote"));
-            }
-            pause();
+        let connection = Connection::open_node(&node.config)?;
+        wait_until("the nodes of the demo did not all get a vote", || {
+            Ok(connection.call(ShowStatus {})?.failure_tolerance >= TOLERANCE)
+        })?;
+    }
+    Ok(())
+}
+
+/// Waits until `is_done`. If that takes too long, it fails with `complaint`.
+pub(super) fn wait_until(complaint: &str, is_done: impl Fn() -> Result<bool, Failure>) -> Done {
+    let begun = clock::monotonic();
+    while !is_done()? {
+        if clock::monotonic().saturating_sub(begun) > TIMEOUT {
+            return Err(Failure::new(complaint));
         }
+        pause();
     }
     Ok(())
 }

@@ -1,0 +1,79 @@
+//! The second experiment of `demo --sites`: one site is cut off, and goes on alone.
+
+use std::net::SocketAddr;
+use std::path::Path;
+
+use watchword_api::{
+    AllowAlone, AloneSpec, DeviceKind, DryRun, EditUser, LeaseState, ShowLeases, UserEdit,
+};
+
+use super::sites::{MAIN_SITE, OTHER_SITE, wait_until};
+use super::{DemoNode, LOGIN_TOOL, add_user, quoted};
+use crate::cli::Failure;
+use crate::cli::client::connection::Connection;
+use crate::node::Naming;
+
+/// The people who work at the branch.
+const GROUP: &str = "dublin";
+
+/// Whether this node is behind the link that can be cut.
+pub(super) fn is_at_branch(node: &Naming) -> bool {
+    node.site.as_deref() == Some(OTHER_SITE)
+}
+
+/// The ids of the processes behind that link.
+pub(super) fn branch_processes(nodes: &[DemoNode]) -> Vec<u32> {
+    nodes.iter().filter(|node| is_at_branch(&node.naming)).map(|node| node.process.id()).collect()
+}
+
+/// Lets the branch go on alone for a new user, and says how to try it. The link is switched at the
+/// address `switch`.
+pub(super) fn explain(
+    first: &Connection,
+    nodes: &[DemoNode],
+    (program, secret): (&Path, &str),
+    switch: SocketAddr,
+) -> Result<String, Failure> {
+    // The first experiment uses the branch's other node.
+    let deputy = nodes.iter().rfind(|node| is_at_branch(&node.naming));
+    let (main, deputy) =
+        nodes.first().zip(deputy).ok_or_else(|| Failure::new("a site has no node"))?;
+    let heidi = add_user(first, "heidi", Some(DeviceKind::Totp))?;
+    let groups = vec![GROUP.to_owned()];
+    let body = UserEdit { groups: Some(groups.clone()), ..UserEdit::default() };
+    first.call(EditUser { user: heidi.name.to_owned(), body })?;
+    let body =
+        AloneSpec { hours: 8, deputy: deputy.naming.name.clone(), clients: Vec::new(), groups };
+    first.call(AllowAlone { site: OTHER_SITE.to_owned(), query: DryRun::default(), body })?;
+    let at_deputy = Connection::open_node(&deputy.config)?;
+    wait_until("the demo's deputy did not take its lease", || {
+        Ok(at_deputy.call(ShowLeases {})?.leases.iter().any(|it| it.state == LeaseState::Ready))
+    })?;
+    let (password, key) = (heidi.password, heidi.key.unwrap_or_default());
+    let login = |node: &DemoNode| {
+        node.radius_address().map(|radius| {
+            format!(
+                "echo \"User-Name = heidi, User-Password = '{password},$code'\" \
+                 | {LOGIN_TOOL} {radius} auth {secret}"
+            )
+        })
+    };
+    let (at_branch, at_main) = (login(deputy)?, login(main)?);
+    let console = main.local_url()?;
+    let [program, branch_file, main_file] =
+        [program, deputy.file.as_path(), main.file.as_path()].map(quoted);
+    Ok(format!(
+        "{OTHER_SITE} may also go on alone, for heidi, who works there. Cut its link; ten seconds later, it says that it is alone:\n\n\
+         \x20 curl -d down http://{switch}/link\n\
+         \x20 {program} status --config {branch_file}\n\n\
+         Send one passcode to {OTHER_SITE} and to {MAIN_SITE}. One side accepts it, and the other asks for the next one. \
+         Do it again after 30 seconds, and they have changed places:\n\n\
+         \x20 code=$(oathtool --totp -b {key})\n\
+         \x20 {at_branch}\n\
+         \x20 {at_main}\n\n\
+         Disable heidi at {console}/admin, if you like: {OTHER_SITE} cannot know, and still lets her in.\n\
+         Then bring the link back. Soon {MAIN_SITE} has the logins that {OTHER_SITE} has decided, and names those that it would have refused:\n\n\
+         \x20 curl -d up http://{switch}/link\n\
+         \x20 {program} site report --config {main_file}\n\n"
+    ))
+}
