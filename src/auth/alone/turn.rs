@@ -5,6 +5,7 @@ use watchword_base::clock;
 use watchword_core::alone::Turn;
 use watchword_core::command::{Finding, Proof};
 use watchword_core::login::attempt::Reason;
+use watchword_core::mutant::Mutant;
 use watchword_core::settings::Settings;
 
 use super::notes::NoteAnswer;
@@ -37,6 +38,9 @@ impl Logins {
         let reason = match turn {
             Turn::Ours => return Ok((examination, None)),
             Turn::NotOurs => Reason::NotItsTurn,
+            Turn::NeedsNote { .. } if Mutant::SkipNote.is_active() => {
+                return Ok((examination, None));
+            }
             Turn::NeedsNote { deputy, note } => {
                 // In a box, so that other logins do not carry its size.
                 match Box::pin(self.ask_for_note(deputy, device, moving_factor)).await {
