@@ -42,6 +42,8 @@ from pathlib import Path
 CLIENTS = 254
 TUNSETIFF, IFF_TUN_NO_PI = 0x400454CA, 0x1001
 DEADLINE_SECONDS = 90
+# As the first process of its own namespaces, a measurement takes its nodes and devices with it when it ends.
+UNSHARE = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
 PASSWORD = "correct horse"
 # A hash of it that takes no time to compare.
 PASSWORD_HASH = "$argon2id$v=19$m=8,t=1,p=1$YmVuY2gtc2FsdA$aos39jD/nEfh7JOd1W78zsLKuoP+B3578zNxzrZsKls"
@@ -78,6 +80,8 @@ def address(host):
 class Switch:
     def __init__(self, nodes):
         self.delay = 0
+        # If there is a distant node, only its packets are delayed. Those of an isolated node are dropped.
+        self.distant = self.isolated = None
         self.bytes = collections.Counter()
         run("mount", "-t", "tmpfs", "tmpfs", "/run")
         self.devices = {host: self.plug_in(host) for host in [*range(1, nodes + 1), CLIENTS]}
@@ -105,9 +109,9 @@ class Switch:
                 source, target = packet[15], packet[19]
                 if packet[0] >> 4 != 4 or target not in self.devices:
                     continue
-                if CLIENTS in (source, target):
+                if CLIENTS in (source, target) or self.distant not in (None, source, target):
                     os.write(self.devices[target], packet)
-                else:
+                elif self.isolated not in (source, target):
                     self.bytes[min(source, target), max(source, target)] += len(packet)
                     delayed.append((time.monotonic() + self.delay, target, packet))
             while delayed and delayed[0][0] <= time.monotonic():
@@ -172,11 +176,15 @@ class Person:
         self.name, self.counter = name, itertools.count()
 
     def passcode(self):
-        digest = hmac.digest(TOKEN_KEY, struct.pack(">Q", next(self.counter)), "sha1")
-        return f"{(struct.unpack_from('>I', digest, digest[-1] & 15)[0] & 0x7FFFFFFF) % 10**6:06}"
+        return passcode(next(self.counter))
 
 
-def radius(node, name, typed, expected, state=None):
+def passcode(counter):
+    digest = hmac.digest(TOKEN_KEY, struct.pack(">Q", counter), "sha1")
+    return f"{(struct.unpack_from('>I', digest, digest[-1] & 15)[0] & 0x7FFFFFFF) % 10**6:06}"
+
+
+def radius(node, name, typed, expected, state=None, timeout=DEADLINE_SECONDS):
     """Sends an Access-Request (RFC 2865), and returns the State of the reply."""
     authenticator, block = os.urandom(16), typed.encode().ljust(-(-len(typed) // 16) * 16, b"\0")
     hidden = b""
@@ -188,7 +196,7 @@ def radius(node, name, typed, expected, state=None):
     body = b"".join(bytes([kind, len(value) + 2]) + value for kind, value in attributes if value)
     packet = struct.pack(">BBH", 1, 0, 20 + len(body)) + authenticator + body
     with socket.socket(type=socket.SOCK_DGRAM) as gateway:
-        gateway.settimeout(DEADLINE_SECONDS)
+        gateway.settimeout(timeout)
         gateway.sendto(packet[:-16] + hmac.digest(RADIUS_SECRET, packet, "md5"), (node.address, 1812))
         reply = gateway.recv(4096)
     if reply[0] != {"accept": 2, "challenge": 11}[expected]:
@@ -357,10 +365,8 @@ def main():
         with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as root:
             print(json.dumps(MEASUREMENTS[name][0](os.path.abspath(program), Path(root), args)))
         return
-    # As the first process of its own namespaces, each takes its nodes and devices with it when it ends.
-    unshare = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
     started = {
-        name: [subprocess.Popen([*unshare, sys.executable, *sys.argv, "--inside", name, program], stdout=subprocess.PIPE)
+        name: [subprocess.Popen([*UNSHARE, sys.executable, *sys.argv, "--inside", name, program], stdout=subprocess.PIPE)
                for program in args.programs]
         for name in MEASUREMENTS if args.only in (None, name)
     }
