@@ -9,6 +9,7 @@
 //! * [`wait`]: waits for other processes.
 //! * [`lab`]: hosts, with everything that can break.
 //! * [`site`]: the sites of a cluster, and the turns in which they fail.
+//! * [`branch`]: a site that may go on alone, and the ways in which it is cut off.
 //! * [`nemesis`]: the faults, their schedule, and their evidence.
 //! * [`client`]: the protocols of the product's users.
 //! * [`db`]: the cluster under test.
@@ -22,6 +23,7 @@
 //! * [`suite`], [`runner`]: many runs, each in a process of its own.
 //! * [`cli`]: the commands.
 
+pub mod branch;
 pub mod checker;
 pub mod cli;
 pub mod client;

@@ -92,6 +92,7 @@ impl Circumstances<'_> {
             heal_seconds: run.heal_seconds,
             routes: run.routes(seed),
             hurried: run.hurried,
+            racing_min: run.racing_min,
             plan: Default::default(),
         };
         options.plan = run::plan(&options)?;
@@ -214,10 +215,13 @@ impl Display {
         }
         let word = results.verdict.word();
         println!("{word:8} {:28} {}", label(job), job.dir.display());
-        // The waits are the result of a run over distance or sites, also if it is valid.
-        let has_waits =
-            |one: &Finding| one.checker.starts_with("progress") || one.checker == "sites";
-        let is_shown = |one: &&Finding| one.validity != Validity::Valid || has_waits(one);
+        // These figures are the result of a run over distance, sites or a branch, also if it is valid.
+        let has_figures = |one: &Finding| {
+            one.checker.starts_with("progress")
+                || one.checker == "sites"
+                || one.checker.ends_with(" alone/")
+        };
+        let is_shown = |one: &&Finding| one.validity != Validity::Valid || has_figures(one);
         for finding in results.findings.iter().filter(is_shown) {
             println!(
                 "         {:8} {}: {}",

@@ -6,6 +6,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::branch;
+
 /// The name of the nemesis that takes the turns.
 pub const IN_TURN: &str = "sites-in-turn";
 /// The names of the sites with full nodes, and of the witness's site.
@@ -38,6 +40,13 @@ impl Site {
             sites.push(Self { name: WITNESS, hosts: hosts.take(1).collect(), is_witness: true });
         }
         sites
+    }
+
+    /// Returns a head office, and a branch that has the last of so many hosts.
+    pub fn with_branch(hosts: usize) -> Vec<Self> {
+        let site = |name, hosts| Self { name, hosts, is_witness: false };
+        let last = hosts.saturating_sub(1);
+        vec![site(NAMES[0], (0..last).collect()), site(branch::SITE, vec![last])]
     }
 }
 

@@ -17,12 +17,13 @@ use crate::rng::Rng;
 use crate::workload;
 
 /// The suites that are part of the program.
-pub const SHIPPED: [(&str, &str); 9] = [
+pub const SHIPPED: [(&str, &str); 10] = [
     ("change", include_str!("../suites/change.toml")),
     ("smoke", include_str!("../suites/smoke.toml")),
     ("ci", include_str!("../suites/ci.toml")),
     ("distance", include_str!("../suites/distance.toml")),
     ("sites", include_str!("../suites/sites.toml")),
+    ("alone", include_str!("../suites/alone.toml")),
     ("power", include_str!("../suites/power.toml")),
     ("soak", include_str!("../suites/soak.toml")),
     ("release", include_str!("../suites/release.toml")),
@@ -82,6 +83,9 @@ pub struct Run {
     /// Whether the nodes take snapshots often although the run names round trips.
     #[serde(default)]
     pub hurried: bool,
+    /// How many tries of the workload `alone` must have raced. The cuts go on until then.
+    #[serde(default)]
+    pub racing_min: usize,
 }
 
 fn five() -> usize {
@@ -142,6 +146,12 @@ impl Run {
             "run {:?}: `sites` are two numbers that leave one of the {} nodes for the witness",
             self.name,
             self.nodes
+        );
+        let has_branch = self.workloads.iter().any(|name| name == workload::ALONE);
+        ensure!(
+            !has_branch || (self.sites.is_empty() && self.nodes >= 3 && self.workloads.len() == 1),
+            "run {:?}: the workload `alone` needs three nodes or more, no `sites` and no other workload",
+            self.name
         );
         let (min, max) = self.pace;
         ensure!(

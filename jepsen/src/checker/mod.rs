@@ -8,6 +8,7 @@
 //! The [`Plan`] of a run says which checkers apply, on which keys and with which bounds. No checker
 //! knows how the cluster works; each one only knows what the product promises its users.
 
+pub mod alone;
 pub mod answers;
 pub mod append;
 pub mod availability;
@@ -277,6 +278,9 @@ fn judge(
         }
         Checker::Progress { bound_ms } => Ok(progress::check(events, operations, *bound_ms)),
         Checker::Sites { bound_ms } => Ok(sites::check(events, operations, *bound_ms)),
+        Checker::Race { racing_min } => Ok(alone::race::check(events, operations, *racing_min)),
+        Checker::Cuts => Ok(alone::cuts::check(events, operations)),
+        Checker::Record => alone::record::check(events, operations),
         Checker::Refusal => Ok(refusal::check(events)),
         Checker::Coverage { required } => Ok(coverage::check(events, required)),
         Checker::Logs { paths, excuses } => Ok(logs::check(events, paths, excuses)),

@@ -104,6 +104,15 @@ pub enum Checker {
         /// The longest time from the failure of a site to the next accept, in milliseconds.
         bound_ms: u64,
     },
+    /// [`super::alone::race`].
+    Race {
+        /// How many tries must have raced.
+        racing_min: usize,
+    },
+    /// [`super::alone::cuts`].
+    Cuts,
+    /// [`super::alone::record`].
+    Record,
     /// [`super::digest`].
     Digest,
     /// [`super::refusal`].
@@ -165,6 +174,9 @@ impl fmt::Display for Check {
             Checker::Availability { .. } => "availability",
             Checker::Progress { .. } => "progress",
             Checker::Sites { .. } => "sites",
+            Checker::Race { .. } => "race",
+            Checker::Cuts => "cuts",
+            Checker::Record => "record",
             Checker::Digest => "digest",
             Checker::Refusal => "refusal",
             Checker::Coverage { .. } => "coverage",

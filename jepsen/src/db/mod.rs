@@ -5,6 +5,7 @@
 //! them.
 
 mod certificate;
+mod deputy;
 mod digest;
 mod directory;
 mod node;
@@ -20,6 +21,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow, bail};
 use serde_json::Value;
 
+pub use deputy::Deputy;
 pub use digest::Digest;
 pub use directory::Directory;
 
@@ -301,6 +303,14 @@ impl Db {
     /// When it does not answer.
     pub fn status(&self, host: usize) -> Result<Value> {
         self.admin(host)?.json(&["status"])
+    }
+
+    /// Returns by how many seconds the clock of `host` is ahead.
+    ///
+    /// # Errors
+    /// When there is no such host.
+    pub fn clock_error(&self, host: usize) -> Result<f64> {
+        self.lab.clock(host)?.offset()
     }
 
     /// Checks that the node says that it can commit.

@@ -41,6 +41,10 @@ impl System for Db {
         self.node(host)?.times_logged(WITNESS_LEADS)
     }
 
+    fn is_alone(&self, host: usize) -> Option<bool> {
+        Some(self.deputy(host).ok()?.is_alone)
+    }
+
     fn pid(&self, host: usize) -> Option<u32> {
         self.node(host).ok()?.pid()
     }

@@ -62,6 +62,14 @@ impl Clock {
             .with_context(|| format!("setting the clock {}", self.file.display()))
     }
 
+    /// Returns by how many seconds it was last set ahead.
+    ///
+    /// # Errors
+    /// When the file cannot be read.
+    pub fn offset(&self) -> Result<f64> {
+        Ok(fs::read_to_string(&self.file)?.trim().parse()?)
+    }
+
     /// Sets the clock wrong by `seconds` and right again, in turn, each for `period`.
     pub fn strobe(&self, seconds: f64, period: Duration) -> Strobe {
         let (stop, stopped) = channel();

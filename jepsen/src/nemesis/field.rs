@@ -48,6 +48,8 @@ pub struct Field<'a> {
     pub lab: &'a Lab,
     /// The cluster.
     pub system: &'a dyn System,
+    /// Whether the clients have yet to make enough tries. A nemesis with a plan then adds faults.
+    pub needs_more: &'a (dyn Fn() -> bool + Sync),
     /// The claimed resources, and whether the member there may be lost.
     claims: Mutex<BTreeMap<Resource, bool>>,
     /// The hosts without power.
@@ -63,6 +65,7 @@ impl<'a> Field<'a> {
         Self {
             lab,
             system,
+            needs_more: &|| false,
             claims: Mutex::default(),
             dark: Mutex::default(),
             gathering: Mutex::default(),

@@ -9,6 +9,7 @@
 //! * [`schedule`]: many faults, one after the other and at the same time.
 //! * the faults: network, processes, power, clocks, disks, membership, sites.
 
+mod branch;
 mod churn;
 mod clock;
 mod damage;
@@ -36,6 +37,7 @@ pub use field::Field;
 pub use schedule::{Action, Schedule};
 pub use system::System;
 
+use crate::branch::{ALL_CUTS, TWO_CUTS};
 use crate::rng::Rng;
 use crate::site;
 use field::Target;
@@ -164,6 +166,8 @@ const ALL: &[Entry] = &[
     ("damage-truncate", || Box::new(damage::Damage::new(damage::Kind::Truncate))),
     ("rolling-restart", || Box::new(rolling::Rolling)),
     (site::IN_TURN, || Box::new(sites_in_turn::SitesInTurn::default())),
+    (ALL_CUTS, || Box::new(branch::BranchCuts::new(ALL_CUTS))),
+    (TWO_CUTS, || Box::new(branch::BranchCuts::new(TWO_CUTS))),
 ];
 
 /// Returns the names of all nemeses.

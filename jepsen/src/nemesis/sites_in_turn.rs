@@ -156,7 +156,7 @@ impl SitesInTurn {
 }
 
 /// Whether something becomes true within [`TIMEOUT`].
-fn comes_about(mut is_so: impl FnMut() -> bool) -> bool {
+pub(super) fn comes_about(mut is_so: impl FnMut() -> bool) -> bool {
     wait::holds(TIMEOUT, || {
         wait::pause(LOOK);
         is_so()

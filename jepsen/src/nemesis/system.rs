@@ -30,6 +30,9 @@ pub trait System: Sync {
     /// When its logs cannot be read.
     fn times_led_as_witness(&self, host: usize) -> Result<u64>;
 
+    /// Whether the node decides logins alone, as a deputy. `None` if it does not answer.
+    fn is_alone(&self, host: usize) -> Option<bool>;
+
     /// Returns the process id of the node on `host`, if it runs.
     fn pid(&self, host: usize) -> Option<u32>;
 

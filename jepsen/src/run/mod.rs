@@ -84,6 +84,11 @@ pub fn plan(options: &Options) -> Result<Plan> {
     for workload in cast(options)? {
         checks.extend(workload.checks(options.full_nodes()));
     }
+    for check in &mut checks {
+        if let Checker::Race { racing_min } = &mut check.checker {
+            *racing_min = options.racing_min.max(*racing_min);
+        }
+    }
     let mut required: Vec<String> = options.nemeses.clone();
     if has_ending(options) {
         required.push(ENDING.1.to_owned());
@@ -156,7 +161,10 @@ fn act(
     options.routes.iter().for_each(|route| lab.switch().lay(*route));
     let is_hurried = options.hurried || options.routes.is_empty();
     let timing = if is_hurried { Timing::Hurried } else { Timing::Default };
-    let sites = Site::all(&options.sites);
+    let sites = match options.workloads.iter().any(|name| name == workload::ALONE) {
+        true => Site::with_branch(options.nodes),
+        false => Site::all(&options.sites),
+    };
     let db = Db::new(Arc::clone(&lab), &options.watchword, &dir.join(NODES), timing, sites)?;
     let recorder = Recorder::create(history)?;
     let done = go_through(options, &lab, &db, &recorder, &rng, progress, own);
@@ -186,7 +194,10 @@ fn go_through(
     let phase = Phase::new();
     let stage = Stage { db, recorder, phase: &phase, rng: rng.fork("clients") };
     workloads.iter().try_for_each(|workload| workload.prepare(&stage))?;
-    let field = Field::new(lab, db);
+    let needs_more =
+        || workloads.iter().map(|one| one.tries_raced()).sum::<usize>() < options.racing_min;
+    let mut field = Field::new(lab, db);
+    field.needs_more = &needs_more;
     let broken = Mutex::new(None);
     // A failed step is in the history. Whether it matters shows when everything is repaired.
     let report = |name: &str, action: Action, outcome: &Result<Outcome>| {

@@ -50,6 +50,9 @@ pub struct Options {
     /// Whether the nodes take snapshots often although there are routes.
     #[serde(default)]
     pub hurried: bool,
+    /// How many tries of the workload `alone` must have raced.
+    #[serde(default)]
+    pub racing_min: usize,
     /// The checks of its history.
     pub plan: Plan,
 }

@@ -115,7 +115,7 @@ impl Workload for App {
 }
 
 /// Returns the number that the login shows.
-fn number_in(prompt: &str) -> Option<&str> {
+pub(super) fn number_in(prompt: &str) -> Option<&str> {
     prompt.split(|letter: char| !letter.is_ascii_digit()).find(|digits| !digits.is_empty())
 }
 

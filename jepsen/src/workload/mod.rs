@@ -5,6 +5,7 @@
 //! not judge: it records its requests and the answers.
 
 mod again;
+mod alone;
 mod app;
 mod application;
 mod attempts;
@@ -31,6 +32,7 @@ mod text;
 mod users;
 mod web;
 
+pub use alone::NAME as ALONE;
 pub use users::COLUMNS;
 
 use std::collections::BTreeSet;
@@ -75,6 +77,10 @@ pub trait Workload: Send + Sync {
     /// # Errors
     /// When the harness has failed. A failure of the cluster is never an error here.
     fn client(&self, stage: &Stage<'_>, number: usize) -> Result<()>;
+    /// How many tries have raced so far, if a run can demand a number of them.
+    fn tries_raced(&self) -> usize {
+        0
+    }
     /// Reads what the checks need at the end, when no client asks any more.
     ///
     /// # Errors
@@ -87,8 +93,9 @@ pub trait Workload: Send + Sync {
 }
 
 /// All workloads, by name.
-pub const NAMES: [&str; 21] = [
+pub const NAMES: [&str; 22] = [
     again::NAME,
+    alone::NAME,
     app::NAME,
     attempts::NAME,
     burst::NAME,
@@ -116,6 +123,7 @@ pub fn by_name(name: &str, rng: &Rng) -> Option<Box<dyn Workload>> {
     let rng = &rng.fork(name);
     Some(match name {
         again::NAME => Box::new(again::Again::new(rng)),
+        alone::NAME => Box::new(alone::Alone::new(rng)),
         app::NAME => Box::new(app::App::new(rng)),
         attempts::NAME => Box::new(attempts::Attempts::new(rng)),
         burst::NAME => Box::new(burst::Burst::new(rng)),

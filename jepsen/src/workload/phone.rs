@@ -33,6 +33,11 @@ pub(super) enum Act {
 }
 
 impl<'a> Owner<'a> {
+    /// The owner of the phone of `user`.
+    pub(super) fn of(stage: &'a Stage<'a>, key: &'a str, user: &str) -> Self {
+        Self { stage, key, phone: stage.db.phone(user) }
+    }
+
     /// Enrols a phone of `user` at a node. Returns its owner if that has certainly succeeded.
     ///
     /// # Errors
@@ -47,7 +52,7 @@ impl<'a> Owner<'a> {
         let invited = operator.make("invite", key, host, &["device", "invite", user])?;
         let Some(invited) = invited else { return Ok(None) };
         let code = invited.get("code").and_then(Value::as_str).context("a code")?;
-        let owner = Self { stage, key, phone: stage.db.phone(user) };
+        let owner = Self::of(stage, key, user);
         let certificate = stage.db.certificate().display().to_string();
         let activated = owner.run(host, &["activate", code, "--ca-file", &certificate])?;
         Ok((activated == Kind::Ok).then_some(owner))

@@ -32,7 +32,8 @@ fn every_nemesis_acts_and_is_undone(dir: &Path) {
     let field = Field::new(&lab, &toy);
     let mut rng = Rng::new(7);
     // The toy cluster cannot change its leader, and has no sites.
-    for name in list().filter(|name| !["leader-transfer", "sites-in-turn"].contains(name)) {
+    let left_out = ["leader-transfer", "sites-in-turn", "branch-all-cuts", "branch-two-cuts"];
+    for name in list().filter(|name| !left_out.contains(name)) {
         let mut nemesis = by_name(name).expect("it exists");
         let start = nemesis.start(&field, &mut rng).expect("started");
         let stop = nemesis.stop(&field).expect("stopped");

@@ -112,6 +112,10 @@ impl System for Toy<'_> {
         Ok(0)
     }
 
+    fn is_alone(&self, _host: usize) -> Option<bool> {
+        Some(false)
+    }
+
     fn pid(&self, host: usize) -> Option<u32> {
         let mut node = self.node(host);
         let process = node.as_mut()?;
