@@ -1,6 +1,7 @@
 //! A branch that goes on alone while it is cut off.
 
 mod fronts;
+mod operator;
 mod programs;
 
 use std::cell::Cell;

@@ -44,6 +44,11 @@ impl Scene {
         cut_off.remove(&self.at);
     }
 
+    /// Repairs the link to a node of the same site, although both are cut off.
+    pub(crate) fn keep_link_to(&self, neighbour: &Self) {
+        turmoil::repair(self.host().name.as_str(), neighbour.host().name.as_str());
+    }
+
     /// The id of this node.
     pub(crate) fn node_id(&self) -> NodeId {
         self.host().node().expect("a node belongs here")

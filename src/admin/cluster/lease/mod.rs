@@ -56,10 +56,11 @@ impl Handler<api::AllowAlone> for Admin {
     async fn handle(&self, op: api::AllowAlone) -> Result<AloneView, AdminError> {
         let (state, status) =
             (self.state_for(api::AllowAlone::NEEDS).await?, self.cluster.status());
+        // An earlier level has no sites either, and that would be the wrong hint.
+        state.check_level(&SetDeputy { node: self.node(), terms: None }.into())?;
         let deputy = choose_deputy(&state, &status, &op.site, op.body.deputy.as_deref())?;
         let terms = terms_of(&state, &op.body)?;
         let command: Command = SetDeputy { node: deputy, terms: Some(terms.clone()) }.into();
-        state.check_level(&command)?;
         if op.query.dry_run {
             let entry = Entry { time: state.time(), command };
             if let Applied::Refused(refusal) = state.clone().apply(u64::MAX, &entry) {

@@ -1,0 +1,291 @@
+//! What an operator does about sites that go on alone, and is told.
+
+use std::time::Duration;
+
+use watchword_api::{
+    self as api, AlertKind, AloneSpec, AloneView, AttemptQuery, AttemptView, DryRun, LeaseState,
+    LeaseView, UnawareSite,
+};
+use watchword_base::clock::rfc3339;
+use watchword_core::node::VotePolicy;
+use watchword_sim::entropy;
+
+use super::{Branch, PASSWORD, allow, flow_with_deputy, lease_of, terms, until, until_leased};
+use crate::harness::{
+    Accepted, Outcome as _, Placement, Scene, flow_at_both_levels, flow_of, text,
+};
+
+/// Longer than the nodes wait before they send an alert about a cut.
+const ALERTED: Duration = Duration::from_secs(30);
+
+/// Two nodes in Frankfurt, and two without votes in Lisbon.
+fn flow_with_neighbour(test: impl AsyncFnOnce(Branch) + Send + 'static) {
+    let (head, branch) = (Placement::at("Frankfurt"), Placement::at("Lisbon"));
+    let branch = Placement { vote: VotePolicy::Never, ..branch };
+    flow_of(&[head, head, branch, branch], async move |at| test(Branch::set_up(at).await).await);
+}
+
+fn request(site: &str, change: impl FnOnce(&mut AloneSpec)) -> api::AllowAlone {
+    let mut body = AloneSpec { hours: 8, deputy: None, clients: Vec::new(), groups: Vec::new() };
+    change(&mut body);
+    api::AllowAlone { site: site.to_owned(), query: DryRun::default(), body }
+}
+
+fn dry(request: api::AllowAlone) -> api::AllowAlone {
+    api::AllowAlone { query: DryRun { dry_run: true }, ..request }
+}
+
+#[track_caller]
+fn assert_warns(allowed: &AloneView, words: &[&str]) {
+    let is_said = |(warning, words): (&String, &&str)| warning.contains(words);
+    let warnings = &allowed.warnings;
+    assert!(
+        warnings.len() == words.len() && warnings.iter().zip(words).all(is_said),
+        "{warnings:#?}"
+    );
+}
+
+/// The only lease, as the status of `node` has it.
+async fn shown(node: &Scene) -> LeaseView {
+    node.perform_on_host(api::ShowStatus {}).await.done().alone.leases.remove(0)
+}
+
+/// The value of a gauge of the only lease.
+async fn gauge(node: &Scene, name: &str) -> Option<u64> {
+    let (.., gauges) = node.run(async |node| node.admin.deputy_gauges()).await.remove(0);
+    gauges.into_iter().find(|(own, _)| *own == name).map(|(_, value)| value)
+}
+
+async fn alert(at: &Scene, kind: AlertKind) -> Option<String> {
+    let alerts = at.perform(api::ListAlerts {}).await.done();
+    alerts.into_iter().find(|alert| alert.kind == kind).map(|alert| alert.text)
+}
+
+async fn attempts(at: &Scene, query: AttemptQuery) -> Vec<AttemptView> {
+    at.perform(api::ListAttempts { query }).await.done().items
+}
+
+/// Makes a change through the API. Returns the sites that do not know of it.
+async fn change(at: &Scene, key: &str, route: &str) -> Vec<UnawareSite> {
+    let answer = at.request(key, route, &[]).await;
+    assert!(answer.status < 300, "{answer:?}");
+    UnawareSite::read(&answer.headers)
+}
+
+#[test]
+fn one_request_chooses_a_deputy_and_warns_of_what_will_not_work() {
+    flow_with_neighbour(async |it| {
+        let at = &it.head;
+        at.user("bo").in_groups(&["sales"]).await;
+        let sales = |spec: &mut AloneSpec| spec.groups = vec!["sales".into(), "Sails".into()];
+        let wrong = [
+            (request("Lisboa", |_| {}), "the cluster has Frankfurt and Lisbon"),
+            (request("Lisbon", |spec| spec.hours = 0), "1 to 168 hours"),
+            (dry(request("Lisbon", |spec| spec.hours = 169)), "1 to 168 hours"),
+            (request("Lisbon", |spec| spec.deputy = text("1")), "Lisbon has no node \"1\""),
+            (request("Lisbon", |spec| spec.clients = vec!["vnp".into()]), "no client \"vnp\""),
+            (request("Lisbon", |spec| spec.groups = vec![" ".into()]), "is empty"),
+        ];
+        for (request, words) in wrong {
+            let reason = at.perform(request).await.refused();
+            assert!(reason.contains(words), "{reason}");
+        }
+        let forbid = || api::ForbidAlone { site: "Lisbon".to_owned() };
+        assert!(at.perform(forbid()).await.refused().contains("is not allowed to go on alone"));
+
+        // Of two nodes that are alike, the priority decides.
+        let body = api::MemberEdit { priority: Some(200), ..api::MemberEdit::default() };
+        at.perform(api::EditMember { id: 4, body }).await.done();
+        let tried = at.perform(dry(request("Lisbon", |_| {}))).await.done();
+        assert_eq!((tried.deputy, tried.users), (4, 2));
+        assert_warns(&tried, &["No group is named", "answers at Lisbon"]);
+        assert!(at.perform(api::ShowLeases {}).await.done().is_empty());
+
+        at.perform(request("Lisbon", |spec| spec.deputy = text("3"))).await.done();
+        let again = at.perform(request("lisbon", sales)).await.done();
+        assert_eq!((&*again.site, again.deputy, again.users), ("Lisbon", 3, 1));
+        assert_warns(&again, &["Nobody is in the group \"Sails\"", "answers at Lisbon"]);
+        let other = at.perform(dry(request("Frankfurt", |_| {}))).await.done();
+        let words =
+            ["No group", "1 person is also covered by Lisbon", "most of the votes", "answers"];
+        assert_warns(&other, &words);
+
+        until_leased(&it.deputy).await;
+        let lease = at.perform(api::ShowLeases {}).await.done().leases.remove(0);
+        assert_eq!((lease.state, lease.waiting_logins), (LeaseState::Ready, Some(0)));
+        assert_eq!(lease.terms, Some(again.terms));
+        let body = api::MemberEdit { site: text("Porto"), ..api::MemberEdit::default() };
+        let reason = at.perform(api::EditMember { id: 3, body }).await.refused();
+        assert!(reason.contains("is the deputy of Lisbon"), "{reason}");
+
+        at.perform(forbid()).await.done();
+        until("the lease is given back", || lease_of(&it.deputy).is_none()).await;
+        assert!(at.perform(api::ShowLeases {}).await.done().is_empty());
+    });
+}
+
+#[test]
+fn a_cluster_that_cannot_do_it_yet_says_what_comes_first() {
+    flow_at_both_levels(async |at| {
+        let reason = at.perform(request("Lisbon", |_| {})).await.refused();
+        let first = if at.is_upgraded() { "--site SITE" } else { "upgrade --finish" };
+        assert!(reason.contains(first), "{reason}");
+    });
+}
+
+#[test]
+fn both_sides_say_that_a_site_is_alone_and_the_record_has_what_it_did() {
+    flow_with_neighbour(async |it| {
+        let (head, neighbour) = (&it.head, it.head.node(3));
+        let bo = head.user("bo").with_password(PASSWORD).with_totp().await;
+        let (key, server) = (head.shop_key(&["users.edit"]).await, head.mail_server().await);
+        head.set("alert.mail", "ann@example.org").await;
+        allow(head, &it.deputy, terms(&[])).await;
+        for node in [head, &it.deputy] {
+            node.run(async |node| drop(tokio::spawn(node.admin.send_alerts()))).await;
+        }
+        assert_eq!(change(head, &key, r#"PATCH /users/bo {"full_name": "Bo"}"#).await, []);
+
+        // The administrator is told in the first second, before any node counts as down.
+        it.deputy.cut_off();
+        neighbour.cut_off();
+        neighbour.keep_link_to(&it.deputy);
+        let unaware = change(head, &key, r#"PATCH /users/bo {"enabled": false}"#).await;
+        let end = head.look(|state| rfc3339(state.leases().of(3).expect("a lease").until));
+        assert_eq!(unaware, [UnawareSite { site: text("Lisbon"), until: end }]);
+
+        super::until_alone(&it.deputy).await;
+        let step = it.odd().await;
+        assert_eq!(it.branch_vpn.login("alice", &it.alice.both(step)).await, Accepted);
+        assert_eq!(it.branch_vpn.login("bo", &bo.both(step)).await, Accepted);
+        let decided_by = entropy::true_time_ms() + 2_000;
+        head.wait(ALERTED).await;
+        for (node, state, waiting) in [
+            (&it.deputy, LeaseState::Alone, Some(2)),
+            (&neighbour, LeaseState::ProbablyAlone, None),
+            (head, LeaseState::OutOfReach, None),
+        ] {
+            let lease = shown(node).await;
+            assert_eq!((lease.state, lease.waiting_logins), (state, waiting));
+            assert!(lease.since.is_some() && lease.since < lease.until, "{lease:?}");
+            assert_eq!(gauge(node, "watchword_site_alone").await, Some(1));
+            let is_ready = node.perform_on_host(api::ShowStatus {}).await.done().ready;
+            assert_eq!(is_ready, state != LeaseState::ProbablyAlone, "{state}");
+        }
+        let mails = server.mails();
+        let count = |words| mails.iter().filter(|mail| mail.contains(words)).count();
+        let counts =
+            ["Lisbon has been alone", "Lisbon may be alone", "reaches no leader"].map(count);
+        assert_eq!(counts, [1, 1, 0], "{mails:#?}");
+
+        neighbour.reconnect();
+        it.heal().await;
+        assert_eq!(shown(head).await.state, LeaseState::Ready);
+        assert_eq!(gauge(head, "watchword_site_alone").await, Some(0));
+        assert_eq!(alert(head, AlertKind::Alone).await, None);
+        assert!(alert(head, AlertKind::Objection).await.is_some());
+
+        assert_eq!(it.head_vpn.login("alice", &it.alice.both(it.even().await)).await, Accepted);
+        let any = AttemptQuery::default;
+        for query in [
+            AttemptQuery { alone: true, ..any() },
+            AttemptQuery { until: Some(decided_by), ..any() },
+        ] {
+            let found = attempts(head, query).await;
+            assert_eq!(found.len(), 2, "{found:#?}");
+            for login in found {
+                let alone = login.alone.expect("it is marked");
+                assert!(alone.site == "Lisbon" && login.time < alone.handed_in, "{alone:?}");
+            }
+        }
+        let objected = attempts(head, AttemptQuery { objected: true, ..any() }).await;
+        let [login] = &objected[..] else { panic!("{objected:#?}") };
+        let said = login.alone.as_ref().expect("it is marked").summary();
+        assert!(login.username == "bo" && said.contains("disabled"), "{said}");
+        let verified = head.perform(api::VerifyHistory {}).await.done();
+        assert!(verified.flaws.is_empty() && verified.unproved == 0, "{verified:?}");
+    });
+}
+
+#[test]
+fn a_deputy_that_crashes_falls_silent_or_is_removed_says_what_that_means() {
+    flow_with_deputy(async |it| {
+        let head = &it.head;
+        assert!(head.perform(api::ReclaimLeases {}).await.refused().contains("no deputy"));
+        let holder = || lease_of(&it.deputy).and_then(|lease| lease.holder);
+        let before = holder();
+        it.deputy.restart().await;
+        until("the new process has the lease", || holder() != before).await;
+        head.settle().await;
+        assert!(shown(head).await.closed_until.is_some());
+        assert!(alert(head, AlertKind::Codes).await.is_some());
+        assert!(head.run(async |node| node.admin.seconds_of_closed_steps()).await > 60);
+
+        it.cut().await;
+        it.deputy.journal().set_full(true);
+        assert_eq!(it.branch_vpn.try_login("alice", "wrong,000000").await, None);
+        let silent = shown(&it.deputy).await;
+        assert!(silent.summary().contains("because it cannot write its journal"), "{silent:?}");
+        assert_eq!(gauge(&it.deputy, "watchword_deputy_silent").await, Some(1));
+        assert!(!it.deputy.perform_on_host(api::ShowStatus {}).await.done().ready);
+
+        let removal = head.perform(api::RemoveMember { id: 3 }).await.done();
+        let removed = shown(head).await;
+        assert_eq!((removed.state, &removed.until), (LeaseState::Removed, &removal.lease_until));
+        assert!(removal.lease_warning().is_some());
+        head.perform(api::ReclaimLeases {}).await.done();
+        assert_eq!(shown(head).await.state, LeaseState::Ending);
+        assert_eq!(alert(head, AlertKind::Alone).await, None);
+    });
+}
+
+#[test]
+fn after_a_restore_each_change_is_unknown_to_the_old_deputy() {
+    flow_with_deputy(async |it| {
+        let head = &it.head;
+        head.restore(head.backup().await).await;
+        let key = head.shop_key(&["users.edit"]).await;
+        let lost = head.perform(api::ShowLeases {}).await.done().lost_until.expect("a lost lease");
+        assert!(alert(head, AlertKind::Codes).await.is_some_and(|text| text.contains(&lost)));
+        let unaware = change(head, &key, "DELETE /users/alice").await;
+        assert_eq!(unaware, [UnawareSite { site: None, until: lost.clone() }]);
+        head.perform(api::ReclaimLeases {}).await.done();
+        assert!(head.perform(api::ShowLeases {}).await.done().lost_until < Some(lost));
+    });
+}
+
+mod slow {
+    use super::*;
+    use crate::harness::{Question, minutes};
+
+    #[test]
+    fn the_archive_finds_a_login_by_its_real_time_long_after_the_hand_in() {
+        flow_with_deputy(async |it| {
+            let head = &it.head;
+            head.set("attempts.kept", "1024").await;
+            it.cut().await;
+            assert_eq!(
+                it.branch_vpn.login("alice", &it.alice.both(it.odd().await)).await,
+                Accepted
+            );
+            let until = Some(entropy::true_time_ms() + 2_000);
+            // A search by time skips the records that are later by more than a login can take.
+            head.wait(Duration::from_millis(watchword_core::limits::CHALLENGE_MS_MAX)).await;
+            it.heal().await;
+            for _ in 0..25 {
+                it.head_vpn.ask_all(&vec![Question::login("stranger", "wrong,000000"); 100]).await;
+            }
+            head.pass(minutes(1)).await;
+            assert!(head.look(|state| state.attempts().first()) > 0, "it is only in the archive");
+            for has_counted in [false, true] {
+                for query in [
+                    AttemptQuery { alone: true, ..AttemptQuery::default() },
+                    AttemptQuery { until, ..AttemptQuery::default() },
+                ] {
+                    assert_eq!(attempts(head, query).await.len(), 1, "counted: {has_counted}");
+                }
+                head.perform(api::ListAlerts {}).await.done();
+            }
+        });
+    }
+}
