@@ -58,7 +58,9 @@ pub use member::health_poll::PeerHealth;
 pub use member::leader_transfer::TransferError;
 pub use member::left_behind::LeftBehindError;
 pub use member::quorum_check::QuorumCheck;
-pub use member::recovery::{SurvivingStore, create_from, create_in_memory_from, recover, remains};
+pub use member::recovery::{
+    SurvivingStore, create_from, create_in_memory_from, recover, recover_in_memory, remains,
+};
 pub use member::split_brain::{RecoveryStatus, RunningNode, running_nodes};
 pub use open::{NoLeader, ServeError, ShutdownError, SnapshotFailed};
 pub use options::{

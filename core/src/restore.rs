@@ -56,7 +56,8 @@ impl State {
             }
         }
         self.revoke_all();
-        self.leases.lose_all_but(None);
+        let spread_ms = self.clock_spread_ms();
+        self.leases.lose_all_but(None, spread_ms);
         // Challenges name their cluster. No challenge of the earlier cluster is open in this one.
         self.answered_challenges = AnsweredChallenges::default();
         self.open_challenges = OpenChallenges::default();

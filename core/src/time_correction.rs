@@ -12,7 +12,7 @@ use crate::client::{Client, ClientKind, PreviousSecret, RadiusClient, WebProtoco
 use crate::factor::totp;
 use crate::id::DeviceId;
 use crate::limits::{CHALLENGE_MS_MAX, TIME_AHEAD_MS};
-use crate::login::attempt::{Acceptance, Attempt, Attempts, Verdict};
+use crate::login::attempt::{Acceptance, Attempts, Verdict};
 use crate::login::burst::BurstAnswers;
 use crate::login::challenge::AnsweredChallenges;
 use crate::login::held_reply::HeldReplies;
@@ -359,18 +359,18 @@ impl Record {
         let mut all = attempts.iter_from(0).map(|(_, attempt)| attempt).peekable();
         let oldest = all.peek().map_or(shift.now, |attempt| attempt.time.min(shift.now));
         let reaches = (attempts.first() > 0).then_some(oldest);
-        while let Some(attempt) = all.next() {
-            if shift.is_ahead(attempt.time) {
-                // A deputy may have decided logins before this one, and handed them in later.
-                let times = [attempt].into_iter().chain(all).map(Attempt::decided);
-                let first = times.filter(|time| shift.is_ahead(*time)).min();
-                return Self { ahead_since: first.unwrap_or(attempt.time), reaches, used };
-            }
-            if let Verdict::Accepted(Acceptance::Passcode(device)) = attempt.verdict {
-                used.insert(device, attempt.time);
+        // A deputy's logins are not in the order of their decisions.
+        let mut ahead_since = None::<Timestamp>;
+        for attempt in all {
+            let time = attempt.decided();
+            if shift.is_ahead(time) {
+                ahead_since = Some(ahead_since.map_or(time, |since| since.min(time)));
+            } else if let Verdict::Accepted(Acceptance::Passcode(device)) = attempt.verdict {
+                let last = used.entry(device).or_insert(time);
+                *last = time.max(*last);
             }
         }
-        Self { ahead_since: shift.now, reaches, used }
+        Self { ahead_since: ahead_since.unwrap_or(shift.now), reaches, used }
     }
 
     /// The last time at which a token can have been used before the time ahead; `None`: never.

@@ -82,6 +82,19 @@ pub async fn recover(data_dir: &Path, node_id: NodeId, now: Timestamp) -> Result
     written.map_err(failed(data_dir))
 }
 
+/// Like [`recover`], on a disk in memory.
+///
+/// # Errors
+/// When the disk holds no store of this node.
+#[compiled_here]
+pub async fn recover_in_memory(disk: &MemoryDisk, node_id: NodeId) -> Result<(), OpenError> {
+    let memory = Path::new("memory");
+    let (medium, recovered) = disk.open(node_id)?;
+    let written = recover_alone(&medium, &recovered, node_id).await;
+    close(memory, medium).await?;
+    written.map_err(failed(memory))
+}
+
 async fn recover_alone(
     disk: &Medium,
     recovered: &RecoveredStore,

@@ -105,7 +105,11 @@ impl State {
         let Some(fork) = &self.fork else { return true };
         let covers = |terms: &Terms| {
             matches!(asker, Asker::Client(client) if terms.cover_client(self, client))
-                && user.and_then(|user| self.user(user)).is_none_or(|user| terms.cover_user(user))
+                && match user.and_then(|user| self.user(user)) {
+                    Some(user) => terms.cover_user(user),
+                    // Otherwise a refusal would tell a name that is unknown from that of an outsider.
+                    None => terms.groups.is_empty(),
+                }
         };
         self.leases.of(fork.deputy).and_then(|lease| lease.terms.as_ref()).is_some_and(covers)
             || Mutant::AloneForAnybody.is_active()

@@ -144,10 +144,15 @@ impl Leases {
         self.tokens.iter().filter(|(_, holder)| **holder == deputy).count()
     }
 
-    /// Until when a deputy that `recover` or a restore has left behind may still decide, if that is
-    /// after `now`.
+    /// Until when the odd steps of all tokens are nobody's, if that is after `now`: `recover` or a
+    /// restore has left a deputy behind, or a lease has lapsed by a clock that was ahead.
     pub fn lost_until(&self, now: Timestamp) -> Option<Timestamp> {
-        Some(self.lost_until.max(now.plus_ms(self.lost_ms))).filter(|until| *until > now)
+        Some(self.closed_until().max(now.plus_ms(self.lost_ms))).filter(|until| *until > now)
+    }
+
+    /// The odd steps of all tokens before this time are nobody's.
+    pub(crate) fn closed_until(&self) -> Timestamp {
+        self.lapsed_until.max(self.lost_until)
     }
 
     pub(crate) fn of_mut(&mut self, deputy: NodeId) -> Option<&mut Lease> {
@@ -155,15 +160,17 @@ impl Leases {
     }
 
     /// Gives up all leases but that of `survivor`. Lost entries may have extended them, and may have
-    /// added any token. So each counts as a full lease from now on, for all tokens.
-    pub(crate) fn lose_all_but(&mut self, survivor: Option<NodeId>) {
+    /// added any token. So each counts as a full lease from now on, for all tokens. Clocks may be
+    /// `spread_ms` apart.
+    pub(crate) fn lose_all_but(&mut self, survivor: Option<NodeId>, spread_ms: u64) {
         for (&deputy, lease) in self.by_deputy.clone().iter() {
             if Some(deputy) == survivor {
                 continue;
             }
             if !Mutant::ForgetLostLeases.is_active() {
                 self.lost_until = self.lost_until.max(lease.end());
-                self.lost_ms = self.lost_ms.max(lease.terms.as_ref().map_or(0, Terms::length_ms));
+                let full_ms = |terms: &Terms| terms.length_ms() + spread_ms;
+                self.lost_ms = self.lost_ms.max(lease.terms.as_ref().map_or(0, full_ms));
             }
             self.forget(deputy);
         }

@@ -1,9 +1,10 @@
 //! Who decides a time step of a token.
 //!
 //! If the deputy had all steps, its death would shut its people out everywhere. With turns, they wait
-//! for one more passcode. Only step numbers are compared, so no clock can make two sides accept one.
+//! for one more passcode. Only step numbers are compared, so no clock can give one step to both sides.
 
 use super::Lease;
+use crate::factor::totp;
 use crate::id::DeviceId;
 use crate::mutant::Mutant;
 use crate::node::NodeId;
@@ -32,7 +33,7 @@ impl State {
     /// Whether this state may accept `step` of `token` at `now`. HOTP has no turns.
     pub fn turn(&self, token: DeviceId, step: u64, now: Timestamp) -> Turn {
         let leases = &self.leases;
-        let closed_until = leases.lapsed_until.max(leases.lost_until);
+        let closed_until = leases.closed_until();
         // Most clusters have never had a lease.
         if leases.tokens.len() == 0 && closed_until.0 == 0 && self.fork.is_none() {
             return Turn::Ours;
@@ -53,7 +54,8 @@ impl State {
             (Some(fork), Some((deputy, lease)))
                 if deputy == fork.deputy
                     && (begins < lease.until || Mutant::OutliveLease.is_active())
-                    && begins < now.plus_ms(lease.lead_ms) =>
+                    // The next process doubts no steps beyond this.
+                    && (begins < now.plus_ms(lease.lead_ms) || Mutant::LeadFreely.is_active()) =>
             {
                 Turn::Ours
             }
@@ -64,6 +66,7 @@ impl State {
     /// Whether `step` of `token` can no longer be accepted, because it is used up or the token is gone.
     pub fn is_used_up(&self, token: DeviceId, step: u64) -> bool {
         self.totp(token).is_none_or(|totp| totp.last_step >= Some(step))
+            || self.is_spent(token, step)
     }
 
     /// The time-based token `id`, or the one inside the app `id`.
@@ -75,9 +78,30 @@ impl State {
         }
     }
 
+    /// Uses up a step that a deputy has accepted. If its clock was far ahead, the steps between `now`
+    /// and that one go on working.
+    pub(crate) fn take_in_step(&mut self, token: DeviceId, step: u64, now: Timestamp) {
+        let Some(totp) = self.totp(token) else { return };
+        let reach = now.plus_ms(self.lead_ms() + self.clock_spread_ms());
+        let reach =
+            totp::step(reach, totp.period_seconds).saturating_add_signed(totp.drift.max(0).into());
+        if step <= reach {
+            return self.use_up_step(token, step);
+        }
+        let (first, last) = match self.spent_steps.get(&token).copied() {
+            Some((first, last)) if last > reach => (first.min(step), last.max(step)),
+            earlier => {
+                earlier.into_iter().for_each(|(_, last)| self.use_up_step(token, last));
+                (step, step)
+            }
+        };
+        self.spent_steps.insert(token, (first, last));
+    }
+
     /// Uses up `step` of `token` and all before it. It never moves back.
     pub(crate) fn use_up_step(&mut self, token: DeviceId, step: u64) {
-        if self.is_used_up(token, step) && !Mutant::RewindOnHandIn.is_active() {
+        let is_behind = self.totp(token).is_none_or(|totp| totp.last_step >= Some(step));
+        if is_behind && !Mutant::RewindOnHandIn.is_active() {
             return;
         }
         if let Some(Oath::Totp(totp)) = self.token_mut(token).and_then(|it| it.oath_mut()) {

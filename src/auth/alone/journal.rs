@@ -1,8 +1,9 @@
 //! A deputy's journal: what it has decided alone, until the cluster has it.
 //!
-//! On disk it is a sequence of frames: the length (4 bytes, big endian), the first 8 bytes of the
-//! content's SHA-256, and the content, which is an encoded [`HandIn`]. A power cut may tear the last
-//! frame. Nobody has got an answer from that one.
+//! On disk it is a sequence of frames: the length (4 bytes, big endian), a checksum (8 bytes), and the
+//! content, which is an encoded [`HandIn`]. A power cut may tear the last frame. Nobody has got an answer
+//! from that one. The checksum also covers the cluster and the node, because a restore or a join may find
+//! the journal of another in its data directory.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
@@ -13,9 +14,10 @@ use watchword_cluster::off_thread;
 use watchword_core::alone::{Guess, JournalEntry, JournalItem, JournalPlace};
 use watchword_core::command::HandIn;
 use watchword_core::format::Format;
-use watchword_core::id::{DeviceId, UserId};
+use watchword_core::id::{ClusterId, DeviceId, UserId};
 use watchword_core::limits::ENTRY_BYTES_MAX;
 use watchword_core::mutant::Mutant;
+use watchword_core::node::NodeId;
 use watchword_core::time::Timestamp;
 use watchword_core::{Command, Entry};
 
@@ -28,9 +30,13 @@ const BATCH_MAX: usize = 512;
 /// No entry is longer than this and its texts, in bytes.
 const ENTRY_BYTES: usize = 160;
 
+/// Whose journal it is.
+type Owner = (ClusterId, NodeId);
+
 /// The entries that the cluster may not have yet.
 pub(super) struct Journal {
     storage: Arc<dyn JournalStorage>,
+    owner: Owner,
     entries: VecDeque<JournalEntry>,
     /// How many of the last entries are not on disk.
     unwritten: usize,
@@ -44,10 +50,11 @@ pub(super) struct Journal {
 
 impl Journal {
     /// Reads what earlier processes have left.
-    pub(super) async fn open(storage: Arc<dyn JournalStorage>) -> io::Result<Self> {
+    pub(super) async fn open(storage: Arc<dyn JournalStorage>, owner: Owner) -> io::Result<Self> {
         let reading = storage.clone();
-        let read =
-            off_thread(move || reading.read().map(|bytes| (read_frames(&bytes), bytes.len())));
+        let read = off_thread(move || {
+            reading.read().map(|bytes| (read_frames(owner, &bytes), bytes.len()))
+        });
         let ((entries, length), bytes) = read.await??;
         if length < bytes {
             tracing::warn!(bytes = bytes - length, "the end of the deputy's journal is unreadable");
@@ -55,6 +62,7 @@ impl Journal {
         let (unwritten, logins, next_number) = (0, 0, 0);
         let mut journal = Self {
             storage,
+            owner,
             entries: VecDeque::new(),
             unwritten,
             length,
@@ -92,7 +100,7 @@ impl Journal {
             return Ok(());
         }
         let first = self.entries.len().saturating_sub(self.unwritten);
-        let frame = frame(self.entries.range(first..).cloned().collect())?;
+        let frame = frame(self.owner, self.entries.range(first..).cloned().collect())?;
         self.write(self.length, frame).await
     }
 
@@ -167,28 +175,28 @@ fn is_login(entry: &JournalEntry) -> bool {
     matches!(entry.item, JournalItem::Login { .. })
 }
 
-fn frame(entries: Vec<JournalEntry>) -> io::Result<Vec<u8>> {
-    let entry = Entry { time: Timestamp(0), command: HandIn { deputy: 0, entries }.into() };
+fn frame(owner: Owner, entries: Vec<JournalEntry>) -> io::Result<Vec<u8>> {
+    let entry = Entry { time: Timestamp(0), command: HandIn { deputy: owner.1, entries }.into() };
     let content = entry.encode(Format::NEWEST).map_err(io::Error::other)?;
     let length = u32::try_from(content.len()).map_err(io::Error::other)?;
-    Ok([&length.to_be_bytes()[..], &checksum(&content), &content].concat())
+    Ok([&length.to_be_bytes()[..], &checksum(owner, &content), &content].concat())
 }
 
 /// The entries of the whole frames at the start of `bytes`, and the length of these frames.
-fn read_frames(bytes: &[u8]) -> (Vec<JournalEntry>, usize) {
+fn read_frames(owner: Owner, bytes: &[u8]) -> (Vec<JournalEntry>, usize) {
     let (mut all, mut rest) = (Vec::new(), bytes);
-    while let Some((entries, behind)) = read_frame(rest) {
+    while let Some((entries, behind)) = read_frame(owner, rest) {
         all.extend(entries);
         rest = behind;
     }
     (all, bytes.len() - rest.len())
 }
 
-fn read_frame(bytes: &[u8]) -> Option<(Vec<JournalEntry>, &[u8])> {
+fn read_frame(owner: Owner, bytes: &[u8]) -> Option<(Vec<JournalEntry>, &[u8])> {
     let (length, rest) = bytes.split_first_chunk()?;
     let (sum, rest) = rest.split_first_chunk()?;
     let (content, rest) = rest.split_at_checked(u32::from_be_bytes(*length).try_into().ok()?)?;
-    if checksum(content) != *sum {
+    if checksum(owner, content) != *sum {
         return None;
     }
     match Entry::decode(content).ok()?.command {
@@ -197,8 +205,9 @@ fn read_frame(bytes: &[u8]) -> Option<(Vec<JournalEntry>, &[u8])> {
     }
 }
 
-fn checksum(content: &[u8]) -> [u8; 8] {
-    Sha256::digest(content).first_chunk().copied().unwrap_or_default()
+fn checksum((cluster, node): Owner, content: &[u8]) -> [u8; 8] {
+    let digest = Sha256::new().chain_update(cluster.0).chain_update(node.to_be_bytes());
+    digest.chain_update(content).finalize().first_chunk().copied().unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -208,6 +217,7 @@ mod tests {
     use super::*;
     use crate::MemoryJournal;
 
+    const OWNER: Owner = (ClusterId([3; 16]), 2);
     const USER: UserId = UserId([1; 16]);
 
     fn step(step: u64) -> JournalItem {
@@ -225,7 +235,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_write_that_failed_is_made_up_for_and_a_restart_finds_everything() {
         let disk = Arc::new(MemoryJournal::default());
-        let mut journal = Journal::open(disk.clone()).await.expect("opened");
+        let mut journal = Journal::open(disk.clone(), OWNER).await.expect("opened");
         journal.push(7, vec![step(1)]);
         journal.flush().await.expect("written");
         disk.set_full(true);
@@ -233,7 +243,9 @@ mod tests {
         journal.flush().await.expect_err("the disk is full");
         disk.set_full(false);
         journal.flush().await.expect("written");
-        let mut again = Journal::open(disk.clone()).await.expect("opened");
+        let foreign = Journal::open(disk.clone(), (OWNER.0, 1)).await.expect("opened");
+        assert_eq!(items(&foreign), []);
+        let mut again = Journal::open(disk.clone(), OWNER).await.expect("opened");
         assert_eq!(items(&again), [step(1), step(3)]);
         again.forget_through(JournalPlace { revision: 7, number: 2 });
         again.tidy().await.expect("emptied");
@@ -242,7 +254,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_success_takes_only_the_earlier_failures_of_its_kind_out() {
-        let mut journal = Journal::open(Arc::new(MemoryJournal::default())).await.expect("opened");
+        let mut journal =
+            Journal::open(Arc::new(MemoryJournal::default()), OWNER).await.expect("opened");
         let success = JournalItem::Success { user: USER, guess: Guess::Passcode };
         let (password, passcode) = (failure(Guess::Password), failure(Guess::Passcode));
         journal
@@ -254,12 +267,12 @@ mod tests {
         #[test]
         fn a_torn_or_damaged_end_loses_only_its_own_frames(at in 0..200usize, is_cut: bool) {
             let entry = |number| JournalEntry { place: JournalPlace { revision: 1, number }, item: step(number) };
-            let frames: Vec<_> = (0..4).map(|n| frame(vec![entry(n)]).expect("a frame")).collect();
+            let frames: Vec<_> = (0..4).map(|n| frame(OWNER, vec![entry(n)]).expect("a frame")).collect();
             let (size, mut bytes) = (frames[0].len(), frames.concat());
             let at = at % bytes.len();
             if is_cut { bytes.truncate(at) } else { bytes[at] ^= 0x10 }
             let whole = at / size;
-            prop_assert_eq!(read_frames(&bytes), ((0..whole as u64).map(entry).collect(), whole * size));
+            prop_assert_eq!(read_frames(OWNER, &bytes), ((0..whole as u64).map(entry).collect(), whole * size));
         }
     }
 }

@@ -13,11 +13,13 @@ mod journal_file;
 mod notes;
 mod turn;
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tokio::sync::watch;
+use watchword_base::clock;
 use watchword_core::alone::Terms;
 use watchword_core::id::{ChallengeId, ClientId, UserId};
+use watchword_core::login::policy;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::User;
@@ -65,7 +67,11 @@ impl DeputyParts {
 impl Logins {
     /// What this node does as a deputy.
     pub fn deputy_status(&self) -> DeputyStatus {
-        self.deputy.status().clone()
+        let mut status = self.deputy.status().clone();
+        if status.alone.is_some() && status.obstacle.is_none() {
+            status.obstacle = self.cluster.replica().unfit();
+        }
+        status
     }
 
     /// The logins on the fork, while this node decides alone.
@@ -113,35 +119,60 @@ impl Logins {
         if !self.cluster.is_fork() {
             return Ok(());
         }
-        let (is_covered, user) = self.cluster.look(|state| {
-            let user = state.named(&request.username).map(|(id, user)| (id, user.clone()));
-            (state.decides_for(request.asker, user.as_ref().map(|(id, _)| *id)), user)
-        });
-        let reason = match user {
-            _ if !is_covered => "its site is alone, and may not decide for this user or client",
-            Some((id, user)) if self.has_heard_news(id, &user) => {
-                "its site is alone, and the user has been changed since"
-            }
-            Some(_) | None => return Ok(()),
+        let is_covered = |state: &State| {
+            state.decides_for(request.asker, state.named(&request.username).map(|(id, _)| id))
+        };
+        let (forked, replica) =
+            (self.cluster.look(|state| self.basis(state, request)), self.cluster.replica());
+        let reason = if !self.cluster.look(is_covered) {
+            "its site is alone, and may not decide for this user or client"
+        } else if replica.look(|state| self.basis(state, request)).overtakes(&forked) {
+            // A link that comes and goes brings entries.
+            "its site is alone, and the user or the client has been changed since"
+        } else {
+            return Ok(());
         };
         Err(Error::NodeUnfit(reason.to_owned()))
     }
 
-    /// Whether the replica knows better than the fork. A link that comes and goes brings entries.
-    fn has_heard_news(&self, id: UserId, forked: &User) -> bool {
-        let revision = |user: &User| user.password.as_ref().map(|password| password.revision);
-        self.cluster.replica().look(|state| {
-            state.user(id).is_none_or(|user| {
-                (forked.enabled && !user.enabled)
-                    || (forked.block.is_none() && user.block.is_some())
-                    || revision(forked) != revision(user)
-                    || forked.devices.iter().any(|device| !user.devices.contains(device))
-                    || forked.profile.groups != user.profile.groups
-            })
-        })
+    fn basis(&self, state: &State, request: &Request) -> Basis {
+        let user = state.named(&request.username);
+        let is_covered = |user: &User| self.own_terms(state).is_some_and(|it| it.cover_user(user));
+        Basis {
+            client: request.asker.client().and_then(|id| Some(state.client(id)?.revision)),
+            user: user.filter(|(_, user)| is_covered(user)).map(|(id, user)| (id, user.clone())),
+        }
     }
 
     fn own_terms<'a>(&self, state: &'a State) -> Option<&'a Terms> {
         state.leases().of(self.node())?.terms.as_ref()
+    }
+}
+
+/// What a state has about a request: the revision of its client, and its user if the terms cover that one.
+struct Basis {
+    client: Option<u64>,
+    user: Option<(UserId, Arc<User>)>,
+}
+
+impl Basis {
+    /// Whether this one, of the replica, knows better than that of the fork. Only the fork has the
+    /// failures and frauds of the cut.
+    fn overtakes(&self, forked: &Self) -> bool {
+        let is_barred = |user: &User| policy::admit(user, clock::now(), false).is_err();
+        let revisions = |user: &User| {
+            (user.password.as_ref().map(|it| it.revision), user.pin.as_ref().map(|it| it.revision))
+        };
+        self.client != forked.client
+            || match (&self.user, &forked.user) {
+                (Some((id, user)), Some((forked_id, forked))) => {
+                    (id, user.enabled, &user.devices)
+                        != (forked_id, forked.enabled, &forked.devices)
+                        || revisions(user) != revisions(forked)
+                        || user.profile.groups != forked.profile.groups
+                        || (is_barred(user) && !is_barred(forked))
+                }
+                (user, forked) => user.is_some() != forked.is_some(),
+            }
     }
 }

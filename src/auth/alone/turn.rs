@@ -4,9 +4,11 @@ use smol_str::format_smolstr;
 use watchword_base::clock;
 use watchword_core::alone::Turn;
 use watchword_core::command::{Finding, Proof};
+use watchword_core::id::DeviceId;
 use watchword_core::login::attempt::Reason;
 use watchword_core::mutant::Mutant;
 use watchword_core::settings::Settings;
+use watchword_core::state::State;
 
 use super::notes::NoteAnswer;
 use crate::challenge::{Expected, PendingLogin, PromptKind, new_challenge};
@@ -37,6 +39,9 @@ impl Logins {
             });
         let reason = match turn {
             Turn::Ours => return Ok((examination, None)),
+            Turn::NotOurs if self.cluster.look(|state| self.lacks_token(state, device)) => {
+                Reason::NeedsCluster
+            }
             Turn::NotOurs => Reason::NotItsTurn,
             Turn::NeedsNote { .. } if Mutant::SkipNote.is_active() => {
                 return Ok((examination, None));
@@ -63,6 +68,11 @@ impl Logins {
                 next == Turn::Ours && !state.is_at_pages(request.asker)
             });
         Ok((self.in_place_of(request, examination, reason, may_ask)?, None))
+    }
+
+    /// Whether `state` is a fork whose deputy has no step of `token` at all.
+    fn lacks_token(&self, state: &State, token: DeviceId) -> bool {
+        state.is_fork() && state.leases().deputy_of(token) != Some(self.node())
     }
 
     /// A question for the next passcode if `may_ask`, or else a refusal.

@@ -112,7 +112,11 @@ impl Logins {
     fn first_challenge(&self, asker: Asker, name: &str) -> Result<ChallengeRef, Error> {
         let (cluster, founded, epoch) = self.cluster.look(|state| {
             let nodes = state.nodes();
-            (nodes.cluster(), nodes.get(FOUNDER).map_or(0, |node| node.admitted.0), nodes.epoch())
+            (
+                state.decider_id(),
+                nodes.get(FOUNDER).map_or(0, |node| node.admitted.0),
+                nodes.epoch(),
+            )
         });
         let (founded, epoch, client) =
             (founded.to_be_bytes(), epoch.to_be_bytes(), client_of(asker));

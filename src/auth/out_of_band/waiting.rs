@@ -122,6 +122,7 @@ impl WaitingRequests {
         while changes.changed().await.is_ok() {
             let (ended, next) = cluster.look(|state| {
                 let decided = state.attempts().iter_from(seen.attempts);
+                let decided = decided.filter(|(_, attempt)| attempt.alone.is_none());
                 let decided = decided.map(|(_, attempt)| attempt.request);
                 let ended = decided.chain(state.open_challenges().turned(seen.time));
                 (ended.collect::<Vec<_>>(), WatchPosition::of(state))

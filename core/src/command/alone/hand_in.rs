@@ -58,18 +58,33 @@ fn record(
     let alone = DecidedAlone { site: site.clone(), time: decided.time, objection };
     let mut attempt =
         Attempt { time: at.now, has_reply: false, alone: Some(Arc::new(alone)), ..decided.clone() };
-    // The person may have been erased meanwhile.
-    if attempt.user.is_some_and(|user| state.history.erased.contains_key(&user)) {
-        (attempt.user, attempt.username, attempt.remote, attempt.browser) = Default::default();
-    }
+    state.anonymise_if_erased(&mut attempt);
     store(state, attempt);
     objection.is_some()
+}
+
+impl State {
+    /// Takes the people who were erased meanwhile out of `entries`, so that the log does not get their
+    /// names again.
+    pub fn leave_out_erased(&self, entries: &mut [JournalEntry]) {
+        for entry in entries {
+            if let JournalItem::Login { attempt, .. } = &mut entry.item {
+                self.anonymise_if_erased(attempt);
+            }
+        }
+    }
+
+    fn anonymise_if_erased(&self, attempt: &mut Attempt) {
+        if attempt.user.is_some_and(|user| self.history.erased.contains_key(&user)) {
+            (attempt.user, attempt.username, attempt.remote, attempt.browser) = Default::default();
+        }
+    }
 }
 
 /// Applies what `item` means for later logins. It can only take rights away.
 pub(crate) fn apply_effect(state: &mut State, at: Moment, item: &JournalItem) {
     match *item {
-        JournalItem::Step { token, step } => state.use_up_step(token, step),
+        JournalItem::Step { token, step } => state.take_in_step(token, step, at.now),
         JournalItem::Signature { passkey, counter } => {
             if let Some(Kind::Passkey(passkey)) = state.device_mut(passkey).map(|it| &mut it.kind) {
                 passkey.counter = passkey.counter.max(counter);

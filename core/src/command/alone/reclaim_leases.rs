@@ -25,7 +25,9 @@ impl Apply for ReclaimLeases {
         if removed.is_empty() && state.leases.lost_until(at.now).is_none() {
             return Err(Refusal::LeaseInvalid("no deputy that is gone holds a lease".into()));
         }
-        state.leases.lost_until = state.leases.lost_until.min(now.plus_ms(state.lead_ms()));
+        let reach = now.plus_ms(state.lead_ms());
+        state.leases.lost_until = state.leases.lost_until.min(reach);
+        state.leases.lapsed_until = state.leases.lapsed_until.min(reach);
         for deputy in removed {
             let Some(lease) = state.leases.of_mut(deputy) else { continue };
             lease.doubt_until = lease.end().min(now.plus_ms(lease.lead_ms));

@@ -67,7 +67,7 @@ impl Apply for RenewLease {
 
 impl State {
     /// How far ahead of the clock `apply` accepts a step of a token that has drifted, in milliseconds.
-    pub(super) fn lead_ms(&self) -> u64 {
+    pub(crate) fn lead_ms(&self) -> u64 {
         (self.settings.totp_drift_steps_max() + self.settings.totp_window_steps() + 1) * PERIOD_MS
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::access::actor::Actor;
 use crate::access::permission::Permission;
-use crate::alone::{Lease, Terms};
+use crate::alone::{JournalPlace, Lease, Terms};
 use crate::command::audit::{Audited, Subject, Target};
 use crate::command::refusal::{check_count, check_text};
 use crate::command::{Apply, Countable, Moment, Refusal, Text};
@@ -36,11 +36,14 @@ impl Apply for SetDeputy {
         };
         let site = site_of(state, id)?;
         check_terms(state, terms)?;
+        check_groups(state, &site, terms)?;
         let neighbours = state.nodes.iter().filter(|(_, node)| node.site.as_ref() == Some(&site));
         for other in neighbours.map(|(other, _)| other).collect::<Vec<_>>() {
             state.leases.of_mut(other).into_iter().for_each(|lease| lease.terms = None);
         }
-        let new = || Lease { revision: at.index, ..Lease::default() };
+        // What the node has decided under an earlier lease was handed in before that ended.
+        let handed_in = JournalPlace { revision: at.index, number: 0 };
+        let new = || Lease { revision: at.index, handed_in, ..Lease::default() };
         let lease = state.leases.of(id).cloned().unwrap_or_else(new);
         state.leases.by_deputy.insert(id, Arc::new(Lease { terms: Some(terms.clone()), ..lease }));
         Ok(())
@@ -75,6 +78,26 @@ fn check_terms(state: &State, terms: &Terms) -> Result<(), Refusal> {
                  API's logins"
             )));
         }
+    }
+    Ok(())
+}
+
+/// A token has one deputy at most, so another site would refuse all its passcodes.
+fn check_groups(state: &State, site: &Arc<str>, terms: &Terms) -> Result<(), Refusal> {
+    for (deputy, lease) in state.leases.iter() {
+        let node = state.nodes.get(deputy).filter(|node| node.removed.is_none());
+        let other = node.and_then(|node| node.site.as_ref()).filter(|other| *other != site);
+        let Some((other, Terms { groups, .. })) = other.zip(lease.terms.as_ref()) else { continue };
+        let shared = match terms.groups.iter().find(|group| groups.contains(group)) {
+            Some(group) => format!("the group {group}"),
+            None if groups.is_empty() => "everybody".to_owned(),
+            None if terms.groups.is_empty() => "some of these people".to_owned(),
+            None => continue,
+        };
+        return Err(invalid(format!(
+            "site {other} goes on alone for {shared}; a person belongs to one site at most, so \
+             give each site its own groups"
+        )));
     }
     Ok(())
 }

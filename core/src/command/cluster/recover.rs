@@ -32,7 +32,8 @@ impl Apply for Recover {
             node.removed = None;
         }
         state.nodes.epoch += 1;
-        state.leases.lose_all_but(Some(id));
+        let spread_ms = state.clock_spread_ms();
+        state.leases.lose_all_but(Some(id), spread_ms);
         if state.rules().revokes_early && !Mutant::OutliveRecover.is_active() {
             state.revoke_all();
             // That has stopped them, and the fronts must read these clients again.

@@ -16,6 +16,7 @@ use watchword_cluster::{Cluster, ProposeError, off_thread};
 use watchword_core::alone::{Lease, Terms, TokenChanges};
 use watchword_core::command::{HandIn, RenewLease, ReturnLease};
 use watchword_core::id::DeviceId;
+use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_core::{Applied, Command, Refusal};
 
@@ -101,7 +102,8 @@ impl Logins {
 impl Deputy {
     async fn start(logins: &Logins, storage: Arc<dyn JournalStorage>) -> io::Result<Self> {
         let holder = u64::from_le_bytes(random::bytes().map_err(io::Error::other)?);
-        let journal = Journal::open(storage).await?;
+        let owner = (logins.look(|state| state.nodes().cluster()), logins.node());
+        let journal = Journal::open(storage, owner).await?;
         logins.deputy.notes.open(holder, journal.steps());
         Ok(Self {
             logins: logins.clone(),
@@ -197,10 +199,11 @@ impl Deputy {
         loop {
             self.journal.forget_through(self.lease().ok_or(Refusal::LeaseChanged)?.handed_in);
             self.logins.deputy.status().waiting_logins = self.journal.logins();
-            let entries = self.journal.next_batch();
-            if entries.is_empty() {
+            let mut entries = self.journal.next_batch();
+            if entries.is_empty() || Mutant::GiveBackEarly.is_active() {
                 return Ok(());
             }
+            self.cluster.look(|state| state.leave_out_erased(&mut entries));
             self.propose(HandIn { deputy: self.cluster.node_id(), entries }.into()).await?;
         }
     }
@@ -217,13 +220,11 @@ impl Deputy {
         if tokio::time::Instant::now() < self.next_search {
             return Ok(());
         }
-        let (state, logins, now) =
-            (self.cluster.state(), self.logins.clone(), self.cluster.time()?);
+        let (state, deputy, now) =
+            (self.cluster.state(), self.cluster.node_id(), self.cluster.time()?);
+        self.logins.deputy.notes.forget_used_up(&state);
         let devices = u32::try_from(state.device_count()).unwrap_or(u32::MAX);
-        let search = off_thread(move || {
-            logins.deputy.notes.forget_used_up(&state);
-            state.token_changes(logins.node(), now)
-        });
+        let search = off_thread(move || state.token_changes(deputy, now));
         let TokenChanges { claim, release } = search.await?;
         for tokens in release.chunks(TOKENS_MAX) {
             self.renew(TokenChanges { release: tokens.to_vec(), claim: Vec::new() }).await?;
@@ -263,7 +264,9 @@ impl Deputy {
     }
 
     fn has_given_up(&self, lease: &Lease) -> bool {
-        self.given_up.revision == lease.revision && self.given_up.is_whole_lease
+        self.given_up.revision == lease.revision
+            && self.given_up.is_whole_lease
+            && !Mutant::ForgetReturn.is_active()
     }
 
     async fn propose(&self, command: Command) -> Result<(), Setback> {
