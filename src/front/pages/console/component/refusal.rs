@@ -50,6 +50,8 @@ const PAGE_WORDS: &[(&str, &str)] = &[
     (" (call.seconds):", ";"),
     (" (app.seconds):", ";"),
     ("make one: watchword key add", "choose “Make a key” on the page of"),
+    ("needs `watchword device resync` here", "needs “Resync” here"),
+    ("with `watchword device import`", "under “Tokens”"),
 ];
 
 /// Why a form was refused.
@@ -99,7 +101,7 @@ impl FormRefusal {
     }
 }
 
-/// What the nodes say, without the flags of the command line.
+/// What the nodes say, without the flags of the command line, and with quotation marks for backticks.
 pub(super) fn in_page_words(text: &str) -> String {
     let mut text =
         PAGE_WORDS.iter().fold(text.to_owned(), |text, (flags, words)| text.replace(flags, words));
@@ -108,5 +110,21 @@ pub(super) fn in_page_words(text: &str) -> String {
     {
         text = format!("{before}{behind}");
     }
+    while let Some((before, rest)) = text.split_once('`')
+        && let Some((quoted, behind)) = rest.split_once('`')
+    {
+        text = format!("{before}“{quoted}”{behind}");
+    }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pairs_of_backticks_become_quotation_marks() {
+        let said = in_page_words("export with `--format pi`, or import `users`; not o`brien");
+        assert_eq!(said, "export with “--format pi”, or import “users”; not o`brien");
+    }
 }
