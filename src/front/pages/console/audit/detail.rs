@@ -103,6 +103,9 @@ pub(super) fn of(change: &AuditView) -> Vec<String> {
     if action == "source.run" {
         return run(&change.fields);
     }
+    if action.starts_with("site.") {
+        return change.fields.iter().filter(|_| action == "site.allow_alone").filter_map(term).collect();
+    }
     let is_new = action.ends_with(".add");
     // A record that is removed loses all its fields.
     let is_gone = [".remove", ".delete", ".revoke", ".end", ".lose", ".forget", ".unblock"];
@@ -150,6 +153,19 @@ fn run(fields: &[FieldView]) -> Vec<String> {
     let full = value("full").map(|why| format!("It was a full run. {why}"));
     let server = value("server").map(|server| format!("Server: {server}."));
     failure.into_iter().chain([counts]).chain(full).chain(server).collect()
+}
+
+/// One of the terms on which a site may go on alone.
+fn term(FieldView { field, before, after }: &FieldView) -> Option<String> {
+    Some(match (&**field, after.as_deref().filter(|value| !value.is_empty())) {
+        ("deputy", Some(id)) => format!("Deputy: node {id}."),
+        ("hours", Some(hours)) => format!("Hours: {hours}."),
+        ("clients", Some(names)) => format!("Applications: {}.", quoted(names)),
+        ("clients", None) if before.is_some() => "For all applications.".to_owned(),
+        ("groups", Some(names)) => format!("Groups: {}.", quoted(names)),
+        ("groups", None) if before.is_some() => "For everybody.".to_owned(),
+        _ => return None,
+    })
 }
 
 fn revoked(count: &str) -> String {
