@@ -57,7 +57,8 @@ impl Transport for VisitorTransport<'_> {
             request.headers_mut().insert(LAST_STATE, LAST_STATE_ALLOWED);
         }
         let is_signed_in = self.0.has_session();
-        let is_change = !request.method().is_safe();
+        let is_dry_run = request.uri().query().is_some_and(|query| query.contains("dry_run=true"));
+        let is_change = !request.method().is_safe() && !is_dry_run;
         let (head, body) = (site.nodes.send)(request.map(Body::from), *from).await.into_parts();
         calls.note(&head.headers, is_change);
         if is_change && is_signed_in && head.status.is_success() {

@@ -1,11 +1,12 @@
 //! What the calls for one page have in common: the id by which a node reads a fresh state only
-//! once, the age of the state if the node is cut off, and whether they have changed something.
+//! once, the age of the state if the node is cut off, whether they have changed something, and
+//! which sites do not know of that.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use axum::http::{HeaderMap, HeaderValue};
-use watchword_api::{CallError, Problem, state_age};
+use watchword_api::{CallError, Problem, UnawareSite, state_age};
 
 use crate::error_page::PageError;
 use crate::form_id::drawn;
@@ -21,6 +22,7 @@ struct Shared {
     id: Option<HeaderValue>,
     state_age: Option<Duration>,
     has_changed: bool,
+    unaware: Vec<UnawareSite>,
     /// The latest refusal that has named a field: its words, and its pointer.
     refusal: Option<(String, String)>,
 }
@@ -42,6 +44,10 @@ impl PageCalls {
     pub(crate) fn note(&self, answer: &HeaderMap, was_change: bool) {
         let mut shared = self.lock();
         shared.state_age = shared.state_age.max(state_age(answer));
+        for site in UnawareSite::read(answer) {
+            shared.unaware.retain(|known| known.site != site.site);
+            shared.unaware.push(site);
+        }
         if was_change {
             shared.id = None;
         }
@@ -72,6 +78,11 @@ impl Visitor {
     /// The age of the state, if an answer for this page came from a node that is cut off.
     pub fn state_age(&self) -> Option<Duration> {
         self.calls.lock().state_age
+    }
+
+    /// The sites that do not know yet what the calls for this page have changed.
+    pub fn unaware_sites(&self) -> Vec<UnawareSite> {
+        self.calls.lock().unaware.clone()
     }
 
     /// The field of the request, as a JSON pointer, that the nodes have refused for this `reason`.

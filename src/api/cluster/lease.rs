@@ -2,7 +2,7 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use watchword_core::limits::ALONE_HOURS;
+pub use watchword_core::limits::ALONE_HOURS;
 use watchword_core::node::NodeId;
 
 use crate::DryRun;

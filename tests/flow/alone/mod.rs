@@ -1,5 +1,6 @@
 //! A branch that goes on alone while it is cut off.
 
+mod console;
 mod fronts;
 mod operator;
 mod programs;

@@ -42,6 +42,21 @@ travel({
     await vote('Automatic', SURVIVES);
   },
 
+  async 'a site is allowed to go on alone, after a look at the price'(scene) {
+    const { me } = scene;
+    await open(scene, 'nodes');
+    await go(me, 'Going on alone', 'No code counts twice');
+    await go(me, 'Turn on Dublin', 'must enter the next code');
+    await me.see('No group is named');
+    await me.look('let-a-site-go-on-alone');
+    await me.type('For up to', '12');
+    await go(me, 'Let it go on alone', 'Dublin may go on alone');
+    await go(me, 'See the deputies', 'For 12 hours', 'going-on-alone');
+    await go(me, 'Turn off Dublin', 'No longer let Dublin go on alone?');
+    await go(me, 'Turn it off', 'Dublin may no longer go on alone');
+    await open(scene, 'nodes');
+  },
+
   async 'the preferred site leads, and the page follows its loss'(scene) {
     const { me, company } = scene;
     await go(me, 'Preferred site', 'Site of the leader', 'preferred-site');

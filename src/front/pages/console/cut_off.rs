@@ -8,12 +8,14 @@ use std::time::Duration;
 use askama::Template;
 use axum::Form;
 use serde::Deserialize;
-use watchword_api::{CONSOLE_CODE_MARK, ShowPortal};
+use watchword_api::{AlertKind, AlertView, CONSOLE_CODE_MARK, ShowPortal};
 use watchword_base::clock;
 use watchword_sign_in::{Page, PageError, PageResult, SiteProfile, Visitor, render};
 
 use crate::console::component::{Text, Tone};
+use crate::console::node;
 use crate::console::profile::Console;
+use crate::console::request::ConsoleRequest;
 use crate::console::setup::first_owner;
 
 #[derive(Template)]
@@ -28,10 +30,29 @@ pub(super) struct CodeForm {
     code: String,
 }
 
-/// The notice at the top of each page.
-pub(super) fn notice(age: Duration) -> Text {
-    let advice = "Nothing can be changed here, and nobody can sign in at this node, until it reaches them again.";
-    Text::notice(Tone::Warn, "This node is cut off.", format!("{} {advice}", explanation(age)))
+/// The notices at the top of each page: that the node is cut off, and whether its site goes on alone.
+pub(super) fn notices(cx: &ConsoleRequest) -> Vec<Text> {
+    let Some(age) = cx.visitor.state_age() else { return Vec::new() };
+    let of_site: Vec<_> = cx.alerts.iter().flatten().filter(|it| is_about_deputy(it)).collect();
+    let advice = match of_site.iter().any(|alert| alert.kind == AlertKind::Alone) {
+        true => {
+            "Until it reaches them again, nothing can be changed here, and the sign-ins that the site decides alone are not listed."
+        }
+        false => {
+            "Nothing can be changed here, and nobody can sign in at this node, until it reaches them again."
+        }
+    };
+    let text = format!("{} {advice}", explanation(age));
+    // These pages have their own words for the site.
+    let is_said = ["", "nodes", node::alone::PAGE].contains(&&*cx.path);
+    let of_site = of_site.into_iter().filter(|_| !is_said);
+    let of_site = of_site.map(|alert| Text::notice(Tone::Warn, "", &alert.text));
+    [Text::notice(Tone::Warn, "This node is cut off.", text)].into_iter().chain(of_site).collect()
+}
+
+/// Whether an alert says what a deputy does. A node that is cut off has those of its own site only.
+pub(super) fn is_about_deputy(alert: &AlertView) -> bool {
+    matches!(alert.kind, AlertKind::Alone | AlertKind::Deputy)
 }
 
 /// Says why the state is old, and how old it is.

@@ -127,10 +127,10 @@ pub(super) fn notices(cx: &ConsoleRequest, alerts: &[AlertView]) -> Vec<Text> {
                 (Tone::Warn, ListMembers::NEEDS, "See the nodes", "nodes".to_owned())
             }
             AlertKind::Alone | AlertKind::Deputy | AlertKind::Codes => {
-                (Tone::Warn, ListMembers::NEEDS, "See the nodes", "nodes".to_owned())
+                (Tone::Warn, ListMembers::NEEDS, "See the deputies", node::alone::PAGE.to_owned())
             }
             AlertKind::Objection => {
-                (Tone::Bad, ListAttempts::NEEDS, "See the sign-ins", "sign-ins".to_owned())
+                (Tone::Bad, ListAttempts::NEEDS, "See them", sign_ins::OBJECTED.to_owned())
             }
             AlertKind::Backup => (
                 Tone::Warn,

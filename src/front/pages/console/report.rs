@@ -17,7 +17,7 @@ use crate::console::form_data::parse_number;
 use crate::console::request::ConsoleRequest;
 use crate::console::route::Route;
 use crate::console::url::address;
-use crate::console::{csv_export, people};
+use crate::console::{csv_export, people, sign_ins};
 
 const DAYS: [(&str, &str); 5] = [
     ("7", "Last 7 days"),
@@ -36,7 +36,7 @@ const MOVE_STATUSES: [(MoveStatus, &str, Tone); 3] = [
 const ROWS_MAX: usize = 100;
 
 /// Each report with what it answers, its page, and the permission that it needs.
-const REPORTS: [(&str, &str, &str, Permission); 12] = [
+const REPORTS: [(&str, &str, &str, Permission); 13] = [
     (
         "Enrolment",
         "Who has no method yet, and who has only texts or calls, by group",
@@ -82,6 +82,12 @@ const REPORTS: [(&str, &str, &str, Permission); 12] = [
         "Fraudulent sign-ins",
         "Sign-ins that people have reported",
         "sign-ins?result=refused&reason=fraud&hours=720",
+        ListAttempts::NEEDS,
+    ),
+    (
+        "Let in while alone",
+        "Sign-ins that a site has accepted alone, and that the cluster would have refused",
+        sign_ins::OBJECTED,
         ListAttempts::NEEDS,
     ),
 ];

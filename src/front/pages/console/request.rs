@@ -8,7 +8,9 @@ use axum::extract::{FromRequest, FromRequestParts, Request};
 use axum::http::header::CONTENT_TYPE;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use watchword_api::{AddUser, AlertView, CallerView, ListAlerts, ListUsers, Operation, ShowCaller};
+use watchword_api::{
+    AddUser, AlertView, CallerView, ListAlerts, ListUsers, Operation, ShowCaller, UnawareSite,
+};
 use watchword_base::sender;
 use watchword_sign_in::{Page, PageError, PageResult, Site, Visitor, render_as};
 
@@ -19,12 +21,15 @@ use crate::console::navigation::Navigation;
 use crate::console::route::{RequiredPermission, ShowsAlerts};
 use crate::console::url::address;
 
+/// So many sites that do not know of a change are named. The sentences must fit into a cookie.
+const UNAWARE_SITES_MAX: usize = 3;
+
 /// Somebody who is signed in to the console. A handler that takes one runs for nobody else, and not
 /// for somebody who lacks the permission of its route.
 pub(crate) struct ConsoleRequest {
     pub(super) visitor: Visitor,
     pub(super) caller: CallerView,
-    /// The alerts, if the route has asked for them in advance and has got them.
+    /// The alerts, if they were asked for in advance: by the route, or because the node is cut off.
     pub(super) alerts: Option<Vec<AlertView>>,
     pub(super) page: Page,
     /// The scheme, host and port at which the browser has reached the console. The API is there, too.
@@ -54,6 +59,12 @@ impl FromRequest<Site> for ConsoleRequest {
             async { if shows_alerts { visitor.call(ListAlerts {}).await.ok() } else { None } };
         let (caller, alerts) = futures::join!(visitor.call(ShowCaller {}), alerts);
         let caller = caller.map_err(PageError::into_response)?;
+        // Each page of a node that is cut off says whether its site goes on alone.
+        let is_shown_old = visitor.state_age().is_some() && !parts.uri.path().starts_with("/live/");
+        let alerts = match alerts {
+            None if is_shown_old => visitor.call(ListAlerts {}).await.ok(),
+            alerts => alerts,
+        };
         let mut cx = Self {
             page: visitor.page().await,
             visitor,
@@ -162,8 +173,27 @@ impl ConsoleRequest {
         self.visitor.state_age().is_some()
     }
 
-    fn cut_off_notice(&self) -> Option<Text> {
-        self.visitor.state_age().map(cut_off::notice)
+    fn cut_off_notices(&self) -> Vec<Text> {
+        cut_off::notices(self)
+    }
+
+    /// What the page before has done. It is the first line of the notice; the others are warnings.
+    fn news(&self) -> Option<&str> {
+        self.visitor.notice.as_deref()?.lines().next().filter(|news| !news.is_empty())
+    }
+
+    /// Which sites do not know of the change that the page before, or this one, has made.
+    fn warnings(&self) -> Vec<String> {
+        let earlier = self.visitor.notice.iter().flat_map(|notice| notice.lines().skip(1));
+        earlier.map(str::to_owned).chain(self.unaware_sites()).collect()
+    }
+
+    /// A sentence for each site that does not know what this request has changed.
+    fn unaware_sites(&self) -> Vec<String> {
+        let sites = self.visitor.unaware_sites();
+        let more = sites.len().checked_sub(UNAWARE_SITES_MAX).filter(|more| *more > 0);
+        let more = more.map(|more| format!("Other sites that do not know of it yet: {more}."));
+        sites.iter().take(UNAWARE_SITES_MAX).map(UnawareSite::warning).chain(more).collect()
     }
 
     /// Whether the administrator may add people and change their groups. A role for some groups may
@@ -191,9 +221,11 @@ impl ConsoleRequest {
         self.sent.as_ref().unwrap_or(&NONE)
     }
 
-    /// Leads to a page, which first says what was done.
+    /// Leads to a page, which first says what was done, and which sites do not know of it. `news` is
+    /// empty if the page says the former by itself.
     pub(super) fn done(&self, to: &str, news: &str) -> PageResult {
-        Ok(self.visitor.set_notice(self.visitor.redirect(to), Some(news)))
+        let lines = [vec![news.replace('\n', " ")], self.unaware_sites()].concat();
+        Ok(self.visitor.set_notice(self.visitor.redirect(to), Some(&lines.join("\n"))))
     }
 
     pub(super) fn show(&self, view: View) -> PageResult {

@@ -3,8 +3,8 @@
 use axum::routing::get;
 use futures::FutureExt;
 use watchword_api::{
-    AttemptQuery, AttemptView, BrowserView, ListAttemptApplications, ListAttempts, Records,
-    ShowUser, WAIT_SECONDS_MAX,
+    AttemptQuery, AttemptView, BrowserView, DecidedAloneView, ListAttemptApplications,
+    ListAttempts, Records, ShowUser, WAIT_SECONDS_MAX,
 };
 use watchword_base::clock;
 use watchword_sign_in::{PageError, PageResult};
@@ -23,6 +23,10 @@ use crate::console::{csv_export, days};
 /// Rows of a page, and of the overview.
 pub(super) const ROWS: usize = 50;
 const BRIEF_ROWS: usize = 5;
+/// The addresses of all sign-ins that sites have decided alone, and of those among them that the
+/// cluster would have refused.
+pub(super) const DECIDED_ALONE: &str = "sign-ins?result=alone&hours=all";
+pub(super) const OBJECTED: &str = "sign-ins?result=objected&hours=all";
 /// The parameters that select sign-ins.
 const FILTERS: [&str; 9] =
     ["user", "client", "application", "result", "reason", "remote", "hours", "day", "day-zone"];
@@ -61,7 +65,14 @@ async fn list(cx: ConsoleRequest) -> PageResult {
         Err(error) => return Err(error),
     };
     let with = |path| address(path, cx.query.only(&FILTERS));
-    let view = View::new("Sign-ins").with(filter(&cx, applications?, &attempts));
+    let lead = match cx.query.get("result") {
+        "objected" => {
+            "A site has accepted these while it was alone, and the cluster would have refused them. \
+             End these people’s sessions at the gateway: Watchword cannot."
+        }
+        _ => "",
+    };
+    let view = View::new("Sign-ins").lead(lead).with(filter(&cx, applications?, &attempts));
     let rows = table(&cx, &attempts, false);
     let card = if cx.query.has("before") {
         Card::of(rows)
@@ -98,7 +109,13 @@ fn filter(cx: &ConsoleRequest, mut applications: Vec<String>, shown: &[AttemptVi
         }
         _ => Field::text("application", "Application"),
     };
-    let results = [("", "Any"), ("accepted", "Accepted"), ("refused", "Refused")];
+    let results = [
+        ("", "Any"),
+        ("accepted", "Accepted"),
+        ("refused", "Refused"),
+        ("alone", "Decided alone"),
+        ("objected", "Objected to"),
+    ];
     let fields = [
         Field::text("user", "Name"),
         application.value(chosen.unwrap_or_default()),
@@ -142,7 +159,8 @@ fn selection(filter: &FormData) -> Result<AttemptQuery, PageError> {
     let [user, client, application, reason, remote] =
         ["user", "client", "application", "reason", "remote"].map(|name| filter.text(name));
     let query = AttemptQuery { user, client, application, reason, remote, ..Default::default() };
-    Ok(AttemptQuery { accepted, since, until, ..query })
+    let [alone, objected] = ["alone", "objected"].map(|result| filter.get("result") == result);
+    Ok(AttemptQuery { accepted, alone, objected, since, until, ..query })
 }
 
 /// The latest sign-ins that `query` selects.
@@ -196,10 +214,15 @@ pub(super) fn browser(browser: Option<&BrowserView>) -> String {
 
 /// How an attempt has ended, in the words that the API and the command line use.
 pub(super) fn result(attempt: &AttemptView) -> Cell {
+    let (basis, alone) = (&attempt.basis, attempt.alone.as_ref());
+    let mark = alone.map(DecidedAloneView::summary);
+    let note = mark.as_ref().map_or_else(|| basis.clone(), |mark| format!("{basis}; {mark}"));
+    let is_objected = alone.is_some_and(|alone| alone.objection.is_some());
     match (attempt.accepted, attempt.continued) {
-        (true, _) => Cell::pill(Tone::Good, "accepted").note(&attempt.basis),
-        (false, true) => Cell::pill(Tone::Plain, "went on").note(&attempt.basis),
-        (false, false) => Cell::pill(Tone::Bad, &attempt.basis),
+        (true, _) if is_objected => Cell::pill(Tone::Warn, "accepted").note(note),
+        (true, _) => Cell::pill(Tone::Good, "accepted").note(note),
+        (false, true) => Cell::pill(Tone::Plain, "went on").note(note),
+        (false, false) => Cell::pill(Tone::Bad, basis).note(mark.unwrap_or_default()),
     }
 }
 
@@ -219,11 +242,21 @@ async fn chunk(cx: &ConsoleRequest, from: Option<u64>) -> Result<CsvChunk<u64>, 
         } else {
             "refused"
         };
-        let texts = [one.username, one.application, result.to_owned(), one.basis, one.remote];
+        let alone = one.alone.map(|alone| (alone.site, alone.objection.unwrap_or_default()));
+        let (site, objection) = alone.unwrap_or_default();
+        let texts = [
+            one.username,
+            one.application,
+            result.to_owned(),
+            one.basis,
+            one.remote,
+            site,
+            objection,
+        ];
         [Cell::time(&one.time)].into_iter().chain(texts.map(Cell::text)).collect()
     };
     let table = Table::new(
-        &["time", "username", "application", "result", "reason", "remote"],
+        &["time", "username", "application", "result", "reason", "remote", "alone_at", "objection"],
         page.items.into_iter().map(row),
     );
     Ok((table, page.next))

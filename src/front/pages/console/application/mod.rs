@@ -82,7 +82,7 @@ async fn application(cx: &ConsoleRequest, name: &str) -> Result<ClientView, Page
     Ok(cx.call(ShowApplication { name: name.into() }).await?.record)
 }
 
-fn is_built_in(client: &ClientView) -> bool {
+pub(super) fn is_built_in(client: &ClientView) -> bool {
     client.kind == ClientType::Sdk && BUILT_IN.contains(&&*client.name)
 }
 

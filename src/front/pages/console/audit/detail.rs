@@ -104,7 +104,12 @@ pub(super) fn of(change: &AuditView) -> Vec<String> {
         return run(&change.fields);
     }
     if action.starts_with("site.") {
-        return change.fields.iter().filter(|_| action == "site.allow_alone").filter_map(term).collect();
+        return change
+            .fields
+            .iter()
+            .filter(|_| action == "site.allow_alone")
+            .filter_map(term)
+            .collect();
     }
     let is_new = action.ends_with(".add");
     // A record that is removed loses all its fields.

@@ -50,6 +50,9 @@ const PAGE_WORDS: &[(&str, &str)] = &[
     (" (call.seconds):", ";"),
     (" (app.seconds):", ";"),
     ("make one: watchword key add", "choose “Make a key” on the page of"),
+    (" To see them, run: watchword site report", ""),
+    ("run: watchword site reclaim", "reclaim its lease under “Going on alone”."),
+    ("run: watchword site forbid-alone", "turn “Going on alone” off for"),
     ("needs `watchword device resync` here", "needs “Resync” here"),
     ("with `watchword device import`", "under “Tokens”"),
 ];

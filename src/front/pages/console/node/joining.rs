@@ -141,15 +141,18 @@ pub(super) async fn remove(cx: ConsoleRequest) -> PageResult {
             false => None,
         };
         let name = title(member);
-        let news = match cx.call(RemoveMember { id }).await?.left {
+        let removal = cx.call(RemoveMember { id }).await?;
+        let news = match removal.left {
             true => format!("{name} is removed. You can switch it off."),
             false => format!(
                 "{name} is leaving. Its vote is still needed: let it run until it is gone from the list."
             ),
         };
+        // The page of the nodes says by itself what a deputy has left behind.
         let Some(joining) = joining else { return cx.done("nodes", &news) };
+        let lease = removal.lease_warning().map(|text| Text::notice(Tone::Warn, "", text));
         let view = View::new(button.as_str());
-        cx.show(view.with(Text::notice(Tone::Good, "", news)).with(joining))
+        cx.show(view.with(Text::notice(Tone::Good, "", news)).with_all(lease).with(joining))
     })
     .await
 }

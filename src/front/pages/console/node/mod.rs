@@ -1,5 +1,6 @@
 //! The sites and their nodes: how they are, and how to add, change, drain and remove nodes.
 
+pub(super) mod alone;
 mod change;
 mod details;
 mod joining;
@@ -25,7 +26,7 @@ use crate::console::route::{Route, get_or_post};
 const TIMEOUT: Duration = Duration::from_millis(500);
 
 pub(super) fn routes() -> Vec<Route> {
-    vec![
+    let own = [
         Route::new("/nodes", ListMembers::NEEDS, get(sites::show)).with_alerts(),
         Route::new("/nodes/show", ShowNode::NEEDS, get(details::show)).with_alerts(),
         Route::new("/nodes/act", DrainMember::NEEDS, post(change::act)),
@@ -33,7 +34,8 @@ pub(super) fn routes() -> Vec<Route> {
         Route::new("/nodes/preferred", EditSettings::NEEDS, get_or_post(change::prefer)),
         Route::new("/nodes/add", AddJoinToken::NEEDS, get_or_post(joining::add)),
         Route::new("/nodes/remove", RemoveMember::NEEDS, get_or_post(joining::remove)),
-    ]
+    ];
+    own.into_iter().chain(alone::routes()).collect()
 }
 
 /// How many nodes may fail, in a sentence.

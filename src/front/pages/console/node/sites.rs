@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use askama::Template;
 use watchword_api::{
-    AddJoinToken, AlertKind, EditMember, EditSettings, ListJoinTokens, MemberRole, MemberState,
-    MemberView, RemoveJoinToken, ShowStatus, SiteAdviceKind, SiteView, SurvivalView, TokenView,
-    listed,
+    AddJoinToken, AlertKind, EditMember, EditSettings, LeaseState, LeasesView, ListJoinTokens,
+    MemberRole, MemberState, MemberView, RemoveJoinToken, ShowStatus, SiteAdviceKind, SiteView,
+    SurvivalView, TokenView, listed,
 };
 use watchword_base::clock::in_words;
 use watchword_sign_in::{PageError, PageResult};
 
 use super::{
-    button, clock, duties, members, milliseconds, name_cell, page_of, problem, state_pill,
+    alone, button, clock, duties, members, milliseconds, name_cell, page_of, problem, state_pill,
     status_of, title, tolerance, transfers,
 };
 use crate::console::component::{
@@ -73,21 +73,26 @@ pub(in crate::console) async fn live_part(
         Some(leader) => status_of(cx, leader).await,
         None => None,
     };
-    let heading = match survival.has_sites() || !survival.has_quorum {
-        true => capital(&survival.summary("sign-ins")),
-        false => "Sites and nodes".to_owned(),
+    let own = status.alone.leases.iter().find(|lease| lease.state == LeaseState::Alone);
+    let heading = match own {
+        Some(lease) => format!("{} is alone", lease.site),
+        None if survival.has_sites() || !survival.has_quorum => {
+            capital(&survival.summary("sign-ins"))
+        }
+        None => "Sites and nodes".to_owned(),
     };
     let mut sites: Vec<_> = survival.sites.iter().collect();
     sites.sort_by_key(|site| Reverse((site.is_preferred, site.votes, site.has_full_node)));
-    let cards = sites.iter().map(|site| card(site, &members)).collect();
+    let cards = sites.iter().map(|site| card(site, &members, own.map(|it| it.deputy))).collect();
     let what_if = survival.has_sites() && survival.has_quorum;
     let part = Stack::default()
         .with_all(survival.has_quorum.then(|| Text::quiet(tolerance(&status))))
-        .with_all(silent_sites(survival))
-        .with_all(advice(cx, survival, &members))
+        .with_all(silent_sites(survival).filter(|_| own.is_none()))
+        .with_all(alone::notices(cx, &status.alone))
+        .with_all(advice(cx, survival, &members).filter(|_| own.is_none()))
         .with_all(transfers(leader))
         .with(SiteCards { heading: heading.clone(), sites: cards })
-        .with_all(what_if.then(|| consequences(&sites)));
+        .with_all(what_if.then(|| consequences(&sites, &status.alone)));
     Ok((heading, part))
 }
 
@@ -129,7 +134,8 @@ fn advice(cx: &ConsoleRequest, survival: &SurvivalView, members: &[MemberView]) 
     Some(link.into_iter().fold(text, |text, (label, to)| text.link(label, to)))
 }
 
-fn card(site: &SiteView, members: &[MemberView]) -> SiteCard {
+/// `lone_deputy` is this node, if it decides alone.
+fn card(site: &SiteView, members: &[MemberView], lone_deputy: Option<u64>) -> SiteCard {
     let nodes: Vec<_> = members.iter().filter(|member| site.nodes.contains(&member.node)).collect();
     let contact = match site.is_up {
         true if nodes.iter().any(|member| member.role == MemberRole::Leader) => {
@@ -140,20 +146,28 @@ fn card(site: &SiteView, members: &[MemberView]) -> SiteCard {
             .map(|ms| format!("last heard {} ago", in_words(Duration::from_millis(ms)))),
     };
     let notes = site.is_preferred.then(|| "preferred".to_owned()).into_iter().chain(contact);
+    let row = |member: &&MemberView| match lone_deputy == Some(member.node) {
+        true => (name_cell(member), Cell::pill(Tone::Warn, "alone"), String::new()),
+        false => (name_cell(member), state_pill(member), problem(member)),
+    };
     SiteCard {
         title: site.name.clone().unwrap_or_else(|| "Without a site".to_owned()),
         note: capital(&notes.collect::<Vec<_>>().join("; ")),
-        nodes: nodes.iter().map(|it| (name_cell(it), state_pill(it), problem(it))).collect(),
+        nodes: nodes.iter().map(row).collect(),
     }
 }
 
-fn consequences(sites: &[&SiteView]) -> Card {
+fn consequences(sites: &[&SiteView], leases: &LeasesView) -> Card {
     let row = |site: &&SiteView| {
         let lost = match site.others_go_on {
             true => Cell::pill(Tone::Good, "Others go on"),
             false => Cell::pill(Tone::Bad, "All sign-ins stop"),
         };
+        let has_deputy = alone::allowed(leases, site)
+            .is_some_and(|lease| lease.state == LeaseState::Ready || lease.state.may_be_alone());
         let cut_off = match (site.has_full_node, site.goes_on_alone, site.others_go_on) {
+            (true, false, true) if has_deputy => Cell::pill(Tone::Good, "It goes on alone"),
+            (true, false, false) if has_deputy => Cell::pill(Tone::Warn, "Only it goes on, alone"),
             (_, false, false) => Cell::pill(Tone::Bad, "All sign-ins stop"),
             (false, ..) => Cell::pill(Tone::Good, "Others go on"),
             (true, true, _) => Cell::pill(Tone::Warn, "Only it goes on"),
@@ -168,7 +182,10 @@ fn consequences(sites: &[&SiteView]) -> Card {
     };
     let columns = ["Site", "If it is lost", "If it is cut off", "A sign-in there takes"];
     let note = "The times are those that a passcode spends between the nodes.";
-    Card::new("What if").with(Table::new(&columns, sites.iter().map(row))).with(Text::quiet(note))
+    Card::new("What if")
+        .offering([Action::link(alone::TITLE, alone::PAGE)])
+        .with(Table::new(&columns, sites.iter().map(row)))
+        .with(Text::quiet(note))
 }
 
 fn token_card(cx: &ConsoleRequest, tokens: &[TokenView]) -> Card {

@@ -89,6 +89,7 @@ async fn act(cx: ConsoleRequest) -> PageResult {
         let id = cx.call(PrepareBulkAction { body }).await?.id;
         if !is_for_all {
             cx.call(StartJob { id: id.clone(), body: JobStart::default() }).await?;
+            return cx.done(&job::page_of(&id), "");
         }
         Ok(cx.visitor.redirect(&job::page_of(&id)))
     })

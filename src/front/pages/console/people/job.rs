@@ -72,7 +72,7 @@ async fn show(Path(id): Path<String>, cx: ConsoleRequest) -> PageResult {
             "stop" => cx.call(StopJob { id: job, body: NoFields {} }).await?,
             _ => return Err(PageError::Refused("choose what to do".to_owned())),
         };
-        return Ok(cx.visitor.redirect(&page_of(&id)));
+        return cx.done(&page_of(&id), "");
     }
     let job = match find(&cx, &id).await? {
         Ok(job) => job,
@@ -163,7 +163,7 @@ async fn undo(Path(id): Path<String>, cx: ConsoleRequest) -> PageResult {
     let question = format!("Undo “{}”?", job_words::title(&job));
     cx.ask(cx.warning(question, &job_words::undoing(&job), "Undo it", &page), async {
         cx.call(UndoJob { id, body: NoFields {} }).await?;
-        Ok(cx.visitor.redirect(&page))
+        cx.done(&page, "")
     })
     .await
 }

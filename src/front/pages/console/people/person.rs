@@ -16,7 +16,7 @@ use crate::console::people::{account, browsers, finding, help_desk, verification
 use crate::console::request::ConsoleRequest;
 use crate::console::route::Route;
 use crate::console::url::{address, segment};
-use crate::console::{audit, overview, sign_ins};
+use crate::console::{audit, cut_off, overview, sign_ins};
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![Route::new("/people/named/{name}", ShowUser::NEEDS, get(show)).with_alerts()]
@@ -84,6 +84,8 @@ async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let [attempts, confirmations] = [attempts, confirmations].map(|all| all.map(|all| all.items));
     // A sign-in that no node could decide leaves no record.
     alerts.retain(|alert| alert.kind.stops_logins());
+    // A node that is cut off says this at the top of each page.
+    alerts.retain(|alert| cx.visitor.state_age().is_none() || !cut_off::is_about_deputy(alert));
     let user = &person.user;
     let aliases: Vec<_> = user.aliases.iter().filter(|it| **it != user.mail).cloned().collect();
     let known = [&user.username, &aliases.join(", "), &user.mail, &user.groups.join(", ")];

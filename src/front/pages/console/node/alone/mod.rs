@@ -1,0 +1,156 @@
+//! Which sites may go on alone when they are cut off, and what their deputies do.
+
+mod terms;
+
+use axum::routing::get;
+use watchword_api::{
+    AllowAlone, ForbidAlone, LeaseState, LeaseView, LeasesView, ListAttempts, RECLAIM_RISK,
+    ReclaimLeases, ShowLeases, ShowStatus, SiteView,
+};
+use watchword_sign_in::{PageError, PageResult};
+
+use crate::console::component::{Action, Card, Cell, Table, Text, Tone, View, sentence};
+use crate::console::request::ConsoleRequest;
+use crate::console::route::{Route, get_or_post};
+use crate::console::sign_ins;
+use crate::console::url::address;
+
+pub(in crate::console) const PAGE: &str = "nodes/alone";
+pub(super) const TITLE: &str = "Going on alone";
+
+pub(super) fn routes() -> [Route; 4] {
+    [
+        Route::new("/nodes/alone", ShowLeases::NEEDS, get(show)),
+        Route::new("/nodes/alone/allow", AllowAlone::NEEDS, get_or_post(terms::allow)),
+        Route::new("/nodes/alone/forbid", ForbidAlone::NEEDS, get_or_post(forbid)),
+        Route::new("/nodes/alone/reclaim", ReclaimLeases::NEEDS, get_or_post(reclaim)),
+    ]
+}
+
+async fn show(cx: ConsoleRequest) -> PageResult {
+    let (status, all) = futures::try_join!(cx.call(ShowStatus {}), cx.call(ShowLeases {}))?;
+    let sites = status.survival.map(|survival| survival.sites).unwrap_or_default();
+    let others = sites.iter().filter_map(|site| site_row(&cx, site, &all));
+    let rows = all.leases.iter().map(|lease| lease_row(&cx, lease)).chain(others);
+    let table = Table::new(&["Site", "State", "May go on", "Actions"], rows)
+        .otherwise("First give the nodes their sites: open a node, and edit it.");
+    let actions = [
+        Some(Action::link("All sites and nodes", "nodes")),
+        Action::link("Sign-ins decided alone", sign_ins::DECIDED_ALONE)
+            .when(cx.may::<ListAttempts>()),
+        Action::link("Reclaim leases", "nodes/alone/reclaim")
+            .when(all.can_reclaim() && cx.may::<ReclaimLeases>()),
+    ];
+    let view = View::new(TITLE).lead(
+        "When a site is cut off, one of its nodes, the deputy, can go on signing people in. \
+         No code counts twice.",
+    );
+    let view = view.offering(actions.into_iter().flatten()).with_all(notices(&cx, &all));
+    cx.show(view.with(Card::of(table)))
+}
+
+/// What needs attention about the deputies.
+pub(super) fn notices(cx: &ConsoleRequest, all: &LeasesView) -> Vec<Text> {
+    let notice = |tone, text: String| match cx.path == PAGE {
+        true => Text::notice(tone, "", text),
+        false => Text::notice(tone, "", text).link("See the deputies", PAGE),
+    };
+    let mut notices = Vec::new();
+    for lease in &all.leases {
+        let tone = tone(lease.state);
+        notices
+            .extend(matches!(tone, Tone::Warn | Tone::Bad).then(|| notice(tone, lease.summary())));
+        notices.extend(lease.closed_note().map(|text| notice(Tone::Warn, text)));
+        notices.extend(lease.objection_note().map(|text| match cx.may::<ListAttempts>() {
+            true => Text::notice(Tone::Bad, "", text).link("See them", sign_ins::OBJECTED),
+            false => Text::notice(Tone::Bad, "", text),
+        }));
+    }
+    notices.extend(all.lost_note().map(|text| notice(Tone::Warn, text)));
+    notices
+}
+
+fn tone(state: LeaseState) -> Tone {
+    match state {
+        LeaseState::Ready => Tone::Good,
+        LeaseState::NotTaken | LeaseState::Ending => Tone::Plain,
+        LeaseState::Alone
+        | LeaseState::ProbablyAlone
+        | LeaseState::OutOfReach
+        | LeaseState::Removed => Tone::Warn,
+        LeaseState::Silent | LeaseState::Lapsed => Tone::Bad,
+    }
+}
+
+fn lease_row(cx: &ConsoleRequest, lease: &LeaseView) -> Vec<Cell> {
+    let note = match lease.state {
+        LeaseState::NotTaken => {
+            Some("The deputy has stopped, or is about to take its lease.".into())
+        }
+        _ => lease.waiting_note(),
+    };
+    let link = |label, page| Action::link(label, page_for(page, &lease.site)).about(&lease.site);
+    let is_allowed = lease.terms.is_some();
+    let actions = [
+        link("Change", "allow").when(is_allowed && cx.may::<AllowAlone>()),
+        link("Turn off", "forbid").when(is_allowed && cx.may::<ForbidAlone>()),
+    ];
+    vec![
+        Cell::text(&lease.site).note(format!("Deputy: {}", lease.deputy_name)),
+        Cell::pill(tone(lease.state), lease.state.as_str()).note(note.unwrap_or_default()),
+        Cell::text(lease.terms.as_ref().map(|it| sentence(&it.summary())).unwrap_or_default()),
+        Cell::actions(actions.into_iter().flatten()),
+    ]
+}
+
+/// The row of a site that could be allowed to go on alone. `None`: it cannot, or is allowed already.
+fn site_row(cx: &ConsoleRequest, site: &SiteView, all: &LeasesView) -> Option<Vec<Cell>> {
+    let name = site.name.as_ref().filter(|_| site.has_full_node && allowed(all, site).is_none())?;
+    let allow = Action::link("Turn on", page_for("allow", name)).about(name);
+    let note =
+        if site.goes_on_alone { "It has most of the votes, and needs no deputy." } else { "" };
+    Some(vec![
+        Cell::text(name),
+        Cell::pill(Tone::Plain, "off").note(note),
+        Cell::default(),
+        Cell::actions(allow.when(cx.may::<AllowAlone>())),
+    ])
+}
+
+/// The lease of the node that an administrator has made the deputy of `site`.
+pub(super) fn allowed<'a>(all: &'a LeasesView, site: &SiteView) -> Option<&'a LeaseView> {
+    all.leases.iter().find(|lease| lease.terms.is_some() && site.nodes.contains(&lease.deputy))
+}
+
+fn page_for(form: &str, site: &str) -> String {
+    address(&format!("{PAGE}/{form}"), [("site", site)])
+}
+
+/// The site that the address names.
+fn named_site(cx: &ConsoleRequest) -> Result<&str, PageError> {
+    cx.query.given("site").ok_or_else(|| PageError::Refused("choose a site first".to_owned()))
+}
+
+async fn forbid(cx: ConsoleRequest) -> PageResult {
+    let site = named_site(&cx)?;
+    let what = format!(
+        "Nobody can then sign in at {site} while it is cut off. A deputy that is cut off now does \
+         not hear of this, and goes on until the link is back or its lease has ended."
+    );
+    let question = format!("No longer let {site} go on alone?");
+    cx.ask(cx.warning(question, &what, "Turn it off", PAGE), async {
+        cx.call(ForbidAlone { site: site.to_owned() }).await?;
+        cx.done(PAGE, &format!("{site} may no longer go on alone."))
+    })
+    .await
+}
+
+async fn reclaim(cx: ConsoleRequest) -> PageResult {
+    let question = "Reclaim the leases of deputies that are gone?".to_owned();
+    let view = cx.warning(question, RECLAIM_RISK, "They are switched off: reclaim", PAGE);
+    cx.ask(view, async {
+        cx.call(ReclaimLeases {}).await?;
+        cx.done(PAGE, "The leases are reclaimed. In a few minutes, all codes work again.")
+    })
+    .await
+}

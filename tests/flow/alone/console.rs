@@ -1,0 +1,146 @@
+//! What administrators see and do in the console: before a cut, on both sides of it, and afterwards.
+
+use std::time::Duration;
+
+use watchword_api as api;
+
+use super::{Branch, flow_with_branch, flow_with_deputy, until_leased};
+use crate::harness::{Accepted, Browser, Html, Loaded, Outcome as _, Pages, Scene};
+use crate::harness::{Rejected, assert_says, press};
+
+/// Adds an administrator, who signs in to the console of this node.
+async fn console_at(at: &Scene, name: &str, role: &str) -> Browser {
+    let user = at.user(name).with_password("horse").with_hotp().await;
+    let body = api::GrantView { role: role.to_owned(), groups: Vec::new() };
+    at.perform(api::AddAdministrator { user: name.to_owned(), body }).await.done();
+    let mut console = at.browser(Pages::Console);
+    console.sign_in(name, "horse", &user.passcode(0)).await;
+    console
+}
+
+/// Asserts that the page says each of these once, and advises no command. Returns its text.
+#[track_caller]
+fn assert_once(page: Loaded, all: &[&str]) -> String {
+    let text = Html(page.text).text();
+    for words in all {
+        assert_eq!(text.matches(words).count(), 1, "{words:?} in: {text}");
+    }
+    assert!(!text.contains("watchword site"), "a command: {text}");
+    text
+}
+
+async fn terms(it: &Branch) -> Option<api::TermsView> {
+    it.head.perform(api::ShowLeases {}).await.done().leases.pop()?.terms
+}
+
+#[test]
+fn one_form_lets_a_site_go_on_alone_and_another_ends_that() {
+    flow_with_branch(async |it| {
+        let mut tab = it.head.console("ann", "owner", &[]).await;
+        it.head.user("bo").in_groups(&["lisbon"]).await;
+        tab.open("/nodes/alone").await;
+        assert_says(&tab, "It has most of the votes");
+        tab.open("/nodes/alone/allow?site=Lisbon").await;
+        for words in api::ALONE_PRICE.into_iter().chain(["covers 3 people", "No group is named"]) {
+            assert_says(&tab, words);
+        }
+
+        // A script sends the form like this after each choice.
+        let groups = [("scope", "groups"), ("groups", "lisbon"), ("picker", "post-review")];
+        press(&mut tab, "Let it", &groups).await;
+        assert_says(&tab, "covers 1 person");
+        press(&mut tab, "Let it", &[("hours", "12"), ("served", "some")]).await;
+        assert_says(&tab, "Choose an application");
+        press(&mut tab, "Let it", &[("hours", "169"), ("clients", "vpn")]).await;
+        assert_says(&tab, "1 to 168 hours");
+        assert_eq!(terms(&it).await, None);
+        press(&mut tab, "Let it", &[("hours", "12")]).await;
+        assert_says(&tab, "Lisbon may go on alone");
+        let (clients, groups) = (vec!["vpn".to_owned()], vec!["lisbon".to_owned()]);
+        let given = api::TermsView { hours: 12, clients, groups };
+        assert_eq!(terms(&it).await.as_ref(), Some(&given));
+
+        until_leased(&it.deputy).await;
+        tab.open("/nodes").await;
+        assert_says(&tab, "It goes on alone");
+        tab.open("/nodes/alone/allow?site=Lisbon").await;
+        press(&mut tab, "Save", &[("hours", "2")]).await;
+        assert_eq!(terms(&it).await, Some(api::TermsView { hours: 2, ..given }));
+        tab.open("/nodes/alone/forbid?site=Lisbon").await;
+        press(&mut tab, "Turn it off", &[]).await;
+        assert_eq!(tab.page.news(), ["Lisbon may no longer go on alone."]);
+        assert_eq!(terms(&it).await, None);
+        tab.open("/audit").await;
+        assert_says(&tab, "ann allowed the site Lisbon to go on alone.");
+        for words in ["Deputy: node 3.", "Hours: 12.", "Applications: “vpn”.", "Groups: “lisbon”."]
+        {
+            assert_says(&tab, words);
+        }
+    });
+}
+
+#[test]
+fn both_sides_say_that_the_site_is_alone_and_its_sign_ins_are_marked_afterwards() {
+    flow_with_deputy(async |it| {
+        let mut head = console_at(&it.head, "ann", "owner").await;
+        let mut branch = console_at(&it.deputy, "bo", "owner").await;
+        let mut help_desk = console_at(&it.deputy, "cy", "helpdesk").await;
+        let informed = head.send("/people/named/alice/help", "act=sign-out").await;
+        assert!(!assert_once(informed, &["is signed out"]).contains("does not know"));
+
+        it.cut().await;
+        let alone = ["This node is cut off.", "Lisbon has been alone since 20", "cluster until 20"];
+        for path in ["/", "/nodes", "/nodes/alone", "/people/named/alice", "/settings"] {
+            let text = assert_once(branch.open(path).await, &alone);
+            for untrue in ["nobody can sign in at this node", "have stopped here", "Turn off"] {
+                assert!(!text.contains(untrue), "{path}: {text}");
+            }
+        }
+        assert_once(help_desk.open("/people").await, &alone);
+        let away = ["Lisbon may be alone", "has not answered since 20", "sign-ins until 20"];
+        for path in ["/", "/nodes", "/nodes/alone", "/people/named/alice"] {
+            assert_once(head.open(path).await, &away);
+        }
+
+        let unaware = "Lisbon does not know of this change yet";
+        let blocked = head.send("/people/named/alice/block", "reason=gone").await;
+        assert_once(blocked, &["The person is blocked.", unaware]);
+        assert!(!head.open("/people/named/alice").await.text.contains(unaware));
+        let disabled = head.send("/people/bulk", "act=disable&scope=selected&name=alice").await;
+        assert_once(disabled, &[unaware]);
+
+        assert_eq!(it.branch_vpn.login("alice", &it.alice.both(it.odd().await)).await, Accepted);
+        assert_eq!(it.branch_vpn.login("alice", "wrong123456").await, Rejected);
+        it.heal().await;
+        let objection = "decided alone at Lisbon; the cluster objects: user";
+        for path in ["/people/named/alice", "/sign-ins", "/sign-ins?result=alone"] {
+            let text = assert_once(head.open(path).await, &[objection]);
+            assert_eq!(text.matches("decided alone at Lisbon").count(), 2, "{path}: {text}");
+        }
+        let overview = head.open("/").await;
+        assert!(overview.text.contains("sign-ins?result=objected"), "{overview:?}");
+        assert_once(overview, &["the cluster would have refused"]);
+        let report = head.open("/sign-ins?result=objected&hours=all").await;
+        let query = api::AttemptQuery { objected: true, ..Default::default() };
+        let login = it.head.perform(api::ListAttempts { query }).await.done().items.remove(0);
+        let handed_in = login.alone.expect("the mark").handed_in;
+        assert!(report.text.contains(&login.time) && login.time < handed_in, "{report:?}");
+        assert_once(report, &["decided alone at Lisbon", objection]);
+    });
+}
+
+#[test]
+fn the_lease_of_a_removed_deputy_is_reclaimed() {
+    flow_with_deputy(async |it| {
+        let mut head = console_at(&it.head, "ann", "owner").await;
+        assert!(!head.open("/nodes/alone").await.text.contains("nodes/alone/reclaim"));
+        it.deputy.kill().await;
+        it.head.wait(Duration::from_secs(5)).await;
+        let removed = head.send("/nodes/remove?node=3", "").await;
+        assert_once(removed, &["was removed, and may decide", "reclaim its lease"]);
+        assert!(head.open("/nodes/alone").await.text.contains("nodes/alone/reclaim"));
+        assert_once(head.open("/nodes/alone/reclaim").await, &["a code can count twice"]);
+        let text = assert_once(head.send("/nodes/alone/reclaim", "").await, &["are reclaimed"]);
+        assert!(!text.contains("Reclaim leases") && !text.contains("may be alone"), "{text}");
+    });
+}
