@@ -8,6 +8,7 @@
 )]
 
 mod access;
+mod alone;
 mod app_removal;
 mod browser;
 mod challenge;
