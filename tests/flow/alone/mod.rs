@@ -1,18 +1,28 @@
 //! A branch that goes on alone while it is cut off.
 
+mod clocks;
 mod console;
+mod deputy;
+mod factors;
 mod fronts;
+mod links;
+mod maintenance;
 mod operator;
 mod programs;
+mod record;
+mod sites;
+mod turns;
 
 use std::cell::Cell;
 use std::time::Duration;
 
 use watchword_core::alone::{Lease, Terms, TokenChanges};
 use watchword_core::command::SetDeputy;
+use watchword_core::login::attempt::Attempt;
+use watchword_radius::packet::Code;
 use watchword_sim::entropy;
 
-use crate::harness::{Nas, Placement, Scene, User, flow_of};
+use crate::harness::{Nas, Placement, Question, Scene, User, flow_of};
 
 const PASSWORD: &str = "correct horse";
 /// The setting `totp.window_steps`. It is large, so that a test seldom waits for a passcode.
@@ -69,6 +79,16 @@ impl Branch {
     async fn heal(&self) {
         self.deputy.reconnect();
         until_back(&self.deputy).await;
+    }
+
+    /// Alice logs in at `head` with the passcode of `step`.
+    async fn at_head(&self, step: u64) -> Code {
+        self.head_vpn.login("alice", &self.alice.both(step)).await
+    }
+
+    /// The same at `deputy`. `None`: it is silent.
+    async fn at_branch(&self, step: u64) -> Option<Code> {
+        quick_login(&self.branch_vpn, "alice", &self.alice.both(step)).await
     }
 
     /// Returns an odd time step, which is the deputy's. It is later than all that the test has got.
@@ -130,6 +150,24 @@ async fn until_back(deputy: &Scene) {
 /// The lease of `deputy`, as it knows it.
 fn lease_of(deputy: &Scene) -> Option<Lease> {
     deputy.look(|state| state.leases().of(deputy.node_id()).cloned())
+}
+
+/// Logs in at a deputy, which needs no other node and so answers at once. `None`: it does not.
+async fn quick_login(vpn: &Nas, user: &str, typed: &str) -> Option<Code> {
+    let sent = vpn.send(&Question::login(user, typed));
+    vpn.receive_within(seconds(3), &sent).await.map(|answer| answer.code)
+}
+
+/// The logins that deputies have handed in, as `at` knows them.
+fn handed_in(at: &Scene) -> Vec<Attempt> {
+    at.look(|state| {
+        let all = state.attempts().iter_from(0).map(|(_, attempt)| attempt);
+        all.filter(|attempt| attempt.alone.is_some()).cloned().collect()
+    })
+}
+
+fn seconds(count: u64) -> Duration {
+    Duration::from_secs(count)
 }
 
 /// Waits for at most three minutes until `is_so`.

@@ -34,6 +34,11 @@ impl Scene {
 }
 
 impl App {
+    /// The same app, but it asks another node, counted from zero.
+    pub(crate) fn at(&self, node: usize) -> Self {
+        Self { scene: self.scene.node(node), phone: self.phone.clone() }
+    }
+
     /// Returns the logins that wait for an answer of its user.
     pub(crate) async fn logins(&self) -> Vec<ApprovalRequest> {
         self.phone.clone().ask(self.scene.host()).await
@@ -62,8 +67,16 @@ impl App {
         login: ApprovalRequest,
         said: PhoneAnswer,
     ) -> Result<(), AppError> {
-        let answered = self.phone.clone().answer(self.scene.host(), login, said).await;
-        answered.expect("the node answers")
+        self.try_answer(login, said).await.expect("the node answers")
+    }
+
+    /// The same at a node that may stay silent. `None`: it does.
+    pub(crate) async fn try_answer(
+        &self,
+        login: ApprovalRequest,
+        said: PhoneAnswer,
+    ) -> Option<Result<(), AppError>> {
+        self.phone.clone().answer(self.scene.host(), login, said).await
     }
 
     /// Asks the node to send a push to this address when a login waits.

@@ -71,9 +71,15 @@ impl Scene {
 
     /// Proposes a command that must be carried out.
     pub(crate) async fn carry_out(&self, command: impl Into<Command>) {
+        self.propose(command).await;
+        self.settle().await;
+    }
+
+    /// The same, but does not wait for the other nodes.
+    pub(crate) async fn propose(&self, command: impl Into<Command>) {
         let command = command.into();
-        let applied = self.run(async move |node| node.cluster.propose(command).await).await;
-        assert_eq!(applied.expect("it is applied"), Applied::Done);
+        let proposed = self.host().run(async move |node| node.cluster.propose(command).await);
+        assert_eq!(proposed.await.expect("the node runs").expect("it is applied"), Applied::Done);
     }
 
     fn handles(&self) -> Handles {

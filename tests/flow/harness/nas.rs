@@ -160,7 +160,8 @@ impl Nas {
         panic!("no answer, however often it is asked for")
     }
 
-    async fn receive_within(&self, timeout: Duration, sent: &Sent) -> Option<Answer> {
+    /// Returns the answer to `sent`, if it has arrived or does so in time.
+    pub(crate) async fn receive_within(&self, timeout: Duration, sent: &Sent) -> Option<Answer> {
         let bytes = self.receive_bytes(timeout, sent.expected.identifier).await?;
         Some(sent.verified(&bytes, &self.secret))
     }

@@ -13,7 +13,7 @@ use tokio::task::spawn_local;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use turmoil::Sim;
-use watchword_cluster::{ReadError, Role, Status};
+use watchword_cluster::{ReadError, Role, Status, recover_in_memory};
 use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::node::FOUNDER;
 use watchword_sim::cluster_setup::{ClusterSetup, Placement, admit_as, place_founder, wait_until};
@@ -206,15 +206,34 @@ impl Scene {
         self.run(Handles::backup).await.expect("a backup")
     }
 
-    /// Destroys all nodes, and restores a cluster of one node on this scene's host.
+    /// Destroys all nodes that are not [cut off](Self::cut_off), and restores a cluster of one node
+    /// on this scene's host.
     pub(crate) async fn restore(&self, backup: Backup) {
-        for node in self.nodes() {
-            node.kill().await;
+        for node in self.kill_reachable().await {
             node.host().wipe();
         }
         self.world.setup.restore(self.host(), backup).await.expect("it is restored");
         self.power_on().await;
         self.settle().await;
+    }
+
+    /// Stops all nodes that are not cut off, and lets this one go on, like `watchword recover`.
+    pub(crate) async fn recover(&self) {
+        self.kill_reachable().await;
+        let disk = self.host().disk.borrow().clone();
+        recover_in_memory(&disk, self.node_id()).await.expect("it recovers");
+        self.power_on().await;
+        self.settle().await;
+    }
+
+    /// Cuts the power of all nodes that are not cut off, and returns them.
+    async fn kill_reachable(&self) -> Vec<Self> {
+        let mut nodes = self.nodes();
+        nodes.retain(|node| !self.world.cut_off.borrow().contains(&node.at));
+        for node in &nodes {
+            node.kill().await;
+        }
+        nodes
     }
 
     /// Cuts the power of this node for good.

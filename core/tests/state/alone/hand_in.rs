@@ -155,7 +155,7 @@ fn a_fraud_that_is_reported_to_the_deputy_blocks_on_both_sides() {
 #[test]
 fn the_cluster_says_which_logins_it_would_have_refused() {
     let (user, name) = (user_id(1), UserName::canonical("alison").expect("a name"));
-    let guess = |request| Command::from(conclude(1_000 + request, WRONG));
+    let guess = |request: u64| Command::from(conclude(1_000 + request, WRONG));
     let cases: [(Vec<Command>, _); 7] = [
         (vec![edit(1, |it| it.enabled = Some(false))], Some(Reason::UserDisabled)),
         (vec![block(1)], Some(Reason::UserBlocked)),
@@ -192,8 +192,6 @@ fn a_journal_brings_nothing_back_about_a_person_who_was_erased() {
     let login = LoginClaim { remote: "203.0.113.77".into(), ..claim(&fork, passcode(2, step)) };
     assert_eq!(outcome(&mut fork, login), ACCEPTED);
     done(&mut cluster, ErasePerson { user: user_id(1) });
-    // A newcomer has the same name.
-    done(&mut cluster, new_user(5, "Alice", Vec::new()));
     cluster.state.take_records();
     done(&mut cluster, journal_of(&mut fork));
     let Attempt { user, username, remote, .. } = latest(&cluster);

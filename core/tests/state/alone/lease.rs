@@ -35,6 +35,18 @@ fn only_a_full_node_with_a_site_becomes_a_deputy_and_only_on_possible_terms() {
 }
 
 #[test]
+fn two_sites_cannot_go_on_alone_for_the_same_people() {
+    let mut cluster = leased();
+    let everybody = Terms { groups: [].into(), ..terms("oslo") };
+    is_invalid(&mut cluster, allow(OSLO, "lisbon"), "for the group lisbon");
+    is_invalid(&mut cluster, SetDeputy { node: OSLO, terms: Some(everybody.clone()) }, "one site");
+    done(&mut cluster, SetDeputy { node: LISBON, terms: Some(everybody) });
+    is_invalid(&mut cluster, allow(OSLO, "oslo"), "for everybody");
+    done(&mut cluster, forbid(LISBON));
+    done(&mut cluster, allow(OSLO, "oslo"));
+}
+
+#[test]
 fn only_a_role_for_nodes_lets_a_site_go_on_alone_and_nobody_speaks_for_a_deputy() {
     let mut cluster = leased();
     let alice = Actor::Administrator { user: user_id(1), through: "".into() };

@@ -139,6 +139,8 @@ fn a_correction_of_the_time_moves_no_lease_and_revives_no_step_of_the_deputy() {
     done(&mut cluster, CorrectTime);
     assert_eq!(lease_of(&cluster, LISBON), before);
     done(&mut cluster, journal_of(&mut fork));
+    let present = odd(&cluster);
+    assert_eq!(show(&mut cluster, present, NOTE), ACCEPTED, "she is not shut out until then");
     cluster.now += 3 * HOUR;
     assert_eq!(show(&mut reloaded(&cluster), ahead, NOTE), USED);
 }

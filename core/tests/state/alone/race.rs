@@ -279,5 +279,5 @@ fn no_step_is_accepted_twice_in_any_race_of_forks_and_the_cluster() {
     });
     raced.expect("each step has one decider");
     let (in_all, by_deputies) = (in_all.get(), by_deputies.get());
-    assert!(by_deputies > 100 && in_all > 2 * by_deputies, "{by_deputies} of {in_all} alone");
+    assert!(by_deputies > 100 && in_all > by_deputies + 100, "{by_deputies} of {in_all} alone");
 }

@@ -1,0 +1,92 @@
+//! What the cluster knows after a cut: guesses, frauds, and who has got in.
+
+mod slow {
+    use watchword_api::{self as api, Deletion};
+    use watchword_auth::AppAnswer;
+    use watchword_core::login::attempt::Reason;
+    use watchword_sim::host::Handles;
+
+    use crate::alone::*;
+    use crate::harness::{Accepted, Outcome as _, Rejected, minutes, text};
+
+    #[test]
+    fn a_deputy_allows_five_guesses_and_the_cluster_counts_them_afterwards() {
+        flow_with_deputy(async |it| {
+            it.head.set("fraud.block_days", "1").await;
+            let bo = it.head.user("bo").with_password(PASSWORD).with_totp().await;
+            it.head.user("jo").with_password(PASSWORD).await;
+            let app = it.deputy.app("jo").await;
+            until_leased(&it.deputy).await;
+            it.cut().await;
+            let (step, wrong) = (it.odd().await, it.alice.both(7));
+            for (user, guesses) in [("alice", 5), ("bo", 4)] {
+                for _ in 0..guesses {
+                    assert_eq!(it.branch_vpn.login(user, &wrong).await, Rejected);
+                }
+            }
+            assert_eq!(it.at_branch(step).await, Some(Rejected));
+            assert_eq!(it.at_branch(step + 1).await, Some(Rejected), "no prompt says it is right");
+            assert_eq!(it.branch_vpn.login("bo", &bo.both(step)).await, Accepted);
+            for user in ["alice", "bo"] {
+                assert_eq!(it.head_vpn.login(user, &wrong).await, Rejected);
+            }
+            let sent = it.branch_vpn.send(&Question::login("jo", PASSWORD));
+            app.say(AppAnswer::Fraud).await.done();
+            assert_eq!(it.branch_vpn.receive(&sent).await.code, Rejected);
+
+            it.heal().await;
+            assert_eq!(it.head.view("alice").await.passcode_failures, 6);
+            assert_eq!(it.head.view("bo").await.passcode_failures, 1, "only that at the cluster");
+            assert_eq!(it.head_vpn.login("jo", PASSWORD).await, Rejected);
+            assert_eq!(it.head.last_reason().await, "user blocked");
+
+            // Another cut brings no new share.
+            it.cut().await;
+            assert_eq!(it.branch_vpn.login("alice", &wrong).await, Rejected);
+            assert_eq!(it.at_branch(step).await, Some(Rejected));
+        });
+    }
+
+    #[test]
+    fn the_record_is_whole_after_a_rekey_a_rename_an_erasure_and_a_dismissal() {
+        flow_with_deputy(async |it| {
+            let head = &it.head;
+            for name in ["erased", "dismissed"] {
+                head.user(name).with_password(PASSWORD).with_totp().await;
+            }
+            until_leased(&it.deputy).await;
+            head.run(Handles::rekey).await.done();
+            it.cut().await;
+            head.run(Handles::rekey).await.refused();
+            head.edit_user("alice", |it| it.username = text("alison")).await.done();
+            head.edit_user("dismissed", |it| it.enabled = Some(false)).await.done();
+            let (user, query) = ("erased".to_owned(), Deletion { erase: true });
+            head.perform(api::DeleteUser { user, query }).await.done();
+            // All tokens have the same key.
+            let typed = it.alice.both(it.odd().await);
+            for name in ["alice", "erased", "dismissed"] {
+                assert_eq!(it.branch_vpn.login(name, &typed).await, Accepted, "{name}");
+            }
+
+            it.heal().await;
+            let logins = handed_in(head);
+            let seen = logins.iter().map(|login| {
+                (login.username.as_str(), login.alone.as_ref().and_then(|it| it.objection))
+            });
+            let (unknown, disabled) = (Some(Reason::UserUnknown), Some(Reason::UserDisabled));
+            let expected = [("alice", None), ("", unknown), ("dismissed", disabled)];
+            assert_eq!(seen.collect::<Vec<_>>(), expected);
+            assert_eq!(it.head_vpn.login("alison", &typed).await, Rejected);
+            assert_eq!(head.last_reason().await, "passcode used already");
+
+            head.pass(minutes(1)).await;
+            for node in head.nodes() {
+                assert_eq!(handed_in(&node), logins);
+                let found = node.perform(api::VerifyHistory {}).await.done();
+                // The state of simulated nodes does not have their real keys.
+                let is_whole = found.flaws.iter().all(|flaw| flaw.contains("has not signed"));
+                assert!(is_whole && found.missing == 0 && found.unproved == 0, "{found:?}");
+            }
+        });
+    }
+}
