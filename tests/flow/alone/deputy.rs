@@ -152,7 +152,9 @@ mod slow {
             let push = app.wait_for(1).await.remove(0);
 
             until("the lease has ended", || it.deputy.deputy_status().alone.is_none()).await;
-            assert!(app.try_answer(push, AppAnswer::Approve.into()).await.is_none_or(|it| it.is_err()));
+            assert!(
+                app.try_answer(push, AppAnswer::Approve.into()).await.is_none_or(|it| it.is_err())
+            );
             assert_eq!(it.branch_vpn.receive_within(seconds(1), &waits).await, None);
             it.odd().await;
             let later = bo.both(it.odd().await);

@@ -18,7 +18,11 @@ mod slow {
             let (typed, mut sent) = (it.alice.both(it.odd().await), Vec::new());
             let phases = FLAPS.iter().flat_map(|&(down, up)| [(true, down), (false, up)]);
             for (phase, (is_down, length)) in phases.enumerate() {
-                if is_down { it.deputy.cut_off() } else { it.deputy.reconnect() }
+                if is_down {
+                    it.deputy.cut_off()
+                } else {
+                    it.deputy.reconnect()
+                }
                 it.head.wait(seconds(length)).await;
                 for name in &names[..=phase] {
                     for vpn in [&it.head_vpn, &it.branch_vpn] {

@@ -23,7 +23,8 @@ fn both_sides_take_turns_and_ask_for_the_next_passcode() {
         for (vpn, theirs, own) in [(&it.branch_vpn, even, odd), (&it.head_vpn, odd, next)] {
             let asked = vpn.ask(&Question::login("alice", &it.alice.both(theirs))).await;
             assert_eq!(asked.prompt(), "Wait until your passcode changes. Enter your passcode: ");
-            let answer = |step| Question::login("alice", &it.alice.passcode(step)).answering(&asked);
+            let answer =
+                |step| Question::login("alice", &it.alice.passcode(step)).answering(&asked);
             assert_eq!(vpn.ask(&answer(theirs)).await.code, Asked, "she has not waited");
             assert_eq!(vpn.ask(&answer(own)).await.code, Accepted);
             assert_eq!(vpn.login("alice", &it.alice.both(own)).await, Rejected);
@@ -58,7 +59,8 @@ mod slow {
                     it.cut().await;
                 }
                 for step in [it.odd().await, it.even().await] {
-                    let (typed, nodes) = (it.alice.both(step), [0, 1, 2].map(|n| it.head_vpn.at(n)));
+                    let (typed, nodes) =
+                        (it.alice.both(step), [0, 1, 2].map(|n| it.head_vpn.at(n)));
                     let tries = nodes.iter().chain(&nodes).map(|vpn| vpn.login("alice", &typed));
                     let codes = futures::future::join_all(tries).await;
                     let accepted = codes.iter().filter(|code| **code == Accepted).count();

@@ -21,17 +21,42 @@ const SITES: [(NodeId, &str); 2] = [(LISBON, "lisbon"), (OSLO, "oslo")];
 /// Something that happens. `site` is an index into [`SITES`].
 #[derive(Clone, Copy, Debug)]
 enum Event {
-    Pass { ms: u64 },
+    Pass {
+        ms: u64,
+    },
     /// Alice shows a passcode everywhere. Zero is the step before the present one.
-    Show { ahead: u64, is_late: bool },
-    Upkeep { site: usize, stops: bool, is_late: bool },
-    Cut { site: usize },
-    Heal { site: usize },
-    Crash { site: usize, loses_journal: bool },
-    Deliver { which: usize },
-    Move { site: usize },
-    Permit { site: usize, is_allowed: bool },
-    Remove { site: usize },
+    Show {
+        ahead: u64,
+        is_late: bool,
+    },
+    Upkeep {
+        site: usize,
+        stops: bool,
+        is_late: bool,
+    },
+    Cut {
+        site: usize,
+    },
+    Heal {
+        site: usize,
+    },
+    Crash {
+        site: usize,
+        loses_journal: bool,
+    },
+    Deliver {
+        which: usize,
+    },
+    Move {
+        site: usize,
+    },
+    Permit {
+        site: usize,
+        is_allowed: bool,
+    },
+    Remove {
+        site: usize,
+    },
     Recover,
     Restore,
 }
@@ -81,8 +106,7 @@ struct Process {
 
 impl Deputy {
     fn note(&mut self, step: u64) -> Option<u64> {
-        let has_used =
-            |it: &JournalEntry| matches!(it.item, JournalItem::Step { step: used, .. } if used >= step);
+        let has_used = |it: &JournalEntry| matches!(it.item, JournalItem::Step { step: used, .. } if used >= step);
         if self.process.fork.is_some() || self.journal.iter().any(has_used) {
             return None;
         }
