@@ -22,6 +22,11 @@ const DIGITS: u8 = 6;
 /// Seconds of a time step.
 const PERIOD: u32 = 30;
 
+/// Returns the time step of the true time.
+pub(crate) fn current_step() -> u64 {
+    totp::step(Timestamp(entropy::true_time_ms()), PERIOD)
+}
+
 /// The history, shared by all code outside of the nodes.
 pub(crate) type SharedHistory = Rc<RefCell<History>>;
 
@@ -182,9 +187,13 @@ impl Person {
 
     /// Returns the time step and passcode that a token shows whose clock is `ahead` steps ahead.
     pub(crate) fn timed_passcode(&self, ahead: i64) -> (u64, String) {
-        let step = totp::step(Timestamp(entropy::true_time_ms()), PERIOD);
-        let step = step.saturating_add_signed(ahead);
-        (step, self.generator.passcode(step))
+        let step = current_step().saturating_add_signed(ahead);
+        (step, self.passcode_of_step(step))
+    }
+
+    /// Returns the passcode of a time step.
+    pub(crate) fn passcode_of_step(&self, step: u64) -> String {
+        self.generator.passcode(step)
     }
 
     /// Returns the next counter and its passcode; `None` if the token has no more.

@@ -25,7 +25,7 @@ use watchword_admin::{Admin, PeopleReader, with_keyring};
 use watchword_auth::{Backends, Logins, MemoryJournal, PasswordVerifierPool};
 use watchword_base::clock;
 use watchword_cluster::{
-    Cluster, Credentials, MemoryDisk, NodeId, Options, Transport, node_name, witness_name,
+    Cluster, Credentials, MemoryDisk, NodeId, Options, Timing, Transport, node_name, witness_name,
 };
 use watchword_core::id::ClusterId;
 use watchword_delivery::Deliveries;
@@ -52,8 +52,6 @@ pub const ACCOUNTING: u16 = 1813;
 /// Port of LDAP.
 pub const LDAP: u16 = 389;
 const LDAP_CONNECTIONS_MAX: usize = 1_024;
-/// How often a host notes whether its node is ready.
-const READINESS_INTERVAL: Duration = Duration::from_millis(20);
 /// Which service answers at which port.
 const ENDPOINTS: [(u16, Endpoint); 2] = [
     (RADIUS, Endpoint { number: 0, service: Service::Authentication }),
@@ -141,6 +139,27 @@ impl Identity {
     }
 }
 
+/// How often a host and its node do their periodic work.
+#[derive(Clone, Copy)]
+pub(crate) struct Pace {
+    /// Heartbeats and elections.
+    pub(crate) timing: Timing,
+    /// Time between two comparisons of the members' states.
+    pub(crate) checkpoint: Duration,
+    /// How often the host notes whether its node is ready.
+    pub(crate) readiness: Duration,
+}
+
+impl Default for Pace {
+    fn default() -> Self {
+        Self {
+            timing: Timing::default(),
+            checkpoint: Duration::from_secs(1),
+            readiness: Duration::from_millis(20),
+        }
+    }
+}
+
 /// A host.
 pub struct Host {
     /// Its number, from 0.
@@ -163,6 +182,8 @@ pub struct Host {
     pub starts: Cell<u64>,
     /// What its node reads in place of the directories of sources.
     pub people_reader: RefCell<Option<Arc<dyn PeopleReader>>>,
+    /// The pace from its next start on.
+    pub(crate) pace: Cell<Pace>,
     jobs: RefCell<Option<mpsc::UnboundedSender<Job>>>,
     sync: Duration,
     snapshot_after: u64,
@@ -183,6 +204,7 @@ impl Host {
             is_ready: Cell::new(false),
             starts: Cell::new(0),
             people_reader: RefCell::default(),
+            pace: Cell::default(),
             jobs: RefCell::default(),
             sync,
             snapshot_after,
@@ -232,10 +254,19 @@ impl Host {
     /// Does to the disk what a power failure does: some of the writes that were not synced may
     /// survive.
     pub fn lose_power(&self, random: &mut fastrand::Rng) {
-        let left = {
-            let disk = self.disk.borrow();
-            disk.crash(random.usize(0..=disk.pending()))
-        };
+        let pending = self.disk.borrow().pending();
+        self.stop(random.usize(0..=pending));
+    }
+
+    /// Does to the disk what the death of the process does: all writes survive.
+    pub fn kill(&self) {
+        let pending = self.disk.borrow().pending();
+        self.stop(pending);
+    }
+
+    /// Forgets the node. So many of the writes that were not synced survive.
+    fn stop(&self, survivors: usize) {
+        let left = self.disk.borrow().crash(survivors);
         self.disk.replace(left);
         self.running.replace(None);
         self.replica.replace(None);
@@ -246,6 +277,7 @@ impl Host {
     /// Empties the disk and removes the identity, so that no node belongs here.
     pub fn wipe(&self) {
         self.disk.replace(MemoryDisk::new(self.sync));
+        self.journal.lose();
         self.identity.replace(None);
     }
 
@@ -305,7 +337,8 @@ fn begin(host: &Host, identity: &Identity) -> anyhow::Result<Options> {
     Ok(Options {
         transport: Some(Transport::over(Arc::new(SimulatedNet), identity.credentials())?),
         settle: Duration::from_millis(300),
-        checkpoint: Duration::from_secs(1),
+        timing: host.pace.get().timing,
+        checkpoint: host.pace.get().checkpoint,
         snapshot_after_entries: host.snapshot_after,
         instance: start << 8 | host.number as u64,
         sign: Arc::new(move |message| key.sign(message).ok()),
@@ -329,7 +362,7 @@ async fn serve_witness(host: &Host, identity: &Identity) -> anyhow::Result<()> {
     let cluster = Cluster::open_in_memory(options, &disk).await?;
     serve_peers(cluster.clone(), Routes::default()).await?;
     host.replica.replace(Some(cluster.clone()));
-    let mut readiness = tokio::time::interval(READINESS_INTERVAL);
+    let mut readiness = tokio::time::interval(host.pace.get().readiness);
     loop {
         readiness.tick().await;
         host.is_ready.set(cluster.status().is_ready());
@@ -391,7 +424,7 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
     host.jobs.replace(Some(jobs));
     host.running.replace(Some(handles.clone()));
     host.replica.replace(Some(cluster.clone()));
-    let mut readiness = tokio::time::interval(READINESS_INTERVAL);
+    let mut readiness = tokio::time::interval(host.pace.get().readiness);
     loop {
         tokio::select! {
             biased;

@@ -7,7 +7,8 @@
 //! * `scenario`: what follows from a seed
 //! * `world`: one run, from the creation of the cluster to its healing
 //! * `sites`: another kind of run, with two sites and a witness
-//! * `driver`: the ticks of a run of either kind
+//! * `alone`: a third kind, in which a site is cut off and goes on alone
+//! * `driver`: the ticks of a run of any kind
 //! * [`host`], [`net`], [`cluster_setup`]: a host with its node, the network, and the creation of
 //!   the cluster
 //! * `workload`: clients, users, administrators and programs; [`ldap`]: connections over LDAP
@@ -22,6 +23,7 @@
 //!
 //! The modules with a link are public, because the tests in `tests/flow` use them, too.
 
+mod alone;
 mod archive_check;
 pub mod cluster_setup;
 pub mod directory;

@@ -15,6 +15,7 @@ use watchword_sim::seeds::{self, RunKind};
   sim seed 7 --log info          the same, with the nodes' logs
   sim run --from 1 --count 40    forty seeds
   sim run --sites                forty seeds with two sites and a witness
+  sim run --alone                forty seeds with a site that goes on alone
   sim twice 7                    the same seed twice: is the trace the same?"
 )]
 struct Arguments {
@@ -75,11 +76,18 @@ struct Kind {
     /// Simulates two sites and a witness, which fail in turn
     #[arg(long, conflicts_with = "ticks")]
     sites: bool,
+    /// Simulates a site that is cut off and goes on alone
+    #[arg(long, conflicts_with_all = ["ticks", "sites"])]
+    alone: bool,
 }
 
 impl From<Kind> for RunKind {
     fn from(kind: Kind) -> Self {
-        if kind.sites { Self::Sites } else { Self::Faults(kind.ticks) }
+        match kind {
+            Kind { sites: true, .. } => Self::Sites,
+            Kind { alone: true, .. } => Self::Alone,
+            Kind { ticks, .. } => Self::Faults(ticks),
+        }
     }
 }
 

@@ -24,6 +24,11 @@ pub(crate) fn challenge_seconds() -> u64 {
     patience(patience(Duration::from_secs(10))).as_secs()
 }
 
+/// Returns one of `choices`.
+pub(crate) fn pick<T: Copy>(random: &mut Rng, choices: &[T]) -> T {
+    choices[random.usize(..choices.len())]
+}
+
 /// A fault of nodes or network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Fault {

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, anyhow, bail, ensure};
 
 use crate::scenario::{Fault, Scenario};
-use crate::{sites, world};
+use crate::{alone, sites, world};
 
 /// The longest time for a seed, by a real clock. Usually it takes some seconds.
 const TIMEOUT: Duration = Duration::from_secs(300);
@@ -29,6 +29,8 @@ pub enum RunKind {
     Faults(u64),
     /// Two sites and a witness fail in turn.
     Sites,
+    /// A site is cut off, and goes on alone.
+    Alone,
 }
 
 impl RunKind {
@@ -37,6 +39,7 @@ impl RunKind {
         match self {
             Self::Faults(ticks) => vec!["--ticks".to_owned(), ticks.to_string()],
             Self::Sites => vec!["--sites".to_owned()],
+            Self::Alone => vec!["--alone".to_owned()],
         }
     }
 
@@ -45,6 +48,7 @@ impl RunKind {
         match self {
             Self::Faults(_) => Fault::ALL.map(|fault| format!("{fault:?}")).into(),
             Self::Sites => sites::COVERAGE.map(str::to_owned).into(),
+            Self::Alone => alone::COVERAGE.map(str::to_owned).into(),
         }
     }
 
@@ -60,6 +64,11 @@ impl RunKind {
                 let plan = sites::Plan::new(seed);
                 println!("{plan}");
                 sites::run(&plan, trace)
+            }
+            Self::Alone => {
+                let plan = alone::Plan::new(seed);
+                println!("{plan}");
+                alone::run(&plan, trace)
             }
         }
     }

@@ -153,6 +153,17 @@ pub(crate) fn all(failures_max: u64) -> Vec<Box<dyn Invariant>> {
     all
 }
 
+/// Returns the invariants that also hold while a deputy decides alone. Those of Raft are left to the
+/// other runs.
+pub(crate) fn of_deputies() -> Vec<Box<dyn Invariant>> {
+    vec![
+        Box::new(digest_equality::DigestEquality::default()),
+        Box::new(passcode_once::PasscodeOnce::default()),
+        Box::new(approved_once::ApprovedOnce::default()),
+        Box::new(both_factors::BothFactors),
+    ]
+}
+
 /// Returns the invariants about what programs are told. These also hold across a restore.
 pub(crate) fn of_programs() -> Vec<Box<dyn Invariant>> {
     vec![

@@ -6,12 +6,13 @@ use anyhow::Context;
 use watchword_api::{self as api, DryRun, MemberEdit, MemberVote, SettingsEdit};
 use watchword_cluster::Role;
 
-use super::plan::{Episode, Failure, Lag, Site, pick};
+use super::plan::{Episode, Failure, Lag, Site};
 use super::setup::SLOWDOWN;
 use super::{DEADLINE, RETRY, Run};
 use crate::fault::link::LinkFault;
 use crate::fault::membership_changes::HostAction;
 use crate::observe::NodeObservation;
+use crate::scenario::pick;
 
 /// How long [`Episode::Disorder`] lasts.
 const DISORDER: Duration = Duration::from_secs(4);

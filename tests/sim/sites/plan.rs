@@ -7,7 +7,7 @@ use std::time::Duration;
 use fastrand::Rng;
 
 use crate::distance::Route;
-use crate::scenario::{Fault, Scenario};
+use crate::scenario::{Fault, Scenario, pick};
 
 /// The numbers of full nodes at the two sites. If they differ, one node is left to step in.
 const SHAPES: [[usize; 2]; 6] = [[1, 1], [1, 1], [2, 2], [2, 2], [2, 1], [3, 2]];
@@ -146,11 +146,6 @@ impl Site {
     pub(super) fn other(self) -> Self {
         if self == Self::Frankfurt { Self::Berlin } else { Self::Frankfurt }
     }
-}
-
-/// Returns one of `choices`.
-pub(super) fn pick<T: Copy>(random: &mut Rng, choices: &[T]) -> T {
-    choices[random.usize(..choices.len())]
 }
 
 /// Draws one route for each pair of sites, and lays it between all their hosts.

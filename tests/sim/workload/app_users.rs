@@ -93,7 +93,7 @@ pub(crate) async fn run(
 }
 
 /// Returns how the answer to a login has ended.
-fn end_of(answered: Option<Result<(), AppError>>) -> End {
+pub(crate) fn end_of(answered: Option<Result<(), AppError>>) -> End {
     match answered {
         Some(Ok(())) => End::Done(None),
         Some(Err(AppError::Refused(_))) => End::Refused,
