@@ -100,7 +100,7 @@ pub enum Refusal {
     #[error("there is no such directory")]
     DirectoryUnknown,
     /// A client asks it.
-    #[error("client {0:?} asks this directory; give it another first factor before")]
+    #[error("client {0:?} asks this directory, for passwords or as its old server; change that first")]
     DirectoryInUse(Arc<str>),
     /// The directory's parameters make no sense.
     #[error(
