@@ -31,7 +31,7 @@ pub struct ForkOrigin {
     pub id: ClusterId,
     /// The deputy's clock.
     pub now: Timestamp,
-    /// The highest step of each token for which it has given a note.
+    /// The steps for which it has given notes.
     pub noted: Vec<(DeviceId, u64)>,
     /// The tokens of a release that it has proposed, and that may have been committed.
     pub released: Vec<DeviceId>,

@@ -100,7 +100,9 @@ pub enum Refusal {
     #[error("there is no such directory")]
     DirectoryUnknown,
     /// A client asks it.
-    #[error("client {0:?} asks this directory, for passwords or as its old server; change that first")]
+    #[error(
+        "client {0:?} asks this directory, for passwords or as its old server; change that first"
+    )]
     DirectoryInUse(Arc<str>),
     /// The directory's parameters make no sense.
     #[error(

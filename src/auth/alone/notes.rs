@@ -4,7 +4,7 @@
 //! process that gave it, and `apply` refuses it once another process has taken the lease over. No
 //! process decides alone before it has done that.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -43,8 +43,8 @@ pub(super) struct Notes(Mutex<Book>);
 struct Book {
     /// The number of this process, while it gives notes.
     holder: Option<u64>,
-    /// The highest step of each token that has got a note.
-    noted: BTreeMap<DeviceId, u64>,
+    /// The steps that have got a note. The highest one is not enough: the time may be put back.
+    noted: BTreeSet<(DeviceId, u64)>,
     /// The highest step of each token that was accepted alone.
     used: BTreeMap<DeviceId, u64>,
 }
@@ -53,7 +53,10 @@ impl Notes {
     /// Gives notes from now on, except for the steps that the journal has `used`.
     pub(super) fn open(&self, holder: u64, used: impl Iterator<Item = (DeviceId, u64)>) {
         let mut book = self.book();
-        used.for_each(|(token, step)| raise(&mut book.used, token, step));
+        for (token, step) in used {
+            let highest = book.used.entry(token).or_default();
+            *highest = step.max(*highest);
+        }
         book.holder = Some(holder);
     }
 
@@ -61,15 +64,14 @@ impl Notes {
     pub(super) fn close(&self) -> Vec<(DeviceId, u64)> {
         let mut book = self.book();
         book.holder = book.holder.filter(|_| Mutant::NoteWhileAlone.is_active());
-        book.noted.iter().map(|(token, step)| (*token, *step)).collect()
+        book.noted.iter().copied().collect()
     }
 
     /// Forgets the steps that `state` refuses by itself.
     pub(super) fn forget_used_up(&self, state: &State) {
-        let Book { noted, used, .. } = &mut *self.book();
-        for steps in [noted, used] {
-            steps.retain(|token, step| !state.is_used_up(*token, *step));
-        }
+        let mut book = self.book();
+        book.noted.retain(|(token, step)| !state.is_used_up(*token, *step));
+        book.used.retain(|token, step| !state.is_used_up(*token, *step));
     }
 
     fn give(&self, token: DeviceId, step: u64) -> NoteAnswer {
@@ -78,18 +80,13 @@ impl Notes {
         if book.used.get(&token) >= Some(&step) && !Mutant::NoteUsedStep.is_active() {
             return NoteAnswer::Used;
         }
-        raise(&mut book.noted, token, step);
+        book.noted.insert((token, step));
         NoteAnswer::Noted(holder)
     }
 
     fn book(&self) -> MutexGuard<'_, Book> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
-}
-
-fn raise(steps: &mut BTreeMap<DeviceId, u64>, token: DeviceId, step: u64) {
-    let highest = steps.entry(token).or_default();
-    *highest = step.max(*highest);
 }
 
 impl Logins {
@@ -124,5 +121,23 @@ impl Logins {
         });
         // The other node reports an empty answer as a broken one.
         Some(codec::encode(&answer).unwrap_or_default())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const TOKEN: DeviceId = DeviceId([1; 16]);
+
+    #[test]
+    fn each_note_is_kept_by_itself_and_none_is_given_for_a_used_step_or_while_alone() {
+        let notes = Notes::default();
+        assert_eq!(notes.give(TOKEN, 5), NoteAnswer::Unavailable);
+        notes.open(7, [(TOKEN, 3), (TOKEN, 1)].into_iter());
+        let answers = [3, 901, 5].map(|step| notes.give(TOKEN, step));
+        assert_eq!(answers, [NoteAnswer::Used, NoteAnswer::Noted(7), NoteAnswer::Noted(7)]);
+        assert_eq!(notes.close(), [(TOKEN, 5), (TOKEN, 901)]);
+        assert_eq!(notes.give(TOKEN, 7), NoteAnswer::Unavailable);
     }
 }

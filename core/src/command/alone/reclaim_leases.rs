@@ -27,7 +27,10 @@ impl Apply for ReclaimLeases {
         }
         let reach = now.plus_ms(state.lead_ms());
         state.leases.lost_until = state.leases.lost_until.min(reach);
-        state.leases.lapsed_until = state.leases.lapsed_until.min(reach);
+        // A deputy that is still a member may have lost tokens to a clock that was ahead, and go on with them.
+        let members = state.leases.iter().filter(|(deputy, _)| !state.nodes.is_removed(*deputy));
+        let running = members.map(|(_, lease)| lease.until).fold(reach, Ord::max);
+        state.leases.lapsed_until = state.leases.lapsed_until.min(running);
         for deputy in removed {
             let Some(lease) = state.leases.of_mut(deputy) else { continue };
             lease.doubt_until = lease.end().min(now.plus_ms(lease.lead_ms));

@@ -123,6 +123,11 @@ fn a_lease_that_has_lapsed_only_by_a_wrong_clock_frees_no_step() {
     done(&mut cluster, CorrectTime);
     assert_eq!(show(&mut alone_with(&cluster, |it| it.deputy = OSLO), step, None), NOT_ITS_TURN);
     assert_eq!(show(&mut cluster, step, Some(81)), NOT_ITS_TURN);
+    // The administrator's word is about deputies that are gone, and the first one is still a member.
+    done(&mut cluster, ReclaimLeases);
+    cluster.now += HOUR / 2;
+    let later = odd(&cluster);
+    assert_eq!(show(&mut cluster, later, Some(81)), NOT_ITS_TURN);
 }
 
 #[test]
