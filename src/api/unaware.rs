@@ -54,8 +54,8 @@ impl UnawareSite {
                  the change until the link is back, or until {until} at the latest."
             ),
             None => format!(
-                "A deputy from before the restore or recovery does not know of this change. If it still \
-                 runs, it goes on without the change until {until} at the latest."
+                "A deputy that the cluster has lost may not know of this change. If it still runs alone, \
+                 it goes on without the change until {until} at the latest."
             ),
         }
     }

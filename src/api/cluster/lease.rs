@@ -94,8 +94,8 @@ pub struct TermsView {
 pub struct LeasesView {
     /// One for each deputy, by site. A site has two while its deputy changes.
     pub leases: Vec<LeaseView>,
-    /// Until when a deputy that `recover` or a restore has left behind may still decide. Until then,
-    /// every second time-based code of all users is refused.
+    /// Until when a deputy that `recover`, a restore or a wrong clock has left behind may still decide.
+    /// Until then, every second time-based code of all users is refused.
     pub lost_until: Option<String>,
 }
 

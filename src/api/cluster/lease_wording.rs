@@ -130,8 +130,8 @@ impl LeasesView {
 /// Says that a deputy of the earlier cluster may decide until `until`.
 pub fn lost_leases_note(until: &str) -> String {
     format!(
-        "Until {until}, everybody may have to enter a second time-based code: a deputy from before the \
-         restore or recovery may still accept every second code. {RECLAIM_ADVICE}"
+        "Until {until}, everybody may have to enter a second time-based code: a deputy that the cluster has \
+         lost by a restore, a recovery or a wrong clock may still accept every second code. {RECLAIM_ADVICE}"
     )
 }
 
