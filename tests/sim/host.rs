@@ -401,9 +401,20 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
     spawn_local(follow_data_keys(cluster.clone(), keys.clone()));
     let exchanges = Arc::new(RadiusHandler::new(logins.clone(), keys, &RadiusConfig::default()));
     let (radius, deputy) = (exchanges.clone(), logins.clone());
-    let routes = cluster.with_management(Routes::default(), move |_, request| {
+    let (admin, node) = (handles.admin.clone(), identity.node);
+    let routes = cluster.with_management(Routes::default(), move |caller, request| {
         let (radius, note) = (radius.clone(), deputy.serve_peer(&request));
-        async move { if note.is_some() { note } else { radius.serve_peer(&request).await } }
+        // Only a deputy answers the questions of administrators: its silence would mean a cut.
+        let admin = deputy.look(|state| state.leases().of(node).is_some()).then(|| admin.clone());
+        async move {
+            if note.is_some() {
+                return note;
+            }
+            match radius.serve_peer(&request).await {
+                Some(answer) => Some(answer),
+                None => Some(admin?.serve_peer(caller, &request).await),
+            }
+        }
     });
     spawn_local(logins.clone().serve_as_deputy(host.journal.clone(), CancellationToken::new()));
     serve_peers(cluster.clone(), routes).await?;
