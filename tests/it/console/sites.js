@@ -42,16 +42,16 @@ travel({
     await vote('Automatic', SURVIVES);
   },
 
-  async 'a site is allowed to go on alone, after a look at the price'(scene) {
+  async 'the form for going on alone says whom each choice covers'(scene) {
     const { me } = scene;
     await open(scene, 'nodes');
-    await go(me, 'Going on alone', 'No code counts twice');
-    await go(me, 'Turn on Dublin', 'must enter the next code');
-    await me.see('No group is named');
-    await me.look('let-a-site-go-on-alone');
+    await go(me, 'Going on alone', 'Deputy: dub-2', 'going-on-alone');
+    await go(me, 'Change Dublin', 'This covers 1 person', 'let-a-site-go-on-alone');
     await me.type('For up to', '12');
-    await go(me, 'Let it go on alone', 'Dublin may go on alone');
-    await go(me, 'See the deputies', 'For 12 hours', 'going-on-alone');
+    await me.press('Everybody');
+    await me.see('No group is named');
+    await go(me, 'Save', 'Dublin may go on alone');
+    await go(me, 'See the deputies', 'For 12 hours');
     await go(me, 'Turn off Dublin', 'No longer let Dublin go on alone?');
     await go(me, 'Turn it off', 'Dublin may no longer go on alone');
     await open(scene, 'nodes');
