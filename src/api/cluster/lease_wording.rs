@@ -77,7 +77,7 @@ impl LeaseView {
                  lease yet."
             ),
             LeaseState::Lapsed => format!(
-                "{site} cannot go on alone: the lease of its deputy, {deputy}, has ended at {until}."
+                "{site} cannot go on alone: the lease of its deputy, {deputy}, ended at {until}."
             ),
             LeaseState::Ending => format!("{deputy} is no longer the deputy of {site}."),
         }

@@ -37,7 +37,7 @@ impl SurvivalView {
     pub fn summary(&self, logins: &str) -> String {
         match &self.sites[..] {
             _ if !self.has_quorum => {
-                format!("too few voters answer, so {logins} have stopped here")
+                format!("too few voters answer, so the cluster decides no {logins} here")
             }
             _ if self.survives_any_site => format!("{logins} go on if any one site is lost"),
             [SiteView { name: None, .. }] => {

@@ -92,7 +92,7 @@ fn both_sides_say_that_the_site_is_alone_and_its_sign_ins_are_marked_afterwards(
         let alone = ["This node is cut off.", "Lisbon has been alone since 20", "cluster until 20"];
         for path in ["/", "/nodes", "/nodes/alone", "/people/named/alice", "/settings"] {
             let text = assert_once(branch.open(path).await, &alone);
-            for untrue in ["nobody can sign in at this node", "have stopped here", "Turn off"] {
+            for untrue in ["nobody can sign in at this node", "decides no sign-ins", "Turn off"] {
                 assert!(!text.contains(untrue), "{path}: {text}");
             }
         }
