@@ -95,8 +95,8 @@ mod slow {
         assert!(first.cli(&["remove", "lis-1"]).refused().contains("it is the deputy of Lisbon"));
         assert!(first.cli(&["remove", "lis-1", "--yes"]).done().contains("site reclaim"));
 
-        let unasked = first.cli(&["site", "reclaim"]);
-        assert!(unasked.stderr.contains("count twice") && unasked.stderr.contains("--yes"));
+        let unasked = first.cli(&["site", "reclaim"]).refused();
+        assert!(unasked.contains("count twice") && unasked.contains("--yes"), "{unasked}");
         assert!(first.cli(&["site", "list"]).done().contains("was removed"));
         first.cli(&["site", "reclaim", "--yes"]).done();
         first.wait_for_status("the end of the lease", is("ending"));
