@@ -3,7 +3,7 @@
 use crate::wording::listed;
 use crate::{LeaseState, LeaseView, LeasesView, TermsView};
 
-/// What it costs to let a site go on alone. Whoever turns it on reads this.
+/// What it costs to let a site go on alone. The command and the console show it to the administrator.
 pub const ALONE_PRICE: [&str; 3] = [
     "While the deputy is cut off or down, half of its people's time-based codes are refused, \
      wherever they sign in: they must enter the next code, and many gateways show only that the \
