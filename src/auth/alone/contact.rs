@@ -7,34 +7,45 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use tokio::sync::watch;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use watchword_cluster::Cluster;
 
 /// Pause between two reads.
 const PAUSE: Duration = Duration::from_secs(1);
 /// How long reads must fail. An election takes less, also between distant sites.
 const LOST_AFTER: Duration = Duration::from_secs(7);
-/// How many reads in a row must succeed afterwards. Each change of sides ends the logins that wait for
-/// their users, so a link that flaps counts as cut.
+/// How many reads must succeed afterwards, without another such gap. Each change of sides ends the
+/// logins that wait for their users, so a link that flaps counts as cut.
 const BACK_AFTER: u32 = 10;
 
-/// Keeps `is_cut_off` current.
-pub(super) async fn watch(cluster: &Cluster, is_cut_off: watch::Sender<bool>) -> Infallible {
+/// What a deputy knows of its link.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum Contact {
+    #[default]
+    Good,
+    /// No read has succeeded for [`LOST_AFTER`] from `since` on, and too few have done so afterwards.
+    Lost { since: Instant },
+}
+
+/// Keeps `contact` current.
+pub(super) async fn watch(cluster: &Cluster, contact: watch::Sender<Contact>) -> Infallible {
     let read = || async {
         while cluster.catch_up().await.is_err() {
             sleep(PAUSE / 4).await;
         }
     };
+    let mut missing = 0;
     loop {
-        while timeout(LOST_AFTER, read()).await.is_ok() {
-            sleep(PAUSE).await;
+        let since = tokio::time::Instant::now();
+        if timeout(LOST_AFTER, read()).await.is_err() {
+            contact.send_replace(Contact::Lost { since });
+            missing = BACK_AFTER;
+            continue;
         }
-        is_cut_off.send_replace(true);
-        let mut answered = 0;
-        while answered < BACK_AFTER {
-            sleep(PAUSE).await;
-            answered = if cluster.catch_up().await.is_ok() { answered + 1 } else { 0 };
+        sleep(PAUSE).await;
+        if missing == 1 {
+            contact.send_replace(Contact::Good);
         }
-        is_cut_off.send_replace(false);
+        missing = missing.saturating_sub(1);
     }
 }

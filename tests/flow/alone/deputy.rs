@@ -73,7 +73,10 @@ mod slow {
             let before = holder(&it);
             it.deputy.reconnect();
             until("the new process has the lease", || holder(&it) != before).await;
-            it.head.wait(seconds(15)).await;
+            for _ in 0..15 {
+                it.head.wait(seconds(1)).await;
+                assert_eq!(it.deputy.deputy_status().alone, None, "it is in contact");
+            }
             assert_eq!(handed_in(&it.head).len(), 1);
             assert_eq!(it.at_head(step).await, Rejected);
         });

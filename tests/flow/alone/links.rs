@@ -47,6 +47,20 @@ mod slow {
     }
 
     #[test]
+    fn stalls_that_would_not_make_a_deputy_go_alone_do_not_keep_it_alone() {
+        flow_with_deputy(async |it| {
+            it.cut().await;
+            for _ in 0..4 {
+                it.deputy.reconnect();
+                it.head.wait(seconds(7)).await;
+                it.deputy.cut_off();
+                it.head.wait(seconds(4)).await;
+            }
+            assert_eq!(it.deputy.deputy_status().alone, None);
+        });
+    }
+
+    #[test]
     fn a_link_that_works_in_one_direction_is_a_cut() {
         flow_with_deputy(async |it| {
             for cut in [Scene::cut_outwards, Scene::cut_inwards] {

@@ -16,6 +16,7 @@ use watchword_core::state::State;
 use super::{Deputy, TICK};
 use crate::Logins;
 use crate::alone::AlonePeriod;
+use crate::alone::contact::Contact;
 use crate::alone::fork::ForkWriter;
 
 impl Deputy {
@@ -45,13 +46,13 @@ impl Deputy {
     /// error says why it must not.
     pub(super) async fn go_alone(
         &mut self,
-        is_cut_off: &mut watch::Receiver<bool>,
+        contact: &mut watch::Receiver<Contact>,
         stop: &CancellationToken,
     ) -> Result<(), String> {
         self.time_left(&self.cluster.state())?;
         // First the notes, then the state: each step that the cluster may accept is in one of them.
         let noted = self.logins.deputy.notes.close();
-        let decided = self.decide_on_fork(noted, is_cut_off, stop).await;
+        let decided = self.decide_on_fork(noted, contact, stop).await;
         self.logins.deputy.notes.open(self.holder, self.journal.steps());
         decided
     }
@@ -59,7 +60,7 @@ impl Deputy {
     async fn decide_on_fork(
         &mut self,
         noted: Vec<(DeviceId, u64)>,
-        is_cut_off: &mut watch::Receiver<bool>,
+        contact: &mut watch::Receiver<Contact>,
         stop: &CancellationToken,
     ) -> Result<(), String> {
         let (state, index) = (self.cluster.state(), *self.cluster.changes().borrow());
@@ -83,7 +84,7 @@ impl Deputy {
             tokio::select! {
                 biased;
                 () = stop.cancelled() => {}
-                _ = is_cut_off.wait_for(|is_cut_off| !is_cut_off) => {}
+                _ = contact.wait_for(|contact| *contact == Contact::Good) => {}
                 () = sleep_until(deadline) => {}
                 () = forbidden(&cluster) => {}
             }

@@ -20,8 +20,9 @@ use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_core::{Applied, Command, Refusal};
 
+use super::JournalStorage;
+use super::contact::{self, Contact};
 use super::journal::Journal;
-use super::{JournalStorage, contact};
 use crate::Logins;
 
 /// Pause between two looks at the lease.
@@ -78,10 +79,10 @@ impl Logins {
             }
             match Deputy::start(&self, storage.clone()).await {
                 Ok(mut deputy) => {
-                    let (sender, is_cut_off) = watch::channel(false);
+                    let (sender, contact) = watch::channel(Contact::default());
                     tokio::select! {
                         biased;
-                        () = deputy.serve(is_cut_off, &stop) => {}
+                        () = deputy.serve(contact, &stop) => {}
                         never = contact::watch(self.cluster.replica(), sender) => match never {},
                     }
                 }
@@ -117,14 +118,14 @@ impl Deputy {
     }
 
     /// Works until `stop`, or until the lease is gone.
-    async fn serve(&mut self, mut is_cut_off: watch::Receiver<bool>, stop: &CancellationToken) {
+    async fn serve(&mut self, mut contact: watch::Receiver<Contact>, stop: &CancellationToken) {
         while !stop.is_cancelled() {
             if self.lease().is_none() {
                 return self.logins.report(None);
             }
-            let is_cut = *is_cut_off.borrow_and_update();
-            let obstacle = match is_cut {
-                true => self.go_alone(&mut is_cut_off, stop).await.err(),
+            let is_cut_off = self.is_cut_off(*contact.borrow_and_update());
+            let obstacle = match is_cut_off {
+                true => self.go_alone(&mut contact, stop).await.err(),
                 false => None,
             };
             self.logins.report(obstacle);
@@ -137,14 +138,21 @@ impl Deputy {
             tokio::select! {
                 biased;
                 () = stop.cancelled() => {}
-                _ = is_cut_off.changed() => {}
+                _ = contact.changed() => {}
                 () = upkeep => {}
             }
             self.tidy_journal().await;
         }
-        if !*is_cut_off.borrow() {
+        if !self.is_cut_off(*contact.borrow()) {
             self.resign().await;
         }
+    }
+
+    /// A later renewal shows that the link works again. Otherwise a deputy that was silent would go
+    /// alone just when it is back.
+    fn is_cut_off(&self, contact: Contact) -> bool {
+        let Contact::Lost { since } = contact else { return false };
+        self.renewed.as_ref().is_none_or(|(at, _)| *at <= since)
     }
 
     /// Gives the lease back at a planned stop, so that nobody is asked for a second passcode.
