@@ -97,6 +97,9 @@ pub struct LeasesView {
     /// Until when a deputy that `recover`, a restore or a wrong clock has left behind may still decide.
     /// Until then, every second time-based code of all users is refused.
     pub lost_until: Option<String>,
+    /// Whether reclaiming the leases would end that sooner.
+    #[serde(default)]
+    pub lost_can_end_sooner: bool,
 }
 
 /// A deputy and its lease.
@@ -174,6 +177,6 @@ impl LeasesView {
 
     /// Whether [`ReclaimLeases`] has anything to end.
     pub fn can_reclaim(&self) -> bool {
-        self.lost_until.is_some() || self.leases.iter().any(|it| it.state == LeaseState::Removed)
+        self.lost_can_end_sooner || self.leases.iter().any(|it| it.state == LeaseState::Removed)
     }
 }

@@ -123,7 +123,14 @@ impl LeaseView {
 impl LeasesView {
     /// Says what `recover` or a restore has left behind, while that matters.
     pub fn lost_note(&self) -> Option<String> {
-        self.lost_until.as_deref().map(lost_leases_note)
+        let until = self.lost_until.as_deref()?;
+        Some(match self.lost_can_end_sooner {
+            true => lost_leases_note(until),
+            false => format!(
+                "Until {until}, everybody may have to enter a second time-based code: a deputy that the \
+                 cluster has lost may have accepted every second code."
+            ),
+        })
     }
 }
 

@@ -19,7 +19,8 @@ use watchword_core::alone::Terms;
 use watchword_core::command::{ReclaimLeases, SetDeputy};
 use watchword_core::node::{Node, NodeId, is_same_site};
 use watchword_core::state::State;
-use watchword_core::{Applied, Command, Entry};
+use watchword_core::time::Timestamp;
+use watchword_core::{Applied, Command, Entry, Refusal};
 
 use crate::client::find_client;
 use crate::{Admin, AdminError, Handler, Repetition};
@@ -62,10 +63,7 @@ impl Handler<api::AllowAlone> for Admin {
         let terms = terms_of(&state, &op.body)?;
         let command: Command = SetDeputy { node: deputy, terms: Some(terms.clone()) }.into();
         if op.query.dry_run {
-            let entry = Entry { time: state.time(), command };
-            if let Applied::Refused(refusal) = state.clone().apply(u64::MAX, &entry) {
-                return Err(refusal.into());
-            }
+            foresee(&state, state.time(), command)?;
         } else {
             self.propose(command).await?;
         }
@@ -122,6 +120,15 @@ pub(super) fn check_stays(state: &State, node: NodeId, new_site: &str) -> Result
          forbid-alone {}",
         api::quoted(&site)
     )))
+}
+
+/// What `command` would make of `state` at `time`.
+fn foresee(state: &State, time: Timestamp, command: Command) -> Result<State, Refusal> {
+    let mut copy = state.clone();
+    match copy.apply(u64::MAX, &Entry { time, command }) {
+        Applied::Refused(refusal) => Err(refusal),
+        _ => Ok(copy),
+    }
 }
 
 fn is_at(node: &Node, site: &str) -> bool {

@@ -6,11 +6,13 @@
 use watchword_api::{LeaseState, LeaseView, LeasesView, TermsView};
 use watchword_base::clock::{self, in_ms, rfc3339};
 use watchword_core::alone::{Lease, Terms};
+use watchword_core::command::ReclaimLeases;
 use watchword_core::id::ClientId;
 use watchword_core::node::NodeId;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
+use super::foresee;
 use crate::Admin;
 
 /// For how long an objection is news.
@@ -49,7 +51,11 @@ impl Admin {
         };
         let mut leases: Vec<_> = state.leases().iter().map(view).collect();
         leases.sort_by(|one, other| one.site.cmp(&other.site));
-        LeasesView { leases, lost_until: state.leases().lost_until(now).map(rfc3339) }
+        let lost_until = state.leases().lost_until(now);
+        let lost_can_end_sooner = lost_until.is_some()
+            && foresee(state, now, ReclaimLeases.into())
+                .is_ok_and(|reclaimed| reclaimed.leases().lost_until(now) < lost_until);
+        LeasesView { leases, lost_until: lost_until.map(rfc3339), lost_can_end_sooner }
     }
 
     pub(super) fn standing(&self, state: &State, deputy: NodeId, lease: &Lease) -> Standing {
