@@ -23,6 +23,13 @@ pub struct DryRun {
     pub dry_run: bool,
 }
 
+impl DryRun {
+    /// Whether `query`, the part of an address behind the question mark, asks for one.
+    pub fn is_in(query: &str) -> bool {
+        query.split('&').any(|parameter| parameter == "dry_run=true")
+    }
+}
+
 /// The path says everything, so send `{}`.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

@@ -7,7 +7,8 @@ use axum::http::header::USER_AGENT;
 use axum::http::{Request, Response};
 use futures::future::BoxFuture;
 use watchword_api::{
-    CallError, Client, LAST_STATE, LAST_STATE_ALLOWED, Operation, PAGE, ProblemKind, Transport,
+    CallError, Client, DryRun, LAST_STATE, LAST_STATE_ALLOWED, Operation, PAGE, ProblemKind,
+    Transport,
 };
 use watchword_base::sender::Sender;
 
@@ -57,7 +58,7 @@ impl Transport for VisitorTransport<'_> {
             request.headers_mut().insert(LAST_STATE, LAST_STATE_ALLOWED);
         }
         let is_signed_in = self.0.has_session();
-        let is_dry_run = request.uri().query().is_some_and(|query| query.contains("dry_run=true"));
+        let is_dry_run = request.uri().query().is_some_and(DryRun::is_in);
         let is_change = !request.method().is_safe() && !is_dry_run;
         let (head, body) = (site.nodes.send)(request.map(Body::from), *from).await.into_parts();
         calls.note(&head.headers, is_change);

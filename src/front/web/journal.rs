@@ -46,7 +46,7 @@ pub(super) fn record(route: &OperationRoute, head: &Parts, request: &RequestPart
 pub(super) fn is_change(operation: &Declaration, request: &RequestParts<'_>) -> bool {
     !operation.is_safe()
         && operation.needs().is_some()
-        && !request.query.contains("dry_run=true")
+        && !api::DryRun::is_in(request.query)
         && UNLOGGED.iter().all(|one| one.name != operation.name)
 }
 

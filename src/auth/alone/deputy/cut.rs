@@ -100,7 +100,7 @@ impl Deputy {
             let works = obstacle.is_none();
             writer.set_obstacle(obstacle.clone());
             self.logins.report(obstacle);
-            self.logins.deputy.status().waiting_logins = self.journal.logins();
+            self.show_waiting_logins();
             let group = tokio::select! {
                 biased;
                 () = &mut end => return Ok(()),

@@ -206,7 +206,7 @@ impl Deputy {
     async fn hand_in(&mut self) -> Result<(), Setback> {
         loop {
             self.journal.forget_through(self.lease().ok_or(Refusal::LeaseChanged)?.handed_in);
-            self.logins.deputy.status().waiting_logins = self.journal.logins();
+            self.show_waiting_logins();
             let mut entries = self.journal.next_batch();
             if entries.is_empty() || Mutant::GiveBackEarly.is_active() {
                 return Ok(());
@@ -217,10 +217,14 @@ impl Deputy {
     }
 
     async fn tidy_journal(&mut self) {
-        self.logins.deputy.status().waiting_logins = self.journal.logins();
+        self.show_waiting_logins();
         if let Err(error) = self.journal.tidy().await {
             tracing::warn!(%error, "cannot empty the deputy's journal");
         }
+    }
+
+    fn show_waiting_logins(&self) {
+        self.logins.deputy.status().waiting_logins = self.journal.logins();
     }
 
     /// Claims the tokens that the terms cover, and releases the others.
