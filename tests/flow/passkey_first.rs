@@ -53,7 +53,7 @@ async fn send_form(
     at.perform(api::SignInWithPasskey { body }).await.done()
 }
 
-async fn send(at: &Scene, passkey: &EarlySignature) -> PasskeyResult {
+pub(crate) async fn send(at: &Scene, passkey: &EarlySignature) -> PasskeyResult {
     send_to(at, true, passkey).await.result
 }
 

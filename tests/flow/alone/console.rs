@@ -123,9 +123,16 @@ fn both_sides_say_that_the_site_is_alone_and_its_sign_ins_are_marked_afterwards(
         let report = head.open("/sign-ins?result=objected&hours=all").await;
         let query = api::AttemptQuery { objected: true, ..Default::default() };
         let login = it.head.perform(api::ListAttempts { query }).await.done().items.remove(0);
-        let handed_in = login.alone.expect("the mark").handed_in;
-        assert!(report.text.contains(&login.time) && login.time < handed_in, "{report:?}");
+        let mark = login.alone.expect("the mark");
+        assert!(report.text.contains(&login.time) && login.time < mark.handed_in, "{report:?}");
         assert_once(report, &["decided alone at Lisbon", objection]);
+
+        // The file is in UTF-16, and its text is ASCII.
+        let file =
+            head.open("/sign-ins/export?result=alone&hours=all").await.text.replace('\0', "");
+        let rows: Vec<Vec<_>> = file.lines().map(|row| row.split('\t').skip(6).collect()).collect();
+        let why = mark.objection.expect("an objection");
+        assert_eq!(rows, [["alone_at", "objection"], ["Lisbon", why.as_str()], ["Lisbon", ""]]);
     });
 }
 
@@ -143,4 +150,39 @@ fn the_lease_of_a_removed_deputy_is_reclaimed() {
         let text = assert_once(head.send("/nodes/alone/reclaim", "").await, &["are reclaimed"]);
         assert!(!text.contains("Reclaim leases") && !text.contains("may be alone"), "{text}");
     });
+}
+
+mod slow {
+    use super::*;
+    use crate::alone::{allow, flow_with_neighbour, quick_login, seconds, until_alone};
+    use crate::harness::minutes;
+
+    #[test]
+    fn the_pages_say_that_a_site_is_probably_alone_is_silent_or_has_lost_its_lease() {
+        flow_with_neighbour(async |it| {
+            let neighbour = it.head.node(3);
+            let mut at_deputy = console_at(&it.deputy, "bo", "owner").await;
+            let mut at_neighbour = console_at(&neighbour, "cy", "owner").await;
+            allow(&it.head, &it.deputy, crate::alone::terms(&[])).await;
+            it.deputy.cut_off();
+            neighbour.cut_off();
+            neighbour.keep_link_to(&it.deputy);
+            until_alone(&it.deputy).await;
+            it.head.wait(seconds(10)).await;
+            let page = at_neighbour.open("/nodes").await;
+            assert_once(page, &["Lisbon has probably been alone since 20"]);
+
+            it.deputy.journal().set_full(true);
+            assert_eq!(quick_login(&it.branch_vpn, "alice", "wrong,000000").await, None);
+            let silent = ["Lisbon cannot go on alone", "because it cannot write its journal"];
+            let text = assert_once(at_deputy.open("/nodes/alone").await, &silent);
+            assert!(text.contains("Deputy: node 3 Silent"), "{text}");
+
+            it.head.pass(minutes(61)).await;
+            let mut at_head = console_at(&it.head, "ann", "owner").await;
+            let lapsed = ["Lisbon cannot go on alone", "node 3, ended at 20"];
+            let text = assert_once(at_head.open("/nodes/alone").await, &lapsed);
+            assert!(text.contains("Deputy: node 3 Lapsed"), "{text}");
+        });
+    }
 }

@@ -41,7 +41,56 @@ fn a_challenge_is_answered_only_on_the_side_that_has_made_it() {
 }
 
 mod slow {
+    use watchword_api::{EarlySignature, PasskeyResult};
+    use watchword_core::client::PORTAL;
+    use watchword_core::login::attempt::Asker;
+
     use super::*;
+    use crate::harness::passkey::{PAGE, sign};
+    use crate::passkey::{SYNCED, enrol};
+    use crate::passkey_first::send;
+
+    /// Such a question is stored nowhere, and the counter of a synced passkey is always zero.
+    #[test]
+    fn the_question_of_a_sign_in_page_belongs_to_the_side_that_has_asked_it() {
+        flow_with_deputy(async |it| {
+            enrol(&it.head).await;
+            it.cut().await;
+            let cluster = it.deputy.run(async |node| node.logins).await;
+            let fork = cluster.alone().expect("it is alone");
+            for (side, result) in
+                [(fork, PasskeyResult::Expired), (cluster, PasskeyResult::Password)]
+            {
+                let first = side.first_question(Asker::Client(PORTAL)).expect("random bytes");
+                let first = first.expect("passkeys work");
+                let answer = sign(&first.asked.challenge, PAGE, SYNCED, 0);
+                let signed = EarlySignature { question: first.name, answer };
+                assert_eq!(send(&it.head, &signed).await, result);
+            }
+        });
+    }
+
+    #[test]
+    fn a_request_that_waits_at_the_cluster_goes_on_when_its_copy_is_handed_in() {
+        flow_with_deputy(async |it| {
+            it.head.edit_client("vpn", |it| it.timeout_ms = Some(120_000)).await.done();
+            it.head.set("app.seconds", "120").await;
+            it.head.user("jo").with_password(PASSWORD).await;
+            let app = it.head.app("jo").await;
+            it.cut().await;
+            let sent = it.head_vpn.send(&Question::login("jo", PASSWORD));
+            let push_of_cluster = app.wait_for(1).await.remove(0);
+            it.branch_vpn.send_bytes(&sent.bytes);
+            app.at(2).say(AppAnswer::Approve).await.done();
+            assert_eq!(it.branch_vpn.receive(&sent).await.code, Accepted);
+
+            it.heal().await;
+            assert_eq!(handed_in(&it.head).len(), 1);
+            assert_eq!(it.head_vpn.receive_within(seconds(1), &sent).await, None);
+            app.answer(push_of_cluster, AppAnswer::Approve.into()).await.done();
+            assert_eq!(it.head_vpn.receive(&sent).await.code, Accepted);
+        });
+    }
 
     #[test]
     fn counters_recovery_codes_bypasses_and_exemptions_work_only_at_the_cluster() {

@@ -19,6 +19,7 @@ use std::time::Duration;
 use watchword_core::alone::{Lease, Terms, TokenChanges};
 use watchword_core::command::SetDeputy;
 use watchword_core::login::attempt::Attempt;
+use watchword_core::node::VotePolicy;
 use watchword_radius::packet::Code;
 use watchword_sim::entropy;
 
@@ -56,6 +57,13 @@ fn flow_with_deputy(test: impl AsyncFnOnce(Branch) + Send + 'static) {
 fn flow_with_branch(test: impl AsyncFnOnce(Branch) + Send + 'static) {
     let placements = ["Frankfurt", "Frankfurt", "Lisbon"].map(Placement::at);
     flow_of(&placements, async move |at| test(Branch::set_up(at).await).await);
+}
+
+/// Two nodes in Frankfurt, and two without votes in Lisbon.
+fn flow_with_neighbour(test: impl AsyncFnOnce(Branch) + Send + 'static) {
+    let (head, branch) = (Placement::at("Frankfurt"), Placement::at("Lisbon"));
+    let branch = Placement { vote: VotePolicy::Never, ..branch };
+    flow_of(&[head, head, branch, branch], async move |at| test(Branch::set_up(at).await).await);
 }
 
 impl Branch {

@@ -7,23 +7,15 @@ use watchword_api::{
     LeaseView, UnawareSite,
 };
 use watchword_base::clock::rfc3339;
-use watchword_core::node::VotePolicy;
 use watchword_sim::entropy;
 
-use super::{Branch, PASSWORD, allow, flow_with_deputy, lease_of, terms, until, until_leased};
-use crate::harness::{
-    Accepted, Outcome as _, Placement, Scene, flow_at_both_levels, flow_of, text,
+use super::{
+    PASSWORD, allow, flow_with_deputy, flow_with_neighbour, lease_of, terms, until, until_leased,
 };
+use crate::harness::{Accepted, Outcome as _, Scene, flow_at_both_levels, text};
 
 /// Longer than the nodes wait before they send an alert about a cut.
 const ALERTED: Duration = Duration::from_secs(30);
-
-/// Two nodes in Frankfurt, and two without votes in Lisbon.
-fn flow_with_neighbour(test: impl AsyncFnOnce(Branch) + Send + 'static) {
-    let (head, branch) = (Placement::at("Frankfurt"), Placement::at("Lisbon"));
-    let branch = Placement { vote: VotePolicy::Never, ..branch };
-    flow_of(&[head, head, branch, branch], async move |at| test(Branch::set_up(at).await).await);
-}
 
 fn request(site: &str, change: impl FnOnce(&mut AloneSpec)) -> api::AllowAlone {
     let mut body = AloneSpec { hours: 8, deputy: None, clients: Vec::new(), groups: Vec::new() };
@@ -173,6 +165,8 @@ fn both_sides_say_that_a_site_is_alone_and_the_record_has_what_it_did() {
             assert_eq!(gauge(node, "watchword_site_alone").await, Some(1));
             let is_ready = node.perform_on_host(api::ShowStatus {}).await.done().ready;
             assert_eq!(is_ready, state != LeaseState::ProbablyAlone, "{state}");
+            let is_healthy = node.run(async |node| node.logins.serves()).await;
+            assert_eq!(is_healthy, is_ready, "a balancer's check, {state}");
         }
         let mails = server.mails();
         let count = |words| mails.iter().filter(|mail| mail.contains(words)).count();
@@ -250,11 +244,15 @@ fn after_a_restore_each_change_is_unknown_to_the_old_deputy() {
         head.restore(head.backup().await).await;
         let key = head.shop_key(&["users.edit"]).await;
         let lost = head.perform(api::ShowLeases {}).await.done().lost_until.expect("a lost lease");
-        assert!(alert(head, AlertKind::Codes).await.is_some_and(|text| text.contains(&lost)));
+        let note = alert(head, AlertKind::Codes).await.expect("an alert");
+        assert!(note.contains(&lost) && note.contains("site reclaim"), "{note}");
         let unaware = change(head, &key, "DELETE /users/alice").await;
         assert_eq!(unaware, [UnawareSite { site: None, until: lost.clone() }]);
         head.perform(api::ReclaimLeases {}).await.done();
-        assert!(head.perform(api::ShowLeases {}).await.done().lost_until < Some(lost));
+        let left = head.perform(api::ShowLeases {}).await.done();
+        assert!(!left.can_reclaim() && left.lost_until < Some(lost), "{left:?}");
+        let note = alert(head, AlertKind::Codes).await.expect("some steps are still closed");
+        assert!(!note.contains("reclaim"), "{note}");
     });
 }
 

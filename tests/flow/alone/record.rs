@@ -48,6 +48,29 @@ mod slow {
     }
 
     #[test]
+    fn syslog_gets_a_login_that_was_decided_alone_with_its_mark_and_its_real_time() {
+        flow_with_deputy(async |it| {
+            let server = it.head.syslog_server().await;
+            for node in it.head.nodes() {
+                node.run(async |node| drop(tokio::spawn(node.admin.send_to_syslog()))).await;
+            }
+            it.cut().await;
+            assert_eq!(it.at_head(it.even().await).await, Accepted);
+            assert_eq!(it.at_branch(it.odd().await).await, Some(Accepted));
+            it.heal().await;
+
+            let marked = || server.logins().into_iter().find(|(_, it)| !it["alone"].is_null());
+            until("the marked login arrives", || marked().is_some()).await;
+            let (header, login) = marked().expect("it has arrived");
+            assert_eq!(login["alone"]["site"], "Lisbon");
+            let time = login["time"].as_str().expect("a time");
+            let handed_in = login["alone"]["handed_in"].as_str().expect("a time");
+            assert!(header.contains(time) && time < handed_in, "{header}: {login}");
+            assert!(server.logins()[0].1["alone"].is_null(), "the cluster has decided this one");
+        });
+    }
+
+    #[test]
     fn the_record_is_whole_after_a_rekey_a_rename_an_erasure_and_a_dismissal() {
         flow_with_deputy(async |it| {
             let head = &it.head;
@@ -68,7 +91,10 @@ mod slow {
                 assert_eq!(it.branch_vpn.login(name, &typed).await, Accepted, "{name}");
             }
 
+            head.news_of_log();
             it.heal().await;
+            let log = head.news_of_log();
+            assert!(log.contains("dismissed") && !log.contains("erased"), "{log:?}");
             let logins = handed_in(head);
             let seen = logins.iter().map(|login| {
                 (login.username.as_str(), login.alone.as_ref().and_then(|it| it.objection))

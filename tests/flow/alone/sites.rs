@@ -1,8 +1,6 @@
 //! Two branches, each with its own people.
 
 mod slow {
-    use watchword_core::node::VotePolicy;
-
     use crate::alone::*;
     use crate::harness::{Accepted, Asked, Outcome as _, Rejected, texts};
 

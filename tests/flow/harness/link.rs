@@ -69,6 +69,13 @@ impl Scene {
         self.host().journal.clone()
     }
 
+    /// What this node's log has got since the last call. Bytes that are no text are replaced.
+    pub(crate) fn news_of_log(&self) -> String {
+        let entries = self.host().disk.borrow().take_changed().unwrap_or_default();
+        let bytes: Vec<u8> = entries.into_iter().flat_map(|entry| entry.content).collect();
+        String::from_utf8_lossy(&bytes).into_owned()
+    }
+
     /// Proposes a command that must be carried out.
     pub(crate) async fn carry_out(&self, command: impl Into<Command>) {
         self.propose(command).await;

@@ -28,6 +28,7 @@ mod program;
 mod question;
 mod scene;
 mod session;
+mod syslog_server;
 mod tab;
 mod user;
 mod web;

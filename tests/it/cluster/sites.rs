@@ -68,6 +68,57 @@ fn a_followers_failed_post_leaves_no_alert_that_nothing_would_end() {
 
 mod slow {
     use super::*;
+    use crate::cluster::backup;
+    use crate::harness::get;
+
+    const LOST: &str = "everybody may have to enter a second time-based code";
+
+    /// Makes the node `id` the deputy of Lisbon, and waits until `asked` knows that it has its lease.
+    fn make_deputy(asked: &Node, id: &str) {
+        asked.cli(&["members", "edit", id, "--site", "Lisbon"]).done();
+        asked.cli(&["site", "allow-alone", "Lisbon", "--hours", "8"]).done();
+        asked.wait_for_status("the lease", |status| {
+            status["alone"]["leases"][0]["state"] == "ready"
+        });
+    }
+
+    #[test]
+    fn a_deputy_that_is_alone_is_healthy_and_recover_says_what_it_leaves_behind() {
+        let [first, second, third] = Node::three();
+        make_deputy(&first, "3");
+        let is = |state: &'static str| {
+            move |status: &serde_json::Value| status["alone"]["leases"][0]["state"] == state
+        };
+        third.wait_for_status("its lease", is("ready"));
+        let [first, _second] = [first, second].map(Node::kill);
+        third.wait_for_status("it is alone", is("alone"));
+        assert_eq!(get(third.metrics, "/health/ready"), (200, "ready\n".to_owned()));
+
+        let _third = third.kill();
+        let said = first.cli(&["recover", "--yes"]).done();
+        assert!(said.contains("a site's deputy") && said.contains("watchword site list"), "{said}");
+        let first = first.serve();
+        let listed = first.cli(&["site", "list"]).done();
+        assert!(listed.contains(LOST) && listed.contains("site reclaim"), "{listed}");
+        first.cli(&["site", "reclaim", "--yes"]).done();
+        let listed = first.cli(&["site", "list"]).done();
+        assert!(listed.contains(LOST) && !listed.contains("site reclaim"), "{listed}");
+    }
+
+    #[test]
+    fn a_restore_speaks_of_a_lost_deputy_only_if_the_backup_has_one() {
+        let restore = |old: &Node| {
+            let (file, new) = (backup::backup(old), Directory::for_peers());
+            let passphrase = backup::passphrase(&new);
+            new.cli(&["restore", &file, "--passphrase-file", &passphrase]).done()
+        };
+        let said = restore(&backup::node_to_back_up());
+        assert!(!said.contains("deputy"), "{said}");
+        let old = backup::node_to_back_up();
+        make_deputy(&old, "1");
+        let said = restore(&old);
+        assert!(said.contains(LOST) && said.contains("site reclaim"), "{said}");
+    }
 
     #[test]
     fn the_commands_for_a_site_that_may_go_on_alone_say_what_they_mean() {
