@@ -117,6 +117,7 @@ modules! {
     system::dictionary,
     system::reply,
     cluster::status,
+    cluster::headroom,
     cluster::member,
     cluster::lease,
     cluster::backup_schedule,

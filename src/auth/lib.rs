@@ -29,12 +29,14 @@ mod reply_attributes;
 mod request;
 mod request_log;
 mod retry;
+mod speed;
 mod transaction;
 pub mod web;
 
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
+use watchword_base::clock;
 use watchword_cluster::{Cluster, ProposeError, ReadError};
 use watchword_core::recording::{PromptKey, Recording};
 use watchword_core::state::State;
@@ -53,6 +55,7 @@ use crate::out_of_band::sms_reply::SeenReplies;
 use crate::out_of_band::waiting::WaitingRequests;
 use crate::out_of_band::waiting_phones::WaitingPhones;
 use crate::retry::failure_cache::FailureCache;
+use crate::speed::Speedometer;
 
 pub use accounting::AccountingResult;
 pub use alone::{AlonePeriod, DeputyStatus, JournalFile, JournalStorage, MemoryJournal};
@@ -85,6 +88,7 @@ pub use out_of_band::voice_webhook::test_call_url;
 pub use recent_errors::{RECENT, RecentError, RecentErrors};
 pub use request::{Credential, Error, Grant, Outcome, Request, Requester, Session, Trace};
 pub use request_log::{RequestLog, RequestNote, RequestStage};
+pub use speed::NodeSpeed;
 pub use transaction::{Check, CheckOutcome, TransactionStatus, TransactionStep};
 pub use watchword_delivery::{Subscription, SubscriptionKeys};
 pub use watchword_directory::{
@@ -124,6 +128,7 @@ pub struct LoginParts {
     binds: Arc<BindMemory>,
     calls: Arc<Calls>,
     counters: LoginCounters,
+    speedometer: Speedometer,
     page_ports: OnceLock<PagePorts>,
     web: web::WebMemory,
     /// Why requests of web applications were refused lately.
@@ -160,6 +165,7 @@ impl LoginParts {
             binds: Arc::default(),
             calls: Arc::default(),
             counters: LoginCounters::new(),
+            speedometer: Speedometer::default(),
             page_ports: OnceLock::new(),
             web: web::WebMemory::default(),
             web_refusals: web::WebRefusalLog::default(),
@@ -253,9 +259,10 @@ impl Logins {
         let mut proposals = 0;
         loop {
             proposals += 1;
+            let begun = clock::monotonic();
             match self.cluster.propose(command.clone()).await {
                 Err(ProposeError::OutcomeUnknown) if proposals < PROPOSALS_MAX => {}
-                result => return result,
+                result => return result.inspect(|_| self.speedometer.commits.note((), begun)),
             }
         }
     }

@@ -594,6 +594,15 @@ impl Directories {
     }
 }
 
+/// How many passwords a node has `directory` check at the same time, at most.
+pub fn checks_at_once(directory: &Directory) -> u64 {
+    match &directory.kind {
+        DirectoryKind::Ldap(_) => ldap::IN_FLIGHT_MAX as u64,
+        DirectoryKind::Radius(_) => radius::IN_FLIGHT_MAX as u64,
+        DirectoryKind::Winbind(winbind) => winbind.helpers.into(),
+    }
+}
+
 /// The revision of the dictionaries. `None` before feature level 2: nodes of the first release
 /// would send decrypted attributes in the clear.
 fn dictionaries_of(state: &State) -> Option<u64> {

@@ -33,6 +33,7 @@ mod eap;
 mod failover;
 mod forms;
 mod gateway;
+mod headroom;
 mod history;
 mod job;
 mod ldap;

@@ -12,6 +12,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use watchword_api::{self as api, DrainView, LeaderView, StatusView};
+use watchword_auth::NodeSpeed;
 use watchword_base::compiled_here;
 use watchword_base::error_chain::chain;
 use watchword_cluster::ManagementError;
@@ -26,6 +27,8 @@ use crate::{ActorContext, Admin, AdminError, Handler, Repetition};
 const STATUS_TIMEOUT: Duration = Duration::from_millis(500);
 /// How long it may take for a fresh read, besides the round trips.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long it may take to measure its speed, besides the round trips.
+const SPEED_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// What a node is asked to do.
 #[derive(Serialize, Deserialize)]
@@ -37,6 +40,7 @@ enum NodeTask {
     Drain { drained: bool },
     Transfer { to: Option<NodeId> },
     Jobs(JobRequest),
+    Speed,
 }
 
 impl NodeTask {
@@ -45,7 +49,7 @@ impl NodeTask {
         let instead = match self {
             Self::Status => "see `watchword members`, or run on its host: watchword status",
             Self::Sightings { .. } => "it gets no requests from applications",
-            Self::CatchUp => "it decides no logins",
+            Self::CatchUp | Self::Speed => "it decides no logins",
             Self::Jobs(_) => "it runs no jobs",
             Self::Drain { .. } => "it serves no logins, so you need not drain it",
             Self::Transfer { .. } => "it hands the lead over by itself, so try again in a moment",
@@ -167,6 +171,21 @@ impl Admin {
         tokio::time::timeout(self.cluster.timeout(STATUS_TIMEOUT, 4), asked).await.ok()?.ok()
     }
 
+    /// How fast `node` is. `None`: it takes no logins now, or does not say, or this node is cut off.
+    pub(super) async fn speed_of(&self, node: NodeId) -> Option<NodeSpeed> {
+        if self.cluster.cut_off_since().is_some() {
+            return None;
+        }
+        if node == self.node() {
+            return self.own_speed().await;
+        }
+        if self.cluster.status().down().contains(&node) {
+            return None;
+        }
+        let asked = self.ask::<Option<NodeSpeed>>(node, NodeTask::Speed);
+        tokio::time::timeout(self.cluster.timeout(SPEED_TIMEOUT, 4), asked).await.ok()?.ok()?
+    }
+
     /// Whether `node` confirms that it has every change that this node has made so far.
     pub(crate) async fn has_caught_up(&self, node: NodeId) -> bool {
         if node == self.node() {
@@ -201,9 +220,10 @@ impl Admin {
             return Err(task.refusal_of_witness(node));
         }
         let by = self.cluster.look(|state| self.caller_name(state)).to_string();
-        let only_reads =
-            matches!(task, NodeTask::Status | NodeTask::CatchUp | NodeTask::Sightings { .. })
-                || matches!(&task, NodeTask::Jobs(request) if request.only_reads());
+        let only_reads = matches!(
+            task,
+            NodeTask::Status | NodeTask::CatchUp | NodeTask::Sightings { .. } | NodeTask::Speed
+        ) || matches!(&task, NodeTask::Jobs(request) if request.only_reads());
         let request = serde_json::to_vec(&NodeRequest { task, by });
         let request = request.map_err(|_| AdminError::UnexpectedResult)?;
         let answer = match only_reads {
@@ -253,6 +273,7 @@ impl Admin {
                 self.cluster.catch_up().await.map(|()| Ok(Value::Null)).map_err(AdminError::from)
             }
             NodeTask::Sightings { client } => Ok(serde_json::to_value(self.own_sightings(&client))),
+            NodeTask::Speed => Ok(serde_json::to_value(self.own_speed().await)),
             NodeTask::Jobs(request) => self.serve_jobs(request).await.map(serde_json::to_value),
             NodeTask::Drain { drained } => {
                 log(if drained { "drain" } else { "end of a drain" });

@@ -1,6 +1,7 @@
 //! The part of a login that differs for a bind: its user must be the person whose entry is bound,
 //! and the directory checks the password on the application's own connection.
 
+use watchword_base::clock;
 use watchword_core::command::{FirstProof, Proof};
 use watchword_core::id::UserId;
 use watchword_core::login::attempt::Reason;
@@ -57,7 +58,10 @@ impl Logins {
             return Err(Error::UnexpectedResult);
         };
         let split = self.split_for_directory(context, typed)?;
-        match check(context.request, bind, &split.password).await? {
+        let begun = clock::monotonic();
+        let checked = check(context.request, bind, &split.password).await?;
+        self.speedometer.directories.note(bind.directory, begun);
+        match checked {
             Ok(first) => {
                 let passcode = split.passcode.unwrap_or_default();
                 self.examine_second_factor(context, first, None, &passcode).await

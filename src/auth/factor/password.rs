@@ -83,6 +83,12 @@ impl PasswordVerifierPool {
         }
     }
 
+    /// Does the work of one comparison on this thread. Returns whether that was possible.
+    pub(crate) fn compare_with_dummy(&self) -> bool {
+        let compared = Argon2::default().verify_password(b"rehearsal", &*self.dummy_hash);
+        matches!(compared, Ok(()) | Err(password_hash::Error::PasswordInvalid))
+    }
+
     /// Whether `password` has the argon2id hash `phc`. If a comparison has shown that less than
     /// `cache_lifetime` ago, the answer comes at once. Otherwise the password is compared, and
     /// `compared` goes up by one.

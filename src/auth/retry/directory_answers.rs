@@ -7,6 +7,7 @@
 use std::sync::{Mutex, OnceLock, PoisonError};
 
 use smol_str::SmolStr;
+use watchword_base::clock;
 use watchword_core::directory::Directory;
 use watchword_core::id::DirectoryId;
 use watchword_core::user::name::UserName;
@@ -94,7 +95,9 @@ impl Logins {
         if !self.cluster.look(|state| directories.follows(state)) {
             directories.follow(&self.cluster.state());
         }
+        let begun = clock::monotonic();
         let reply = directories.check(id, directory, question).await?;
+        self.speedometer.directories.note(id, begun);
         self.learn_server(id, revision, reply.signs);
         let password = password.map(|password| Zeroizing::new(password.to_vec()));
         let cached = CachedAnswer {

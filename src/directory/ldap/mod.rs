@@ -58,7 +58,7 @@ use watchword_keys::tls::TrustError;
 
 /// Logins that may ask one directory at the same time. A slow directory must not hold up all other
 /// logins.
-const IN_FLIGHT_MAX: usize = 256;
+pub(super) const IN_FLIGHT_MAX: usize = 256;
 
 /// The client of one directory.
 pub(super) struct LdapDirectory {

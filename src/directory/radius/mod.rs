@@ -37,7 +37,7 @@ use watchword_radius::vendor_secret::VendorSecrets;
 
 /// Logins that may ask one target at the same time. A slow target must not hold up all other
 /// logins.
-const IN_FLIGHT_MAX: usize = 4_096;
+pub(super) const IN_FLIGHT_MAX: usize = 4_096;
 /// RFC 2548 section 2.1.5.
 const MS_CHAP_ERROR: u8 = 2;
 

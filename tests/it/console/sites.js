@@ -17,6 +17,12 @@ travel({
     await go(me, 'witness', 'Node 5, a witness at Helsinki', 'witness');
   },
 
+  async 'the headroom counts other nodes, too'(scene) {
+    const { me } = scene;
+    await open(scene, 'nodes');
+    await go(me, 'Headroom', 'Then the last column counts', 'headroom');
+  },
+
   async 'a slip in a name is refused, and the command has name and site'(scene) {
     const { me } = scene;
     await open(scene, 'nodes/add');
@@ -68,5 +74,6 @@ travel({
     await me.see('Frankfurt does not answer');
     await me.see('If Dublin or Helsinki is lost, sign-ins stop');
     await me.look('a-site-is-lost');
+    await go(me, 'Headroom', 'fra-1 is not counted');
   },
 }, { start: (program, kind) => Company.start(program, kind, ['--sites']) });

@@ -1,4 +1,4 @@
-//! How many logins have ended in which way, hour by hour.
+//! How many logins have ended in which way, hour by hour, and how many there were in each minute.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::ops::Range;
@@ -12,6 +12,7 @@ use watchword_core::time::Timestamp;
 use watchword_core::user::device::Phone;
 
 pub(crate) const HOUR_MS: u64 = 3_600_000;
+const MINUTE_MS: u64 = 60_000;
 /// A login that goes on after so many attempts of others counts twice. They take 6 MB.
 const RECENT_MAX: usize = 131_071;
 
@@ -28,6 +29,8 @@ pub(crate) struct LoginResult {
 #[derive(Default)]
 pub(crate) struct HourlyCounts {
     counts: BTreeMap<u64, HashMap<LoginResult, u64>>,
+    /// All logins of each minute of these hours.
+    minutes: BTreeMap<u64, [u32; 60]>,
     /// The latest attempts, each with its number. If the login goes on, the attempt does not count.
     recent: VecDeque<(u64, Timestamp, Option<LoginResult>)>,
 }
@@ -40,7 +43,7 @@ impl HourlyCounts {
                 if attempt.asker.is_login() && !attempt.is_superseded() =>
             {
                 let ending = LoginResult::of(state, attempt);
-                *self.count(attempt.decided(), ending) += 1;
+                self.count(attempt.decided(), ending, 1);
                 self.recent.push_back((*number, attempt.decided(), Some(ending)));
                 while let Some((_, time, _)) = self.recent.front()
                     && (attempt.time.ms_since(*time) > CHALLENGE_MS_MAX
@@ -54,7 +57,7 @@ impl HourlyCounts {
                 if let Some((_, time, ending)) = at.ok().and_then(|at| self.recent.get_mut(at))
                     && let (time, Some(ending)) = (*time, ending.take())
                 {
-                    *self.count(time, ending) -= 1;
+                    self.count(time, ending, -1);
                 }
             }
             Record::Attempt { .. }
@@ -64,8 +67,29 @@ impl HourlyCounts {
         }
     }
 
-    fn count(&mut self, time: Timestamp, ending: LoginResult) -> &mut u64 {
-        self.counts.entry(time.0 / HOUR_MS).or_default().entry(ending).or_default()
+    fn count(&mut self, time: Timestamp, ending: LoginResult, change: i32) {
+        let (hour, minute) = (time.0 / HOUR_MS, time.0 % HOUR_MS / MINUTE_MS);
+        let count = self.counts.entry(hour).or_default().entry(ending).or_default();
+        *count = count.saturating_add_signed(change.into());
+        if let Some(count) = self.minutes.entry(hour).or_insert([0; 60]).get_mut(minute as usize) {
+            *count = count.saturating_add_signed(change);
+        }
+    }
+
+    /// When the minute with the most logins began, of those that began from `since` to `until`, and how
+    /// many it had. Of several, the latest.
+    pub(crate) fn busiest_minute(
+        &self,
+        since: Timestamp,
+        until: Timestamp,
+    ) -> Option<(Timestamp, u64)> {
+        let minutes = self.minutes.range(since.0 / HOUR_MS..).flat_map(|(&hour, counts)| {
+            (0_u64..).zip(counts).map(move |(minute, count)| {
+                (Timestamp(hour * HOUR_MS + minute * MINUTE_MS), u64::from(*count))
+            })
+        });
+        let busy = minutes.filter(|(began, count)| *count > 0 && (since..=until).contains(began));
+        busy.max_by_key(|(_, count)| *count)
     }
 
     /// Each of these hours with how many logins have ended in one way.

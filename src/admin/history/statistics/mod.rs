@@ -292,5 +292,7 @@ pub(crate) mod tests {
             [(5, Err(Reason::PinWrong), 1), (6, Ok("new PIN"), 1)]
         );
         assert_eq!(statistics.last_login(UserId([1; 16])), Timestamp(6 * HOUR_MS));
+        let busiest = statistics.hours.busiest_minute(Timestamp(0), Timestamp(9 * HOUR_MS));
+        assert_eq!(busiest, Some((Timestamp(6 * HOUR_MS), 1)));
     }
 }

@@ -3,6 +3,7 @@
 pub(super) mod alone;
 mod change;
 mod details;
+mod headroom;
 mod joining;
 mod sites;
 
@@ -11,7 +12,7 @@ use std::time::Duration;
 use axum::routing::{get, post};
 use watchword_api::{
     AddJoinToken, DrainMember, EditMember, EditSettings, ListMembers, MemberQuery, MemberRole,
-    MemberState, MemberView, RemoveMember, ShowNode, StatusView,
+    MemberState, MemberView, RemoveMember, ShowHeadroom, ShowNode, StatusView,
 };
 use watchword_sign_in::PageError;
 
@@ -29,6 +30,7 @@ pub(super) fn routes() -> Vec<Route> {
     let own = [
         Route::new("/nodes", ListMembers::NEEDS, get(sites::show)).with_alerts(),
         Route::new("/nodes/show", ShowNode::NEEDS, get(details::show)).with_alerts(),
+        Route::new("/nodes/headroom", ShowHeadroom::NEEDS, get(headroom::show)),
         Route::new("/nodes/act", DrainMember::NEEDS, post(change::act)),
         Route::new("/nodes/edit", EditMember::NEEDS, get_or_post(change::edit)),
         Route::new("/nodes/preferred", EditSettings::NEEDS, get_or_post(change::prefer)),

@@ -47,6 +47,7 @@ pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
     // The live part says the rest, and stops saying it when it is over.
     alerts.retain(|alert| matches!(alert.kind, AlertKind::Certificate | AlertKind::Disk));
     let actions = [
+        Some(Action::link("Headroom", "nodes/headroom")),
         Some(Action::link("Upgrade and data key", "nodes/maintenance")),
         Action::link("Preferred site", "nodes/preferred").when(cx.may::<EditSettings>()),
         Action::link("Add a node", "nodes/add").first().when(cx.may::<AddJoinToken>()),
