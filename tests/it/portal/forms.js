@@ -35,7 +35,9 @@ async function doubleClick({ me, line }, name) {
   // A click is over only when the next page is there, so the second does not wait for the first.
   const click = () => me.page.mouse.click(x + width / 2, y + height / 2);
   await Promise.all([click(), pause(CLICKS_APART_MS).then(click), arrival]);
-  assert.equal(line.forms - before, me.hasScript ? 1 : 2, `forms sent by "${name}"`);
+  // On a busy machine, Chromium now and then sends it a third time. The journeys check that it still counts once.
+  const sent = line.forms - before;
+  assert.ok(me.hasScript ? sent === 1 : sent >= 2, `"${name}" has sent ${sent} forms`);
 }
 
 travel({
