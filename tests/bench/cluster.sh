@@ -14,9 +14,7 @@
 #   NODES=3
 #   PORTS=28140           the first of nine ports on loopback
 #   KEEP=                 not empty: print the directory, leave the nodes running and wait for Enter
-set -euo pipefail
-here=$(realpath "$(dirname "$0")")
-watchword=$(realpath "${1:-$here/../../target/dist/watchword}")
+source "$(dirname "$0")/lib/common.sh"
 
 in_flights=${IN_FLIGHT:-1 32 256}
 requests=${REQUESTS:-60000}
@@ -25,13 +23,10 @@ kind=${KIND:-hotp}
 nodes=${NODES:-3}
 first_port=${PORTS:-28140}
 
-# shellcheck source-path=SCRIPTDIR source=nodes.sh
-source "$here/nodes.sh"
+source "$bench/lib/nodes.sh"
 
 start_nodes
 add_users
-servers=()
-for node in $(seq "$nodes"); do servers+=(--server "127.0.0.1:$(radius_port "$node")"); done
 
 if [ -n "${KEEP:-}" ]; then
     echo "$dir ${pids[*]}"
@@ -49,9 +44,7 @@ for in_flight in $in_flights; do
     [ "$in_flight" -gt 1 ] || count=$((requests / 10))
     before=$(ticks)
     # shellcheck disable=SC2086 # nothing or one word
-    "$watchword" bench radius "${servers[@]}" --secret-file "$dir/secret" \
-        --users-file "$dir/users.csv" --in-flight "$in_flight" --requests "$count" \
-        --warm-up 500ms $align --format json > "$dir/run.json"
+    load_nodes --users-file "$dir/users.csv" --in-flight "$in_flight" --requests "$count" --warm-up 500ms $align
     # The warm-up counts in, so this is a little too much; what the generator takes is not in it.
     printf '%s nodes, %4s in flight: %8.0f logins/s, p50 %6.0f us, p99 %6.0f us, nodes take %4.0f us of processor per login\n' \
         "$nodes" "$in_flight" "$(field per_second)" "$(field p50)" "$(field p99)" \

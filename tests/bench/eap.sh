@@ -3,7 +3,7 @@
 #
 #   tests/bench/eap.sh [PATH/TO/watchword]     otherwise target/dist/watchword
 #
-# It needs FreeRADIUS and Debian's python3-cryptography; eap_load.py makes the load. Both servers show the same RSA certificate,
+# It needs FreeRADIUS and Debian's python3-cryptography; load/eap.py makes the load. Both servers show the same RSA certificate,
 # resume no session, and check a password that costs next to nothing. No second factor is demanded. Watchword also writes each login
 # into its log, and flushes it to the disk, before it answers.
 #
@@ -11,6 +11,7 @@
 # one thread: if it is busy nearly all the time, it is the limit, and only the servers' processor time can be compared.
 #
 # Environment:
+#   PARTS="compare abandon"
 #   PAIRS=5
 #   IN_FLIGHT=32       logins in flight
 #   SECONDS_EACH=5     how long each run is measured
@@ -19,15 +20,7 @@
 #   USERS=10000
 #   PORTS=28860        the first of four ports on loopback
 #   FREERADIUS_THREADS=4
-set -euo pipefail
-# A failure within $(…) must end the script, too.
-shopt -s inherit_errexit
-if [ $# -gt 1 ]; then
-    echo "usage: $0 [PATH/TO/watchword]" >&2
-    exit 2
-fi
-here=$(realpath "$(dirname "$0")")
-watchword=$(realpath "${1:-$here/../../target/dist/watchword}")
+source "$(dirname "$0")/lib/common.sh"
 in_flight=${IN_FLIGHT:-32}
 seconds_each=${SECONDS_EACH:-5}
 abandoned=${ABANDONED:-10000}
@@ -37,16 +30,12 @@ nodes=1
 first_port=${PORTS:-28860}
 password='correct horse'
 
-# shellcheck source-path=SCRIPTDIR source=freeradius.sh
-source "$here/freeradius.sh"
-# shellcheck source-path=SCRIPTDIR source=median.sh
-source "$here/median.sh"
-# shellcheck source-path=SCRIPTDIR source=nodes.sh
-source "$here/nodes.sh"
+source "$bench/lib/freeradius.sh"
+source "$bench/lib/nodes.sh"
 trap 'freeradius_stop; stop_all' EXIT
 
 CERTIFICATE_FILE=$dir/eap.pem KEY_FILE=$dir/eap.key
-declare -A port=([watchword]=$first_port [freeradius]=$((first_port + 3))) pid
+declare -A port=([watchword]=$first_port [FreeRADIUS]=$((first_port + 3))) pid
 
 start_servers() {
     openssl req -x509 -newkey "rsa:${BITS:-2048}" -nodes -days 2 -subj /CN=mfa.example.org -addext subjectAltName=DNS:mfa.example.org \
@@ -56,14 +45,14 @@ start_servers() {
     on 1 settings set app.url https://mfa.example.org > "$dir/settings.log"
     on 1 certificate upload "$CERTIFICATE_FILE" --key-file "$KEY_FILE" > "$dir/certificate.log" 2>&1
     on 1 client edit bench --first-factor local --second-factor none --eap ttls-pap > "$dir/client.log"
-    freeradius_configure "$dir/peer" "${port[freeradius]}" "$(cat "$dir/secret")" ttls
+    freeradius_configure "$dir/peer" "${port[FreeRADIUS]}" "$(cat "$dir/secret")" ttls
     awk -F, -v password="$password" 'NR > 1 { printf "%s Cleartext-Password := \"%s\"\n", $1, password }' "$dir/users.csv" > "$dir/peer/raddb/users"
-    freeradius_start "$dir/peer" "${port[freeradius]}"
-    pid=([watchword]=${pids[1]} [freeradius]=$FREERADIUS_PID)
+    freeradius_start "$dir/peer" "${port[FreeRADIUS]}"
+    pid=([watchword]=${pids[1]} [FreeRADIUS]=$FREERADIUS_PID)
 }
 
 # load COMMAND SERVER ARGUMENT…
-load() { "$here/eap_load.py" "$1" "${port[$2]}" "$(cat "$dir/secret")" "${@:3}"; }
+load() { "$bench/load/eap.py" "$1" "${port[$2]}" "$(cat "$dir/secret")" "${@:3}"; }
 
 # Seconds of processor time that a server has had.
 used() { awk -v ticks="$(getconf CLK_TCK)" '{ print ($14 + $15) / ticks }' "/proc/${pid[$1]}/stat"; }
@@ -77,26 +66,20 @@ measure() {
 }
 
 compare() {
-    local pair server order=(freeradius watchword) file
-    for server in "${order[@]}"; do measure "$server" 1 > /dev/null; done
-    for pair in $(seq "${PAIRS:-5}"); do
-        for server in "${order[@]}"; do
-            measure "$server" >> "$dir/$server.runs"
-            echo "pair $pair, $server: $(tail -n 1 "$dir/$server.runs")" >&2
-        done
-        order=("${order[1]}" "${order[0]}")
-    done
+    local server file servers=(FreeRADIUS watchword)
+    for server in "${servers[@]}"; do measure "$server" 1 > /dev/null; done
+    take_turns logins measure "${servers[@]}"
     printf '%-12s %12s %16s %16s %8s\n' SERVER 'PER SECOND' 'CPU us A LOGIN' 'GENERATOR BUSY' ROUNDS
-    for server in freeradius watchword; do
-        file=$dir/$server.runs
+    for server in "${servers[@]}"; do
+        file=$dir/logins.$server
         printf '%-12s %12.0f %16.0f %14.0f %% %8.0f\n' "$server" "$(median 1 "$file")" "$(median 2 "$file")" "$(median 3 "$file")" "$(median 4 "$file")"
     done
-    paste "$dir/freeradius.runs" "$dir/watchword.runs" | awk '{ print $5 / $1, $6 / $2 }' > "$dir/ratios"
-    printf '%-12s %12.2f %16.2f\n' ratio "$(median 1 "$dir/ratios")" "$(median 2 "$dir/ratios")"
+    printf '%-12s %12.2f %16.2f\n' ratio "$(ratio logins 1 FreeRADIUS)" "$(ratio logins 2 FreeRADIUS)"
+    pairs logins 1 FreeRADIUS | record 'logins by EAP-TTLS' /s FreeRADIUS
 }
 
 memory() { awk '/^VmRSS/ { printf "%.0f", $2 / 1024 }' "/proc/${pids[1]}/status"; }
-held() { curl -fsS "127.0.0.1:$((first_port + 1))/metrics" | awk '$1 == "watchword_eap_handshakes" { print $2 }'; }
+held() { metrics 1 | awk '$1 == "watchword_eap_handshakes" { print $2 }'; }
 
 # Logins go on during each wave, from the same address. One that fails ends the script.
 abandon() {
@@ -122,5 +105,10 @@ abandon() {
 }
 
 start_servers
-compare
-abandon
+for part in ${PARTS:-compare abandon}; do
+    case $part in
+    compare) compare ;;
+    abandon) abandon ;;
+    *) fail "PARTS has compare and abandon, not $part" ;;
+    esac
+done

@@ -25,13 +25,7 @@
 #   KIND=hotp             hotp or totp
 #   PORTS=29140           the first of nine ports on loopback
 # shellcheck disable=SC2317 # called as fault_…
-set -euo pipefail
-if [ $# -gt 1 ]; then
-    echo "usage: $0 [PATH/TO/watchword]" >&2
-    exit 2
-fi
-here=$(realpath "$(dirname "$0")")
-watchword=$(realpath "${1:-$here/../../target/dist/watchword}")
+source "$(dirname "$0")/lib/common.sh"
 
 faults=${FAULTS:-kill drain dead wiped}
 kills=${KILLS:-10}
@@ -53,8 +47,7 @@ away=2
 window=10
 calm=5
 
-# shellcheck source-path=SCRIPTDIR source=nodes.sh
-source "$here/nodes.sh"
+source "$bench/lib/nodes.sh"
 
 gaps=()
 times=()
@@ -117,8 +110,8 @@ leader() {
 now() { date +%s.%N; }
 since() { echo "$1 $(now)" | awk '{ printf "%.2f\n", $2 - $1 }'; }
 
-# median FORMAT FIGURE…: the median, and all figures in the order in which they came
-median() {
+# summary FORMAT FIGURE…: the median, and all figures in the order in which they came
+summary() {
     local format=$1; shift
     printf '%s\n' "$@" | sort -n | awk -v format="$format" -v all="$*" '
         { sorted[NR] = $1 }
@@ -133,8 +126,8 @@ median() {
 # Prints what a fault came to under load: the line begins with $1.
 report() {
     local part
-    part="$1: longest gap $(median %.0f "${gaps[@]}") ms"
-    [ "${#times[@]}" = 0 ] || part+=", took $(median %.1f "${times[@]}") s"
+    part="$1: longest gap $(summary %.0f "${gaps[@]}") ms"
+    [ "${#times[@]}" = 0 ] || part+=", took $(summary %.1f "${times[@]}") s"
     echo "$part, $failed of $logins logins failed"
     [ "$failed" = 0 ] || has_failed=1
     gaps=() times=() logins=0 failed=0
@@ -190,7 +183,7 @@ idle() {
                 awk '{ print $1 * 100 / $2 / $3 }')")
         done
     done
-    echo "$when: each of nodes $* uses $(median %.1f "${used[@]}") % of a core"
+    echo "$when: each of nodes $* uses $(summary %.1f "${used[@]}") % of a core"
     # Afterwards, because tracing takes CPU.
     for node in "$@"; do trace+=(-p "${pids[$node]}"); done
     timeout "$window" strace -f -qq -e trace=connect -o "$dir/trace" "${trace[@]}" 2> "$dir/trace.log" ||

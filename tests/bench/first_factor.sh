@@ -22,16 +22,8 @@
 #   USERS=10000
 #   PORTS=28140      the first of eight ports on loopback
 #   FREERADIUS_THREADS=4
-set -euo pipefail
-if [ $# -gt 1 ]; then
-    echo "usage: $0 [PATH/TO/watchword]" >&2
-    exit 2
-fi
-here=$(realpath "$(dirname "$0")")
-watchword=$(realpath "${1:-$here/../../target/dist/watchword}")
-cd "$here"
+source "$(dirname "$0")/lib/common.sh"
 cases=${CASES:-ldap proxy mschap}
-pairs=${PAIRS:-5}
 in_flight=${IN_FLIGHT:-32}
 seconds_each=${SECONDS_EACH:-5}
 users=${USERS:-10000}
@@ -42,10 +34,9 @@ freeradius_port=$((first_port + 3))
 TARGET_PORT=$((first_port + 4))
 LDAP_PORT=$((first_port + 5))
 password='correct horse'
-source ./freeradius.sh
-source ./median.sh
-source ./nodes.sh
-source ./slapd.sh
+source "$bench/lib/freeradius.sh"
+source "$bench/lib/nodes.sh"
+source "$bench/lib/slapd.sh"
 
 # Whoever is asked for the password, if that is a process of its own.
 behind_pid=
@@ -55,11 +46,11 @@ stop_everything() {
 }
 trap stop_everything EXIT
 
-names() { awk -F, 'NR > 1 { print $1 }' "$dir/users.csv"; }
+usernames() { awk -F, 'NR > 1 { print $1 }' "$dir/users.csv"; }
 
 # The users file of a FreeRADIUS in DIR, with their passwords.
 write_passwords() {
-    names | awk -v password="$password" '{ printf "%s Cleartext-Password := \"%s\"\n", $1, password }' > "$1/raddb/users"
+    usernames | awk -v password="$password" '{ printf "%s Cleartext-Password := \"%s\"\n", $1, password }' > "$1/raddb/users"
 }
 
 # start_peer CASE: the FreeRADIUS that is measured, and whom it asks.
@@ -80,16 +71,16 @@ start_target() {
 }
 
 # Seconds of processor time that a process has had; none for no process.
-used() { [ -z "$1" ] && echo 0 || awk -v ticks="$(getconf CLK_TCK)" '{ print ($14 + $15) / ticks }' "/proc/$1/stat"; }
+used() { if [ -z "$1" ]; then echo 0; else awk -v ticks="$(getconf CLK_TCK)" '{ print ($14 + $15) / ticks }' "/proc/$1/stat"; fi; }
 
-# measure SERVER CASE: prints "per_second p50 p99 room", and keeps them in a file.
+# measure SERVER: prints "per_second p50 p99 room".
 measure() {
     local port before generator send=password TIMEFORMAT='%U %S'
     case $1 in
     freeradius) port=$freeradius_port ;;
     watchword) port=$(radius_port 1) ;;
     esac
-    [ "$2" != mschap ] || send=mschapv2
+    [ "$case" != mschap ] || send=mschapv2
     before=$(used "$behind_pid")
     { time "$watchword" bench radius --server "127.0.0.1:$port" --secret-file "$dir/secret" --users-file "$dir/users.csv" \
         --in-flight "$in_flight" --seconds "$seconds_each" --warm-up 0s --password "$password" --send "$send" \
@@ -97,7 +88,7 @@ measure() {
     generator=$(cat "$dir/generator.time")
     echo "$(field per_second) $(field p50) $(field p99) $(used "$behind_pid") $before $generator" |
         awk -v seconds="$seconds_each" -v cores="$(nproc)" \
-            '{ print $1, $2, $3, cores * $1 * seconds / ($4 - $5 + $6 + $7) }' | tee -a "$dir/$2.$1"
+            '{ print $1, $2, $3, cores * $1 * seconds / ($4 - $5 + $6 + $7) }'
 }
 
 memory() { awk '/VmRSS/ { printf "%.0f", $2 / 1024 }' "/proc/$1/status"; }
@@ -109,7 +100,7 @@ for case in $cases; do
     behind_pid=
     case $case in
     ldap)
-        start_slapd "ldap://127.0.0.1:$LDAP_PORT" < <(names | people "$password")
+        start_slapd "ldap://127.0.0.1:$LDAP_PORT" < <(usernames | people "$password")
         behind_pid=${pids[0]}
         on 1 directory add ldap people --server "ldap://127.0.0.1:$LDAP_PORT" --unprotected yes \
             --base ou=people,dc=example,dc=org --filter '(uid={user})' > "$dir/directory.log"
@@ -128,14 +119,7 @@ for case in $cases; do
     *) echo "no case $case" >&2; exit 2 ;;
     esac
     start_peer "$case"
-    order='freeradius watchword'
-    for pair in $(seq "$pairs"); do
-        for server in $order; do
-            result=$(measure "$server" "$case" 2> "$dir/run.err") || { cat "$dir/run.err" >&2; exit 1; }
-            echo "$case, pair $pair, $server: $result" >&2
-        done
-        order=$(echo "$order" | awk '{ print $2, $1 }')
-    done
+    take_turns "$case" measure freeradius watchword
     memory "$peer_pid" > "$dir/$case.freeradius.memory"
     memory "${pids[1]}" > "$dir/$case.watchword.memory"
     freeradius_stop
@@ -149,7 +133,6 @@ for case in $cases; do
         printf '%-8s %-12s %12.0f %10.0f %10.0f %8s %12.0f\n' "$case" "$server" \
             "$(median 1 "$file")" "$(median 2 "$file")" "$(median 3 "$file")" "$(cat "$file.memory")" "$(median 4 "$file")"
     done
-    paste "$dir/$case.freeradius" "$dir/$case.watchword" | awk '{ print $5 / $1 }' > "$dir/ratios"
     paste "$dir/$case.freeradius.memory" "$dir/$case.watchword.memory" | awk '{ print $2 / $1 }' > "$dir/memory"
-    printf '%-8s %-12s %12.2f %10s %10s %8.2f\n' "$case" ratio "$(median 1 "$dir/ratios")" '' '' "$(cat "$dir/memory")"
+    printf '%-8s %-12s %12.2f %10s %10s %8.2f\n' "$case" ratio "$(ratio "$case" 1 freeradius)" '' '' "$(cat "$dir/memory")"
 done

@@ -4,8 +4,7 @@
 #
 #   tests/bench/freeradius-once.sh [PORT]
 set -euo pipefail
-cd "$(dirname "$0")"
-source ./freeradius.sh
+source "$(dirname "$0")/lib/freeradius.sh"
 
 port=${1:-28120}
 key=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ

@@ -3,29 +3,23 @@
 #
 #   tests/bench/ldap.sh [PATH/TO/watchword]     otherwise target/dist/watchword
 #
-# It needs slapd, HAProxy and Python; ldap_load.py makes the load. With ldaps, HAProxy only passes the bytes on, while the
+# It needs slapd, HAProxy and Python; load/ldap.py makes the load. With ldaps, HAProxy only passes the bytes on, while the
 # node decrypts and encrypts them.
 #
-# Binds and logins go one after the other, each as another user. The runs of a round follow each other closely, and each ratio is the
-# median of the rounds' ratios. Memory is the growth of the node's peak, each time from a new start.
+# Binds and logins go one after the other, each as another user. The runs of a pair follow each other closely, and each ratio is the
+# median of the pairs' ratios. Memory is the growth of the node's peak, each time from a new start.
 #
 # Environment:
 #   SCHEMES="ldap ldaps"   on both sides of the node
-#   ROUNDS=5
+#   PARTS="binds searches memory"
+#   PAIRS=5
 #   BINDS=2000             binds in each run; at least 1000
 #   IN_FLIGHT=32           searches in flight
 #   SECONDS_EACH=2         how long each run of searches is measured
 #   IDLE=5000              idle connections
 #   MEGABYTES=1000         size of the large result
 #   PORTS=28760            the first of six ports on loopback
-set -euo pipefail
-if [ $# -gt 1 ]; then
-    echo "usage: $0 [PATH/TO/watchword]" >&2
-    exit 2
-fi
-here=$(realpath "$(dirname "$0")")
-watchword=$(realpath "${1:-$here/../../target/dist/watchword}")
-rounds=${ROUNDS:-5}
+source "$(dirname "$0")/lib/common.sh"
 users=${BINDS:-2000}
 idle=${IDLE:-5000}
 kind=hotp
@@ -34,15 +28,11 @@ first_port=${PORTS:-28760}
 front=$((first_port + 3)) slapd=$((first_port + 4)) haproxy=$((first_port + 5))
 password='correct horse'
 
-# shellcheck source-path=SCRIPTDIR source=nodes.sh
-source "$here/nodes.sh"
-# shellcheck source-path=SCRIPTDIR source=median.sh
-source "$here/median.sh"
-# shellcheck source-path=SCRIPTDIR source=slapd.sh
-source "$here/slapd.sh"
+source "$bench/lib/nodes.sh"
+source "$bench/lib/slapd.sh"
 
 # load COMMAND PORT ARGUMENT…
-load() { "$here/ldap_load.py" "$1" "$scheme://127.0.0.1:$2" "${@:3}"; }
+load() { "$bench/load/ldap.py" "$1" "$scheme://127.0.0.1:$2" "${@:3}"; }
 
 more_config() {
     local plain="\"127.0.0.1:$front\"" tls=
@@ -86,30 +76,34 @@ radius_login() {
 }
 
 measure_binds() {
-    local round direct through passcode both file=$dir/$scheme.binds
-    for round in $(seq "$rounds"); do
+    local pair direct through passcode both file=$dir/$scheme.binds
+    for pair in $(seq "${PAIRS:-5}"); do
         direct=$(load binds "$slapd" "$dir/binding.csv" "$password")
         passcode=$(radius_login none)
-        through=$(load binds "$front" "$dir/binding.csv" "$password" "$((round - 1))")
+        through=$(load binds "$front" "$dir/binding.csv" "$password" "$((pair - 1))")
         both=$(radius_login people --password "$password")
         echo "$direct $passcode $both $through" | awk '{ print $0, ($4 - $1) / $2, ($4 - $1) / $3 }' >> "$file"
     done
     printf '%s: median of a bind at slapd %.0f us, with a passcode at the front %.0f us\n' "$scheme" "$(median 1 "$file")" "$(median 4 "$file")"
     printf '  the front adds %.2f RADIUS logins with a passcode alone (%.0f us), or %.2f that ask slapd, too (%.0f us)\n' \
         "$(median 5 "$file")" "$(median 2 "$file")" "$(median 6 "$file")" "$(median 3 "$file")"
+    # The same work without the front: a bind at slapd, and a RADIUS login that checks both factors.
+    awk '{ print $4 / 1000, ($1 + $3) / 1000 }' "$file" | record "a bind with a passcode, by ${scheme^^}" ms 'slapd + RADIUS'
+}
+
+search() {
+    local -A port=([HAProxy]=$haproxy [watchword]=$front)
+    load searches "${port[$1]}" "$filter" "${IN_FLIGHT:-32}" "${SECONDS_EACH:-2}"
 }
 
 # measure_searches WHAT FILTER
 measure_searches() {
-    local round port ports=("$haproxy" "$front") file=$dir/$scheme.$1
-    local -A rate
-    for round in $(seq "$rounds"); do
-        for port in "${ports[@]}"; do rate[$port]=$(load searches "$port" "$2" "${IN_FLIGHT:-32}" "${SECONDS_EACH:-2}"); done
-        ports=("${ports[1]}" "${ports[0]}")
-        echo "${rate[$haproxy]} ${rate[$front]}" | awk '{ print $0, $3 / $1, ($2 > $4 ? $2 : $4) * 100 }' >> "$file"
-    done
+    local series="$scheme, $1" filter=$2 busy
+    take_turns "$series" search HAProxy watchword
+    busy=$(pairs "$series" 2 HAProxy | awk '{ print ($1 > $2 ? $1 : $2) * 100 }' | median 1 -)
     printf '%s: searches for %s: HAProxy %.0f/s, the front %.0f/s, ratio %.2f; the generator is busy %.0f %% of the time\n' \
-        "$scheme" "$1" "$(median 1 "$file")" "$(median 3 "$file")" "$(median 5 "$file")" "$(median 6 "$file")"
+        "$scheme" "$1" "$(median 1 "$dir/$series.HAProxy")" "$(median 1 "$dir/$series.watchword")" "$(ratio "$series" 1 HAProxy)" "$busy"
+    pairs "$series" 1 HAProxy | record "searches for $1, by ${scheme^^}" /s HAProxy
 }
 
 # memory_for COMMAND ARGUMENT…: sets `growth`, and leaves the load's figures in "$dir/figures".
@@ -133,16 +127,21 @@ measure_memory() {
     done
 }
 
-# A failure within $(…) must end the script, too.
-shopt -s inherit_errexit
 ulimit -n "$(ulimit -Hn)"
 make_certificate
 for scheme in ${SCHEMES:-ldap ldaps}; do
     start_servers
-    measure_binds
-    measure_searches 'one entry' uid=bench0000001
-    measure_searches '100 entries' 'uid=bench00001*'
-    measure_memory
+    for part in ${PARTS:-binds searches memory}; do
+        case $part in
+        binds) measure_binds ;;
+        searches)
+            measure_searches 'one entry' uid=bench0000001
+            measure_searches '100 entries' 'uid=bench00001*'
+            ;;
+        memory) measure_memory ;;
+        *) fail "PARTS has binds, searches and memory, not $part" ;;
+        esac
+    done
     stop 0 1 2
-    rm -r "${dir:?}/1" "$dir/users.csv.counters"
+    rm -rf "${dir:?}/1" "$dir/users.csv.counters"
 done

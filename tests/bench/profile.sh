@@ -11,9 +11,7 @@
 #   REQUESTS=150000
 #   SECONDS_SAMPLED=4
 #   USERS=100000, KIND=hotp, NODES=3, PORTS=28440 as for cluster.sh
-set -euo pipefail
-here=$(realpath "$(dirname "$0")")
-watchword=$(realpath "${1:-$here/../../target/dist/watchword}")
+source "$(dirname "$0")/lib/common.sh"
 
 in_flight=${IN_FLIGHT:-256}
 requests=${REQUESTS:-150000}
@@ -21,16 +19,12 @@ seconds=${SECONDS_SAMPLED:-4}
 # shellcheck disable=SC2034 # nodes.sh reads them
 users=${USERS:-100000} kind=${KIND:-hotp} nodes=${NODES:-3} first_port=${PORTS:-28440}
 
-# shellcheck source-path=SCRIPTDIR source=nodes.sh
-source "$here/nodes.sh"
+source "$bench/lib/nodes.sh"
 
 start_nodes
 add_users
-servers=()
-for node in $(seq "$nodes"); do servers+=(--server "127.0.0.1:$(radius_port "$node")"); done
 
-"$watchword" bench radius "${servers[@]}" --secret-file "$dir/secret" --users-file "$dir/users.csv" \
-    --in-flight "$in_flight" --requests "$requests" --warm-up 500ms --format json > "$dir/run.json" &
+load_nodes --users-file "$dir/users.csv" --in-flight "$in_flight" --requests "$requests" --warm-up 500ms &
 load=$!
 # Past the warm-up.
 sleep 1

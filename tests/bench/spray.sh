@@ -17,13 +17,7 @@
 #   RUNS=3
 #   SECONDS_QUIET=5       of the window before
 #   PORTS=29240           the first ports on loopback, three for each node
-set -euo pipefail
-if [ $# -gt 1 ]; then
-    echo "usage: $0 [PATH/TO/watchword]" >&2
-    exit 2
-fi
-here=$(realpath "$(dirname "$0")")
-watchword=$(realpath "${1:-$here/../../target/dist/watchword}")
+source "$(dirname "$0")/lib/common.sh"
 wrong=${WRONG:-passcode}
 nodes=${NODES:-3}
 tries=${TRIES:-100000}
@@ -35,10 +29,7 @@ first_port=${PORTS:-29240}
 users=1000
 kind=hotp
 
-# shellcheck source-path=SCRIPTDIR source=nodes.sh
-source "$here/nodes.sh"
-# shellcheck source-path=SCRIPTDIR source=median.sh
-source "$here/median.sh"
+source "$bench/lib/nodes.sh"
 
 start_nodes
 add_users
@@ -81,7 +72,7 @@ for run in $(seq "$runs"); do
     took=$(echo "$begun $(date +%s.%N)" | awk '{ print $2 - $1 }')
     kill -TERM "$good"
     wait "$good" || { cat "$dir/good.json.log" >&2; exit 1; }
-    pids[0]= pids[nodes+1]=
+    pids[0]='' pids[nodes+1]=''
     refused=$(field rejects "$dir/spray.json")
     logins=$(field logins "$dir/good.json")
     entries=$(($(applied) - entries - logins)) used=$(($(ticks) - used))

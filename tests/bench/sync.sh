@@ -17,13 +17,7 @@
 #   NODES=1
 #   IN_FLIGHT=32            logins in flight
 #   PORTS=28660             the port of slapd on loopback; three for each node follow
-set -euo pipefail
-if [ $# -gt 1 ]; then
-    echo "usage: $0 [PATH/TO/watchword]" >&2
-    exit 2
-fi
-here=$(realpath "$(dirname "$0")")
-watchword=$(realpath "${1:-$here/../../target/dist/watchword}")
+source "$(dirname "$0")/lib/common.sh"
 rounds=${ROUNDS:-3}
 nodes=${NODES:-1}
 in_flight=${IN_FLIGHT:-32}
@@ -32,12 +26,8 @@ first_port=$((${PORTS:-28660} + 1))
 users=10000
 kind=hotp
 
-# shellcheck source-path=SCRIPTDIR source=nodes.sh
-source "$here/nodes.sh"
-# shellcheck source-path=SCRIPTDIR source=median.sh
-source "$here/median.sh"
-# shellcheck source-path=SCRIPTDIR source=slapd.sh
-source "$here/slapd.sh"
+source "$bench/lib/nodes.sh"
+source "$bench/lib/slapd.sh"
 
 make_certificate
 export LDAPTLS_CACERT=$dir/server.pem

@@ -12,13 +12,7 @@
 #   WAITING=10000         logins that wait at once
 #   SECONDS_WAITING=60    for how long
 #   PORTS=29340           the first ports on loopback, five for each node
-set -euo pipefail
-if [ $# -gt 1 ]; then
-    echo "usage: $0 [PATH/TO/watchword]" >&2
-    exit 2
-fi
-here=$(realpath "$(dirname "$0")")
-watchword=$(realpath "${1:-$here/../../target/dist/watchword}")
+source "$(dirname "$0")/lib/common.sh"
 nodes=${NODES:-3}
 waiting=${WAITING:-10000}
 seconds=${SECONDS_WAITING:-60}
@@ -28,10 +22,8 @@ phones=$(((waiting + 2) / 3))
 kind=hotp
 password="correct horse"
 
-# shellcheck source-path=SCRIPTDIR source=nodes.sh
-source "$here/nodes.sh"
+source "$bench/lib/nodes.sh"
 
-https_port() { echo $((first_port + 3 * nodes + $1 - 1)); }
 more_config() {
     printf '\n[https]\nlisten = "127.0.0.1:%s"\ncertificate_file = "%s"\nkey_file = "%s"\n' \
         "$(https_port "$1")" "$dir/server.pem" "$dir/server.key"

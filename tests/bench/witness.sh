@@ -11,9 +11,7 @@
 #   USERS=1000000
 #   REQUESTS=100000       logins
 #   PORTS=28540           the first of nine ports on loopback
-set -euo pipefail
-here=$(realpath "$(dirname "$0")")
-watchword=$(realpath "${1:-$here/../../target/dist/watchword}")
+source "$(dirname "$0")/lib/common.sh"
 
 users=${USERS:-1000000}
 requests=${REQUESTS:-100000}
@@ -21,8 +19,7 @@ first_port=${PORTS:-28540}
 kind=hotp
 nodes=2
 
-# shellcheck source-path=SCRIPTDIR source=nodes.sh
-source "$here/nodes.sh"
+source "$bench/lib/nodes.sh"
 
 report() {
     awk -v when="$1" '/^VmHWM/ { peak = $2 } /^RssAnon/ { own = $2 }
@@ -44,9 +41,7 @@ report "$users users imported"
 (nodes=1 log_in "$dir/run.json" --users-file "$dir/users.csv" --in-flight 256 --requests "$requests")
 report "$requests logins"
 
-kill -KILL "${pids[1]}"
-wait "${pids[1]}" 2> /dev/null || true
-unset "pids[1]"
+crash 1
 begun=$SECONDS
 serve 2
 until_ready 2 3

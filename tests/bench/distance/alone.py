@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What it costs to let a site go on alone.
 
-  tests/bench/alone.py target/dist/watchword
+  tests/bench/distance/alone.py target/dist/watchword
 
 Two nodes stand at the head office, and the branch's deputy is 20 ms away. The network is that of sites.py.
 
@@ -168,7 +168,7 @@ def cuts(company, args):
         company.switch.isolated, begun, accepted = DEPUTY, time.monotonic(), []
         with ThreadPoolExecutor(32) as pool:
             probes = []
-            wait_until("the deputy accepts a login", lambda: accepted or probes.append(pool.submit(probe, accepted)))
+            wait_until("the deputy accepts a login", lambda: accepted or probes.append(pool.submit(probe, accepted)))  # noqa: B023
         for done in probes:
             done.result()
         waits.append(min(accepted) - begun)
@@ -221,7 +221,7 @@ def hand_in(company, args):
 def main():
     args = arguments()
     if not args.inside:
-        sys.exit(subprocess.run([*UNSHARE, sys.executable, *sys.argv, "--inside"]).returncode)
+        sys.exit(subprocess.run([*UNSHARE, sys.executable, *sys.argv, "--inside"], check=False).returncode)
     os.umask(0o077)
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as root:
         company = Company(os.path.abspath(args.program), Path(root), 1_000 + args.logins // STEPS_PER_TOKEN)

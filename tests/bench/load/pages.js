@@ -1,7 +1,7 @@
 // What portal.js and console.js share: requests to the node that the first two arguments name, URL and CA_FILE, and their times.
 const fs = require('fs');
 const https = require('https');
-const { passcode } = require('../it/portal/passcode.js');
+const { passcode } = require('../../it/portal/passcode.js');
 
 const [url, ca] = process.argv.slice(2);
 const agent = new https.Agent({ ca: fs.readFileSync(ca), keepAlive: true, maxSockets: 64 });

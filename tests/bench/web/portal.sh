@@ -2,7 +2,7 @@
 # One durable node with many users, logins over RADIUS, and people in the portal: how long its pages take, and what they cost the
 # logins. Each pair is a run without and one with the pages.
 #
-#   tests/bench/portal.sh [PATH/TO/watchword]     otherwise target/dist/watchword
+#   tests/bench/web/portal.sh [PATH/TO/watchword]     otherwise target/dist/watchword
 #
 # It needs node.
 #
@@ -14,13 +14,7 @@
 #   PAIRS=5
 #   SECONDS_EACH=10
 #   PORTS=28590           the first of four ports on loopback
-set -euo pipefail
-if [ $# -gt 1 ]; then
-    echo "usage: $0 [PATH/TO/watchword]" >&2
-    exit 2
-fi
-here=$(realpath "$(dirname "$0")")
-watchword=$(realpath "${1:-$here/../../target/dist/watchword}")
+source "$(dirname "$0")/../lib/common.sh"
 users=${USERS:-1000000}
 people=${PEOPLE:-1000}
 pairs=${PAIRS:-5}
@@ -29,8 +23,7 @@ kind=hotp
 nodes=1
 first_port=${PORTS:-28590}
 
-# shellcheck source-path=SCRIPTDIR source=nodes.sh
-source "$here/nodes.sh"
+source "$bench/lib/nodes.sh"
 
 with_https
 start_nodes
@@ -38,7 +31,7 @@ add_users
 tail -n 1 "$dir/import.log"
 
 # The browsers are elsewhere, so they take nothing from the node.
-coproc pages { exec nice -n 19 node "$here/portal.js" "https://127.0.0.1:$(https_port 1)" "$dir/server.pem" "$dir/users.csv" "$people" "${PAGES:-20}"; }
+coproc pages { exec nice -n 19 node "$bench/load/portal.js" "https://127.0.0.1:$(https_port 1)" "$dir/server.pem" "$dir/users.csv" "$people" "${PAGES:-20}"; }
 pids+=("$pages_PID")
 read -r said <&"${pages[0]}"
 [ "$said" = ready ]

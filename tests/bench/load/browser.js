@@ -2,7 +2,7 @@
 const crypto = require('crypto');
 const fs = require('fs');
 const puppeteer = require('puppeteer-core');
-const { CHROMIUM_ARGS } = require('../it/portal/person.js');
+const { CHROMIUM_ARGS } = require('../../it/portal/person.js');
 
 const [url, ca] = process.argv.slice(2);
 

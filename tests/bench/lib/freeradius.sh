@@ -20,11 +20,12 @@
 #   ttls       EAP-TTLS with PAP, and passwords in the users file. It shows CERTIFICATE_FILE, whose key is in KEY_FILE.
 #
 # Replies carry a Message-Authenticator, as Watchword's always do.
+# shellcheck shell=bash
 
 FREERADIUS_PIDS=()
 
 freeradius_configure() {
-    local dir=$1 port=$2 secret=$3 shape=$4 once= modules= authorize= authenticate= home= inner=
+    local dir=$1 port=$2 secret=$3 shape=$4 once='' modules='' authorize='' authenticate='' home='' inner=''
     mkdir -p "$dir/raddb"
     case $shape in
     totp | totp-once)

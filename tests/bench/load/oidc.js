@@ -1,12 +1,12 @@
 // Opens a session for each user of the file, and then has each sign in to an application again and again. Prints the sign-ins
 // a second, and the 99th percentile of their time in milliseconds. Any failure ends it.
 //
-//   node oidc_load.js ISSUER SECRET REDIRECT_URI USERS_FILE RUN SECONDS
+//   node oidc.js ISSUER SECRET REDIRECT_URI USERS_FILE RUN SECONDS
 const crypto = require('crypto');
 const fs = require('fs');
 const https = require('https');
-const { passcode } = require('../it/portal/passcode.js');
-const { Visitor } = require('../it/web/support.js');
+const { passcode } = require('../../it/portal/passcode.js');
+const { Visitor } = require('../../it/web/support.js');
 
 const [issuer, secret, callback, users, run, seconds] = process.argv.slice(2);
 const WARM_UP_MS = 1_000;

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Three durable nodes with many users and logins: how long the pages of the console take, also while the leader is killed.
 #
-#   tests/bench/console.sh [PATH/TO/watchword]     otherwise target/dist/watchword
+#   tests/bench/web/console.sh [PATH/TO/watchword]     otherwise target/dist/watchword
 #
 # The logins are real ones, and a few of them are refused. The first node decides them alone, while libfaketime moves its clock from
 # 89 days ago to now. Then the others join, and fetch its archive. The users are in 20 groups, and the help desk is for one.
@@ -16,9 +16,7 @@
 #   TIMES=40              how often each page is opened
 #   DAYS=89               the nodes keep 90
 #   PORTS=28610           the first of twelve ports on loopback
-set -euo pipefail
-here=$(realpath "$(dirname "$0")")
-watchword=$(realpath "${1:-$here/../../target/dist/watchword}")
+source "$(dirname "$0")/../lib/common.sh"
 if [ -z "${USERS:-}" ]; then
     results=$(mktemp -d)
     trap 'rm -r "$results"' EXIT
@@ -44,8 +42,7 @@ nodes=3
 first_port=${PORTS:-28610}
 key=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ
 
-# shellcheck source-path=SCRIPTDIR source=nodes.sh
-source "$here/nodes.sh"
+source "$bench/lib/nodes.sh"
 
 # Sets the first node's clock back by so many seconds.
 set_clock_back() {
@@ -110,6 +107,6 @@ for node in $(seq 2 "$nodes"); do
     until [ "$(files "$node" index)" -ge "$(($(files 1 segment) - 1))" ]; do sleep 1; done
 done
 echo "the new nodes have the archive and its indexes after $((SECONDS - begun)) s"
-NODE_PATH=${NODE_PATH:-$here/../../target/peers/node/node_modules} node "$here/console.js" "https://127.0.0.1:$(https_port "$asked")" "$dir/server.pem" "$key" \
+NODE_PATH=${NODE_PATH:-$root/target/peers/node/node_modules} node "$bench/load/console.js" "https://127.0.0.1:$(https_port "$asked")" "$dir/server.pem" "$key" \
     "$(sed -n '2s/,.*//p' "$dir/users.csv")" "${pids[leader]}"
 echo "the asked node has $(($(ps -o rss= -p "${pids[asked]}") / 1024)) MiB"

@@ -48,7 +48,7 @@ def arguments():
 
 
 def run(*command):
-    done = subprocess.run([str(word) for word in command], capture_output=True, text=True)
+    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, check=False)
     if done.returncode != 0:
         sys.exit(f"{' '.join(map(str, command))}:\n{done.stdout}{done.stderr}")
     return done.stdout
@@ -110,8 +110,8 @@ class Node:
         return run(*self.command(*words))
 
     def start(self, *words):
-        log = open(self.dir / "log", "a")
-        self.process = subprocess.Popen(self.command(*words), stdout=log, stderr=log)
+        with open(self.dir / "log", "a") as log:
+            self.process = subprocess.Popen(self.command(*words), stdout=log, stderr=log)
 
     def restart(self):
         self.process.kill()
@@ -121,7 +121,7 @@ class Node:
     def status(self):
         if self.process.poll() is not None:
             sys.exit((self.dir / "log").read_text())
-        asked = subprocess.run(self.command("status", "--format", "json"), capture_output=True)
+        asked = subprocess.run(self.command("status", "--format", "json"), capture_output=True, check=False)
         return json.loads(asked.stdout) if asked.returncode == 0 else None
 
     def wait_until(self, holds):

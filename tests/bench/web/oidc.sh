@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Sign-ins by OpenID Connect with an open session: one durable node, and npm's oidc-provider, which keeps nothing on disk. They
-# run in turn, and the medians count.
+# run in turn. Prints medians, and the median of the pairs' ratios.
 #
-#   tests/bench/oidc.sh [PATH/TO/watchword]     otherwise target/dist/watchword
+#   tests/bench/web/oidc.sh [PATH/TO/watchword]     otherwise target/dist/watchword
 #
 # A sign-in is the request of the browser and the request for tokens, with PKCE and a secret, over connections that stay open.
 # Both servers speak TLS, and sign one ID token with RSA-2048. It needs node and npm, and `tests/run setup`.
@@ -13,14 +13,8 @@
 #   SECONDS_EACH=10
 #   PORTS=28690           the first of five ports on loopback
 #   PEERS=target/peers    where oidc-provider is installed
-set -euo pipefail
-if [ $# -gt 1 ]; then
-    echo "usage: $0 [PATH/TO/watchword]" >&2
-    exit 2
-fi
-here=$(realpath "$(dirname "$0")")
-watchword=$(realpath "${1:-$here/../../target/dist/watchword}")
-peers=$(realpath "${PEERS:-$here/../../target/peers}")
+source "$(dirname "$0")/../lib/common.sh"
+peers=$(realpath "${PEERS:-$root/target/peers}")
 users=${IN_FLIGHT:-32}
 seconds=${SECONDS_EACH:-10}
 kind=hotp
@@ -32,10 +26,7 @@ callback=https://wiki.example.org/callback
     npm install --silent --no-audit --no-fund --prefix "$peers/oidc-provider" oidc-provider@9.16.1
 export NODE_PATH=$peers/node/node_modules:$peers/oidc-provider/node_modules
 
-# shellcheck source-path=SCRIPTDIR source=nodes.sh
-source "$here/nodes.sh"
-# shellcheck source-path=SCRIPTDIR source=median.sh
-source "$here/median.sh"
+source "$bench/lib/nodes.sh"
 
 with_https
 start_nodes
@@ -45,21 +36,20 @@ theirs=https://127.0.0.1:$((first_port + 4))
 on 1 settings set app.url "$ours" > "$dir/settings.log"
 secret=$(on 1 client add oidc wiki --redirect-uri "$callback" --format json | sed -n 's/.*"secret": *"\([^"]*\)".*/\1/p')
 
-coproc provider { exec node "$here/oidc_provider.js" "$theirs" "$dir/server.pem" "$dir/server.key" "$secret" "$callback" 2> "$dir/provider.log"; }
+coproc provider { exec node "$bench/lib/oidc_provider.js" "$theirs" "$dir/server.pem" "$dir/server.key" "$secret" "$callback" 2> "$dir/provider.log"; }
 pids+=("$provider_PID")
 until [ "${said:-}" = ready ]; do
     read -r said <&"${provider[0]}" || { cat "$dir/provider.log" >&2; exit 1; }
 done
 
-# measure ISSUER RUN: each run signs its users in anew, with their next passcode.
-measure() { NODE_EXTRA_CA_CERTS=$dir/server.pem node "$here/oidc_load.js" "$1" "$secret" "$callback" "$dir/users.csv" "$2" "$seconds"; }
-report() { printf '%-8s Watchword %s sign-ins a second, p99 %s ms; oidc-provider %s, p99 %s ms\n' "$@"; }
-for pair in $(seq "${PAIRS:-5}"); do
-    first=$(measure "$ours/sso" "$pair")
-    second=$(measure "$theirs" "$pair")
-    echo "$first $second" >> "$dir/figures"
-    # shellcheck disable=SC2086 # two figures each
-    report "pair $pair" $first $second
+# Each run signs its users in anew, with their next passcode.
+declare -A issuer=([watchword]=$ours/sso [oidc-provider]=$theirs)
+measure() {
+    NODE_EXTRA_CA_CERTS=$dir/server.pem node "$bench/load/oidc.js" "${issuer[$1]}" "$secret" "$callback" "$dir/users.csv" "$pair" "$seconds"
+}
+take_turns sign-ins measure watchword oidc-provider
+for server in watchword oidc-provider; do
+    printf '%-14s %.0f sign-ins a second, p99 %.0f ms\n' "$server" "$(median 1 "$dir/sign-ins.$server")" "$(median 2 "$dir/sign-ins.$server")"
 done
-# shellcheck disable=SC2046 # four figures
-report median $(for column in 1 2 3 4; do median "$column" "$dir/figures"; done)
+printf '%-14s %.2f\n' ratio "$(ratio sign-ins 1 oidc-provider)"
+pairs sign-ins 1 oidc-provider | record 'sign-ins by OpenID Connect' /s oidc-provider

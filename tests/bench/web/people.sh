@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # One durable node with many users: how long pages and searches take over the API, and what lists and open waits cost.
 #
-#   tests/bench/people.sh [PATH/TO/watchword]     otherwise target/dist/watchword
+#   tests/bench/web/people.sh [PATH/TO/watchword]     otherwise target/dist/watchword
 #
 # It needs curl and h2load (Debian's nghttp2-client).
 #
@@ -10,13 +10,7 @@
 #   QUERIES=200           of each kind
 #   WAITS=10000           programs that wait for one login
 #   PORTS=28560           the first of five ports on loopback
-set -euo pipefail
-if [ $# -gt 1 ]; then
-    echo "usage: $0 [PATH/TO/watchword]" >&2
-    exit 2
-fi
-here=$(realpath "$(dirname "$0")")
-watchword=$(realpath "${1:-$here/../../target/dist/watchword}")
+source "$(dirname "$0")/../lib/common.sh"
 users=${USERS:-1000000}
 queries=${QUERIES:-200}
 waits=${WAITS:-10000}
@@ -25,8 +19,7 @@ nodes=1
 first_port=${PORTS:-28560}
 apps=$((first_port + 3)) programs=$((first_port + 4))
 
-# shellcheck source-path=SCRIPTDIR source=nodes.sh
-source "$here/nodes.sh"
+source "$bench/lib/nodes.sh"
 
 more_config() {
     printf '\n[https]\nlisten = "127.0.0.1:%s"\nsdk_listen = "127.0.0.1:%s"\ncertificate_file = "%s"\nkey_file = "%s"\n' \

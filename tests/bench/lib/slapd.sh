@@ -1,4 +1,4 @@
-# One slapd on this machine, for the scripts beside it. They source it after nodes.sh, and `stop 0` ends it.
+# One slapd on this machine, for the scripts that need one. They source it after nodes.sh, and `stop 0` ends it.
 # shellcheck shell=bash
 # shellcheck disable=SC2154,SC2034 # nodes.sh sets some, and the scripts read others
 

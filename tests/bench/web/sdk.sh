@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # One durable node on this machine: the same logins over RADIUS and through the API for programs, in turn.
 #
-#   tests/bench/sdk.sh [PATH/TO/watchword]     otherwise target/dist/watchword
+#   tests/bench/web/sdk.sh [PATH/TO/watchword]     otherwise target/dist/watchword
 #
 # Environment:
 #   PAIRS=5
@@ -9,13 +9,7 @@
 #   REQUESTS=60000        logins per run; a tenth of it with one in flight
 #   USERS=100000
 #   PORTS=28540           the first of four ports on loopback
-set -euo pipefail
-if [ $# -gt 1 ]; then
-    echo "usage: $0 [PATH/TO/watchword]" >&2
-    exit 2
-fi
-here=$(realpath "$(dirname "$0")")
-watchword=$(realpath "${1:-$here/../../target/dist/watchword}")
+source "$(dirname "$0")/../lib/common.sh"
 requests=${REQUESTS:-60000}
 users=${USERS:-100000}
 kind=hotp
@@ -23,10 +17,7 @@ nodes=1
 first_port=${PORTS:-28540}
 https=$((first_port + 3))
 
-# shellcheck source-path=SCRIPTDIR source=nodes.sh
-source "$here/nodes.sh"
-# shellcheck source-path=SCRIPTDIR source=median.sh
-source "$here/median.sh"
+source "$bench/lib/nodes.sh"
 
 more_config() {
     printf '\n[https]\nlisten = "127.0.0.1:%s"\ncertificate_file = "%s"\nkey_file = "%s"\n' \

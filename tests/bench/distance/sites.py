@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What distance costs: the round trips of logins and pages, and the traffic of idle nodes.
 
-  tests/bench/sites.py target/dist/watchword PATH/TO/AN/EARLIER/watchword
+  tests/bench/distance/sites.py target/dist/watchword PATH/TO/AN/EARLIER/watchword
 
 Each node has a network namespace with a TUN device. This program is the switch between them: it
 delays and counts the packets from node to node. The clients stand beside each node, without delay.
@@ -62,12 +62,13 @@ def arguments():
     parser.add_argument("--settle", type=float, default=30, help="seconds from the last join until the count begins")
     parser.add_argument("--seconds", type=float, default=20, help="how long the traffic is counted")
     parser.add_argument("--pairs", action="store_true", help="list the traffic of each pair of nodes")
+    parser.add_argument("--figures", type=Path, help="add the main round trips to this file, for all.sh")
     parser.add_argument("--inside", nargs=2, help=argparse.SUPPRESS)
     return parser.parse_args()
 
 
 def run(*command):
-    done = subprocess.run([str(word) for word in command], capture_output=True, text=True)
+    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, check=False)
     if done.returncode != 0:
         sys.exit(f"{' '.join(map(str, command))}:\n{done.stdout}{done.stderr}")
     return done.stdout
@@ -138,7 +139,7 @@ class Node:
 
     def status(self):
         command = [self.program, "status", "--format", "json", "--config", self.config]
-        return json.loads(subprocess.run(command, capture_output=True).stdout or "null")
+        return json.loads(subprocess.run(command, capture_output=True, check=False).stdout or "null")
 
     def wait_until(self, holds):
         deadline = time.monotonic() + DEADLINE_SECONDS
@@ -237,7 +238,7 @@ class Browser:
 def found_company(program, root):
     """Returns three nodes with a gateway, an owner, alice with a token, and bob with a phone."""
     names = ",".join(f"IP:{address(node)}" for node in [1, 2, 3])
-    certify = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2".split()
+    certify = ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"]
     run(*certify, "-subj", "/CN=authority", "-keyout", root / "ca.key", "-out", root / "ca.pem")
     run(*certify, "-subj", "/CN=server", "-keyout", root / "server.key", "-out", root / "server.pem",
         "-CA", root / "ca.pem", "-CAkey", root / "ca.key",
@@ -297,7 +298,7 @@ def round_trips(program, root, args):
         console = Browser(node, root)
         console.sign_in("/admin", owner)
         for page in CONSOLE_PAGES:
-            times[f"console: /{page}"] = median(lambda: seconds_of(console.open, f"/admin/{page}"))
+            times[f"console: /{page}"] = median(lambda page=page: seconds_of(console.open, f"/admin/{page}"))
         return times
 
     leader = cluster.first.status()["leader"]
@@ -351,6 +352,16 @@ def print_table(heading, programs, columns):
         print(row.ljust(40) + "".join(cell.rjust(16) for cell in cells))
 
 
+def record(file, programs, columns):
+    """Adds round trips at a follower, those of the first program beside each other's. report.py describes the file."""
+    actions = {"a passcode": "a login", "portal: sign-in and first page": "the portal's sign-in", "console: /": "the console's overview"}
+    with file.open("a") as figures:
+        for program, theirs in zip(programs[1:], columns[1:]):
+            peer = Path(program.removesuffix("/watchword")).name
+            for action, work in actions.items():
+                print(f"{work} at a distant follower", "round trips", peer, columns[0][action][1], theirs[action][1], sep="\t", file=figures)
+
+
 MEASUREMENTS = {
     "round-trips": (round_trips, "Round trips, at the leader / at a follower"),
     "traffic": (traffic, "Idle traffic in MB a day; of several pairs or learners, the one with the most"),
@@ -375,6 +386,8 @@ def main():
         print_table(MEASUREMENTS[name][1], args.programs, [json.loads(column or "{}") for column in columns])
     if not all(itertools.chain(*results.values())):
         sys.exit("a measurement has failed")
+    if args.figures and "round-trips" in results:
+        record(args.figures, args.programs, [json.loads(column) for column in results["round-trips"]])
 
 
 if __name__ == "__main__":

@@ -19,6 +19,7 @@ import ssl
 import statistics
 import sys
 import time
+from pathlib import Path
 
 PEOPLE = "ou=people,dc=example,dc=org"
 BIND_RESPONSE, SEARCH_DONE = 0x61, 0x65
@@ -68,7 +69,10 @@ def receive(connection):
     return data
 
 
-def exchange(connection, request, expected=success(BIND_RESPONSE)):
+BOUND = success(BIND_RESPONSE)
+
+
+def exchange(connection, request, expected=BOUND):
     connection.sendall(request)
     answer = receive(connection)
     assert answer == expected, answer
@@ -97,7 +101,7 @@ def hotp(key, counter):
 
 def binds(url, users, password, counter=None):
     connection, times = connect(url), []
-    for user in csv.DictReader(open(users)):
+    for user in csv.DictReader(Path(users).read_text().splitlines()):
         typed = password if counter is None else f"{password},{hotp(user['hotp_key'], int(counter))}"
         request = bind(f"uid={user['username']},{PEOPLE}", typed)
         begun = time.perf_counter()
@@ -109,7 +113,7 @@ def binds(url, users, password, counter=None):
 def searches(url, condition, count, seconds):
     request, poll = search(PEOPLE, condition), select.epoll()
     connections = {connection.fileno(): connection for connection in (as_reader(url) for _ in range(int(count)))}
-    expected = [result(connection, request) for connection in connections.values()][0]
+    expected, *_ = [result(connection, request) for connection in connections.values()]
     received, done = dict.fromkeys(connections, 0), 0
     begun, busy = time.perf_counter(), time.process_time()
     for connection in connections.values():
@@ -151,5 +155,5 @@ def read(url, base, megabytes_per_second):
 commands = {command.__name__: command for command in (binds, searches, idle, read)}
 if len(sys.argv) < 3 or sys.argv[1] not in commands:
     sys.exit(__doc__)
-resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
+resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
 commands[sys.argv[1]](*sys.argv[2:])

@@ -3,7 +3,7 @@
 # that nginx answers itself, in turn. The application is nginx, too. It is measured twice: with a new connection to the application for
 # each request, as the manual has it, and with connections that are kept, beside which the check weighs more.
 #
-#   tests/bench/forward_auth.sh [PATH/TO/watchword]     otherwise target/dist/watchword
+#   tests/bench/web/forward_auth.sh [PATH/TO/watchword]     otherwise target/dist/watchword
 #
 # It needs nginx, curl and h2load (Debian's nghttp2-client).
 #
@@ -13,13 +13,7 @@
 #   IN_FLIGHT=32          requests in flight, each on a connection of its own
 #   USERS=10000
 #   PORTS=28640           the first of nine ports on loopback
-set -euo pipefail
-if [ $# -gt 1 ]; then
-    echo "usage: $0 [PATH/TO/watchword]" >&2
-    exit 2
-fi
-here=$(realpath "$(dirname "$0")")
-watchword=$(realpath "${1:-$here/../../target/dist/watchword}")
+source "$(dirname "$0")/../lib/common.sh"
 users=${USERS:-10000}
 groups=10
 kind=hotp
@@ -29,10 +23,7 @@ application=127.0.0.1:$((first_port + 4))
 declare -A site=([new_checked]=5 [new_alone]=6 [kept_checked]=7 [kept_alone]=8)
 for name in "${!site[@]}"; do site[$name]=127.0.0.1:$((first_port + ${site[$name]})); done
 
-# shellcheck source-path=SCRIPTDIR source=nodes.sh
-source "$here/nodes.sh"
-# shellcheck source-path=SCRIPTDIR source=median.sh
-source "$here/median.sh"
+source "$bench/lib/nodes.sh"
 
 with_https
 start_nodes
@@ -43,8 +34,9 @@ on 1 client add forward-auth sites --site "https://${site[new_checked]}" --site 
     --second-factor none > "$dir/client.log"
 
 # manual BLOCK: the manual's `upstream` or `server`, for this machine. The node's certificate is called "server".
+# shellcheck disable=SC2016 # Markdown, not a command
 manual() {
-    sed -n '/^```nginx/,/^```$/p' "$here/../../docs/forward-auth.md" | sed -n "/^$1 /,/^}/p" |
+    sed -n '/^```nginx/,/^```$/p' "$root/docs/forward-auth.md" | sed -n "/^$1 /,/^}/p" |
         sed "s/10.0.0.11:8443/$node/; /10.0.0.1[23]:8443/d; s/nodes.example.org/server/; s/127.0.0.1:3000/$application/
             s|/etc/ssl/wiki/site.pem.key|$dir/server.key|; s|/etc/ssl/.*\.pem|$dir/server.pem|"
 }
