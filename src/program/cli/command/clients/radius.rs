@@ -70,10 +70,10 @@ impl EditRadiusArgs {
 /// What a client that shares a secret must show; what is absent keeps its value.
 #[derive(Args)]
 struct RequestArgs {
-    /// Whether requests must be signed; auto: from an address that has signed an accepted login [default: auto]
+    /// Whether requests must be signed; auto: from a gateway that has signed an accepted login [default: auto]
     #[arg(long, value_parser = words::<Requirement>(&["yes", "no", "auto"]))]
     require_message_authenticator: Option<Requirement>,
-    /// Whether Watchword drops unsigned requests with Proxy-State; auto: from an address that has sent an accepted login
+    /// Whether Watchword drops unsigned requests with Proxy-State; auto: from a gateway that has sent an accepted login
     /// without Proxy-State [default: auto]
     #[arg(long, value_parser = words::<Requirement>(&["yes", "no", "auto"]))]
     limit_proxy_state: Option<Requirement>,
