@@ -46,6 +46,7 @@ pub mod sealed;
 /// The table of replicated settings.
 pub mod settings;
 pub mod setup;
+pub mod sha256;
 /// The replicated state itself.
 pub mod state;
 pub mod sync;
