@@ -14,8 +14,8 @@ use watchword_core::time::Timestamp;
 use watchword_core::user::name::UserName;
 use watchword_core::{Applied, Command, State};
 
-use crate::challenge::{activate, invite, open};
 use crate::common::*;
+use crate::login::challenge::{activate, invite, open};
 
 fn block(reason: &str) -> Command {
     let (reason, by) = (reason.into(), "test".into());

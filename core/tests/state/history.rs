@@ -13,8 +13,8 @@ use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::time::Timestamp;
 use watchword_core::{Applied, State};
 
-use crate::challenge::{open, with_app};
 use crate::common::*;
+use crate::login::challenge::{open, with_app};
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 

@@ -47,8 +47,8 @@ mod slow {
 
     use super::*;
     use crate::harness::passkey::{PAGE, sign};
-    use crate::passkey::{SYNCED, enrol};
-    use crate::passkey_first::send;
+    use crate::portal::passkey::{SYNCED, enrol};
+    use crate::portal::passkey_first::send;
 
     /// Such a question is stored nowhere, and the counter of a synced passkey is always zero.
     #[test]

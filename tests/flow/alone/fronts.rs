@@ -15,9 +15,9 @@ use watchword_radius::attribute::AttributeType;
 use watchword_sim::provider::ProviderRequest;
 
 use super::{PASSWORD, allow, flow_with_branch, flow_with_deputy, terms, until};
-use crate::eap::Wifi;
 use crate::harness::ldap_message::{equal, message, search, who_am_i};
 use crate::harness::*;
+use crate::radius::eap::Wifi;
 
 /// LDAP's result code for a server that cannot answer now.
 const UNAVAILABLE: u32 = 52;

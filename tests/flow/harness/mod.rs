@@ -3,7 +3,7 @@
 mod administration;
 mod app;
 mod browser;
-#[path = "../../it/harness/chap.rs"]
+#[path = "../../it/harness/radius/chap.rs"]
 pub(crate) mod chap;
 mod company;
 mod counters;
@@ -20,11 +20,11 @@ mod link;
 mod mail_server;
 mod nas;
 mod outcome;
-#[path = "../../it/harness/passkey.rs"]
+#[path = "../../it/harness/browser/passkey.rs"]
 pub(crate) mod passkey;
 mod plug_in;
 mod program;
-#[path = "../../it/harness/radius_packet.rs"]
+#[path = "../../it/harness/radius/packet.rs"]
 mod question;
 mod scene;
 mod session;

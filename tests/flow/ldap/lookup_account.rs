@@ -5,8 +5,8 @@ use std::time::Duration;
 use watchword_api::{self as api, BlockSpec};
 
 use super::PASSWORD;
+use crate::admin::owner::appoint;
 use crate::harness::*;
-use crate::owner::appoint;
 
 async fn with_lookup_account(at: &Scene) -> LdapApplication {
     at.user("svc").with_password(PASSWORD).await;

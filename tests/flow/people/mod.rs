@@ -1,6 +1,13 @@
-//! What a help desk does with people: finds them, sorts and counts them, and verifies a caller.
+//! People and their tokens: where they come from, and what a help desk does with them.
 
+mod job;
 mod list;
+mod mail;
+pub(crate) mod scim;
+mod sync;
+pub(crate) mod token_import;
+mod tokens;
+mod users;
 mod verification;
 
 use crate::harness::{Scene, Tab, assert_says, press};

@@ -85,3 +85,13 @@ pub(crate) fn go_through(folder: &str, journey: &str) {
     assert!(process.wait_while_it_prints().success(), "{process}");
     println!("{}", process.output());
 }
+
+/// Runs a script of the harness, by its path from this folder.
+pub(crate) fn script(name: &str) -> Command {
+    let root = env!("CARGO_MANIFEST_DIR");
+    let mut command = Command::new("node");
+    command
+        .env("NODE_PATH", format!("{root}/target/peers/node/node_modules"))
+        .arg(format!("{root}/tests/it/harness/{name}"));
+    command
+}

@@ -1,5 +1,5 @@
 // Real double clicks and reloads on a line with half a second of delay, a session that has ended, and the names of browsers and
-// dates. tests/flow/forms has every form. travel.js says how to run this, also as `plain`.
+// dates. tests/flow/portal/forms has every form. travel.js says how to run this, also as `plain`.
 const assert = require('assert/strict');
 const net = require('net');
 const { passcode } = require('./passcode.js');

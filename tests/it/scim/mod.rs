@@ -1,4 +1,4 @@
-//! SCIM at a real node's HTTPS port. `tests/flow/scim` has the requests of each maker.
+//! SCIM at a real node's HTTPS port. `tests/flow/people/scim` has the requests of each maker.
 
 use std::path::PathBuf;
 use std::process::Command;

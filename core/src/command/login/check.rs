@@ -2,7 +2,7 @@
 //!
 //! Every accepted login passes here, whether its user has shown a passcode, has answered elsewhere,
 //! has chosen a new PIN, or needs no second factor. ARCHITECTURE.md has the table of what is
-//! checked for each; `core/tests/state/decision_table.rs` tries each cell.
+//! checked for each; `core/tests/state/login/decision_table.rs` tries each cell.
 
 use std::borrow::Cow;
 use std::sync::Arc;

@@ -10,9 +10,9 @@ use watchword_core::login::open_challenge::Approval;
 use watchword_core::user::device::Contact;
 
 use super::*;
-use crate::browser::passkey_device;
-use crate::challenge::open;
-use crate::revocation::{block, bypass, set};
+use crate::access::revocation::{block, bypass, set};
+use crate::login::browser::passkey_device;
+use crate::login::challenge::open;
 
 /// Alice also has a phone that replies (10), one that is called (11), a passkey (12), recovery codes
 /// (13) and questions (14).

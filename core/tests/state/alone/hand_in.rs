@@ -11,8 +11,8 @@ use watchword_core::user::name::UserName;
 
 use super::fork::{answer, ask};
 use super::*;
-use crate::browser::passkey_device;
-use crate::revocation::{block, set};
+use crate::access::revocation::{block, set};
+use crate::login::browser::passkey_device;
 
 const WRONG: Finding = Finding::Failed(Reason::PasscodeWrong);
 

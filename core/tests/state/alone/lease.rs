@@ -7,7 +7,7 @@ use watchword_core::command::{AddDevice, CreateToken, ReclaimLeases, RemoveNode,
 use watchword_core::node::FOUNDER;
 
 use super::*;
-use crate::revocation::{grant, root};
+use crate::access::revocation::{grant, root};
 
 #[test]
 fn only_a_full_node_with_a_site_becomes_a_deputy_and_only_on_possible_terms() {

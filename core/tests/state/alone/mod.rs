@@ -18,10 +18,10 @@ use watchword_core::node::NodeId;
 use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command, Refusal, State};
 
-use crate::challenge::with_app;
+use crate::access::revocation::edit;
 use crate::change::refuses;
 use crate::common::*;
-use crate::revocation::edit;
+use crate::login::challenge::with_app;
 
 const LISBON: NodeId = 2;
 const OSLO: NodeId = 3;

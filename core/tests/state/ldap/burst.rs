@@ -15,8 +15,8 @@ use watchword_core::user::name::UserName;
 use watchword_core::{Applied, Command, State};
 
 use super::put_ldap;
-use crate::challenge::{CALL, open, with_app};
 use crate::common::*;
+use crate::login::challenge::{CALL, open, with_app};
 
 const APP: DeviceId = DeviceId([9; 16]);
 const APPROVE: ChallengeReport = ChallengeReport::Approved(Approval { device: APP, pin: None });

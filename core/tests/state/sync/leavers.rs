@@ -8,7 +8,7 @@ use watchword_core::login::policy::exempts;
 use watchword_core::sync::Linking;
 
 use super::*;
-use crate::revocation::{bypass, edit, grant};
+use crate::access::revocation::{bypass, edit, grant};
 
 #[test]
 fn a_leaver_is_disabled_and_has_everything_again_on_returning() {

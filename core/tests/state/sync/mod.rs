@@ -31,8 +31,8 @@ use watchword_core::user::name_index::FullName;
 use watchword_core::user::{Profile, User};
 use watchword_core::{Applied, Command};
 
+use crate::access::revocation::root;
 use crate::common::*;
-use crate::revocation::root;
 
 const CORP: SourceId = SourceId([1; 16]);
 const LAB: SourceId = SourceId([2; 16]);

@@ -5,7 +5,7 @@ use watchword_core::access::permission::Permission;
 use watchword_core::command::{EditDirectory, UnlinkUser};
 
 use super::*;
-use crate::revocation::grant;
+use crate::access::revocation::grant;
 
 const REFUSED: Applied = Applied::Refused(Refusal::NotPermitted(Permission::EditAdministrators));
 

@@ -10,8 +10,8 @@ use watchword_core::user::Method;
 use watchword_core::user::name::UserName;
 
 use super::*;
+use crate::access::revocation::{block, edit, grant};
 use crate::change::refuses;
-use crate::revocation::{block, edit, grant};
 
 /// Alice (user 1) was here first, and is linked to person 1.
 fn with_linked_alice() -> Replica {

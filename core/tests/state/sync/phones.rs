@@ -5,8 +5,8 @@ use watchword_core::directory::Trust;
 use watchword_core::user::notice::NoticeKind;
 
 use super::*;
-use crate::revocation::grant;
-use crate::self_service::with_proved_phone;
+use crate::access::revocation::grant;
+use crate::user::self_service::with_proved_phone;
 use crate::web::signed_in;
 
 const FIRST: &str = "+4915100000001";

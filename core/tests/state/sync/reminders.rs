@@ -10,8 +10,8 @@ use watchword_core::sealed::Sealed;
 use watchword_core::state::State;
 
 use super::*;
-use crate::challenge::activate;
-use crate::revocation::{depose, edit, grant, set};
+use crate::access::revocation::{depose, edit, grant, set};
+use crate::login::challenge::activate;
 
 fn invite(user: UserId, code: u8, days: u64) -> InviteApp {
     InviteApp { digest: [code; 32], user, by: "desk".into(), for_ms: days * DAY_MS, replaces: None }

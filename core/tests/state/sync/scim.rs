@@ -8,8 +8,8 @@ use watchword_core::command::{
 use watchword_core::sync::ScimRecord;
 
 use super::*;
+use crate::access::revocation::grant;
 use crate::change::refuses;
-use crate::revocation::grant;
 
 const CLOUD: SourceId = SourceId([3; 16]);
 

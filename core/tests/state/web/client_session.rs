@@ -13,7 +13,7 @@ use watchword_core::web::{Assurance, Tokens};
 use watchword_core::{Refusal, State};
 
 use super::*;
-use crate::revocation::{block, edit};
+use crate::access::revocation::{block, edit};
 
 /// The client sessions that end with their session, and that do not.
 const ONLINE: u8 = 60;

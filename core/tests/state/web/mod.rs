@@ -16,9 +16,9 @@ use watchword_core::id::{AccessId, DeviceId};
 use watchword_core::login::attempt::{Asker, Verdict};
 use watchword_core::{Applied, Command};
 
-use crate::browser::passkey_device;
+use crate::access::revocation::root;
 use crate::common::*;
-use crate::revocation::root;
+use crate::login::browser::passkey_device;
 
 const HOUR: u64 = 3_600_000;
 /// Clients that take any second factor, only passkeys, and need none.

@@ -12,7 +12,7 @@ use watchword_core::time::Timestamp;
 use watchword_core::{Refusal, State};
 
 use super::*;
-use crate::revocation::{edit, grant};
+use crate::access::revocation::{edit, grant};
 
 const ENOUGH: Option<Verdict> = Some(Verdict::Accepted(Acceptance::Session));
 const OF_SESSION: FirstProof = FirstProof::Session { sid: SID };

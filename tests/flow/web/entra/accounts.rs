@@ -8,9 +8,9 @@ use watchword_api::{
 
 use super::stand_in::{Entra, OTHER_TENANT, TENANT, guest, member, object, with};
 use super::{arrive, assert_noted, assert_signs_in, set_up, verify};
+use crate::admin::owner::PASSWORD;
 use crate::harness::{Outcome as _, Scene, flow, text};
-use crate::owner::PASSWORD;
-use crate::scim::client::ScimClient;
+use crate::people::scim::client::ScimClient;
 
 async fn accounts(at: &Scene, user: &str) -> Vec<(String, EntraAccountOrigin)> {
     let listed = at.perform(api::ListEntraAccounts { user: user.to_owned() }).await.done();

@@ -7,7 +7,7 @@ use watchword_api::PasskeyOffer;
 use super::*;
 use crate::harness::passkey::{PAGE, sign};
 use crate::harness::{Outcome as _, approval, flow, flow_of_three, minutes};
-use crate::passkey::{SYNCED, enrol};
+use crate::portal::passkey::{SYNCED, enrol};
 
 /// A browser in which Jo has shown only the password.
 async fn after_password(at: &Scene) -> WebTab {

@@ -30,7 +30,7 @@ https = { listen = "127.0.0.1:0", local_listen = "127.0.0.1:${web}", certificate
     cluster.run('admin', 'add', 'ann', '--role', 'owner');
     // The check of each page looks for it.
     cluster.run('settings', 'set', 'portal.logo', '--file', path.join(__dirname, '../../../../src/front/web/page/icon.png'));
-    cluster.mails = cluster.spawn('node', require.resolve('../../harness/mailbox.js'));
+    cluster.mails = cluster.spawn('node', require.resolve('../../harness/provider/mailbox.js'));
     const [, port] = await cluster.hear(/listens on (\d+)/);
     cluster.mailServer = `127.0.0.1:${port}`;
     return cluster;

@@ -69,14 +69,14 @@ ldap = {{ listen = ["{address}:389"], tls_listen = ["{address}:636"] }}
 
 
 class PhoneProvider:
-    """The provider of harness/voice_service.js, which also plays the person at the phone."""
+    """The provider of harness/provider/voice_service.js, which also plays the person at the phone."""
 
     URL = f"https://{NODES[0]}:8443"
     REPLY = f"{URL}/MultiFactorAuthMobile/v1/text"
 
     def __init__(self, cluster):
         env = os.environ | {"NODE_PATH": f"{ROOT}/target/peers/node/node_modules", "NODE_EXTRA_CA_CERTS": AUTHORITY}
-        self.process = subprocess.Popen(["node", ROOT / "tests/it/harness/voice_service.js"], env=env, text=True,
+        self.process = subprocess.Popen(["node", ROOT / "tests/it/harness/provider/voice_service.js"], env=env, text=True,
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         url = f"http://127.0.0.1:{self.process.stdout.readline().split()[-1]}/{{account}}"
         account = ["--account", "mfa", "--password-file", write("provider.secret", "secret"), "--sender", "+49302273"]

@@ -1,0 +1,14 @@
+//! The decision about a login, and all that leads to it.
+
+pub(crate) mod browser;
+pub(crate) mod challenge;
+mod client_capabilities;
+pub(crate) mod confirmation;
+mod decision;
+mod decision_table;
+mod expired_password;
+mod oathtool;
+mod old_server;
+mod policy;
+mod resynchronisation;
+mod retry;

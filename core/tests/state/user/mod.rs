@@ -1,0 +1,7 @@
+//! People: their names and methods, and what they hear of changes.
+
+mod app_removal;
+mod import;
+mod names;
+mod notice;
+pub(crate) mod self_service;

@@ -1,0 +1,12 @@
+//! Administration: rights, limits, the console and the records.
+
+mod console_forms;
+mod history;
+mod limits;
+mod log_flooding;
+pub(crate) mod owner;
+mod records;
+mod repetition;
+mod rights;
+mod settings;
+mod setup;

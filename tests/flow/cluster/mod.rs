@@ -1,0 +1,9 @@
+//! Several nodes: their failures, their distance, their votes and their load.
+
+mod alerts;
+mod distance;
+mod failover;
+mod headroom;
+mod placement;
+mod reads;
+mod witness;

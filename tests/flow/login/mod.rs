@@ -1,0 +1,11 @@
+//! Who is let in, with which factors, whatever the client.
+
+mod challenge;
+mod client_policy;
+mod combined_features;
+mod lockout;
+mod old_server;
+mod phone;
+mod pin;
+mod security_question;
+mod user_names;

@@ -1,0 +1,10 @@
+//! The sign-in in a browser, and what people do in the portal.
+
+mod account;
+mod forms;
+mod mistakes;
+mod own_methods;
+pub(crate) mod passkey;
+pub(crate) mod passkey_first;
+mod password;
+mod remembered_browser;
