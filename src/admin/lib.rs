@@ -457,10 +457,9 @@ impl Admin {
         let Some(seed) = self.context.next_seed() else { return Ok(random::bytes()?) };
         let mut bytes = [0; N];
         for (number, part) in bytes.chunks_mut(16).enumerate() {
-            let parts: [&[u8]; 2] = [&seed, &number.to_be_bytes()];
             let drawn = match self.context.request_key() {
-                Some(key) => key.short_digest("draw", &parts)?,
-                None => self.keys.short_digest("draw", &parts)?,
+                Some(key) => key.draw(&seed, number as u64)?,
+                None => self.keys.short_digest("draw", &[&seed, &number.to_be_bytes()])?,
             };
             part.iter_mut().zip(drawn).for_each(|(byte, drawn)| *byte = drawn);
         }

@@ -2,7 +2,7 @@
 //! any node continues the login.
 
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
+use watchword_core::sha256::sha256;
 use smol_str::SmolStr;
 use watchword_base::{clock, random};
 use watchword_core::command::FirstProof;
@@ -251,7 +251,7 @@ pub(crate) fn new_challenge(expires: Timestamp) -> Result<ChallengeRef, KeyError
 }
 
 pub(crate) fn name_digest(user: &UserName) -> NameDigest {
-    let digest = Sha256::digest(user.as_str());
+    let digest = sha256(user.as_str());
     std::array::from_fn(|at| digest.get(at).copied().unwrap_or_default())
 }
 

@@ -21,7 +21,7 @@ use rcgen::{
     Issuer, KeyPair, KeyUsagePurpose, PKCS_ED25519, PublicKeyData, SignatureAlgorithm,
 };
 use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer, UnixTime};
-use sha2::{Digest, Sha256};
+use watchword_core::sha256::sha256;
 use time::OffsetDateTime;
 use watchword_core::id::ClusterId;
 use watchword_core::time::Timestamp;
@@ -141,7 +141,7 @@ fn ed25519_key(public_key: &[u8]) -> Result<&[u8], PkiError> {
 
 /// The hash that tells one authority's `certificate` from another's.
 pub fn authority_hash(certificate: &[u8]) -> [u8; HASH_BYTES] {
-    Sha256::digest(certificate).into()
+    sha256(certificate)
 }
 
 /// The authority of a cluster, able to sign.

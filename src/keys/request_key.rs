@@ -47,6 +47,15 @@ impl RequestKey {
         digest.first_chunk().copied().ok_or(KeyError::Seal)
     }
 
+    /// The part `number` of the bytes that the request of this key draws from `seed`, for an id or a
+    /// secret. An import draws several for each user, so this costs a single HMAC.
+    ///
+    /// # Errors
+    /// As [`Keyring::digest`].
+    pub fn draw(&self, seed: &[u8], number: u64) -> Result<[u8; 16], KeyError> {
+        self.sealing.draw(seed, number).ok_or(KeyError::Seal)
+    }
+
     /// Seals the answer to the request of this key.
     ///
     /// # Errors

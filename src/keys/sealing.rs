@@ -5,9 +5,8 @@
 //! challenges a cluster issues, and a sealed secret that was moved to another record does not open.
 
 use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
-use aws_lc_rs::hkdf::{HKDF_SHA256, Prk};
 use aws_lc_rs::hmac;
-use sha2::{Digest, Sha256};
+use watchword_core::sha256::Sha256;
 use watchword_core::sealed::{HEADER_BYTES, KEY_ID_BYTES, KeyId, Sealed};
 use zeroize::Zeroizing;
 
@@ -16,11 +15,13 @@ use watchword_base::random;
 
 pub(super) const KEY_BYTES: usize = 32;
 const SALT_BYTES: usize = 16;
+const TAG_BYTES: usize = 16;
 
 /// A key that other keys are derived from.
 pub(super) struct SealingKey {
     id: KeyId,
-    key: Prk,
+    /// Prepared once, which halves the hashing for each derived key.
+    key: Box<hmac::Key>,
 }
 
 impl SealingKey {
@@ -28,7 +29,7 @@ impl SealingKey {
     pub(super) fn from_bytes(bytes: &[u8]) -> Option<Self> {
         // Uniformly random already, so HKDF's first half (RFC 5869 section 3.3) is left out.
         (bytes.len() == KEY_BYTES)
-            .then(|| Self { id: id_of(bytes), key: Prk::new_less_safe(HKDF_SHA256, bytes) })
+            .then(|| Self { id: id_of(bytes), key: Box::new(hmac::Key::new(hmac::HMAC_SHA256, bytes)) })
     }
 
     /// The id that tells it from other keys.
@@ -40,12 +41,14 @@ impl SealingKey {
     /// the secret.
     pub(super) fn seal(&self, owner: Owner, secret: &[u8]) -> Result<Sealed, KeyError> {
         let salt = random::bytes::<SALT_BYTES>()?;
-        let mut text = secret.to_vec();
         let key = self.derive(owner, &salt).ok_or(KeyError::Seal)?;
         let header: [u8; HEADER_BYTES] = self.id.header();
-        key.seal_in_place_append_tag(only_nonce(), Aad::from(header), &mut text)
-            .map_err(|_| KeyError::Seal)?;
-        Ok(Sealed::new(&[&header[..], &salt, &text].concat()))
+        let mut sealed = [&header[..], &salt, secret, &[0; TAG_BYTES]].concat();
+        let rest = sealed.get_mut(HEADER_BYTES + SALT_BYTES..).ok_or(KeyError::Seal)?;
+        let (text, end) = rest.split_last_chunk_mut::<TAG_BYTES>().ok_or(KeyError::Seal)?;
+        let tag = key.seal_in_place_separate_tag(only_nonce(), Aad::from(header), text);
+        end.copy_from_slice(tag.map_err(|_| KeyError::Seal)?.as_ref());
+        Ok(Sealed::new(&sealed))
     }
 
     /// Opens what was sealed for `owner`; the bytes may come from anywhere.
@@ -69,10 +72,8 @@ impl SealingKey {
     /// A digest of `parts`, in order, that only holders of this key can make; another for each
     /// `purpose`.
     pub(super) fn digest(&self, purpose: &str, parts: &[&[u8]]) -> Option<[u8; 32]> {
-        let info = [&b"watchword digest"[..], purpose.as_bytes()];
-        let mut digest = hmac::Context::with_key(&hmac::Key::from(
-            self.key.expand(&info, hmac::HMAC_SHA256).ok()?,
-        ));
+        let key = self.expand(&[b"watchword digest".as_slice(), purpose.as_bytes()]);
+        let mut digest = hmac::Context::with_key(&hmac::Key::new(hmac::HMAC_SHA256, key.as_ref()));
         for part in parts {
             // A length in front keeps two neighbours from being read as two others.
             digest.update(&(part.len() as u64).to_be_bytes());
@@ -81,11 +82,27 @@ impl SealingKey {
         digest.sign().as_ref().try_into().ok()
     }
 
+    /// The part `number` of the bytes that holders of this key draw from `seed`.
+    pub(super) fn draw(&self, seed: &[u8], number: u64) -> Option<[u8; 16]> {
+        let info = [&b"watchword draw"[..], &number.to_be_bytes(), seed];
+        self.expand(&info).as_ref().first_chunk().copied()
+    }
+
     fn derive(&self, owner: Owner, salt: &[u8; SALT_BYTES]) -> Option<LessSafeKey> {
         let owner = owner.additional_data();
         let info = [&b"watchword seal"[..], &owner, salt];
-        let derived = self.key.expand(&info, &AES_256_GCM).ok()?;
-        Some(LessSafeKey::new(UnboundKey::from(derived)))
+        UnboundKey::new(&AES_256_GCM, self.expand(&info).as_ref()).ok().map(LessSafeKey::new)
+    }
+
+    /// HKDF-Expand for a key of 32 bytes, which is its first block (RFC 5869 section 2.3). The
+    /// library's HKDF would prepare the HMAC key again for each call.
+    fn expand(&self, info: &[&[u8]]) -> hmac::Tag {
+        let mut block = hmac::Context::with_key(&self.key);
+        for part in info {
+            block.update(part);
+        }
+        block.update(&[1]);
+        block.sign()
     }
 }
 
@@ -101,4 +118,40 @@ fn id_of(key: &[u8]) -> KeyId {
 /// A derived key seals one secret, so its nonce is used once.
 fn only_nonce() -> Nonce {
     Nonce::assume_unique_for_key([0; NONCE_LEN])
+}
+
+#[cfg(test)]
+mod tests {
+    use aws_lc_rs::hkdf::{HKDF_SHA256, Prk};
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+        /// Released versions derive with the library, and their seals must open here.
+        #[test]
+        fn derived_keys_are_those_of_hkdf(
+            bytes in any::<[u8; KEY_BYTES]>(),
+            first in any::<Vec<u8>>(),
+            second in any::<Vec<u8>>(),
+        ) {
+            let (info, mut expected) = ([first.as_slice(), second.as_slice()], [0; KEY_BYTES]);
+            let library = Prk::new_less_safe(HKDF_SHA256, &bytes);
+            library.expand(&info, HKDF_SHA256).expect("expands").fill(&mut expected).expect("fits");
+            let derived = SealingKey::from_bytes(&bytes).expect("a key").expand(&info);
+            prop_assert_eq!(derived.as_ref(), expected.as_slice());
+        }
+    }
+
+    #[test]
+    fn drawn_bytes_depend_on_key_seed_and_number_alone() {
+        let draw = |key: u8, seed: &str, number: u64| {
+            let key = SealingKey::from_bytes(&[key; KEY_BYTES]).expect("a key");
+            key.draw(seed.as_bytes(), number).expect("draws")
+        };
+        assert_eq!(draw(1, "seed", 0), draw(1, "seed", 0));
+        for other in [draw(2, "seed", 0), draw(1, "other", 0), draw(1, "seed", 1)] {
+            assert_ne!(draw(1, "seed", 0), other);
+        }
+    }
 }

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::io;
 use std::sync::Arc;
 
-use sha2::{Digest, Sha256};
+use watchword_core::sha256::Sha256;
 use watchword_cluster::off_thread;
 use watchword_core::alone::{Guess, JournalEntry, JournalItem, JournalPlace};
 use watchword_core::command::HandIn;

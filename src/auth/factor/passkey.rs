@@ -13,7 +13,7 @@ use aws_lc_rs::signature::{
 use ciborium::Value;
 use data_encoding::{BASE64URL_NOPAD, DecodeError};
 use serde::Deserialize;
-use sha2::{Digest, Sha256};
+use watchword_core::sha256::sha256;
 use watchword_core::id::{ChallengeId, DeviceId, UserId};
 use watchword_core::login::attempt::Asker;
 use watchword_core::user::device::{Device, Passkey};
@@ -117,7 +117,7 @@ fn head(data: &[u8], domain: &str) -> Result<(u8, u32), PasskeyError> {
     let (digest, rest) = data.split_first_chunk::<32>().ok_or(cut)?;
     let (flags, rest) = rest.split_first().ok_or(cut)?;
     let (counter, _) = rest.split_first_chunk::<4>().ok_or(cut)?;
-    if *digest != <[u8; 32]>::from(Sha256::digest(domain)) {
+    if *digest != sha256(domain) {
         return Err(PasskeyError("the passkey belongs to another domain"));
     }
     if flags & (SYNCED | BACKED_UP) == BACKED_UP {
@@ -189,7 +189,7 @@ pub(crate) fn verify(
         (_, 0) => 0,
         (_, last) => last.saturating_add(1),
     };
-    signed.extend(Sha256::digest(&client_data));
+    signed.extend(sha256(&client_data));
     let key = read(&passkey.public_key);
     let key = key.as_ref().and_then(CoseKey::of).ok_or(PasskeyError("its key is broken"))?;
     match key.has_signed(&signed, &decoded(&answer.signature)?) {
@@ -312,7 +312,7 @@ mod tests {
     }
 
     fn authenticator_data(flags: u8, counter: u32) -> Vec<u8> {
-        let digest = Sha256::digest(DOMAIN);
+        let digest = sha256(DOMAIN);
         [&digest[..], &[flags], &counter.to_be_bytes()].concat()
     }
 
@@ -345,7 +345,7 @@ mod tests {
     fn sign(key: &EcdsaKeyPair, client_data: String, flags: u8, counter: u32) -> PasskeyAnswer {
         let data = authenticator_data(flags, counter);
         let page = BASE64URL_NOPAD.decode(client_data.as_bytes()).expect("base64url");
-        let signed = [&data[..], &Sha256::digest(page)].concat();
+        let signed = [&data[..], &sha256(page)].concat();
         let signature = key.sign(&watchword_base::random::generator(), &signed).expect("signed");
         PasskeyAnswer {
             credential: BASE64URL_NOPAD.encode(&[1, 2, 3, 4]),

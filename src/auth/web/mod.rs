@@ -21,7 +21,7 @@ pub use session::WebVisitor;
 pub use signer::Signer;
 pub use token::{Code, GrantError, IssuedTokens, TokenRequest};
 
-use sha2::{Digest, Sha256};
+use watchword_core::sha256::sha256;
 use watchword_base::random;
 use watchword_core::web::TokenDigest;
 
@@ -36,7 +36,7 @@ pub(crate) struct WebMemory {
 }
 
 fn digest(secret: &str) -> TokenDigest {
-    Sha256::digest(secret).into()
+    sha256(secret)
 }
 
 fn draw<const N: usize>() -> Result<[u8; N], Error> {

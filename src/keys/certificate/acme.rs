@@ -4,7 +4,7 @@ use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPai
 use rcgen::{CertificateParams, CustomExtension, DistinguishedName, KeyPair};
 use rustls::pki_types::PrivateKeyDer;
 use rustls::sign::CertifiedKey;
-use sha2::{Digest, Sha256};
+use watchword_core::sha256::sha256;
 use watchword_base::random;
 use zeroize::Zeroizing;
 
@@ -83,7 +83,7 @@ pub fn challenge_certificate(
     key_authorization: &str,
 ) -> Result<CertifiedKey, PkiError> {
     let mut params = CertificateParams::new([name.to_owned()])?;
-    let digest = Sha256::digest(key_authorization);
+    let digest = sha256(key_authorization);
     params.custom_extensions = vec![CustomExtension::new_acme_identifier(&digest)];
     let key = KeyPair::generate()?;
     let chain = vec![params.self_signed(&key)?.der().clone()];

@@ -28,7 +28,7 @@ use rustls::pki_types::{CertificateDer, ServerName, SubjectPublicKeyInfoDer, Uni
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::server::{NoServerSessionStorage, ServerConfig};
 pub use server::{CertificateOrigin, ServerCertificate};
-use sha2::{Digest, Sha256};
+use watchword_core::sha256::sha256;
 pub use signature::{verify_tls12_signature, verify_tls13_signature};
 pub use upload::{UploadError, UploadedCertificate, certified_key};
 pub use validity::{CertificateDefect, ExpiryWarning, end};
@@ -142,13 +142,13 @@ pub fn provider() -> Arc<CryptoProvider> {
 
 /// Returns the SHA-256 digest of a certificate, which identifies it.
 pub fn fingerprint(certificate: &CertificateDer<'_>) -> [u8; 32] {
-    Sha256::digest(certificate).into()
+    sha256(certificate)
 }
 
 /// Returns the SHA-256 digest of a certificate's public key (RFC 5280 section 4.1.2.7). A renewed
 /// certificate often has the same key. `None` if this is not a certificate.
 pub fn key_fingerprint(certificate: &CertificateDer<'_>) -> Option<[u8; 32]> {
-    public_key(certificate).map(|key| Sha256::digest(key).into())
+    public_key(certificate).map(sha256)
 }
 
 /// The public key in a certificate. The library reads version 1 and unknown critical extensions only
