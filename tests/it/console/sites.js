@@ -20,7 +20,7 @@ travel({
   async 'the headroom counts other nodes, too'(scene) {
     const { me } = scene;
     await open(scene, 'nodes');
-    await go(me, 'Headroom', 'Then the last column counts', 'headroom');
+    await go(me, 'Headroom', 'Then the figure for the slowest node counts', 'headroom');
   },
 
   async 'a slip in a name is refused, and the command has name and site'(scene) {

@@ -10,7 +10,7 @@ use crate::console::request::ConsoleRequest;
 
 const LEFT_OUT: &str = "This is an estimate, and may be off by a factor of two. It leaves out what the servers of a \
     directory or a provider can take, slow links, and the further work for EAP, the API and web applications. It holds \
-    only for hosts that other programs do not keep busy.";
+    only if each node has a host of its own, which other programs do not keep busy.";
 
 pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
     let (headroom, members) = futures::try_join!(cx.call(ShowHeadroom {}), members(&cx))?;
@@ -89,7 +89,7 @@ fn limits(headroom: &HeadroomView) -> Card {
         .with(Table::new(columns, headroom.limits.iter().map(row)))
         .with_all(untimed)
         .with_all((!is_single).then(|| {
-            Text::quiet("Many gateways ask only their first server while it answers. Then the last column counts.")
+            Text::quiet("Many gateways ask only their first server while it answers. Then the figure for the slowest node counts.")
         }))
         .with(Text::quiet(LEFT_OUT))
 }
