@@ -1,4 +1,7 @@
 //! One login from its request to its outcome: examine, propose the finding, answer.
+//!
+//! Each login allocates and copies a future that is as large as its largest branch. So the branches
+//! that a login with a passcode does not take are in boxes of their own, here and in `examine`.
 
 use std::sync::Arc;
 
@@ -35,14 +38,14 @@ impl Logins {
     /// When nothing could be decided. That is not a refusal: the front must answer in a way that
     /// makes the client ask another node.
     #[compiled_here]
-    pub async fn authenticate(&self, request: Request) -> Result<Outcome, Error> {
+    pub async fn authenticate(&self, mut request: Request) -> Result<Outcome, Error> {
         if self.lacks_cluster() {
             let reason = "its site is alone, and this kind of login needs the cluster";
             return Err(Error::NodeUnfit(reason.to_owned()));
         }
         let (id, until) = (request.id, tokio::time::Instant::now() + request.timeout);
         let logins = self.clone();
-        let mut deciding = Box::pin(async move { logins.decide(request, until).await });
+        let mut deciding = Box::pin(async move { logins.decide(&mut request, until).await });
         let decided = timeout_at(until, &mut deciding).await;
         // The examination goes on without the client. A wrong password must count, even if an
         // attacker makes the examination slow.
@@ -68,7 +71,7 @@ impl Logins {
     /// Decides a request. Its client waits for the answer until `until`.
     async fn decide(
         &self,
-        mut current: Request,
+        current: &mut Request,
         until: tokio::time::Instant,
     ) -> Result<Outcome, Error> {
         let (received, begun) = (clock::now(), clock::monotonic());
@@ -80,15 +83,14 @@ impl Logins {
         }
         let (mut lock, mut has_caught_up) = (None, false);
         for round in 0..EXAMINATIONS_MAX {
-            self.refresh_client(&mut current)?;
-            if self.name_bind(&mut current)? {
+            self.refresh_client(current)?;
+            if self.name_bind(current)? {
                 lock = None;
             }
-            let request = &current;
+            let request = &*current;
             // Held until the decision is applied.
             if lock.is_none() {
-                let taken = timeout_at(until, self.user_locks.take(request)).await;
-                lock = taken.map_err(|_| Error::Timeout)?;
+                lock = self.user_locks.take(request, until).await?;
             }
             // Checked in each round, because waiting for a newer state may take seconds.
             if let Some(reason) = self.cluster.cannot_examine().await {
@@ -98,21 +100,21 @@ impl Logins {
             if round == 0 {
                 self.fetch_newcomer(request, until).await?;
             }
-            let examined_at = *self.cluster.changes().borrow();
+            let examined_at = self.cluster.applied();
             let examination = self.examine(request).await?;
             // A node that is behind may not know of a new phone or a bypass, and `apply` cannot tell
             // whether this request could have used them.
             if examination.lacks_second_factor() && !has_caught_up {
                 self.catch_up().await?;
                 has_caught_up = true;
-                if *self.cluster.changes().borrow() != examined_at {
+                if self.cluster.applied() != examined_at {
                     request.trace_step(format_args!("the state changed; examining again"));
                     continue;
                 }
             }
             let (examination, note) = self.take_turn(request, examination).await?;
             if examination.reveals_success() {
-                self.wait_for_guesses(request).await;
+                self.wait_for_guesses(examination.user()).await;
                 // The client has given up, so a right passcode must not be used up.
                 if until <= tokio::time::Instant::now() {
                     return Err(Error::Timeout);
@@ -134,7 +136,7 @@ impl Logins {
                         ));
                         let token = self.seal_token(request, &ChallengeToken::Directory(token))?;
                         let outcome = Outcome::DirectoryChallenge { token, reply_attributes };
-                        return self.store_challenge(request, outcome).await;
+                        return Box::pin(self.store_challenge(request, outcome)).await;
                     }
                     continue;
                 }
@@ -144,13 +146,14 @@ impl Logins {
                     // node that is cut off cannot count failures, so it must not reveal this to
                     // anybody.
                     self.catch_up().await?;
-                    let login =
-                        self.hold_reply_attributes(request, login, reply_attributes).await?;
+                    let holding =
+                        Box::pin(self.hold_reply_attributes(request, login, reply_attributes));
+                    let login = holding.await?;
                     if self.may_be_challenged(request, Some(login.user))
                         && self.still_needs(request, &login)
                     {
                         let outcome = self.issue_challenge(request, login, prompt)?;
-                        return self.store_challenge(request, outcome).await;
+                        return Box::pin(self.store_challenge(request, outcome)).await;
                     }
                     continue;
                 }
@@ -162,7 +165,7 @@ impl Logins {
                     // The password is checked. Other logins of the same name must not wait for the
                     // user's answer.
                     drop(lock.take());
-                    let asking = self.ask_out_of_band(request, received, login);
+                    let asking = Box::pin(self.ask_out_of_band(request, received, login));
                     match timeout_at(until, asking).await.map_err(|_| Error::Timeout)?? {
                         Some(outcome) => return Ok(outcome),
                         None => continue,

@@ -2,7 +2,6 @@
 //! any node continues the login.
 
 use serde::{Deserialize, Serialize};
-use watchword_core::sha256::sha256;
 use smol_str::SmolStr;
 use watchword_base::{clock, random};
 use watchword_core::command::FirstProof;
@@ -11,6 +10,7 @@ use watchword_core::id::{ChallengeId, ClientId, ClusterId, DeviceId, RequestId, 
 use watchword_core::login::attempt::Asker;
 use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::login::policy;
+use watchword_core::sha256::sha256;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::User;

@@ -97,8 +97,14 @@ impl<'a> UserLookup<'a> {
             (request.policy.allows(user, device) && !asks_in_vain(state, device))
                 .then(|| (id, device.clone()))
         };
-        let devices: Vec<_> = state.devices_for(request.asker, user).filter_map(allowed).collect();
-        let app_tokens = state.app_tokens_for(request.asker, user).filter_map(allowed).collect();
+        let mut devices: Vec<(DeviceId, Arc<Device>)> = Vec::new();
+        let mut app_tokens = Vec::new();
+        for (id, device) in state.devices_for(request.asker, user) {
+            devices.extend(allowed((id, device)));
+            if device.factor() == Factor::App {
+                app_tokens.extend(state.app_token(id).and_then(|token| allowed((id, token))));
+            }
+        }
         let has_phone = devices.iter().any(|(_, device)| device.phone().is_some());
         let providers = if has_phone { state.providers() } else { Vec::new() };
         let provider_media = providers.iter().map(|(_, provider)| provider.fields.gateway.medium());

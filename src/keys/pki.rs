@@ -21,9 +21,9 @@ use rcgen::{
     Issuer, KeyPair, KeyUsagePurpose, PKCS_ED25519, PublicKeyData, SignatureAlgorithm,
 };
 use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer, UnixTime};
-use watchword_core::sha256::sha256;
 use time::OffsetDateTime;
 use watchword_core::id::ClusterId;
+use watchword_core::sha256::sha256;
 use watchword_core::time::Timestamp;
 use webpki::{EndEntityCert, KeyUsage};
 use zeroize::Zeroizing;

@@ -6,8 +6,8 @@
 
 use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use aws_lc_rs::hmac;
-use watchword_core::sha256::Sha256;
 use watchword_core::sealed::{HEADER_BYTES, KEY_ID_BYTES, KeyId, Sealed};
+use watchword_core::sha256::Sha256;
 use zeroize::Zeroizing;
 
 use super::{KeyError, Owner};
@@ -28,8 +28,10 @@ impl SealingKey {
     /// The key with these bytes, if there are 32.
     pub(super) fn from_bytes(bytes: &[u8]) -> Option<Self> {
         // Uniformly random already, so HKDF's first half (RFC 5869 section 3.3) is left out.
-        (bytes.len() == KEY_BYTES)
-            .then(|| Self { id: id_of(bytes), key: Box::new(hmac::Key::new(hmac::HMAC_SHA256, bytes)) })
+        (bytes.len() == KEY_BYTES).then(|| Self {
+            id: id_of(bytes),
+            key: Box::new(hmac::Key::new(hmac::HMAC_SHA256, bytes)),
+        })
     }
 
     /// The id that tells it from other keys.

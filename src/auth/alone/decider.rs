@@ -16,17 +16,19 @@ use super::fork::Fork;
 pub(crate) struct Decider {
     replica: Cluster,
     fork: Option<Arc<Fork>>,
+    /// Kept, so that a login need not subscribe to read one number.
+    applied: watch::Receiver<u64>,
 }
 
 impl Decider {
     /// The cluster, through this node's replica.
     pub(crate) fn cluster(replica: Cluster) -> Self {
-        Self { replica, fork: None }
+        Self { applied: replica.changes(), replica, fork: None }
     }
 
     /// A fork of that replica.
     pub(super) fn on(&self, fork: Arc<Fork>) -> Self {
-        Self { replica: self.replica.clone(), fork: Some(fork) }
+        Self { applied: fork.changes(), replica: self.replica.clone(), fork: Some(fork) }
     }
 
     /// This node's replica, for what concerns the node and not its state.
@@ -47,6 +49,11 @@ impl Decider {
 
     pub(crate) fn state(&self) -> State {
         self.look(State::clone)
+    }
+
+    /// Index of the last entry that [`Decider::look`] shows.
+    pub(crate) fn applied(&self) -> u64 {
+        *self.applied.borrow()
     }
 
     pub(crate) fn changes(&self) -> watch::Receiver<u64> {

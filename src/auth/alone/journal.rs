@@ -9,7 +9,6 @@ use std::collections::{BTreeMap, VecDeque};
 use std::io;
 use std::sync::Arc;
 
-use watchword_core::sha256::Sha256;
 use watchword_cluster::off_thread;
 use watchword_core::alone::{Guess, JournalEntry, JournalItem, JournalPlace};
 use watchword_core::command::HandIn;
@@ -18,6 +17,7 @@ use watchword_core::id::{ClusterId, DeviceId, UserId};
 use watchword_core::limits::ENTRY_BYTES_MAX;
 use watchword_core::mutant::Mutant;
 use watchword_core::node::NodeId;
+use watchword_core::sha256::Sha256;
 use watchword_core::time::Timestamp;
 use watchword_core::{Command, Entry};
 

@@ -34,7 +34,7 @@ impl Logins {
         let name = UserName::canonical(&login.username).map_err(|_| Error::StateChanging)?;
         let turn = timeout(request.timeout, self.user_locks.of(&name)).await;
         let _turn = turn.map_err(|_| Error::Timeout)?;
-        self.wait_for_guesses(&request).await;
+        self.wait_for_guesses(self.user_named(&request)).await;
         self.catch_up().await?;
         let now = clock::now();
         let user = self.cluster.look(|state| state.user(id).cloned());

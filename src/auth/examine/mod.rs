@@ -82,6 +82,16 @@ impl Examination {
         }
     }
 
+    /// The user who was examined, if the name is known here.
+    pub(crate) fn user(&self) -> Option<UserId> {
+        match self {
+            Self::Challenge { login, .. } => Some(login.user),
+            Self::OutOfBand(login) => Some(login.user),
+            Self::DirectoryChallenge { user, .. } | Self::Conclude { user, .. } => *user,
+            Self::Decided(_) | Self::StoredChallenge(_) | Self::Stale | Self::Alias(_) => None,
+        }
+    }
+
     /// Whether the login is refused because nothing was typed and the user cannot be asked.
     pub(crate) fn lacks_second_factor(&self) -> bool {
         let missing = Finding::Failed(Reason::PasscodeMissing);
@@ -127,7 +137,6 @@ impl Logins {
         if let Some(decision) = self.failure_cache.find(request, || self.user_named(request)) {
             return Ok(Examination::Decided(decision));
         }
-        let name = UserName::canonical(&request.username).ok();
         let now = clock::now();
         let lookup = self.cluster.look(|state| UserLookup::in_state(state, request, now));
         if is_single_use
@@ -155,7 +164,10 @@ impl Logins {
             UserLookup::Unknown => {
                 return match self.pending_user(request)? {
                     Some(user) => Ok(Examination::Alias(user)),
-                    None => self.examine_unknown_user(request, name.as_ref()).await,
+                    None => {
+                        let name = UserName::canonical(&request.username).ok();
+                        Box::pin(self.examine_unknown_user(request, name.as_ref())).await
+                    }
                 };
             }
             // Read last, so that the rest of the context may be older than this, but never newer.
@@ -164,7 +176,7 @@ impl Logins {
                 context
             }
         };
-        request.trace_step(format_args!("user {} is known", context.user.name.text()));
+        request.trace_step(format_args!("user {} is known", context.user.name.as_str()));
         let exempts_disabled = request.policy.exemptions.disabled;
         if let Err(reason) =
             policy::admit_for(request.asker, &context.user, context.now, exempts_disabled)
@@ -173,16 +185,19 @@ impl Logins {
             return Ok(failed(Some(context.id), reason));
         }
         if let Some(signed) = request.passkey_alone() {
-            return self.examine_passkey_alone(&context, signed).await;
+            return Box::pin(self.examine_passkey_alone(&context, signed)).await;
         }
         if let Some(waiting) = self.join_pending_login(&context).await? {
             return Ok(waiting);
         }
-        if let Some(examination) = self.examine_at_old_server(&context).await? {
+        if let Some((id, old)) = &context.old_server
+            && let Some(examination) =
+                Box::pin(self.examine_at_old_server(&context, *id, old)).await?
+        {
             return Ok(examination);
         }
         if let Some(token) = &request.challenge {
-            return self.examine_answer(&context, token).await;
+            return Box::pin(self.examine_answer(&context, token)).await;
         }
         if let Some((user, first)) = request.first_shown {
             if user != context.id || !context.first_factor_holds(first) {
@@ -203,7 +218,9 @@ impl Logins {
                 let first = self.cluster.look(|state| client_proof(state, request));
                 self.examine_second_factor(&context, first, None, typed).await
             }
-            FirstFactor::Sources(sources) => self.examine_first_factor(&context, sources).await,
+            FirstFactor::Sources(sources) => {
+                Box::pin(self.examine_first_factor(&context, sources)).await
+            }
         }
     }
 

@@ -49,14 +49,15 @@ pub(crate) fn old_server_for(
 }
 
 impl Logins {
-    /// `None`: the request is not for the old server.
+    /// Asks the old server `directory`. `None`: the request answers a question of somebody else.
     pub(super) async fn examine_at_old_server(
         &self,
         context: &LoginContext<'_>,
+        id: DirectoryId,
+        directory: &Directory,
     ) -> Result<Option<Examination>, Error> {
         let LoginContext { request, user, .. } = context;
-        let Some((id, directory)) = &context.old_server else { return Ok(None) };
-        let (id, revision) = (*id, directory.revision);
+        let revision = directory.revision;
         let asked = self.directory_challenge_of(request, &user.name);
         let asked = asked.filter(|asked| asked.directory == revision);
         if request.challenge.is_some() && asked.is_none() {

@@ -31,7 +31,7 @@ impl Logins {
         let compared = context.compared.load(Ordering::Relaxed);
         // The failure counts even if that time cannot be spent. Otherwise an attacker could keep
         // the node busy and go on guessing.
-        drop(self.equalise_time(context.request, compared).await);
+        drop(Box::pin(self.equalise_time(context.request, compared)).await);
         self.catch_up().await?;
         if !self.cluster.look(|state| context.is_current(state)) {
             return Ok(Examination::Stale);
@@ -48,7 +48,7 @@ impl Logins {
     /// Takes the time of all comparisons, before a refusal that needed none. Then it brings this
     /// node's state up to date.
     pub(super) async fn delay_refusal(&self, request: &Request) -> Result<(), Error> {
-        self.equalise_time(request, 0).await?;
+        Box::pin(self.equalise_time(request, 0)).await?;
         Ok(self.catch_up().await?)
     }
 

@@ -53,7 +53,7 @@ impl Logins {
             return proven_by(Proof::NotDemanded);
         }
         if typed.is_empty()
-            && let Some(examination) = self.examine_first_passkey(context, first).await?
+            && let Some(examination) = Box::pin(self.examine_first_passkey(context, first)).await?
         {
             return Ok(examination);
         }
@@ -178,7 +178,7 @@ impl Logins {
         };
         Ok(match &context.user.pin {
             None => Some((second, None)),
-            Some(held) if self.is_pin(context.id, held, pin).await? => {
+            Some(held) if Box::pin(self.is_pin(context.id, held, pin)).await? => {
                 Some((second, Some(held.revision)))
             }
             Some(_) => None,
@@ -323,7 +323,7 @@ impl Logins {
     ) -> Result<Examination, Error> {
         let pin = match &context.user.pin {
             None => None,
-            Some(pin) if self.is_pin(context.id, pin, typed).await? => Some(pin.revision),
+            Some(pin) if Box::pin(self.is_pin(context.id, pin, typed)).await? => Some(pin.revision),
             Some(_) => {
                 context
                     .request

@@ -140,7 +140,8 @@ pub(crate) enum MethodChoice {
 /// The method that a user has named in place of a passcode. Users may know some of the words from
 /// other products.
 pub(crate) fn parse_choice(typed: &[u8]) -> Option<MethodChoice> {
-    if typed.len() > CHOICE_BYTES_MAX {
+    // No method has a digit in its name, so a passcode need not be normalised here.
+    if typed.len() > CHOICE_BYTES_MAX || typed.iter().any(u8::is_ascii_digit) {
         return None;
     }
     let typed = plain(std::str::from_utf8(typed).ok()?);

@@ -2,6 +2,7 @@
 //!
 //! The state that this reads may be old, so a match decides nothing: `apply` checks it.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -91,8 +92,11 @@ impl LoginContext<'_> {
     }
 
     /// The devices and the tokens inside apps.
-    fn tokens(&self) -> Vec<(DeviceId, Arc<Device>)> {
-        [&self.devices[..], &self.app_tokens[..]].concat()
+    fn tokens(&self) -> Cow<'_, [(DeviceId, Arc<Device>)]> {
+        match self.app_tokens.is_empty() {
+            true => Cow::Borrowed(self.devices.as_slice()),
+            false => Cow::Owned([&self.devices[..], &self.app_tokens[..]].concat()),
+        }
     }
 
     /// Whether the user has a token that the client allows. One inside an app does not count: its

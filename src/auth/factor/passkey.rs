@@ -13,9 +13,9 @@ use aws_lc_rs::signature::{
 use ciborium::Value;
 use data_encoding::{BASE64URL_NOPAD, DecodeError};
 use serde::Deserialize;
-use watchword_core::sha256::sha256;
 use watchword_core::id::{ChallengeId, DeviceId, UserId};
 use watchword_core::login::attempt::Asker;
+use watchword_core::sha256::sha256;
 use watchword_core::user::device::{Device, Passkey};
 use watchword_keys::KeyError;
 

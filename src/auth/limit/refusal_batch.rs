@@ -20,10 +20,11 @@ use watchword_base::clock;
 use watchword_cluster::ProposeError;
 use watchword_core::Applied;
 use watchword_core::command::{ConcludeAll, LoginClaim};
+use watchword_core::id::UserId;
 use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 
-use crate::{Logins, Request};
+use crate::Logins;
 
 /// Time between two proposals of refusals.
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -48,12 +49,12 @@ async fn next_batch() {
 }
 
 impl Logins {
-    /// Waits as long as a refusal, if guesses that other nodes are examining may lock the user.
-    pub(crate) async fn wait_for_guesses(&self, request: &Request) {
+    /// Waits as long as a refusal, if guesses that other nodes are examining may lock `user`.
+    pub(crate) async fn wait_for_guesses(&self, user: Option<UserId>) {
         let may_lock = |state: &State| {
             // Each other node examines one guess at a time.
             let elsewhere = state.nodes().full().count().saturating_sub(1);
-            let Some((_, user)) = state.named(&request.username) else { return false };
+            let Some(user) = user.and_then(|id| state.user(id)) else { return false };
             let (now, settings) = (clock::now().max(state.time()), state.settings());
             user.password_lockout.would_lock(elsewhere, now, settings.password_limits())
                 || user.passcode_lockout.would_lock(elsewhere, now, settings.passcode_limits())

@@ -8,10 +8,11 @@
 use std::hash::{BuildHasher, Hash, RandomState};
 
 use tokio::sync::{Mutex, MutexGuard};
+use tokio::time::{Instant, timeout_at};
 use watchword_core::mutant::Mutant;
 use watchword_core::user::name::UserName;
 
-use crate::{Credential, Request};
+use crate::{Credential, Error, Request};
 
 /// How many queues there are. Two users may share one, and then sometimes wait a moment for each
 /// other.
@@ -34,7 +35,28 @@ impl Default for UserLocks {
 impl UserLocks {
     /// Waits until no other login with this name is being examined. Returns at once if the user
     /// shows nothing.
-    pub(crate) async fn take(&self, request: &Request) -> Option<MutexGuard<'_, ()>> {
+    ///
+    /// # Errors
+    /// [`Error::Timeout`] at `until`.
+    pub(crate) async fn take(
+        &self,
+        request: &Request,
+        until: Instant,
+    ) -> Result<Option<MutexGuard<'_, ()>>, Error> {
+        let Some(queue) = self.queue_for(request) else { return Ok(None) };
+        // Most logins find their queue empty, and need no timer.
+        if let Ok(turn) = queue.try_lock() {
+            return Ok(Some(turn));
+        }
+        timeout_at(until, queue.lock()).await.map(Some).map_err(|_| Error::Timeout)
+    }
+
+    /// Waits until nobody else holds the queue of `whom`.
+    pub(crate) async fn of(&self, whom: &impl Hash) -> Option<MutexGuard<'_, ()>> {
+        Some(self.queue_of(whom)?.lock().await)
+    }
+
+    fn queue_for(&self, request: &Request) -> Option<&Mutex<()>> {
         let shows_nothing = match &request.credential {
             Credential::Typed(typed) => typed.is_empty(),
             Credential::Response { .. } | Credential::Passkey(_) => false,
@@ -43,13 +65,10 @@ impl UserLocks {
         if shows_nothing || Mutant::CrowdDirectory.is_active() {
             return None;
         }
-        let name = UserName::canonical(&request.username).ok()?;
-        self.of(&name).await
+        self.queue_of(&UserName::canonical(&request.username).ok()?)
     }
 
-    /// Waits until nobody else holds the queue of `whom`.
-    pub(crate) async fn of(&self, whom: &impl Hash) -> Option<MutexGuard<'_, ()>> {
-        let queue = usize::try_from(self.hasher.hash_one(whom)).unwrap_or(0) % QUEUES;
-        Some(self.queues.get(queue)?.lock().await)
+    fn queue_of(&self, whom: &impl Hash) -> Option<&Mutex<()>> {
+        self.queues.get(usize::try_from(self.hasher.hash_one(whom)).unwrap_or(0) % QUEUES)
     }
 }

@@ -21,8 +21,8 @@ pub use session::WebVisitor;
 pub use signer::Signer;
 pub use token::{Code, GrantError, IssuedTokens, TokenRequest};
 
-use watchword_core::sha256::sha256;
 use watchword_base::random;
+use watchword_core::sha256::sha256;
 use watchword_core::web::TokenDigest;
 
 use crate::Error;

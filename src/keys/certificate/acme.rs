@@ -4,8 +4,8 @@ use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPai
 use rcgen::{CertificateParams, CustomExtension, DistinguishedName, KeyPair};
 use rustls::pki_types::PrivateKeyDer;
 use rustls::sign::CertifiedKey;
-use watchword_core::sha256::sha256;
 use watchword_base::random;
+use watchword_core::sha256::sha256;
 use zeroize::Zeroizing;
 
 use super::provider;

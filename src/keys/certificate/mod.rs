@@ -28,10 +28,10 @@ use rustls::pki_types::{CertificateDer, ServerName, SubjectPublicKeyInfoDer, Uni
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::server::{NoServerSessionStorage, ServerConfig};
 pub use server::{CertificateOrigin, ServerCertificate};
-use watchword_core::sha256::sha256;
 pub use signature::{verify_tls12_signature, verify_tls13_signature};
 pub use upload::{UploadError, UploadedCertificate, certified_key};
 pub use validity::{CertificateDefect, ExpiryWarning, end};
+use watchword_core::sha256::sha256;
 
 /// The methods that all verifiers with a `provider` share. They check that the other end holds the
 /// key of its certificate.
