@@ -117,11 +117,11 @@ pub struct DeviceSpec {
     /// The kind.
     pub kind: DeviceKind,
     /// The serial number that is printed on it. No other device has the same.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     #[schemars(transform = schema::line)]
     pub serial: String,
     /// A name for people.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     #[schemars(transform = schema::line)]
     pub label: String,
     /// The shared key in base32 or hexadecimal, or an `otpauth://` URI, whose parameters

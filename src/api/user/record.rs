@@ -101,18 +101,23 @@ pub struct UserSpec {
     #[schemars(transform = schema::user_names)]
     pub aliases: Vec<String>,
     /// Full name.
+    #[serde(skip_serializing_if = "String::is_empty")]
     #[schemars(transform = schema::line)]
     pub full_name: String,
     /// Mail address.
+    #[serde(skip_serializing_if = "String::is_empty")]
     #[schemars(transform = schema::line)]
     pub mail: String,
     /// Groups.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(transform = schema::groups)]
     pub groups: Vec<String>,
     /// The language of messages and calls, by two letters; absent: as the settings say.
+    #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = "^([a-z]{2}|any)$"))]
     pub language: Option<String>,
     /// A local password, in the clear.
+    #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = *PASSWORD_BYTES.start(), max = *PASSWORD_BYTES.end()))]
     pub password: Option<String>,
     /// Whether the user must replace `password` at the next sign-in to the portal or the console. Until
@@ -120,16 +125,20 @@ pub struct UserSpec {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub password_temporary: bool,
     /// A local password's argon2id hash, in place of `password`.
+    #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = r"^\$argon2id\$"))]
     pub password_hash: Option<String>,
     /// Whether the user may log in by MS-CHAPv2 with `password`. The node keeps the password's NT
     /// hash for that.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub mschap: bool,
     /// The NT hash of the password in `password_hash`, 32 hexadecimal digits, for MS-CHAPv2 as
     /// well.
+    #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = "^[0-9A-Fa-f]{32}$"))]
     pub nt_hash: Option<String>,
     /// Adds the user disabled.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub disabled: bool,
 }
 
