@@ -99,6 +99,9 @@ pub(super) fn whole(text: &str) -> &str {
 /// The text with ordinary letters, digits and signs in place of the wide ones that Asian input
 /// methods write.
 pub(super) fn narrow(text: &str) -> String {
+    if text.is_ascii() {
+        return text.to_owned();
+    }
     let ordinary = |letter: char| match letter {
         '\u{ff01}'..='\u{ff5e}' => {
             char::from_u32(u32::from(letter) - 0xff01 + u32::from('!')).unwrap_or(letter)

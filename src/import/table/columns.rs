@@ -25,6 +25,17 @@ pub(super) struct Columns {
     pub(super) heading: Heading,
 }
 
+/// A line below the names of the columns.
+pub(super) enum LineKind {
+    /// It may hold a record.
+    Row,
+    /// It is empty, or a line that some programs draw below the names. After somebody has joined two
+    /// lists, the names may also be there once more.
+    Nothing,
+    /// It names other columns, or the same in another order.
+    OtherHeading,
+}
+
 /// The lines above the names of the columns.
 #[derive(Default)]
 pub(super) struct Titles(Vec<String>);
@@ -177,20 +188,19 @@ impl Columns {
         Ok(true)
     }
 
-    /// Whether a row is empty, or a line that some programs draw below the names of the columns.
-    /// After somebody has joined two lists, the names may also be there once more.
-    pub(super) fn is_nothing(&self, fields: &[String], known: Known) -> bool {
+    /// What a line below the names of the columns is.
+    pub(super) fn kind_of(&self, fields: &[String], known: Known) -> LineKind {
         let is_drawn =
             |field: &String| field.chars().all(|letter| matches!(letter, '-' | '=' | '+' | ' '));
-        fields.iter().all(is_drawn)
-            || *fields == *self.names
+        if fields.iter().all(is_drawn) || *fields == *self.names {
+            return LineKind::Nothing;
+        }
+        match self.named_by(fields, known) {
             // The second list may have a byte order mark.
-            || (fields.len() == self.names.len() && self.named_by(fields, known) == Some(true))
-    }
-
-    /// Whether a row names other columns, or the same in another order.
-    pub(super) fn is_heading(&self, fields: &[String], known: Known) -> bool {
-        self.named_by(fields, known) == Some(false)
+            Some(true) if fields.len() == self.names.len() => LineKind::Nothing,
+            Some(false) => LineKind::OtherHeading,
+            Some(true) | None => LineKind::Row,
+        }
     }
 
     /// Whether a row names columns, and if so, whether these are the same ones. A single name may be

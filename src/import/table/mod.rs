@@ -26,7 +26,7 @@ use watchword_base::text::{CodePages, Lines};
 
 use access::Access;
 use cell::narrow;
-use columns::{Columns, Titles};
+use columns::{Columns, LineKind, Titles};
 use heading::{ACCESS, Column, Heading};
 use password::Passwords;
 use record::{QuoteError, RawRecord, RecordReader};
@@ -180,12 +180,13 @@ impl<R: Read, T> Rows<R, T> {
         let (separator, width) = (self.columns.separator, self.columns.names.len());
         while let Some(found) = self.records.look(separator, Some(width))? {
             let line = self.records.number();
-            if found.flaw.is_none() && self.columns.is_nothing(&found.fields, self.known) {
-                self.records.take(found.lines);
-                continue;
-            }
-            if found.flaw.is_none() && self.columns.is_heading(&found.fields, self.known) {
-                return Err(RowError::HeadingAgain);
+            match found.flaw.is_none().then(|| self.columns.kind_of(&found.fields, self.known)) {
+                Some(LineKind::Nothing) => {
+                    self.records.take(found.lines);
+                    continue;
+                }
+                Some(LineKind::OtherHeading) => return Err(RowError::HeadingAgain),
+                Some(LineKind::Row) | None => {}
             }
             self.has_rows = true;
             let end = line + found.lines as u64;

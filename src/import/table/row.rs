@@ -57,7 +57,7 @@ impl<'a> Row<'a> {
             if field.contains('\u{fffd}') {
                 return Err(RowError::Damaged(column));
             }
-            let (text, value) = (bare(field), shown(field));
+            let text = bare(field);
             if column == "password" {
                 // Messages contain no passwords.
                 if is_rounded(text) {
@@ -66,13 +66,13 @@ impl<'a> Row<'a> {
                 continue;
             }
             if is_failure(text) {
-                return Err(RowError::Failure { column, value });
+                return Err(RowError::Failure { column, value: shown(field) });
             }
             if ["username", "serial", "phone"].contains(&column) && is_rounded(text) {
-                return Err(RowError::Rounded { column, value });
+                return Err(RowError::Rounded { column, value: shown(field) });
             }
             if column == "serial" && is_grouped(text) {
-                return Err(RowError::Grouped { column, value });
+                return Err(RowError::Grouped { column, value: shown(field) });
             }
         }
         Ok(())

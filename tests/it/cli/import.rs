@@ -146,6 +146,19 @@ fn more_bad_rows_than_anybody_reads_are_counted() {
     assert_eq!(said.stderr.lines().count(), 102, "{said}");
 }
 
+#[test]
+fn bad_rows_are_named_batch_by_batch_although_the_command_reads_ahead() {
+    let node = Node::start();
+    let mut csv = "username,disabled,hotp_key\nann,,short\n".to_owned();
+    (0..999).for_each(|number| csv += &format!("{},,\n", name(number)));
+    // The node refuses Ann, in the first batch. The command refuses Bob, in the second.
+    csv += "bob,maybe,\n";
+    let said = node.cli_with(&["user", "import", "-"], &csv);
+    assert_eq!(said.stdout, "999 added, 0 there already, 2 bad", "{said}");
+    let places: Vec<_> = said.stderr.lines().filter_map(|line| line.split(':').next()).collect();
+    assert_eq!(places[..2], ["line 2", "line 1002"], "{said}");
+}
+
 fn name(number: usize) -> String {
     format!("user{number:05}")
 }

@@ -2,7 +2,9 @@
 
 use std::fs::{File, Metadata};
 use std::io::Read;
+use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
+use std::thread;
 
 use indicatif::ProgressBar;
 use watchword_api::{
@@ -77,6 +79,29 @@ struct ImportCounts {
     bad: usize,
 }
 
+/// The next rows of a file, each with its place.
+struct Batch<T> {
+    good: Vec<(String, T)>,
+    /// Why the others cannot be read.
+    bad: Vec<(String, String)>,
+}
+
+impl<T> Batch<T> {
+    /// `None` at the end of the file.
+    fn read(rows: &mut impl Iterator<Item = (String, Result<T, String>)>) -> Option<Self> {
+        let (mut good, mut bad) = (Vec::new(), Vec::new());
+        while good.len().max(bad.len()) < BATCH_ROWS_MAX
+            && let Some((place, row)) = rows.next()
+        {
+            match row {
+                Ok(row) => good.push((place, row)),
+                Err(reason) => bad.push((place, reason)),
+            }
+        }
+        (good.len() + bad.len() > 0).then_some(Self { good, bad })
+    }
+}
+
 impl Importer {
     /// Returns the import, and the content of the file. Reading it moves the progress bar.
     pub(crate) fn open(path: &Path, dry_run: bool) -> Result<(Self, impl Read + use<>), Failure> {
@@ -144,21 +169,14 @@ impl Importer {
     ) -> Done {
         let node = Connection::open(node)?;
         let mut holds_secret = false;
-        let mut batch = Vec::new();
-        for (place, row) in rows {
-            match row {
-                Ok(row) => {
-                    holds_secret |= is_secret(&row);
-                    batch.push((place, row));
-                }
-                Err(reason) => self.note_bad(&place, &reason),
+        let mut rows = rows.fuse();
+        let mut next = Batch::read(&mut rows);
+        while let Some(Batch { good, bad }) = next {
+            holds_secret |= good.iter().any(|(_, row)| is_secret(row));
+            for (place, reason) in &bad {
+                self.note_bad(place, reason);
             }
-            if batch.len() == BATCH_ROWS_MAX {
-                self.import(&node, std::mem::take(&mut batch))?;
-            }
-        }
-        if !batch.is_empty() {
-            self.import(&node, batch)?;
+            next = self.import(&node, good, || Batch::read(&mut rows))?;
         }
         self.bar.finish_and_clear();
         if let Some(metadata) = self.metadata.as_ref().filter(|_| holds_secret) {
@@ -167,17 +185,30 @@ impl Importer {
         self.summarise()
     }
 
-    /// Imports one batch, and counts the outcomes.
-    fn import<T: Importable>(&mut self, node: &Connection, batch: Vec<(String, T)>) -> Done {
+    /// Imports one batch, and counts the outcomes. Returns what it has done `meanwhile`, so that the
+    /// node need not wait while the next batch is read.
+    fn import<T: Importable, U>(
+        &mut self,
+        node: &Connection,
+        batch: Vec<(String, T)>,
+        meanwhile: impl FnOnce() -> U,
+    ) -> Result<U, Failure> {
+        if batch.is_empty() {
+            return Ok(meanwhile());
+        }
         let rows = batch.iter().map(|(_, row)| row.clone()).collect();
         let import = T::import(DryRun { dry_run: self.dry_run }, rows);
         // Only a terminal shows this: scripts expect one line that says why a command has failed.
         let warn = |reason: &str| {
             self.bar.println(format!("watchword: {}; trying again", escaped(reason)))
         };
-        let outcomes = send_batch(node, &import, warn)?;
+        let (outcomes, done) = thread::scope(|scope| {
+            let sending = scope.spawn(|| send_batch(node, &import, warn));
+            let done = meanwhile();
+            (sending.join().unwrap_or_else(|panic| resume_unwind(panic)), done)
+        });
         let mut existing = Vec::new();
-        for ((place, row), outcome) in batch.into_iter().zip(outcomes) {
+        for ((place, row), outcome) in batch.into_iter().zip(outcomes?) {
             match outcome {
                 RowOutcome::Added => self.counts.added += 1,
                 RowOutcome::Exists => existing.push((place, row)),
@@ -187,7 +218,7 @@ impl Importer {
         self.counts.existing += existing.len();
         self.compare(node, existing);
         self.bar.set_message(format!("{} added", self.counts.added));
-        Ok(())
+        Ok(done)
     }
 
     /// Names the users who are there already, and differ from their row.
