@@ -85,7 +85,7 @@ pub struct HistoryKey(pub(crate) u64);
 impl HistoryKey {
     /// Records about a user.
     pub fn id(id: [u8; 16]) -> Self {
-        // Ids are random, so any part of them is a good hash.
+        // At least six of these bytes are random, so they are a good hash.
         let [a, b, c, d, e, f, g, h, ..] = id;
         Self(u64::from_be_bytes([a, b, c, d, e, f, g, h]))
     }

@@ -2,7 +2,7 @@
 //!
 //! Each is 128 bits, drawn at random (or hashed) by the proposer and carried in the command:
 //! `apply` never makes one. They have the order of their bytes, which fixes the order of every map
-//! in the state.
+//! in the state. The ids that one batch of an import makes begin alike.
 
 use std::cmp::Ordering;
 use std::fmt;

@@ -32,6 +32,10 @@ pub struct ActorContext {
     request: Option<RequestId>,
     /// The key of the request, and the log index at which it began, if it has a receipt.
     receipt: Option<(Arc<RequestKey>, u64)>,
+    /// Whether this is one row of a request that has a receipt. The ids of all its rows begin alike,
+    /// so that they are neighbours in the state's maps. `apply` then copies a few nodes of each map for
+    /// the whole batch, and not several for each row.
+    is_in_batch: bool,
     /// The user whom the answer shows.
     subject: Arc<OnceLock<UserId>>,
     /// How many changes this request has made. Each has an id of its own.
@@ -87,6 +91,7 @@ impl ActorContext {
             key: request,
             request: None,
             receipt: None,
+            is_in_batch: false,
             subject: Arc::default(),
             made: Arc::default(),
             drawn: Arc::default(),
@@ -108,12 +113,35 @@ impl ActorContext {
     /// The request for one row of this request. Its change and its ids depend only on the row's
     /// place, and not on which other rows are left to add when the request is repeated.
     pub(crate) fn for_row(&self, row: usize) -> Self {
-        let request = self.request.map(|request| part_of(request, row as u64));
+        let is_in_batch = self.receipt.is_some() && !self.is_in_batch;
+        let request = self.request.map(|request| match is_in_batch {
+            // The lower half is left for the parts of the row.
+            true => beside(request, (row as u128 + 1) << 64),
+            false => part_of(request, row as u64),
+        });
         Self {
             request,
             receipt: self.receipt.clone(),
+            is_in_batch,
             ..Self::new(self.actor.clone(), &self.from, None)
         }
+    }
+
+    /// The id of a new user or device, made of a `drawn` one. In a batch, its first two bytes are those
+    /// of the request.
+    pub(crate) fn record_id(&self, mut drawn: [u8; 16]) -> [u8; 16] {
+        if let Some(RequestId([first, second, ..])) = self.request.filter(|_| self.is_in_batch) {
+            (drawn[0], drawn[1]) = (first, second);
+        }
+        drawn
+    }
+
+    /// The id of the change or seed with this number, if the request may be sent again.
+    fn part(&self, number: u64) -> Option<RequestId> {
+        self.request.map(|request| match self.is_in_batch {
+            true => beside(request, number.into()),
+            false => part_of(request, number),
+        })
     }
 
     /// The request, if it has an idempotency key that nobody has looked up yet.
@@ -165,7 +193,7 @@ impl ActorContext {
 
     /// Whether `state` has the change of this request with this number, counted from zero.
     pub(crate) fn has_made(&self, state: &State, number: u64) -> bool {
-        self.request.is_some_and(|request| state.has_made(part_of(request, number)))
+        self.part(number).is_some_and(|request| state.has_made(request))
     }
 
     /// The same request, for a record that meets `precondition`.
@@ -181,7 +209,7 @@ impl ActorContext {
     /// From what the next id or secret of this request is drawn, if it may be sent again.
     pub(crate) fn next_seed(&self) -> Option<[u8; 16]> {
         let number = self.drawn.fetch_add(1, Ordering::Relaxed);
-        self.request.map(|request| part_of(request, u64::MAX - number).0)
+        self.part(u64::MAX - number).map(|seed| seed.0)
     }
 
     /// A node that does something by itself.
@@ -208,8 +236,8 @@ impl ActorContext {
         if !cluster.look(is_known)? {
             return Ok(command);
         }
-        let request = match self.request {
-            Some(request) => part_of(request, self.made.load(Ordering::Relaxed)),
+        let request = match self.part(self.made.load(Ordering::Relaxed)) {
+            Some(request) => request,
             None => RequestId(random::bytes()?),
         };
         let (actor, from) = (self.actor.clone(), self.from.clone());
@@ -226,6 +254,11 @@ impl ActorContext {
 /// newer state, keeps its number.
 fn part_of(request: RequestId, number: u64) -> RequestId {
     shortened(Digest::default().then(&request.0).then(&number.to_be_bytes()))
+}
+
+/// Another id for each `offset`, which differs from `request` only in these bits.
+fn beside(request: RequestId, offset: u128) -> RequestId {
+    RequestId((u128::from_be_bytes(request.0) ^ offset).to_be_bytes())
 }
 
 fn shortened(digest: Digest) -> RequestId {

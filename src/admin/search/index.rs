@@ -54,27 +54,27 @@ pub(crate) struct UserIndex {
 /// Some users. To ask it about a million others takes a millisecond.
 pub(super) struct UserIdSet {
     all: BTreeSet<UserId>,
-    /// Whether one of them begins with these two bytes. Ids are random.
-    begins: Vec<bool>,
+    /// Whether one of them ends with these two bytes, which are random.
+    ends: Vec<bool>,
 }
 
 impl UserIdSet {
-    fn beginning(UserId([first, second, ..]): UserId) -> usize {
+    fn ending(UserId([.., first, second]): UserId) -> usize {
         usize::from(u16::from_le_bytes([first, second]))
     }
 
     pub(super) fn contains(&self, id: UserId) -> bool {
-        self.begins.get(Self::beginning(id)) == Some(&true) && self.all.contains(&id)
+        self.ends.get(Self::ending(id)) == Some(&true) && self.all.contains(&id)
     }
 }
 
 impl FromIterator<UserId> for UserIdSet {
     fn from_iter<T: IntoIterator<Item = UserId>>(ids: T) -> Self {
-        let (all, mut begins) = (BTreeSet::from_iter(ids), vec![false; 1 << 16]);
+        let (all, mut ends) = (BTreeSet::from_iter(ids), vec![false; 1 << 16]);
         for id in &all {
-            begins.get_mut(Self::beginning(*id)).into_iter().for_each(|begins| *begins = true);
+            ends.get_mut(Self::ending(*id)).into_iter().for_each(|ends| *ends = true);
         }
-        Self { all, begins }
+        Self { all, ends }
     }
 }
 

@@ -341,7 +341,7 @@ impl Admin {
         spec: &DeviceSpec,
         key: Option<Zeroizing<Vec<u8>>>,
     ) -> Result<(NewDevice, Zeroizing<Vec<u8>>), AdminError> {
-        let id = DeviceId(self.draw()?);
+        let id = DeviceId(self.context.record_id(self.draw()?));
         let key = match key {
             Some(key) => key,
             // As long as the hash, which RFC 4226 section 4 and RFC 6238 section 3 advise.

@@ -4,9 +4,13 @@
 //! row that exists already changes nothing, so an interrupted import can be run again. A batch that
 //! is repeated under its idempotency key also reports the rows that it has added before as added.
 
+use std::collections::BTreeMap;
+
 use async_trait::async_trait;
 use watchword_api::{self as api, ImportRow, RowOutcome};
-use watchword_core::command::Entry;
+use watchword_core::command::{Entry, NewDevice};
+use watchword_core::id::DeviceId;
+use watchword_core::user::name::UserName;
 use watchword_core::user::name_index::FullName;
 use watchword_core::{Applied, Command, Refusal, State};
 
@@ -27,17 +31,18 @@ impl Handler<api::ImportUsers> for Admin {
         let bare = |name: &str| FullName::canonical(name).map(|name| name.bare().clone());
         let names: Vec<_> = rows.iter().map(|row| bare(&row.user.username)).collect();
         let mut prepared = Vec::with_capacity(rows.len());
-        // The key that the first row of each user holds.
-        let mut keys: Vec<(FullName, Option<String>)> = Vec::new();
+        // The key that the first row of each user holds, by the name without the domain.
+        let mut keys: BTreeMap<UserName, Vec<(FullName, Option<String>)>> = BTreeMap::new();
         for (place, row) in rows.into_iter().enumerate() {
             let key = row.device.as_ref().and_then(|device| device.key.clone());
             let mut is_shared = false;
             let is_other = FullName::canonical(&row.user.username).is_ok_and(|name| {
-                is_shared = keys.iter().any(|(other, _)| other.bare() == name.bare());
-                let first = keys.iter().find(|(other, _)| other.may_be(&name));
+                let namesakes = keys.entry(name.bare().clone()).or_default();
+                is_shared = !namesakes.is_empty();
+                let first = namesakes.iter().find(|(other, _)| other.may_be(&name));
                 let is_other = first.is_some_and(|(_, first)| key.is_some() && *first != key);
                 if first.is_none() {
-                    keys.push((name, key));
+                    namesakes.push((name, key));
                 }
                 is_other
             });
@@ -150,6 +155,8 @@ impl Admin {
         }
         let device = row.device.map(|spec| self.new_device(&spec.resolved()?)).transpose()?;
         let phone = row.phone.map(|spec| new_phone(&spec)).transpose()?;
+        let phone =
+            phone.map(|one| NewDevice { id: DeviceId(self.context.record_id(one.id.0)), ..one });
         let devices = device.map(|(device, _key)| device).into_iter().chain(phone).collect();
         Ok(self.addition(state, row.user, devices, is_shared).await?.1)
     }

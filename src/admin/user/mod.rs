@@ -174,7 +174,7 @@ impl Admin {
 
     /// The user for `spec`: with a new id, and the password hashed and sealed.
     async fn new_user(&self, spec: UserSpec) -> Result<AddUser, AdminError> {
-        let id = UserId(self.draw()?);
+        let id = UserId(self.context.record_id(self.draw()?));
         let password = match (spec.password, spec.password_hash) {
             (Some(_), Some(_)) => {
                 let reason = "give a password or its hash, not both";

@@ -3,6 +3,7 @@
 
 mod script;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde_json::json;
@@ -241,6 +242,26 @@ fn the_copy_of_an_interrupted_import_adds_the_rows_that_are_missing() {
         assert_eq!(at.send(&call(&shop, "DELETE /users/bob", "")).await.status, 204);
         assert_eq!(at.send(&import).await.body["items"], json!(["added", "added", "added"]));
         assert_eq!(at.view("bob").await.username, "bob");
+    });
+}
+
+#[test]
+fn the_rows_of_a_batch_get_ids_that_are_neighbours_and_all_differ() {
+    flow(async |at| {
+        let shop = at.shop_key(&["users.edit"]).await;
+        // More rows than one byte counts.
+        let names: Vec<_> = (0..300).map(|number| format!("user{number}")).collect();
+        let row = |name| json!({ "user": { "username": name }, "device": { "kind": "hotp" } });
+        let rows: Vec<_> = names.iter().map(row).collect();
+        let import = call(&shop, "POST /import", &json!(rows).to_string());
+        assert_eq!(at.send(&import).await.body["items"], json!(vec!["added"; names.len()]));
+        let mut ids = BTreeSet::new();
+        for name in &names {
+            let user = at.view(name).await;
+            ids.extend(user.devices.into_iter().map(|device| device.id).chain([user.id]));
+        }
+        let beginnings: BTreeSet<_> = ids.iter().map(|id| &id[..4]).collect();
+        assert_eq!((ids.len(), beginnings.len()), (2 * names.len(), 1));
     });
 }
 
