@@ -5,6 +5,7 @@
 //! compared with, with the released binary. It speaks RADIUS to any server and HTTPS to our own, and
 //! knows nothing about the cluster. It must never report a throughput that includes unverified replies.
 
+mod batch_socket;
 mod generator;
 mod interrupt;
 mod latency;

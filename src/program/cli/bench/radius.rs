@@ -6,17 +6,18 @@
 //! identifier that is used again at once meets servers that have sent the reply but not yet cleared
 //! the request away.
 //!
-//! A lane is a thread that blocks in `recv`: a reply wakes it, it starts the next login, and blocks
-//! again. So a login costs one `send` and one `recv`, and the lane costs nothing while the server
-//! works. (A loop that polls would take one of the two cores that it shares with the server.) The
-//! socket's read timeout wakes the lane to look for requests that are due to be sent again.
+//! A lane is a thread that blocks until there are replies. It starts the next logins, and blocks
+//! again. So the lane costs nothing while the server works. (A loop that polls would take one of
+//! the two cores that it shares with the server.) The socket's read timeout wakes the lane to look
+//! for requests that are due to be sent again.
 
 use std::collections::VecDeque;
 use std::io;
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use super::BenchError;
+use super::batch_socket::{BATCH, BatchSocket};
 use super::generator::{PendingLogin, Run, Target};
 use super::totals::{Totals, Verdict};
 use super::user_pool::Login;
@@ -97,12 +98,14 @@ struct Lane<'a> {
     run: &'a Run<'a>,
     plan: &'a Plan,
     server: SocketAddr,
-    socket: UdpSocket,
+    socket: BatchSocket,
     width: usize,
     in_flight: usize,
     slots: Vec<Slot>,
     /// First in, first out: an identifier rests as long as possible.
     free: VecDeque<u8>,
+    /// The identifiers of the requests to send next.
+    unsent: Vec<u8>,
     authenticators: Authenticators,
     next_look: Instant,
     tally: Totals,
@@ -142,7 +145,7 @@ impl<'a> Lane<'a> {
     fn new(run: &'a Run<'a>, plan: &'a Plan, seat: LaneSetup) -> Result<Self, BenchError> {
         let LaneSetup { server, width, authenticators } = seat;
         let width = width.min(WIDTH_MAX) as usize;
-        let socket = connect(server).map_err(|source| BenchError::Socket { server, source })?;
+        let socket = BatchSocket::connect(server, TICK).map_err(failed_at(server))?;
         Ok(Self {
             run,
             plan,
@@ -152,6 +155,7 @@ impl<'a> Lane<'a> {
             in_flight: 0,
             slots: std::iter::repeat_with(Slot::default).take(IDENTIFIERS).collect(),
             free: (0..=u8::MAX).collect(),
+            unsent: Vec::new(),
             authenticators,
             next_look: Instant::now(),
             tally: Totals::new(),
@@ -159,27 +163,32 @@ impl<'a> Lane<'a> {
     }
 
     fn work(mut self) -> Result<Totals, BenchError> {
-        let mut buffer = [0; PACKET_BYTES_MAX];
+        let mut buffers = [[0; PACKET_BYTES_MAX]; BATCH];
+        let mut now = Instant::now();
         loop {
-            self.start_logins()?;
+            self.start_logins(now)?;
             if self.tally.stopped.is_some() && self.in_flight == 0 || self.run.interrupt.is_raised()
             {
-                self.tally.stopped.get_or_insert_with(Instant::now);
+                self.tally.stopped.get_or_insert(now);
+                self.tally.unreachable = self.socket.unreachable;
                 return Ok(self.tally);
             }
-            if let Some(length) = self.receive(&mut buffer)? {
-                self.handle(buffer.get(..length).unwrap_or_default());
-            }
-            self.resend_overdue()?;
+            let replies = self.socket.receive(&mut buffers).map_err(failed_at(self.server))?;
+            now = Instant::now();
+            replies.for_each(|reply| self.handle(reply, now));
+            self.resend_overdue(now)?;
         }
     }
 
-    fn start_logins(&mut self) -> Result<(), BenchError> {
+    fn start_logins(&mut self, now: Instant) -> Result<(), BenchError> {
         while self.in_flight < self.width && self.tally.stopped.is_none() {
-            let Some(flight) = self.run.next(&mut self.tally, Instant::now()) else { break };
+            let Some(flight) = self.run.next(&mut self.tally, now) else { break };
             self.start(flight)?;
+            if self.unsent.len() == BATCH {
+                self.send()?;
+            }
         }
-        Ok(())
+        self.send()
     }
 
     fn start(&mut self, flight: PendingLogin) -> Result<(), BenchError> {
@@ -189,33 +198,28 @@ impl<'a> Lane<'a> {
         let Some(slot) = self.slots.get_mut(usize::from(identifier)) else { return Ok(()) };
         let sent =
             build(&mut slot.bytes, self.run, self.plan, flight.login, identifier, authenticator)?;
-        let started = Instant::now();
-        let due = started + self.plan.timeout;
-        slot.flight =
-            Some(SentLogin { flight: PendingLogin { started, ..flight }, sent, due, resent: 0 });
+        slot.flight = Some(SentLogin { flight, sent, due: flight.started, resent: 0 });
         self.in_flight += 1;
-        send(&self.socket, &slot.bytes, &mut self.tally)
-            .map_err(|source| BenchError::Socket { server: self.server, source })
+        self.unsent.push(identifier);
+        Ok(())
     }
 
-    fn receive(&mut self, buffer: &mut [u8]) -> Result<Option<usize>, BenchError> {
-        match self.socket.recv(buffer) {
-            Ok(length) => Ok(Some(length)),
-            Err(error) => match error.kind() {
-                io::ErrorKind::WouldBlock
-                | io::ErrorKind::TimedOut
-                | io::ErrorKind::Interrupted => Ok(None),
-                io::ErrorKind::ConnectionRefused => {
-                    self.tally.unreachable += 1;
-                    Ok(None)
-                }
-                _ => Err(BenchError::Socket { server: self.server, source: error }),
-            },
-        }
-    }
-
-    fn handle(&mut self, datagram: &[u8]) {
+    /// Sends the unsent requests. The time of a new login begins here.
+    fn send(&mut self) -> Result<(), BenchError> {
         let now = Instant::now();
+        for &identifier in &self.unsent {
+            let slot = self.slots.get_mut(usize::from(identifier));
+            let Some(sent) = slot.and_then(|slot| slot.flight.as_mut()) else { continue };
+            sent.due = now + self.plan.timeout;
+            if sent.resent == 0 {
+                sent.flight.started = now;
+            }
+        }
+        let slots = self.unsent.drain(..).filter_map(|at| self.slots.get(usize::from(at)));
+        self.socket.send(slots.map(|slot| slot.bytes.as_slice())).map_err(failed_at(self.server))
+    }
+
+    fn handle(&mut self, datagram: &[u8], now: Instant) {
         let plan = self.plan;
         let identifier = datagram.get(1).copied();
         let slot = identifier.and_then(|identifier| self.slots.get_mut(usize::from(identifier)));
@@ -242,8 +246,7 @@ impl<'a> Lane<'a> {
         }
     }
 
-    fn resend_overdue(&mut self) -> Result<(), BenchError> {
-        let now = Instant::now();
+    fn resend_overdue(&mut self, now: Instant) -> Result<(), BenchError> {
         if now < self.next_look {
             return Ok(());
         }
@@ -256,9 +259,7 @@ impl<'a> Lane<'a> {
             if sent.resent < self.plan.retries {
                 counts.retransmissions += 1;
                 sent.resent += 1;
-                sent.due = now + self.plan.timeout;
-                send(&self.socket, &slot.bytes, &mut self.tally)
-                    .map_err(|source| BenchError::Socket { server: self.server, source })?;
+                self.unsent.push(identifier);
             } else if let Some(flight) = slot.settle(None) {
                 counts.unknown += 1;
                 self.free.push_back(identifier);
@@ -266,7 +267,7 @@ impl<'a> Lane<'a> {
                 self.run.give_back(flight.login);
             }
         }
-        Ok(())
+        self.send()
     }
 }
 
@@ -310,30 +311,8 @@ impl Slot {
     }
 }
 
-fn connect(server: SocketAddr) -> io::Result<UdpSocket> {
-    let socket = match server {
-        SocketAddr::V4(_) => UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))?,
-        SocketAddr::V6(_) => UdpSocket::bind((Ipv6Addr::UNSPECIFIED, 0))?,
-    };
-    socket.connect(server)?;
-    socket.set_read_timeout(Some(TICK))?;
-    Ok(socket)
-}
-
-/// Sends a request. If the server's host has reported a closed port, counts that. The packet is
-/// then lost like any other, and will be sent again.
-fn send(socket: &UdpSocket, bytes: &[u8], tally: &mut Totals) -> io::Result<()> {
-    // The first failure belongs to an earlier packet, and this one was not sent.
-    for _ in 0..2 {
-        match socket.send(bytes) {
-            Ok(_) => return Ok(()),
-            Err(error) if error.kind() == io::ErrorKind::ConnectionRefused => {
-                tally.unreachable += 1;
-            }
-            Err(error) => return Err(error),
-        }
-    }
-    Ok(())
+fn failed_at(server: SocketAddr) -> impl Fn(io::Error) -> BenchError {
+    move |source| BenchError::Socket { server, source }
 }
 
 fn build(

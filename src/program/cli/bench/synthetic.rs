@@ -6,9 +6,8 @@
 
 use std::io::{self, BufWriter, Write};
 
+use aws_lc_rs::hmac;
 use data_encoding::BASE32_NOPAD;
-use hmac::{Hmac, KeyInit, Mac};
-use sha2::Sha256;
 
 use super::{BenchError, Kind, UsersArgs, UsersFormat};
 
@@ -74,15 +73,11 @@ fn key(seed: u64, kind: Kind, index: u32) -> [u8; KEY_BYTES] {
         Kind::Hotp => b"hotp",
         Kind::Totp => b"totp",
     };
-    // An HMAC key may have any length, so the error that the type allows cannot happen.
-    let Ok(mut mac) = Hmac::<Sha256>::new_from_slice(&seed.to_be_bytes()) else {
-        return [0; KEY_BYTES];
-    };
+    let mut mac = hmac::Context::with_key(&hmac::Key::new(hmac::HMAC_SHA256, &seed.to_be_bytes()));
     mac.update(b"watchword bench ");
     mac.update(kind);
     mac.update(&index.to_be_bytes());
-    let digest = mac.finalize().into_bytes();
-    digest.first_chunk().copied().unwrap_or([0; KEY_BYTES])
+    mac.sign().as_ref().first_chunk().copied().unwrap_or([0; KEY_BYTES])
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use std::io::{self, BufReader, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
 use data_encoding::HEXLOWER;
-use sha2::{Digest, Sha256};
+use watchword_core::sha256::Sha256;
 
 use super::BenchError;
 use super::users::{User, Users};
