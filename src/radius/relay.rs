@@ -10,8 +10,8 @@
 //!   client ◄── put_reply ◄── take_reply ◄── reply
 //! ```
 
-use sha2::{Digest, Sha256};
 use watchword_core::id::ClusterId;
+use watchword_core::sha256::Sha256;
 use zeroize::Zeroizing;
 
 use super::attribute::{ATTRIBUTE_HEADER_BYTES, Attribute, AttributeIter, AttributeType};

@@ -14,6 +14,8 @@ use super::password::PasswordError;
 use super::secret::{DIGEST_BYTES, Secret};
 use super::vendor::VENDOR_VALUE_BYTES_MAX;
 
+/// Most replies fit into this.
+const USUAL_REPLY_BYTES: usize = 128;
 const IDENTIFIER_OFFSET: usize = 1;
 const LENGTH_OFFSET: usize = 2;
 const AUTHENTICATOR_OFFSET: usize = 4;
@@ -64,7 +66,8 @@ impl<'b> AttributeWriter<'b> {
         is_signed: bool,
     ) -> Self {
         buffer.clear();
-        buffer.reserve(PACKET_BYTES_MAX);
+        // A request may hold a clear password, so its buffer must not move.
+        buffer.reserve(if is_reply { USUAL_REPLY_BYTES } else { PACKET_BYTES_MAX });
         buffer.extend_from_slice(&[code.into(), identifier, 0, 0]);
         buffer.extend_from_slice(authenticator);
         if is_signed {

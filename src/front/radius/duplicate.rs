@@ -19,7 +19,7 @@
 //! If a copy reaches another node, the replicated state recognises it.
 
 use std::collections::{HashMap, VecDeque};
-use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, RandomState};
+use std::hash::{BuildHasher, BuildHasherDefault, Hasher, RandomState};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -65,18 +65,15 @@ pub struct RequestKey {
 
 impl RequestKey {
     /// The key of a request that arrived from `source` on the socket that the caller calls
-    /// `listener`.
-    pub fn new(listener: u16, source: SocketAddr, request: &Packet<'_>) -> Self {
+    /// `listener`, and that `gateway` has sent. A load balancer may pass on the requests of several
+    /// gateways from one port, and each gateway has its own identifiers.
+    pub fn new(
+        (listener, source): (u16, SocketAddr),
+        gateway: (ClientId, SocketAddr),
+        request: &Packet<'_>,
+    ) -> Self {
         let Packet { code, identifier, authenticator, .. } = *request;
-        Self { slot: RequestSlot { listener, source, gateway: 0, code, identifier }, authenticator }
-    }
-
-    /// The same, for the gateway at `address` that belongs to `client`. A load balancer may pass on
-    /// the requests of several gateways from one port, and each gateway has its own identifiers.
-    #[must_use]
-    pub fn of_gateway(self, client: ClientId, address: SocketAddr) -> Self {
-        let gateway = BuildHasherDefault::<DefaultHasher>::new().hash_one((client, address));
-        Self { slot: RequestSlot { gateway, ..self.slot }, ..self }
+        Self { slot: RequestSlot { listener, source, gateway, code, identifier }, authenticator }
     }
 }
 
@@ -85,10 +82,28 @@ impl RequestKey {
 struct RequestSlot {
     listener: u16,
     source: SocketAddr,
-    /// A hash, which keeps the cache small. The authenticator must match, too.
-    gateway: u64,
+    gateway: (ClientId, SocketAddr),
     code: Code,
     identifier: u8,
+}
+
+/// A [`RequestSlot`], hashed once with the cache's random key. This keeps the cache small and fast.
+/// Two slots with the same hash would only replace each other's entries, because the authenticator
+/// of a copy must match, too.
+type SlotHash = u64;
+
+/// Lets a map use a [`SlotHash`] as it is.
+#[derive(Default)]
+struct Hashed(u64);
+
+impl Hasher for Hashed {
+    fn write(&mut self, bytes: &[u8]) {
+        self.0 = bytes.iter().fold(self.0, |hash, byte| hash.rotate_left(8) ^ u64::from(*byte));
+    }
+
+    fn finish(&self) -> u64 {
+        self.0
+    }
 }
 
 /// What the caller must do with a request.
@@ -128,15 +143,17 @@ impl DuplicateCache {
     /// Looks a request up. If it is new, the cache records that it is in flight. `now_ms` is any
     /// clock that does not run backwards.
     pub fn begin(&self, key: &RequestKey, now_ms: u64) -> CacheLookup {
-        let index = self.hasher.hash_one(key.slot) % self.shards.len() as u64;
+        let slot = self.hasher.hash_one(key.slot);
+        // A shard's map depends on the lowest and the highest bits.
+        let index = (slot >> 32) % self.shards.len() as u64;
         let Some(shard) = self.shards.get(index as usize) else {
             // Not reached: there is at least one shard, and the index is below their number.
             return CacheLookup::Full;
         };
-        match lock(shard).begin(key, now_ms) {
+        match lock(shard).begin(slot, key.authenticator, now_ms) {
             ShardLookup::New(generation) => CacheLookup::New(InFlight {
                 shard: Some(Arc::clone(shard)),
-                slot: key.slot,
+                slot,
                 generation,
             }),
             ShardLookup::Join => CacheLookup::Join,
@@ -176,7 +193,7 @@ pub struct CacheUsage {
 pub struct InFlight {
     /// `None` once answered.
     shard: Option<Arc<Mutex<Shard>>>,
-    slot: RequestSlot,
+    slot: SlotHash,
     generation: u64,
 }
 
@@ -214,7 +231,7 @@ enum ShardLookup {
 #[derive(Debug)]
 struct Shard {
     limits: CacheLimits,
-    entries: HashMap<RequestSlot, CacheEntry>,
+    entries: HashMap<SlotHash, CacheEntry, BuildHasherDefault<Hashed>>,
     /// One place for each answer, the oldest first. When an entry is removed, its place stays, and
     /// its generation shows that it is outdated. Such places are skipped, and removed when they
     /// outnumber the others.
@@ -237,7 +254,7 @@ struct CacheEntry {
 
 #[derive(Debug)]
 struct Expiry {
-    slot: RequestSlot,
+    slot: SlotHash,
     generation: u64,
     expires_ms: u64,
 }
@@ -246,7 +263,7 @@ impl Shard {
     fn new(limits: CacheLimits) -> Self {
         Self {
             limits,
-            entries: HashMap::new(),
+            entries: HashMap::default(),
             queue: VecDeque::new(),
             usage: CacheUsage::default(),
             generation: 0,
@@ -254,16 +271,16 @@ impl Shard {
         }
     }
 
-    fn begin(&mut self, key: &RequestKey, now_ms: u64) -> ShardLookup {
+    fn begin(&mut self, slot: SlotHash, authenticator: Authenticator, now_ms: u64) -> ShardLookup {
         self.sweep(now_ms);
-        if let Some(entry) = self.entries.get(&key.slot) {
-            let is_copy = entry.authenticator == key.authenticator;
+        if let Some(entry) = self.entries.get(&slot) {
+            let is_copy = entry.authenticator == authenticator;
             match &entry.reply {
                 None if is_copy => return ShardLookup::Join,
                 Some(reply) if is_copy && entry.expires_ms > self.now_ms => {
                     return ShardLookup::Answered(Arc::clone(reply));
                 }
-                _ => self.remove(&key.slot),
+                _ => self.remove(slot),
             }
         }
         // A request whose entry was replaced still counts while it is being processed. Otherwise a
@@ -275,16 +292,15 @@ impl Shard {
         }
         self.generation += 1;
         let generation = self.generation;
-        let authenticator = key.authenticator;
         let entry = CacheEntry { authenticator, generation, reply: None, expires_ms: 0 };
-        self.entries.insert(key.slot, entry);
+        self.entries.insert(slot, entry);
         self.usage.in_flight += 1;
         ShardLookup::New(generation)
     }
 
     fn answer(
         &mut self,
-        slot: RequestSlot,
+        slot: SlotHash,
         generation: u64,
         reply: Arc<[u8]>,
         now_ms: u64,
@@ -305,20 +321,20 @@ impl Shard {
         true
     }
 
-    fn forget(&mut self, slot: RequestSlot, generation: u64) {
+    fn forget(&mut self, slot: SlotHash, generation: u64) {
         self.usage.in_flight -= 1;
-        if self.is_current(&slot, generation) {
-            self.remove(&slot);
+        if self.is_current(slot, generation) {
+            self.remove(slot);
         }
     }
 
-    fn is_current(&self, slot: &RequestSlot, generation: u64) -> bool {
-        self.entries.get(slot).is_some_and(|entry| entry.generation == generation)
+    fn is_current(&self, slot: SlotHash, generation: u64) -> bool {
+        self.entries.get(&slot).is_some_and(|entry| entry.generation == generation)
     }
 
     /// Removes an entry; its place in the queue stays and is outdated.
-    fn remove(&mut self, slot: &RequestSlot) {
-        if let Some(CacheEntry { reply: Some(reply), .. }) = self.entries.remove(slot) {
+    fn remove(&mut self, slot: SlotHash) {
+        if let Some(CacheEntry { reply: Some(reply), .. }) = self.entries.remove(&slot) {
             self.usage.answers -= 1;
             self.usage.bytes -= reply.len();
         }
@@ -327,8 +343,8 @@ impl Shard {
     /// Removes the oldest answer; false when there is none.
     fn evict_oldest(&mut self) -> bool {
         while let Some(place) = self.queue.pop_front() {
-            if self.is_current(&place.slot, place.generation) {
-                self.remove(&place.slot);
+            if self.is_current(place.slot, place.generation) {
+                self.remove(place.slot);
                 return true;
             }
         }
@@ -339,13 +355,11 @@ impl Shard {
     fn sweep(&mut self, now_ms: u64) {
         self.now_ms = self.now_ms.max(now_ms);
         for _ in 0..SWEEP_COUNT {
-            let Some(place) = self.queue.front() else { return };
-            let is_current = self.is_current(&place.slot, place.generation);
-            if is_current && place.expires_ms > self.now_ms {
+            let Some(place) = self.queue.pop_front_if(|place| place.expires_ms <= self.now_ms) else {
                 return;
-            }
-            if let Some(place) = self.queue.pop_front().filter(|_| is_current) {
-                self.remove(&place.slot);
+            };
+            if self.is_current(place.slot, place.generation) {
+                self.remove(place.slot);
             }
         }
     }

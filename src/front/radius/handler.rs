@@ -49,7 +49,7 @@ use watchword_radius::secret::Secret;
 /// The socket number of all TLS connections. Their sources tell them apart.
 const CONNECTIONS: u16 = u16::MAX;
 
-/// How many requests may wait for their users' answers. Each takes about 15 KiB.
+/// How many requests may wait for their users' answers.
 const WAITING_MAX: usize = 32_768;
 
 /// The RADIUS front's shared parts.
@@ -71,12 +71,20 @@ pub struct CheckedRequest {
     datagram: Box<[u8]>,
     source: SocketAddr,
     service: Service,
+    is_eap_round: bool,
     proof: SenderProof,
     /// `None`: RADIUS/1.1, where clients send no copies.
     token: Option<InFlight>,
     /// On the clock that never jumps.
     received: Duration,
     _in_flight: Arc<()>,
+}
+
+impl CheckedRequest {
+    /// Whether it is a round of EAP that ends at the nodes.
+    pub(super) fn is_eap_round(&self) -> bool {
+        self.is_eap_round
+    }
 }
 
 /// The socket of the node at which a packet has arrived.
@@ -294,8 +302,7 @@ impl RadiusHandler {
     ) -> Result<Disposition, DropCause> {
         let service = Service::of_code(packet.code).ok_or(DropCause::UnsupportedCode)?;
         let received = clock::monotonic();
-        let key = path.map(|(listener, peer)| RequestKey::new(listener, peer, &packet));
-        let key = key.map(|key| key.of_gateway(client.id, source));
+        let key = path.map(|path| RequestKey::new(path, (client.id, source), &packet));
         let token = match key.map(|key| self.duplicates.begin(&key, clock::in_ms(received))) {
             None => None,
             Some(CacheLookup::New(token)) => Some(token),
@@ -325,6 +332,7 @@ impl RadiusHandler {
         self.counters.in_flight.increment(1);
         let datagram = packet.bytes().into();
         Ok(Disposition::Checked(CheckedRequest {
+            is_eap_round: EapFront::ends(&client, &packet),
             client,
             datagram,
             source,
@@ -383,7 +391,8 @@ impl RadiusHandler {
         let (source, received) = (checked.source, checked.received);
         let reply = match checked.service {
             Service::Authentication => self.try_answer(checked).await,
-            Service::Accounting => self.try_account(checked).await,
+            // In a box, so that logins do not carry its size.
+            Service::Accounting => Box::pin(self.try_account(checked)).await,
         };
         self.counters.in_flight.decrement(1);
         self.counters.seconds.record(clock::monotonic().saturating_sub(received));
@@ -400,7 +409,7 @@ impl RadiusHandler {
         let CheckedRequest { client, datagram, source, proof, token, received, .. } = checked;
         let packet = Packet::parse(&datagram)?;
         let mut buffer = Vec::new();
-        let built = if EapFront::ends(&client, &packet) {
+        let built = if checked.is_eap_round {
             let round = Round { client: &client, packet, source };
             // In a box, so that other logins do not carry its size.
             let reply = Box::pin(self.eap.answer(round)).await?;

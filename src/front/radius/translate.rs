@@ -3,16 +3,17 @@
 
 use std::net::SocketAddr;
 
-use sha2::{Digest, Sha256};
+use smol_str::ToSmolStr;
 use watchword_core::client::{
     AddressAttribute, ClientPolicy, Exemptions, FirstFactor, GatewayMark, Source,
 };
-use watchword_core::id::RequestId;
+use watchword_core::id::{ClientId, RequestId};
 use watchword_core::login::attempt::Asker;
+use watchword_core::sha256::{Sha256, sha256};
 use zeroize::Zeroizing;
 
 use super::accept_attributes;
-use super::authenticity::SenderProof;
+use super::authenticity::{ConnectionId, SenderProof};
 use super::client::KnownClient;
 use super::user_address::{reported, user_address};
 use watchword_auth as auth;
@@ -73,7 +74,7 @@ pub(super) fn read_request(
     }
     let (asker, revision) = (Asker::Client(client.id), client.revision);
     let requester = Requester { asker, revision, policy, timeout: client.timeout };
-    let id = request_id(packet, client, proof);
+    let id = request_id(packet, client.id, proof.connection);
     let mut request = auth::Request::new(id, requester, &*username, credential);
     if is_relayed {
         request.relayed = Relayed::of_radius(relay::take_request(packet));
@@ -84,7 +85,7 @@ pub(super) fn read_request(
     request.is_signed = proof.is_protected;
     // Only that attribute says where the user is. The client's own address does not.
     request.is_remote_signed = proof.is_protected && station.is_some();
-    request.remote = station.unwrap_or_else(|| source.ip().to_canonical().to_string()).into();
+    request.remote = station.map_or_else(|| source.ip().to_canonical().to_smolstr(), Into::into);
     Some(request)
 }
 
@@ -98,7 +99,7 @@ fn read_credential(packet: &Packet<'_>, proof: &SenderProof) -> Option<Credentia
     let hidden = packet.first(AttributeType::USER_PASSWORD);
     let clear = hidden.map(|hidden| password::reveal(hidden, &proof.secret, &packet.authenticator));
     if let Some(Ok(clear)) = clear {
-        return Some(Credential::Typed(Zeroizing::new(clear.as_bytes().to_vec())));
+        return Some(Credential::Typed(clear.into_bytes()));
     }
     let has_response = packet.first(AttributeType::CHAP_PASSWORD).is_some()
         || vendor::microsoft(packet).any(|sub| MS_CHAP_RESPONSES.contains(&sub.kind));
@@ -127,19 +128,18 @@ pub(super) fn gateway_mark(packet: &Packet<'_>) -> GatewayMark {
     if names.iter().all(|name| name.is_empty()) {
         return 0;
     }
-    let mut hash = Sha256::new();
+    let mut hashed = Vec::with_capacity(packet.bytes().len());
     for name in names {
-        hash.update([name.len() as u8]);
-        hash.update(name);
+        hashed.push(name.len() as u8);
+        hashed.extend(name);
     }
-    let digest: [u8; 32] = hash.finalize().into();
-    digest.first_chunk().copied().map_or(0, GatewayMark::from_be_bytes)
+    sha256(hashed).first_chunk().copied().map_or(0, GatewayMark::from_be_bytes)
 }
 
 /// The id of a request. All copies of the request have the same id, at all nodes and also after
 /// address translation. All other requests have another id: the NAS's authenticator is 128 random
 /// bits, and the attributes that it protects are hashed with it.
-fn request_id(packet: &Packet<'_>, client: &KnownClient, proof: &SenderProof) -> RequestId {
+fn request_id(packet: &Packet<'_>, client: ClientId, connection: ConnectionId) -> RequestId {
     const IDENTIFYING: [AttributeType; 6] = [
         AttributeType::USER_NAME,
         AttributeType::USER_PASSWORD,
@@ -148,29 +148,28 @@ fn request_id(packet: &Packet<'_>, client: &KnownClient, proof: &SenderProof) ->
         AttributeType::NAS_IP_ADDRESS,
         AttributeType::NAS_IDENTIFIER,
     ];
-    let mut hash = Sha256::new();
-    hash.update(client.id.0);
-    hash.update(proof.connection);
-    hash.update([packet.identifier]);
-    hash.update(packet.authenticator);
+    // Hashing a dozen short parts one by one would take longer than joining them.
+    let mut hashed = Vec::with_capacity(2 * packet.bytes().len());
+    hashed.extend(client.0);
+    hashed.extend(connection);
+    hashed.push(packet.identifier);
+    hashed.extend(packet.authenticator);
     for kind in IDENTIFYING {
         let value = packet.first(kind).unwrap_or_default();
         // The length before each value shows where the value ends. One byte is enough, because
         // values have at most 253 bytes.
-        hash.update([kind.0, value.len() as u8]);
-        hash.update(value);
+        hashed.extend([kind.0, value.len() as u8]);
+        hashed.extend(value);
     }
     for part in packet.all(AttributeType::EAP_MESSAGE) {
-        hash.update([AttributeType::EAP_MESSAGE.0, part.len() as u8]);
-        hash.update(part);
+        hashed.extend([AttributeType::EAP_MESSAGE.0, part.len() as u8]);
+        hashed.extend(part);
     }
     for sub in vendor::microsoft(packet) {
-        hash.update([AttributeType::VENDOR_SPECIFIC.0, sub.kind, sub.value.len() as u8]);
-        hash.update(sub.value);
+        hashed.extend([AttributeType::VENDOR_SPECIFIC.0, sub.kind, sub.value.len() as u8]);
+        hashed.extend(sub.value);
     }
-    let mut id = [0; 16];
-    id.iter_mut().zip(hash.finalize()).for_each(|(to, from)| *to = from);
-    RequestId(id)
+    RequestId(sha256(hashed).first_chunk().copied().unwrap_or_default())
 }
 
 /// The session that a NAS describes. If the NAS gives up on a request and sends another, it
@@ -213,7 +212,7 @@ fn session(packet: &Packet<'_>, proof: &SenderProof) -> Option<Session> {
     // Some NASes send a word such as `unknown` for everybody.
     let station = packet.first(AttributeType::CALLING_STATION_ID).and_then(reported);
     let is_unique = has_id || (has_port && station.is_some_and(|it| sender::is_place(&it)));
-    Some(Session { digest: whole.finalize().into(), place: place.finalize().into(), is_unique })
+    Some(Session { digest: whole.finalize(), place: place.finalize(), is_unique })
 }
 
 /// Makes the policy stricter, for a request that is not protected. An attacker who can change the
@@ -311,4 +310,32 @@ pub(super) fn put_attributes(
         )?;
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use watchword_radius::request::Request;
+
+    use super::*;
+
+    /// A retry may reach a node of another release, and marks are stored.
+    #[test]
+    fn request_ids_and_gateway_marks_never_change() {
+        let mut buffer = Vec::new();
+        let mut request = Request::access(&mut buffer, 9, [3; 16], true);
+        for (kind, value) in [
+            (AttributeType::NAS_IDENTIFIER, "vpn"),
+            (AttributeType::EAP_MESSAGE, "ab"),
+            (AttributeType::USER_NAME, "jo"),
+            (AttributeType::STATE, "s"),
+        ] {
+            request.attributes.push_text(kind, value).expect("fits");
+        }
+        request.attributes.push_vendor(311, 11, b"c").expect("fits");
+        let (bytes, _) = request.sign(&Secret::of_radsec());
+        let packet = Packet::parse(bytes).expect("well formed");
+        let id = request_id(&packet, ClientId([7; 16]), [0; 16]);
+        assert_eq!(u128::from_be_bytes(id.0), 0xa29e_3ca5_6922_89b3_1409_255c_2035_9075);
+        assert_eq!(gateway_mark(&packet), 0x89bc_5e84_47df_ff13);
+    }
 }

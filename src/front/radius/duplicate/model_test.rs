@@ -15,7 +15,7 @@ fn key(port: u16, identifier: u8, authenticator: u8) -> RequestKey {
         slot: RequestSlot {
             listener: 0,
             source,
-            gateway: 0,
+            gateway: (ClientId([0; 16]), source),
             code: Code::AccessRequest,
             identifier,
         },
@@ -71,9 +71,10 @@ fn an_expired_answer_is_not_repeated_even_before_it_is_removed() {
 fn requests_that_differ_in_anything_are_different() {
     let cache = DuplicateCache::new(LIMITS);
     let base = key(1, 1, 1);
-    let mut variants = [base, key(2, 1, 1), key(1, 2, 1), base, base];
+    let mut variants = [base, key(2, 1, 1), key(1, 2, 1), base, base, base];
     variants[3].slot.listener = 1;
     variants[4].slot.code = Code::AccountingRequest;
+    variants[5].slot.gateway.1.set_port(2);
     let tokens: Vec<_> = variants.iter().map(|key| begin_new(&cache, key, 0)).collect();
     assert!(variants.iter().all(|key| matches!(cache.begin(key, 0), CacheLookup::Join)));
     drop(tokens);

@@ -4,12 +4,12 @@
 //! The packet around it only describes the gateway and the device. Its name and anything in place of a
 //! password are left out: the device can write what it likes there.
 
-use sha2::{Digest, Sha256};
 use watchword_auth::{Credential, Grant, Relayed, Request, Session};
 use watchword_base::sender;
 use watchword_core::client::PasscodeInput;
 use watchword_core::id::RequestId;
 use watchword_core::mutant::Mutant;
+use watchword_core::sha256::{Sha256, sha256};
 use watchword_eap::{Claim, Keys};
 use watchword_radius::attribute::{ATTRIBUTE_HEADER_BYTES, Attribute, AttributeType};
 use watchword_radius::packet::Packet;
@@ -117,9 +117,9 @@ fn session(packet: &Packet<'_>, outer: &Request) -> Option<Session> {
         hash.update([attribute.kind.0, attribute.value.len() as u8]);
         hash.update(attribute.value);
     }
-    let digest: [u8; 32] = hash.finalize().into();
+    let digest = hash.finalize();
     let place = match outer.is_remote_signed && sender::is_place(&outer.remote) {
-        true => Sha256::digest(outer.remote.as_bytes()).into(),
+        true => sha256(outer.remote.as_bytes()),
         false => digest,
     };
     Some(Session { digest, place, is_unique })
