@@ -6,11 +6,11 @@ use std::net::IpAddr;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use watchword_base::{clock, compiled_here};
+use watchword_base::clock;
 use watchword_core::id::ClientId;
 use watchword_core::node::NodeId;
 
-use crate::{Logins, RECENT};
+use crate::{Logins, PeerRequest, RECENT};
 
 /// The round trips that a question to another node may take, with a new connection.
 const TRIPS: u32 = 4;
@@ -32,14 +32,13 @@ impl Logins {
     ///
     /// # Errors
     /// Why the node has not answered.
-    #[compiled_here]
     pub async fn ask_holder(
         &self,
         holder: NodeId,
-        question: Vec<u8>,
+        question: PeerRequest<'_>,
         work: Duration,
     ) -> Result<Vec<u8>, String> {
-        let asked = self.cluster.replica().query_member(holder, question);
+        let asked = self.cluster.replica().query_member(holder, question.to_bytes());
         match tokio::time::timeout(self.cluster.timeout(work, TRIPS), asked).await {
             Ok(answer) => answer.map_err(|error| error.to_string()),
             Err(_) => Err(format!("node {holder} does not answer")),

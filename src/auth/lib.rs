@@ -23,6 +23,7 @@ mod login_handle;
 pub mod metrics;
 mod newcomer;
 mod out_of_band;
+mod peer_request;
 mod prompt;
 mod recent_errors;
 mod reply_attributes;
@@ -85,6 +86,7 @@ pub use out_of_band::app::{
 pub use out_of_band::app_question::{ApprovalRequest, StandardQuestion, help_desk_question};
 pub use out_of_band::provider_callback::ProviderCallback;
 pub use out_of_band::voice_webhook::test_call_url;
+pub use peer_request::PeerRequest;
 pub use recent_errors::{RECENT, RecentError, RecentErrors};
 pub use request::{Credential, Error, Grant, Outcome, Request, Requester, Session, Trace};
 pub use request_log::{RequestLog, RequestNote, RequestStage};

@@ -22,7 +22,7 @@ use tokio_util::task::TaskTracker;
 use tonic::service::Routes;
 use turmoil::net::{TcpListener, UdpSocket};
 use watchword_admin::{Admin, PeopleReader, with_keyring};
-use watchword_auth::{Backends, Logins, MemoryJournal, PasswordVerifierPool};
+use watchword_auth::{Backends, Logins, MemoryJournal, PasswordVerifierPool, PeerRequest};
 use watchword_base::clock;
 use watchword_cluster::{
     Cluster, Credentials, MemoryDisk, NodeId, Options, Timing, Transport, node_name, witness_name,
@@ -403,17 +403,15 @@ async fn serve(host: Rc<Host>, identity: &Identity) -> anyhow::Result<()> {
     let (radius, deputy) = (exchanges.clone(), logins.clone());
     let (admin, node) = (handles.admin.clone(), identity.node);
     let routes = cluster.with_management(Routes::default(), move |caller, request| {
-        let (radius, note) = (radius.clone(), deputy.serve_peer(&request));
+        let (radius, deputy) = (radius.clone(), deputy.clone());
         // Only a deputy answers the questions of administrators: its silence would mean a cut.
         let admin = deputy.look(|state| state.leases().of(node).is_some()).then(|| admin.clone());
         async move {
-            if note.is_some() {
-                return note;
-            }
-            match radius.serve_peer(&request).await {
-                Some(answer) => Some(answer),
-                None => Some(admin?.serve_peer(caller, &request).await),
-            }
+            Some(match PeerRequest::read(&request) {
+                PeerRequest::Note(question) => deputy.answer_note(question),
+                PeerRequest::EapRound(round) => radius.answer_forwarded(round).await,
+                PeerRequest::Management(task) => admin?.serve_peer(caller, task).await,
+            })
         }
     });
     spawn_local(logins.clone().serve_as_deputy(host.journal.clone(), CancellationToken::new()));

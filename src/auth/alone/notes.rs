@@ -16,10 +16,8 @@ use watchword_core::mutant::Mutant;
 use watchword_core::node::NodeId;
 use watchword_core::state::State;
 
-use crate::Logins;
+use crate::{Logins, PeerRequest};
 
-/// Begins each request for a note, and tells it from other requests between nodes.
-const MARK: &[u8] = b"NOTE";
 const MESSAGE_BYTES_MAX: usize = 64;
 /// How long a deputy may take, besides the round trips. Then the user is asked for the next passcode.
 const TIMEOUT: Duration = Duration::from_secs(1);
@@ -102,7 +100,7 @@ impl Logins {
         }
         let asked = async {
             let question = codec::encode(&(token.0, step)).map_err(|error| error.to_string())?;
-            let answer = self.ask_holder(deputy, [MARK, &question].concat(), TIMEOUT).await?;
+            let answer = self.ask_holder(deputy, PeerRequest::Note(&question), TIMEOUT).await?;
             codec::decode::<_, MESSAGE_BYTES_MAX>(&answer).map_err(|error| error.to_string())
         };
         asked.await.unwrap_or_else(|error: String| {
@@ -113,14 +111,14 @@ impl Logins {
         })
     }
 
-    /// Answers another node that asks for a note. `None`: `request` is something else.
-    pub fn serve_peer(&self, request: &[u8]) -> Option<Vec<u8>> {
-        let question = codec::decode::<_, MESSAGE_BYTES_MAX>(request.strip_prefix(MARK)?);
+    /// Answers another node that asks for a note.
+    pub fn answer_note(&self, question: &[u8]) -> Vec<u8> {
+        let question = codec::decode::<_, MESSAGE_BYTES_MAX>(question);
         let answer = question.map_or(NoteAnswer::Unavailable, |(token, step)| {
             self.deputy.notes.give(DeviceId(token), step)
         });
         // The other node reports an empty answer as a broken one.
-        Some(codec::encode(&answer).unwrap_or_default())
+        codec::encode(&answer).unwrap_or_default()
     }
 }
 

@@ -151,11 +151,9 @@ impl DuplicateCache {
             return CacheLookup::Full;
         };
         match lock(shard).begin(slot, key.authenticator, now_ms) {
-            ShardLookup::New(generation) => CacheLookup::New(InFlight {
-                shard: Some(Arc::clone(shard)),
-                slot,
-                generation,
-            }),
+            ShardLookup::New(generation) => {
+                CacheLookup::New(InFlight { shard: Some(Arc::clone(shard)), slot, generation })
+            }
             ShardLookup::Join => CacheLookup::Join,
             ShardLookup::Answered(reply) => CacheLookup::Answered(reply),
             ShardLookup::Full => CacheLookup::Full,
@@ -298,13 +296,7 @@ impl Shard {
         ShardLookup::New(generation)
     }
 
-    fn answer(
-        &mut self,
-        slot: SlotHash,
-        generation: u64,
-        reply: Arc<[u8]>,
-        now_ms: u64,
-    ) -> bool {
+    fn answer(&mut self, slot: SlotHash, generation: u64, reply: Arc<[u8]>, now_ms: u64) -> bool {
         self.usage.in_flight -= 1;
         self.sweep(now_ms);
         let expires_ms = self.now_ms.saturating_add(self.limits.keep_ms);
@@ -355,7 +347,8 @@ impl Shard {
     fn sweep(&mut self, now_ms: u64) {
         self.now_ms = self.now_ms.max(now_ms);
         for _ in 0..SWEEP_COUNT {
-            let Some(place) = self.queue.pop_front_if(|place| place.expires_ms <= self.now_ms) else {
+            let Some(place) = self.queue.pop_front_if(|place| place.expires_ms <= self.now_ms)
+            else {
                 return;
             };
             if self.is_current(place.slot, place.generation) {

@@ -399,10 +399,10 @@ impl RadiusHandler {
         reply.map_err(|cause| self.report_drop(cause, source)).ok()
     }
 
-    /// Answers a round of EAP that another node has forwarded. `None`: `request` is something else.
+    /// Answers a round of EAP that another node has forwarded.
     #[compiled_here]
-    pub async fn serve_peer(&self, request: &[u8]) -> Option<Vec<u8>> {
-        self.eap.serve_peer(request, self.clients()).await
+    pub async fn answer_forwarded(&self, round: &[u8]) -> Vec<u8> {
+        self.eap.answer_forwarded(round, self.clients()).await
     }
 
     async fn try_answer(&self, checked: CheckedRequest) -> Result<Arc<[u8]>, DropCause> {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tonic::service::Routes;
 use watchword_admin::Admin;
-use watchword_auth::Logins;
+use watchword_auth::{Logins, PeerRequest};
 use watchword_cluster::Cluster;
 use watchword_front_radius::handler::RadiusHandler;
 
@@ -17,16 +17,13 @@ pub(crate) fn beside(
     radius: Arc<RadiusHandler>,
 ) -> Routes {
     cluster.with_management(routes, move |caller, request| {
-        let (admin, radius) = (admin.clone(), radius.clone());
-        let note = logins.serve_peer(&request);
+        let (admin, logins, radius) = (admin.clone(), logins.clone(), radius.clone());
         async move {
-            if note.is_some() {
-                return note;
-            }
-            match radius.serve_peer(&request).await {
-                Some(answer) => Some(answer),
-                None => Some(admin.serve_peer(caller, &request).await),
-            }
+            Some(match PeerRequest::read(&request) {
+                PeerRequest::Note(question) => logins.answer_note(question),
+                PeerRequest::EapRound(round) => radius.answer_forwarded(round).await,
+                PeerRequest::Management(task) => admin.serve_peer(caller, task).await,
+            })
         }
     })
 }

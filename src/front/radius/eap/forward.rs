@@ -10,7 +10,7 @@ use std::time::Duration;
 use metrics::{Counter, counter};
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
-use watchword_auth::Logins;
+use watchword_auth::{Logins, PeerRequest};
 use watchword_base::error_chain::chain;
 use watchword_base::log_throttle;
 use watchword_core::format::codec::{self, DecodeError, EncodeError};
@@ -25,8 +25,6 @@ use crate::client::KnownClient;
 use crate::drop_cause::DropCause;
 use crate::metrics::EAP_FORWARDED;
 
-/// Tells a forwarded round from other requests between nodes, which are JSON.
-const TAG: &[u8] = b"EAP";
 /// More than a question or an answer can have: each is about one RADIUS packet.
 const MESSAGE_BYTES_MAX: usize = 16_384;
 /// How long the holder waits for a decision before it answers without one.
@@ -87,7 +85,8 @@ impl Forwarder {
             DropCause::Undecided
         })?;
         loop {
-            let asked = self.logins.ask_holder(holder, [TAG, &question].concat(), TIMEOUT).await;
+            let asked =
+                self.logins.ask_holder(holder, PeerRequest::EapRound(&question), TIMEOUT).await;
             match asked.and_then(|bytes| read_answer(holder, &Zeroizing::new(bytes))) {
                 Ok(Answer::Reply(reply)) => return Ok(reply),
                 Ok(Answer::Pending) if tokio::time::Instant::now() < until => {
@@ -116,9 +115,8 @@ impl Question {
     }
 }
 
-/// `None` if `bytes` are no forwarded round.
-pub(super) fn read_question(bytes: &[u8]) -> Option<Result<Question, DecodeError>> {
-    bytes.strip_prefix(TAG).map(codec::decode::<Question, MESSAGE_BYTES_MAX>)
+pub(super) fn read_question(bytes: &[u8]) -> Result<Question, DecodeError> {
+    codec::decode::<Question, MESSAGE_BYTES_MAX>(bytes)
 }
 
 /// The holder's answer to a question that it cannot read. The forwarding node reports the reason.
@@ -161,13 +159,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn other_requests_between_nodes_are_no_rounds() {
-        assert!(read_question(b"{}").is_none());
-    }
-
-    #[test]
     fn the_forwarding_node_learns_why_its_question_cannot_be_read() {
-        let Some(Err(error)) = read_question(b"EAP\x09") else { panic!("no error") };
+        let Err(error) = read_question(b"\x09") else { panic!("no error") };
         let Ok(Answer::Unreadable(why)) = read_answer(2, &write_refusal(&error)) else {
             panic!("no refusal")
         };

@@ -134,21 +134,21 @@ impl EapFront {
         }
     }
 
-    /// Answers a round that another node has forwarded. `None`: `question` is about something else.
-    pub(crate) async fn serve_peer(
+    /// Answers a round that another node has forwarded.
+    pub(crate) async fn answer_forwarded(
         self: &Arc<Self>,
         question: &[u8],
         clients: &ClientTable,
-    ) -> Option<Vec<u8>> {
-        let forwarded = match forward::read_question(question)? {
+    ) -> Vec<u8> {
+        let forwarded = match forward::read_question(question) {
             Ok(forwarded) => forwarded,
-            Err(error) => return Some(forward::write_refusal(&error)),
+            Err(error) => return forward::write_refusal(&error),
         };
         let answer = forward::write_answer(async {
             let client = clients.get(forwarded.client).ok_or(DropCause::Undecided)?;
             self.resume(forwarded.round(&client)?).await
         });
-        Some(answer.await)
+        answer.await
     }
 
     async fn begin(self: &Arc<Self>, round: Round<'_>) -> Result<Arc<EapReply>, DropCause> {

@@ -168,16 +168,16 @@ fn headers(count: usize) -> MultiHeaders<SockaddrStorage> {
 }
 
 fn path_of(received: &RecvMsg<'_, '_, SockaddrStorage>) -> io::Result<DatagramPath> {
-            let client = received.address.as_ref().and_then(address_of);
-            let asked = received.cmsgs()?.find_map(|message| match message {
-                ControlMessageOwned::Ipv4PacketInfo(info) => {
-                    Some(Ipv4Addr::from(info.ipi_spec_dst.s_addr.to_ne_bytes()).into())
-                }
-                ControlMessageOwned::Ipv6PacketInfo(info) => {
-                    Some(Ipv6Addr::from(info.ipi6_addr.s6_addr).into())
-                }
-                _ => None,
-            });
+    let client = received.address.as_ref().and_then(address_of);
+    let asked = received.cmsgs()?.find_map(|message| match message {
+        ControlMessageOwned::Ipv4PacketInfo(info) => {
+            Some(Ipv4Addr::from(info.ipi_spec_dst.s_addr.to_ne_bytes()).into())
+        }
+        ControlMessageOwned::Ipv6PacketInfo(info) => {
+            Some(Ipv6Addr::from(info.ipi6_addr.s6_addr).into())
+        }
+        _ => None,
+    });
     match (client, asked) {
         (Some(client), Some(asked)) => Ok(DatagramPath { client, asked }),
         _ => Err(io::Error::other("a datagram has no source or destination address")),

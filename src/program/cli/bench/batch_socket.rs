@@ -23,11 +23,11 @@ pub(super) struct BatchSocket {
 impl BatchSocket {
     /// A socket that waits at most `timeout` for a datagram.
     pub(super) fn connect(server: SocketAddr, timeout: Duration) -> io::Result<Self> {
-    let socket = match server {
-        SocketAddr::V4(_) => UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))?,
-        SocketAddr::V6(_) => UdpSocket::bind((Ipv6Addr::UNSPECIFIED, 0))?,
-    };
-    socket.connect(server)?;
+        let socket = match server {
+            SocketAddr::V4(_) => UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))?,
+            SocketAddr::V6(_) => UdpSocket::bind((Ipv6Addr::UNSPECIFIED, 0))?,
+        };
+        socket.connect(server)?;
         socket.set_read_timeout(Some(timeout))?;
         Ok(Self { socket, unreachable: 0 })
     }
