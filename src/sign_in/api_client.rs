@@ -13,7 +13,7 @@ use watchword_api::{
 use watchword_base::sender::Sender;
 
 use crate::error_page::PageError;
-use crate::form_id::drawn;
+use crate::form::id::drawn;
 use crate::visitor::Visitor;
 
 /// Sends a request to a node, for this sender.

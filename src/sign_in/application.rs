@@ -8,8 +8,8 @@ use watchword_api::{PageStep, SignIn};
 use watchword_base::sender::Sender;
 
 use crate::page::PageResult;
-use crate::second_factor::PromptAnswer;
-use crate::session;
+use crate::step::second_factor::PromptAnswer;
+use crate::step::session;
 use crate::visitor::Visitor;
 
 /// The request for which somebody signs in. A front adds it to the extensions of each request below

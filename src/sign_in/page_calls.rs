@@ -9,7 +9,7 @@ use axum::http::{HeaderMap, HeaderValue};
 use watchword_api::{CallError, Problem, UnawareSite, state_age};
 
 use crate::error_page::PageError;
-use crate::form_id::drawn;
+use crate::form::id::drawn;
 use crate::visitor::Visitor;
 
 /// The calls for one request of a browser. It is an extension of that request.

@@ -14,10 +14,9 @@ use crate::page::{BrandingCache, Page, PageResult};
 use crate::static_file::StaticFile;
 use crate::translation::english;
 use crate::visitor::Visitor;
-use crate::{
-    csrf, error_page, form, new_password, passkey_first, pending, remembered_browser, session,
-    static_file,
-};
+use crate::form::csrf;
+use crate::{error_page, form, static_file};
+use crate::step::{new_password, passkey_first, pending, remembered_browser, session};
 
 /// What differs between sites.
 pub trait SiteProfile: Sync {

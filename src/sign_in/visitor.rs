@@ -15,10 +15,10 @@ use watchword_base::sender::{PlainHttp, Sender};
 
 use crate::application::ApplicationVisit;
 use crate::form::{FormNote, SentForm};
-use crate::invitation::INVITATION;
+use crate::step::invitation::INVITATION;
 use crate::page_calls::PageCalls;
-use crate::pending::Pending;
-use crate::remembered_browser::BrowserCookies;
+use crate::step::pending::Pending;
+use crate::step::remembered_browser::BrowserCookies;
 use crate::site::Site;
 use crate::translation::Translation;
 

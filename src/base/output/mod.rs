@@ -12,7 +12,7 @@
 //! | mail, SMS | [`plain`], [`plain_lines`] | `Deliveries::send` |
 //! | values in a message | [`fill`] | wherever a message of the settings is used |
 //! | the app | [`plain`] | `front/web/app.rs` |
-//! | pages | [`html`] | `sign_in/page.rs`, `front/pages/console/live.rs` |
+//! | pages | [`html`] | `sign_in/page.rs`, `front/pages/console/shared/live.rs` |
 //!
 //! Administrators get escapes, because they must see what was sent. Users get the text without
 //! these characters.

@@ -11,10 +11,10 @@ use watchword_sign_in::PageResult;
 use crate::console::component::{
     Action, Card, Cell, Field, Form, Table, Text, Tone, View, counted, figure, sentence,
 };
-use crate::console::download;
-use crate::console::form_data::parse_number;
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
+use crate::console::shared::download;
+use crate::console::shared::form_data::parse_number;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
 
 const KEEP_IT: &str = "Keep a copy outside the cluster: without it, nobody can restore a backup.";
 

@@ -9,9 +9,9 @@ use watchword_api::{MAIL_KINDS, MailReader, MailView, PreviewMail};
 use watchword_sign_in::{PageError, PageResult, Translation};
 
 use crate::console::component::{Action, Card, Facts, Field, Form, Text, Tone, View, sentence};
-use crate::console::request::ConsoleRequest;
-use crate::console::route::Route;
-use crate::console::url::address;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::Route;
+use crate::console::shared::url::address;
 
 /// A mail has its styles inside, which the console's own pages must not. So it is a page of its own, in
 /// a frame. It can load and run nothing.

@@ -7,8 +7,8 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{Action, Actions, Card, Cell, Table, Text, Tone, View};
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
 
 const PAGE: &str = "nodes/maintenance";
 

@@ -8,34 +8,24 @@ mod application;
 mod audit;
 mod backup;
 mod certificate;
-mod choice;
 mod component;
-mod csv_export;
 mod cut_off;
-mod days;
 mod directory;
-mod download;
-mod form_data;
-mod live;
 mod mail;
 mod maintenance;
-mod navigation;
 mod node;
 mod overview;
 mod people;
-mod profile;
 mod provider;
 mod recording;
 mod reply;
 mod report;
-mod request;
-mod route;
 mod setting;
 mod setup;
 mod sign_ins;
 mod source;
 mod token;
-mod url;
+mod shared;
 
 use axum::extract::{DefaultBodyLimit, Request};
 use axum::http::Method;
@@ -47,8 +37,9 @@ use tokio_util::sync::CancellationToken;
 use watchword_sign_in::{NodeApi, Site, keep_alive};
 
 use crate::console::people::{account, bulk, help_desk, import, person};
-use crate::console::profile::Console;
-use crate::console::route::{Route, ShowsAlerts};
+use crate::console::shared::profile::Console;
+use crate::console::shared::{download, live};
+use crate::console::shared::route::{Route, ShowsAlerts};
 
 /// Where the console is, at each node.
 pub const CONSOLE_PATH: &str = "/admin";

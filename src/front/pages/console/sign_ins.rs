@@ -12,13 +12,13 @@ use watchword_sign_in::{PageError, PageResult};
 use crate::console::component::{
     Action, Actions, Card, Cell, Field, Form, Live, Mistake, Table, Tone, View,
 };
-use crate::console::csv_export::CsvChunk;
-use crate::console::form_data::{FormData, parse_number};
+use crate::console::shared::csv_export::CsvChunk;
+use crate::console::shared::form_data::{FormData, parse_number};
 use crate::console::people::person;
-use crate::console::request::ConsoleRequest;
-use crate::console::route::Route;
-use crate::console::url::address;
-use crate::console::{csv_export, days};
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::Route;
+use crate::console::shared::url::address;
+use crate::console::shared::{csv_export, days};
 
 /// Rows of a page, and of the overview.
 pub(super) const ROWS: usize = 50;
@@ -184,7 +184,7 @@ pub(super) async fn wait(cx: &ConsoleRequest, mut from: u64) -> Result<(), PageE
         }
         from = new.end;
         // Other people's sign-ins must not keep the node busy with this page.
-        tokio::time::sleep(super::live::PAUSE).await;
+        tokio::time::sleep(super::shared::live::PAUSE).await;
     }
 }
 

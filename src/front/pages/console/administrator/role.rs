@@ -8,9 +8,9 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{Action, Card, Cell, Field, Form, Table, View, counted, sentence};
-use crate::console::form_data::FormData;
-use crate::console::request::ConsoleRequest;
-use crate::console::url::address;
+use crate::console::shared::form_data::FormData;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::url::address;
 
 /// What a permission allows, in the words of the console.
 fn words(permission: Permission) -> &'static str {

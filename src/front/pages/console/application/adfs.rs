@@ -11,8 +11,8 @@ use crate::console::application::kind::{Kind, KindFields};
 use crate::console::application::page_of;
 use crate::console::application::policy::PolicyChoices;
 use crate::console::component::{Action, Card, Changes, Facts, Field, Mistake};
-use crate::console::request::ConsoleRequest;
-use crate::console::route::Route;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::Route;
 
 pub(super) const KIND: Kind = Kind {
     protocol: "AD FS",

@@ -9,8 +9,8 @@ use watchword_sign_in::{PageError, PageResult};
 use crate::console::application::kind::{Kind, KindFields};
 use crate::console::application::{form, page_of, recipe, web};
 use crate::console::component::{Card, Changes, Field, Form, Text, Tone, View};
-use crate::console::request::ConsoleRequest;
-use crate::console::url::address;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::url::address;
 
 const PAGE: &str = "applications/add";
 

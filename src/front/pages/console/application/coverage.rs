@@ -5,7 +5,7 @@ use watchword_sign_in::PageError;
 
 use crate::console::application::{policy, web};
 use crate::console::component::{Changes, Field, Impact, Stack, Text, Tone, figure, headcount};
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::request::ConsoleRequest;
 
 /// What the choices in the form would do. It is empty for a role that may not see people.
 pub(super) struct Coverage(Option<CoverageReport>);

@@ -12,7 +12,7 @@ use crate::console::application::{
     application, is_built_in, old_server, page_of, policy, recipe, web,
 };
 use crate::console::component::{Card, Changes, Field, Form, Mistake, View};
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::request::ConsoleRequest;
 
 /// The fields by which something could replace a second factor. The console takes none of them.
 const WAIVERS: [&str; 8] = [

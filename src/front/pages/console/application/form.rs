@@ -6,8 +6,8 @@ use watchword_sign_in::PageResult;
 use crate::console::application::kind::{ADDABLE, Kind, KindFields};
 use crate::console::application::{page_of, policy, recipe, web};
 use crate::console::component::{Card, Changes, Field, Form, Mistake, View, capital};
-use crate::console::request::ConsoleRequest;
-use crate::console::url::address;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::url::address;
 
 pub(super) async fn add(cx: ConsoleRequest) -> PageResult {
     let chosen = ADDABLE.into_iter().find(|kind| kind.as_str() == cx.query.get("kind"));

@@ -7,9 +7,9 @@ use watchword_sign_in::PageError;
 
 use crate::console::application::policy::{NOTHING_TICKED, PolicyChoices, demanded};
 use crate::console::component::{Field, FieldOption, headcount};
-use crate::console::form_data::FormData;
-use crate::console::request::ConsoleRequest;
-use crate::console::url::segment;
+use crate::console::shared::form_data::FormData;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::url::segment;
 
 /// With more groups, the form has a search for them.
 const GROUPS_LISTED_MAX: usize = 50;

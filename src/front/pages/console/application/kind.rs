@@ -8,7 +8,7 @@ use crate::console::application::policy::PolicyChoices;
 use crate::console::application::web::{entra, oidc, proxy, saml};
 use crate::console::application::{adfs, ldap, privacyidea, program, radius};
 use crate::console::component::{Card, Changes, Field, Mistake};
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::request::ConsoleRequest;
 
 /// The kinds that the console can add, in the order in which it offers them.
 pub(super) const ADDABLE: [ClientType; 9] = [

@@ -15,10 +15,10 @@ use crate::console::component::{
     Action, Card, Cell, Changes, Facts, Field, FieldOption, Form, Mistake, Table, Text, View,
     counted, sentence,
 };
-use crate::console::form_data::FormData;
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
-use crate::console::url::address;
+use crate::console::shared::form_data::FormData;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
+use crate::console::shared::url::address;
 
 /// One more than a picker shows, so that it says when there are more.
 const FOUND_MAX: u16 = 21;

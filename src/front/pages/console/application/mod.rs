@@ -33,10 +33,10 @@ pub(super) use self::policy::methods;
 pub(super) use self::program::key_table;
 pub(super) use self::requests::live_requests;
 use crate::console::component::{Action, Card, CardColumns, Cell, Table, View};
-use crate::console::form_data::FormData;
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
-use crate::console::url::{address, segment};
+use crate::console::shared::form_data::FormData;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
+use crate::console::shared::url::{address, segment};
 use crate::console::{overview, sign_ins};
 
 const BUILT_IN: [&str; 2] = ["console", "portal"];

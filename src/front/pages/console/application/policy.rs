@@ -10,7 +10,7 @@ use watchword_api::{
 
 use crate::console::application::{is_built_in, radius, web};
 use crate::console::component::{Changes, Facts, Field, FieldOption, Mistake, counted};
-use crate::console::form_data::FormData;
+use crate::console::shared::form_data::FormData;
 
 /// Each factor with its label, and whether it needs a question that the application shows.
 const FACTORS: [(&str, &str, bool); 8] = [

@@ -9,8 +9,8 @@ use crate::console::application::kind::{Kind, KindFields, addresses};
 use crate::console::application::policy::PolicyChoices;
 use crate::console::application::{page_of, recipe};
 use crate::console::component::{Action, Actions, Card, Field, Form, SecretBox, Text, View};
-use crate::console::form_data::FormData;
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::form_data::FormData;
+use crate::console::shared::request::ConsoleRequest;
 
 pub(super) const KIND: Kind = Kind {
     protocol: "privacyIDEA",

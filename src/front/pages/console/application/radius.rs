@@ -5,8 +5,8 @@ use watchword_api::{ClientProtocol, ClientView, RadiusChange, RadsecChange};
 use crate::console::application::kind::{Kind, KindFields, addresses};
 use crate::console::application::policy::{PolicyChoices, chosen, word_of};
 use crate::console::component::{Card, Changes, Facts, Field, Mistake};
-use crate::console::form_data::FormData;
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::form_data::FormData;
+use crate::console::shared::request::ConsoleRequest;
 
 /// For how long the earlier shared secret counts beside a new one, in seconds.
 const OLD_SECRET_SECONDS: u64 = 24 * 3_600;

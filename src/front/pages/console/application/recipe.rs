@@ -13,7 +13,7 @@ use crate::console::component::{
     Action, Actions, Card, CardColumns, Cell, Facts, Form, SecretBox, Text, Tone, View, capital,
     sentence,
 };
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::request::ConsoleRequest;
 
 /// The steps of a recipe, which fold away.
 #[derive(Template)]

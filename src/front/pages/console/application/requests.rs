@@ -12,8 +12,8 @@ use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::application::{application, page_of};
 use crate::console::component::{Action, Actions, Card, Live, Stack, Text, Tone, capital};
-use crate::console::request::ConsoleRequest;
-use crate::console::url::address;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::url::address;
 
 /// Says how the part is kept up to date without script.
 #[derive(Template)]

@@ -5,8 +5,8 @@ use watchword_sign_in::PageError;
 
 use crate::console::application::is_built_in;
 use crate::console::component::{Action, Card, Cell, Facts, Text};
-use crate::console::request::ConsoleRequest;
-use crate::console::url::address;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::url::address;
 
 const SETTING: &str = "soap.enabled";
 

@@ -7,7 +7,7 @@ use watchword_sign_in::{PageError, PageResult};
 use crate::console::application::kind::Kind;
 use crate::console::application::page_of;
 use crate::console::component::{Action, Actions, Card, Field, Form, Text, Tone, View, capital};
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::request::ConsoleRequest;
 
 pub(super) async fn test(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let (page, form) = (page_of(&name), cx.form());

@@ -14,12 +14,13 @@ use crate::console::component::{
     Action, Actions, Card, Cell, Facts, Field, Form, Mistake, Table, Text, Tone, View, counted,
     figure,
 };
-use crate::console::csv_export::CsvChunk;
-use crate::console::form_data::FormData;
-use crate::console::request::ConsoleRequest;
-use crate::console::route::Route;
-use crate::console::url::address;
-use crate::console::{component, csv_export, days};
+use crate::console::shared::csv_export::CsvChunk;
+use crate::console::shared::form_data::FormData;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::Route;
+use crate::console::shared::url::address;
+use crate::console::component;
+use crate::console::shared::{csv_export, days};
 
 /// The parameters that select changes.
 const FILTERS: [&str; 7] = ["user", "by", "action", "since", "since-zone", "until", "until-zone"];

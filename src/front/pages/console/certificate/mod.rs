@@ -14,8 +14,8 @@ use watchword_sign_in::{PageError, PageResult};
 use crate::console::component::{
     Action, Card, Cell, Facts, Field, Form, Live, Stack, Table, Text, Tone, View, capital,
 };
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
 
 const PAGE: &str = "certificate";
 

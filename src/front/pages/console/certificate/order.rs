@@ -10,7 +10,7 @@ use watchword_sign_in::{PageError, PageResult};
 
 use super::{PAGE, affected, other_name};
 use crate::console::component::{Card, Field, Form, View};
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::request::ConsoleRequest;
 
 /// The choice of an authority other than Let's Encrypt.
 const OTHER: &str = "other";

@@ -6,7 +6,7 @@ use watchword_sign_in::PageResult;
 
 use super::{PAGE, affected, other_name};
 use crate::console::component::{Card, Field, Form, View};
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::request::ConsoleRequest;
 
 pub(super) async fn upload(cx: ConsoleRequest) -> PageResult {
     let https = cx.call(ShowCertificate {}).await?;

@@ -18,7 +18,7 @@ use askama::Template;
 use watchword_api::Country;
 
 use crate::console::component::Component;
-use crate::console::form_data::FormData;
+use crate::console::shared::form_data::FormData;
 use crate::console::people::import::FILE_BYTES_MAX;
 
 /// The most options that a picker shows. If it has more, it says so.

@@ -9,8 +9,8 @@ use watchword_sign_in::PageError;
 
 use crate::console::component::field::{Field, FieldKind, FormSection};
 use crate::console::component::{FormRefusal, sentence};
-use crate::console::form_data::FormData;
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::form_data::FormData;
+use crate::console::shared::request::ConsoleRequest;
 
 /// The field with the values that a form was first shown with.
 const SEEN: &str = "seen";

@@ -220,7 +220,7 @@ pub(super) struct Count {
     pub(super) to: String,
 }
 
-/// A part that a script keeps up to date; see [`super::live`].
+/// A part that a script keeps up to date; see [`super::shared::live`].
 #[derive(Template)]
 #[template(path = "console/live.html")]
 pub(super) struct Live {

@@ -1,8 +1,8 @@
 //! How the rows of a table are sorted. The address of the page holds that: `?sort=name&order=desc`.
 
-use crate::console::form_data::FormData;
-use crate::console::request::ConsoleRequest;
-use crate::console::url::address;
+use crate::console::shared::form_data::FormData;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::url::address;
 
 /// The parameters that sort a list.
 pub(crate) const SORTING: [&str; 2] = ["sort", "order"];

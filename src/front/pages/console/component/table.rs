@@ -7,7 +7,7 @@ use watchword_base::output::csv::{self, Dialect};
 
 use crate::console::component::sort::{SortLink, is_descending};
 use crate::console::component::{Action, Actions, Prose, Tone, capital, figure};
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::request::ConsoleRequest;
 
 /// Rows under headings.
 #[derive(Template)]

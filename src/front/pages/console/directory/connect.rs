@@ -12,8 +12,8 @@ use crate::console::component::{
     Action, Actions, Card, CardColumns, Facts, Field, Form, Text, View, counted,
 };
 use crate::console::directory::{page_of, servers};
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
 use crate::console::source;
 
 pub(super) fn routes() -> Vec<Route> {

@@ -4,7 +4,7 @@ use watchword_api::{DirectoryFields, DirectoryView, LdapEdit, LdapView, RadiusEd
 use watchword_sign_in::PageError;
 
 use crate::console::component::{Changes, Field, Mistake};
-use crate::console::form_data::FormData;
+use crate::console::shared::form_data::FormData;
 
 /// The filters that most directories need.
 const FILTERS: [(&str, &str); 4] = [

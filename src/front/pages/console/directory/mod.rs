@@ -17,9 +17,9 @@ use crate::console::component::{
     Action, Actions, Card, CardColumns, Cell, Changes, Facts, Field, Form, Table, Text, Tone, View,
     capital, duration,
 };
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
-use crate::console::url::segment;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
+use crate::console::shared::url::segment;
 use crate::console::{overview, source};
 
 pub(super) fn routes() -> Vec<Route> {

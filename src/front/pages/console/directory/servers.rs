@@ -12,7 +12,7 @@ use crate::console::component::{
     sentence,
 };
 use crate::console::directory::page_of;
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::request::ConsoleRequest;
 
 pub(super) async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let page = page_of(&name);

@@ -10,8 +10,8 @@ use watchword_sign_in::{PageError, PageResult};
 
 use super::{TIMEOUT, find, members, page_of, title};
 use crate::console::component::{Card, Field, Form, Text, View, capital};
-use crate::console::form_data::{FormData, parse_number};
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::form_data::{FormData, parse_number};
+use crate::console::shared::request::ConsoleRequest;
 
 /// In the list of sites, this comes before each name, so that no site can be called like [`NEW`].
 const KNOWN: &str = "at ";

@@ -11,7 +11,7 @@ use super::{
     transfers,
 };
 use crate::console::component::{Action, Actions, Card, Cell, Facts, Text, View, counted};
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::request::ConsoleRequest;
 
 pub(super) async fn show(cx: ConsoleRequest) -> PageResult {
     let id = cx.query.number("node")?;

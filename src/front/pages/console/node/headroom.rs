@@ -6,7 +6,7 @@ use watchword_sign_in::PageResult;
 use super::{members, title};
 use crate::console::component::{Card, Cell, Facts, Table, Text, Tone, View, counted, figure};
 use crate::console::report::still_counting;
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::request::ConsoleRequest;
 
 const LEFT_OUT: &str = "This is an estimate, and may be off by a factor of two. It leaves out what the servers of a \
     directory or a provider can take, slow links, and the further work for EAP, the API and web applications. It holds \

@@ -8,7 +8,7 @@ use super::{find, members, page_of, problem, title, tolerance};
 use crate::console::component::{
     Action, Actions, Card, Field, Form, Live, SecretBox, Stack, Text, Tone, View,
 };
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::request::ConsoleRequest;
 
 /// How long the token for a further node lasts, in seconds.
 const TOKEN_SECONDS: u64 = 3_600;

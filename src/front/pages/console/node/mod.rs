@@ -20,8 +20,8 @@ pub(super) use joining::arrivals;
 pub(super) use sites::{live_part, table};
 
 use crate::console::component::{Action, Cell, ProgressBar, Tone, capital};
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
 
 /// How long a node may take to say how it is, besides the round trips.
 const TIMEOUT: Duration = Duration::from_millis(500);

@@ -20,7 +20,7 @@ use crate::console::component::{
     Action, Card, Cell, Live, Stack, Table, Text, Tone, View, capital, counted, figure, sentence,
 };
 use crate::console::overview;
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::request::ConsoleRequest;
 
 /// Of more nodes than these, the overview shows only the voters and those with a problem.
 const TABLE_ROWS_MAX: usize = 7;

@@ -7,8 +7,8 @@ use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{Action, Actions, Card, Cell, Table};
 use crate::console::people::person::PersonRecord;
-use crate::console::request::ConsoleRequest;
-use crate::console::route::Route;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::Route;
 
 /// What a form names in place of one browser.
 const ALL: &str = "all";

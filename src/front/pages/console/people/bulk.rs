@@ -9,9 +9,9 @@ use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{Card, Field, Form, Mistake, View};
 use crate::console::people::{job, list};
-use crate::console::request::ConsoleRequest;
-use crate::console::route::Route;
-use crate::console::url::address;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::Route;
+use crate::console::shared::url::address;
 
 /// With more groups, people type the name of one.
 const GROUPS_LISTED_MAX: usize = 200;

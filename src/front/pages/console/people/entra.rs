@@ -9,8 +9,8 @@ use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{Card, Cell, Field, Form, Table, View};
 use crate::console::people::person::PersonRecord;
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![Route::new("/people/named/{name}/entra", LinkEntraAccount::NEEDS, get_or_post(accounts))]

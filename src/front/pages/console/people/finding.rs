@@ -5,7 +5,7 @@ use watchword_sign_in::PageError;
 
 use crate::console::component::{Text, Tone, capital, counted};
 use crate::console::people::person::is_enrolled;
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::request::ConsoleRequest;
 
 /// How many sign-ins the person's page lists.
 pub(crate) const LISTED: usize = 10;

@@ -6,8 +6,8 @@ use watchword_api::CountPeople;
 use watchword_sign_in::PageError;
 
 use crate::console::component::{Field, FieldOption};
-use crate::console::form_data::FormData;
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::form_data::FormData;
+use crate::console::shared::request::ConsoleRequest;
 
 /// With more groups, only the person's own have a tick, and a picker finds the others.
 const TICKS_MAX: usize = 40;

@@ -15,9 +15,9 @@ use crate::console::component::{
 };
 use crate::console::people::person::{PersonRecord, is_enrolled, name_of, state_of};
 use crate::console::people::verification;
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
-use crate::console::url::address;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
+use crate::console::shared::url::address;
 
 /// How long a code lasts that is read aloud, or that replaces a phone. Its person is waiting for it.
 const DAY_SECONDS: u64 = 24 * 3_600;

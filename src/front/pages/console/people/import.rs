@@ -6,8 +6,8 @@ use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{Card, Field, Form, Mistake, View};
 use crate::console::people::job;
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
 
 /// Longest file, in bytes.
 pub(crate) const FILE_BYTES_MAX: usize = IMPORT_BYTES_MAX;

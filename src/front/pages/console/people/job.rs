@@ -14,9 +14,9 @@ use crate::console::component::{
     Action, Actions, Card, Cell, Live, ProgressBar, Stack, Table, Text, Tone, View, sentence,
 };
 use crate::console::people::{job_rows, job_words};
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
-use crate::console::url::{address, segment};
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
+use crate::console::shared::url::{address, segment};
 
 const LIST: &str = "people/jobs";
 const START_AGAIN: &str = "What was done stays done. It is safe to start the same import or action again: it skips the people for whom it is done.";

@@ -6,8 +6,8 @@ use crate::console::component::{
     Action, Actions, Card, Cell, Table, Tone, capital, figure, sentence,
 };
 use crate::console::people::{job, person};
-use crate::console::request::ConsoleRequest;
-use crate::console::url::address;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::url::address;
 
 /// The values that have a column, with its heading.
 const COLUMNS: [(&str, &str); 5] = [

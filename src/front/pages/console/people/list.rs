@@ -12,13 +12,13 @@ use crate::console::component::{
     Action, Actions, Card, Cell, Field, Form, SORTING, Table, View, figure, headcount,
     is_descending,
 };
-use crate::console::csv_export;
-use crate::console::csv_export::CsvChunk;
-use crate::console::form_data::FormData;
+use crate::console::shared::csv_export;
+use crate::console::shared::csv_export::CsvChunk;
+use crate::console::shared::form_data::FormData;
 use crate::console::people::{bulk, job, person};
-use crate::console::request::ConsoleRequest;
-use crate::console::route::Route;
-use crate::console::url::address;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::Route;
+use crate::console::shared::url::address;
 
 const ROWS: usize = 50;
 /// The parameters that select people.

@@ -13,9 +13,9 @@ use crate::console::component::{
     Action, Actions, Card, CardColumns, Cell, Live, Table, Tone, View, capital,
 };
 use crate::console::people::{account, browsers, finding, help_desk, verification};
-use crate::console::request::ConsoleRequest;
-use crate::console::route::Route;
-use crate::console::url::{address, segment};
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::Route;
+use crate::console::shared::url::{address, segment};
 use crate::console::{audit, cut_off, overview, sign_ins};
 
 pub(crate) fn routes() -> Vec<Route> {

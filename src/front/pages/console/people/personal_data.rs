@@ -8,11 +8,11 @@ use watchword_sign_in::{PageError, PageResult};
 use crate::console::component::{
     Action, Actions, Card, Cell, Field, Form, Table, Text, View, counted, sentence,
 };
-use crate::console::download;
+use crate::console::shared::download;
 use crate::console::people::person::{PersonRecord, page_of};
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
-use crate::console::url::address;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
+use crate::console::shared::url::address;
 
 const ERASURE: &str = "This deletes the person, and all records of their sign-ins and changes, on all \
     nodes. It cannot be undone. Earlier backups and your syslog server still hold the person.";

@@ -6,8 +6,8 @@ use watchword_sign_in::PageResult;
 
 use crate::console::component::{Action, Actions, Card, Field, Form, SecretBox, Text, View};
 use crate::console::people::person::PersonRecord;
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
 
 /// Recovery codes on one sheet.
 const CODES: usize = 10;

@@ -11,9 +11,9 @@ use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{Action, Actions, Card, Field, Form, Text, Tone, View, capital};
 use crate::console::people::person::{PersonRecord, kind_of, page_of};
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
-use crate::console::url::address;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
+use crate::console::shared::url::address;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

@@ -4,7 +4,7 @@
 use watchword_api::PROVIDER_TIMEOUT_MS;
 
 use crate::console::component::{Field, Mistake};
-use crate::console::form_data::FormData;
+use crate::console::shared::form_data::FormData;
 
 /// What the nodes take if nothing is said.
 pub(super) const USUAL_TIMEOUT_MS: u64 = 5_000;

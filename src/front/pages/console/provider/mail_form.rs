@@ -3,7 +3,7 @@
 use watchword_api::{GatewaySpec, MailServerView, OAuthSpec, ProviderSpec, ProviderView, Security};
 
 use crate::console::component::{Field, Mistake};
-use crate::console::form_data::FormData;
+use crate::console::shared::form_data::FormData;
 use crate::console::provider::connection;
 
 /// The ways to protect the connection, each with its word in the API and its label.

@@ -10,9 +10,9 @@ use watchword_sign_in::{PageError, PageResult};
 use crate::console::component::{Action, Card, Cell, Facts, Field, Form, Text, Tone, View};
 use crate::console::overview;
 use crate::console::provider::{mail_form, state};
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
-use crate::console::url::address;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
+use crate::console::shared::url::address;
 
 pub(super) const PAGE: &str = "mail-server";
 

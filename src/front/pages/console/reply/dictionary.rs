@@ -9,10 +9,10 @@ use watchword_base::text::{CodePages, Lines};
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{Action, Card, Cell, Field, Form, Table, View, figure};
-use crate::console::download;
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
-use crate::console::url::address;
+use crate::console::shared::download;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
+use crate::console::shared::url::address;
 
 pub(super) const PAGE: &str = "applications/dictionaries";
 

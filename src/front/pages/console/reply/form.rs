@@ -7,11 +7,11 @@ use watchword_api::{
 };
 use watchword_sign_in::{PageError, PageResult};
 
-use crate::console::choice;
+use crate::console::shared::choice;
 use crate::console::component::{Card, Field, FieldOption, Form, View};
 use crate::console::reply::page_of;
-use crate::console::request::ConsoleRequest;
-use crate::console::url::address;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::url::address;
 
 /// The attributes that are offered before a search, and what gateways use them for.
 const USUAL: [(&str, &str); 10] = [

@@ -12,9 +12,9 @@ use watchword_api::{
 use watchword_sign_in::PageResult;
 
 use crate::console::component::{Action, Card, Cell, Table, Text, View};
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
-use crate::console::url::{address, segment};
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
+use crate::console::shared::url::{address, segment};
 
 pub(super) fn routes() -> Vec<Route> {
     let (edits, filter) = (EditReplyAttributes::NEEDS, get_or_post(form::filter));

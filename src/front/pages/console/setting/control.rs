@@ -5,8 +5,8 @@ use watchword_sign_in::PageError;
 
 use super::topic::{Control, Options, Row, Topic, label_in};
 use crate::console::component::{Changes, Field, FieldOption, figure};
-use crate::console::form_data::FormData;
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::form_data::FormData;
+use crate::console::shared::request::ConsoleRequest;
 
 /// The value of a setting that has none of its words.
 const NONE: &str = "none";

@@ -8,8 +8,8 @@ use watchword_sign_in::{PageError, PageResult};
 use super::review::{self, NewValues};
 use super::topic::{PORTAL, Topic};
 use crate::console::component::{Action, Card, Cell, Field, Form, Table, View};
-use crate::console::request::ConsoleRequest;
-use crate::console::url::address;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::url::address;
 
 /// The page with the rules of one group.
 pub(super) fn page(group: &str) -> String {

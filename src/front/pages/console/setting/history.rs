@@ -7,7 +7,7 @@ use super::control::in_words;
 use super::topic::label;
 use crate::console::audit::author;
 use crate::console::component::{Action, Card, Cell, Field, Form, Table, Text, View};
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::request::ConsoleRequest;
 
 async fn changes(cx: &ConsoleRequest) -> Result<Vec<SettingsChangeView>, PageError> {
     let mut all = cx.call(ListSettingsHistory {}).await?;

@@ -7,8 +7,8 @@ use super::review::{self, NewValues};
 use super::topic::{LANGUAGES, MESSAGES, label, label_in};
 use super::{MESSAGES_PAGE, frame, value_of};
 use crate::console::component::{Card, Cell, Field, Form, Table, View};
-use crate::console::request::ConsoleRequest;
-use crate::console::url::address;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::url::address;
 
 /// The languages with built-in texts come first in [`LANGUAGES`].
 const BUILT_IN: usize = 4;

@@ -23,9 +23,9 @@ use self::topic::{ALERTS, Control, ORGANISATION, PORTAL, Row, TOPICS, Topic, lab
 use crate::console::component::{
     Action, Actions, Card, Cell, Field, Form, Table, Tabs, Text, Tone, View, sentence,
 };
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
-use crate::console::url::address;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
+use crate::console::shared::url::address;
 
 const MESSAGES_PAGE: &str = "settings/messages";
 const KEYS_PAGE: &str = "settings/keys";

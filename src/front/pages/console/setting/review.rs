@@ -10,7 +10,7 @@ use super::control::in_words;
 use super::topic::{ALERTS, Topic, label};
 use super::{page_of, value_of};
 use crate::console::component::{Action, Actions, Card, Cell, Table, Text, View, headcount};
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::request::ConsoleRequest;
 
 /// New values by their keys. `None` is the default.
 pub(super) type NewValues = BTreeMap<String, Option<String>>;

@@ -14,7 +14,7 @@ use watchword_base::sender;
 use watchword_sign_in::{Page, PageError, PageResult, SiteProfile, Visitor, render, render_as};
 
 use crate::console::component::sentence;
-use crate::console::profile::Console;
+use crate::console::shared::profile::Console;
 use crate::portal::qr::Qr;
 
 #[derive(Template)]

@@ -9,8 +9,8 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{Action, Actions, Live, Prose, Text, Tone, View, counted};
-use crate::console::request::ConsoleRequest;
-use crate::console::route::Route;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::Route;
 
 /// What the overview says about the set-up.
 pub(in crate::console) enum Guidance {

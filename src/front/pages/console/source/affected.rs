@@ -13,8 +13,8 @@ use crate::console::component::{
     Action, Card, Cell, Field, Form, Table, Text, View, capital, figure, headcount,
 };
 use crate::console::people::person;
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
 use crate::console::source::page_of;
 
 /// The most rows of a page.

@@ -4,9 +4,9 @@ use watchword_api::{RuleSpec, RuleView, ShowSource, SourceState, SourceView, Ver
 use watchword_sign_in::PageError;
 
 use crate::console::component::ItemOrder;
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::request::ConsoleRequest;
 use crate::console::source::page_of;
-use crate::console::url::address;
+use crate::console::shared::url::address;
 
 /// A source that an administrator is looking at, or changing.
 pub(super) struct SourceDraft {

@@ -12,8 +12,8 @@ use watchword_sign_in::{PageError, PageResult};
 use crate::console::component::{
     Action, Actions, Card, Impact, Text, Tone, View, counted, headcount, sentence,
 };
-use crate::console::request::ConsoleRequest;
-use crate::console::route::Route;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::Route;
 use crate::console::source::draft::SourceDraft;
 use crate::console::source::settings;
 

@@ -9,9 +9,9 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{Card, Field, FieldOption, Form, Mistake, View, sentence};
-use crate::console::form_data::FormData;
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
+use crate::console::shared::form_data::FormData;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
 use crate::console::source::draft::SourceDraft;
 use crate::console::source::preview;
 

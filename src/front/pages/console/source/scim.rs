@@ -5,8 +5,8 @@ use watchword_api::{AddScimSource, RenewScimToken, ScimConnection, ScimSourceSpe
 use watchword_sign_in::PageResult;
 
 use crate::console::component::{Action, Actions, Card, Field, Form, SecretBox, Text, Tone, View};
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
 use crate::console::source::page_of;
 
 pub(super) fn routes() -> Vec<Route> {

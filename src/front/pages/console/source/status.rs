@@ -12,10 +12,10 @@ use crate::console::component::{
     OrderedList, Stack, Text, Tone, View, counted, figure, headcount, sentence,
 };
 use crate::console::directory;
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::request::ConsoleRequest;
 use crate::console::source::draft::SourceDraft;
 use crate::console::source::{product, rule};
-use crate::console::url::address;
+use crate::console::shared::url::address;
 
 pub(super) async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let draft = SourceDraft::load(&cx, &name).await?;

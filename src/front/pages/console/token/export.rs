@@ -6,8 +6,8 @@ use watchword_import::write_pskc;
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{Card, Field, Form, View};
-use crate::console::download;
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::download;
+use crate::console::shared::request::ConsoleRequest;
 
 pub(super) async fn export(cx: ConsoleRequest) -> PageResult {
     let fields = download::passphrase_fields("Passphrase of the file", "It encrypts the keys.");

@@ -13,7 +13,7 @@ use watchword_sign_in::{PageError, PageResult};
 use crate::console::component::{
     Action, Actions, Card, Cell, Field, Form, Table, Text, Tone, View, counted, figure, sentence,
 };
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::request::ConsoleRequest;
 
 /// Entries that each card of a report lists.
 const ENTRIES_MAX: usize = 50;

@@ -6,8 +6,8 @@ use watchword_sign_in::{PageError, PageResult};
 use super::ROWS;
 use crate::console::component::{Action, Actions, Card, Cell, Table, Text, Tone, View, counted};
 use crate::console::people::person;
-use crate::console::request::ConsoleRequest;
-use crate::console::url::address;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::url::address;
 
 const PAGE: &str = "tokens/short-keys";
 

@@ -6,8 +6,8 @@ use super::{changed_text, client_id_field, label_of};
 use crate::console::application::kind::{Kind, KindFields};
 use crate::console::application::policy::PolicyChoices;
 use crate::console::component::{Card, Changes, Facts, Field, Mistake, Text, Tone};
-use crate::console::form_data::FormData;
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::form_data::FormData;
+use crate::console::shared::request::ConsoleRequest;
 
 const CLOUDS: [(&str, &str); 3] =
     [("global", "Global"), ("us-gov", "US Government"), ("china", "China, by 21Vianet")];

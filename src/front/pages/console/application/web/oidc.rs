@@ -6,8 +6,8 @@ use super::{changed_text, client_id_field, label_of};
 use crate::console::application::kind::{Kind, KindFields};
 use crate::console::application::policy::PolicyChoices;
 use crate::console::component::{Card, Changes, Facts, Field, Mistake, duration};
-use crate::console::form_data::FormData;
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::form_data::FormData;
+use crate::console::shared::request::ConsoleRequest;
 
 const DAY_SECONDS: u64 = 86_400;
 const OFFLINE_DAYS_MAX: u64 = 365;

@@ -5,7 +5,7 @@ use watchword_api::{ClientProtocol, ClientView, ForwardAuthChange};
 use crate::console::application::kind::{Kind, KindFields};
 use crate::console::application::policy::PolicyChoices;
 use crate::console::component::{Changes, Field, Mistake};
-use crate::console::form_data::FormData;
+use crate::console::shared::form_data::FormData;
 
 pub(in crate::console::application) const KIND: Kind = Kind {
     protocol: "Forward-auth",

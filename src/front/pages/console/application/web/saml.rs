@@ -7,8 +7,8 @@ use super::label_of;
 use crate::console::application::kind::{Kind, KindFields};
 use crate::console::application::policy::PolicyChoices;
 use crate::console::component::{Card, Cell, Changes, Facts, Field, Mistake, Table};
-use crate::console::form_data::FormData;
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::form_data::FormData;
+use crate::console::shared::request::ConsoleRequest;
 
 /// How many attributes somebody can add at a time.
 const NEW_ATTRIBUTES: usize = 2;

@@ -8,10 +8,10 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{Action, Card, Cell, Facts, Form, Text, Tone, View, sentence};
-use crate::console::download;
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
-use crate::console::url::address;
+use crate::console::shared::download;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
+use crate::console::shared::url::address;
 
 pub(in crate::console::application) const PAGE: &str = "applications/signing-keys";
 

@@ -10,10 +10,10 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::{Action, Card, Cell, Table, Text, Tone, View, sentence};
-use crate::console::request::ConsoleRequest;
-use crate::console::route::{Route, get_or_post};
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::{Route, get_or_post};
 use crate::console::sign_ins;
-use crate::console::url::address;
+use crate::console::shared::url::address;
 
 pub(in crate::console) const PAGE: &str = "nodes/alone";
 pub(super) const TITLE: &str = "Going on alone";

@@ -8,6 +8,9 @@
 //! The nodes keep an answer for ten minutes, and only for the same session. So the browser keeps a
 //! list of the forms that have changed something, and a later copy is not passed on.
 
+pub(crate) mod id;
+pub(crate) mod csrf;
+
 use std::sync::Arc;
 
 use axum::body::{Body, Bytes, HttpBody, to_bytes};
@@ -18,7 +21,7 @@ use axum::response::{IntoResponse, Response};
 use watchword_base::clock;
 
 use crate::error_page::{FailedRequest, PageError};
-use crate::form_id::{digest, drawn, take_id, with_id};
+use crate::form::id::{digest, drawn, take_id, with_id};
 use crate::translation::english;
 use crate::visitor::{Visitor, cookie, text_in};
 

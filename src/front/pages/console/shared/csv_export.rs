@@ -10,26 +10,26 @@ use watchword_api::{PAGE_MAX, Records};
 use watchword_sign_in::{PageError, PageResult};
 
 use crate::console::component::Table;
-use crate::console::download;
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::download;
+use crate::console::shared::request::ConsoleRequest;
 
 /// Rows that are asked for at once.
-pub(super) const ROWS: usize = PAGE_MAX;
+pub(in crate::console) const ROWS: usize = PAGE_MAX;
 
 /// A part of a long list, and where the next one begins.
-pub(super) type CsvChunk<C> = (Table, Option<C>);
+pub(in crate::console) type CsvChunk<C> = (Table, Option<C>);
 
 /// Gets a part of a long list: the first, or the one that begins there.
 type ReadChunk<C> = fn(&ConsoleRequest, Option<C>) -> BoxFuture<'_, Result<CsvChunk<C>, PageError>>;
 
 /// A file with one table.
-pub(super) fn table(name: &str, table: &Table) -> PageResult {
+pub(in crate::console) fn table(name: &str, table: &Table) -> PageResult {
     Ok(file(name, table.csv(true).map_err(PageError::internal)?.into()))
 }
 
 /// A file with a list of any length. If a later part cannot be had, the download fails, so that
 /// nobody takes it for whole.
-pub(super) async fn list<C: Send + 'static>(
+pub(in crate::console) async fn list<C: Send + 'static>(
     cx: ConsoleRequest,
     name: &str,
     chunk: ReadChunk<C>,
@@ -46,7 +46,7 @@ pub(super) async fn list<C: Send + 'static>(
 }
 
 /// Refuses records that may have gaps: nobody must take a file of them for whole.
-pub(super) fn complete<T>(records: Records<T>) -> Result<Records<T>, PageError> {
+pub(in crate::console) fn complete<T>(records: Records<T>) -> Result<Records<T>, PageError> {
     if records.missing > 0 {
         let why = "This node is still fetching the history from the others. Try again later.";
         return Err(PageError::Refused(why.to_owned()));

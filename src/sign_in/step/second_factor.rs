@@ -11,8 +11,8 @@ use watchword_api::{
 };
 
 use crate::page::{Page, PageResult, render};
-use crate::pending::mark_of;
-use crate::setback::Setback;
+use crate::step::pending::mark_of;
+use crate::step::setback::Setback;
 use crate::visitor::Visitor;
 
 /// What the address of a question says.
@@ -64,11 +64,11 @@ pub struct PromptAnswer {
     answer: String,
     /// One of the login's ways, in which the person wants to be asked now.
     ask: String,
-    /// Equal for all copies of this form: see [`crate::pending`].
+    /// Equal for all copies of this form: see [`crate::step::pending`].
     pub(crate) step: String,
     /// Which question the form has shown.
     pub(crate) mark: String,
-    /// The tick: see [`crate::remembered_browser`].
+    /// The tick: see [`crate::step::remembered_browser`].
     remember: String,
     /// A signature of a passkey, in four parts.
     credential: String,

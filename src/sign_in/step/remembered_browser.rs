@@ -10,7 +10,7 @@ use watchword_api::{LoginView, NoFields, RememberOwnBrowser};
 
 use crate::error_page::PageError;
 use crate::page::{MessagePage, Page, PageResult, render};
-use crate::second_factor::PromptAnswer;
+use crate::step::second_factor::PromptAnswer;
 use crate::translation::english;
 use crate::visitor::{Visitor, cookie};
 

@@ -8,38 +8,38 @@ use watchword_sign_in::Site;
 
 /// A page of the console.
 pub(crate) struct Route {
-    pub(super) path: &'static str,
-    pub(super) needs: Permission,
+    pub(in crate::console) path: &'static str,
+    pub(in crate::console) needs: Permission,
     handler: MethodRouter<Site>,
 }
 
 /// The permission that a route needs, as an extension of its requests.
 #[derive(Clone, Copy)]
-pub(super) struct RequiredPermission(pub(super) Permission);
+pub(in crate::console) struct RequiredPermission(pub(in crate::console) Permission);
 
 /// Marks the requests for a page that shows what each node says about itself.
 #[derive(Clone, Copy)]
-pub(super) struct ShowsAlerts;
+pub(in crate::console) struct ShowsAlerts;
 
 impl Route {
     /// `needs` comes from the operation that the page is for, such as `BlockUser::NEEDS`. In `path`, a
     /// name stands behind a fixed word, so that nobody can be called like a page.
-    pub(super) fn new(path: &'static str, needs: Permission, handler: MethodRouter<Site>) -> Self {
+    pub(in crate::console) fn new(path: &'static str, needs: Permission, handler: MethodRouter<Site>) -> Self {
         Self { path, needs, handler }
     }
 
     /// For a page that shows alerts or the status of other nodes. These are then asked at the same
     /// time as the leader, which saves a round trip.
-    pub(super) fn with_alerts(self) -> Self {
+    pub(in crate::console) fn with_alerts(self) -> Self {
         Self { handler: self.handler.layer(Extension(ShowsAlerts)), ..self }
     }
 
-    pub(super) fn add_to(self, router: Router<Site>) -> Router<Site> {
+    pub(in crate::console) fn add_to(self, router: Router<Site>) -> Router<Site> {
         router.route(self.path, self.handler.layer(Extension(RequiredPermission(self.needs))))
     }
 }
 
 /// A page that shows a form, and takes it.
-pub(super) fn get_or_post<T: 'static>(handler: impl Handler<T, Site>) -> MethodRouter<Site> {
+pub(in crate::console) fn get_or_post<T: 'static>(handler: impl Handler<T, Site>) -> MethodRouter<Site> {
     on(MethodFilter::GET.or(MethodFilter::POST), handler)
 }

@@ -14,7 +14,7 @@ use watchword_api::{
 
 use crate::error_page::PageError;
 use crate::page::{HEADERS, Page, PageResult, render};
-use crate::session;
+use crate::step::session;
 use crate::translation::english;
 use crate::visitor::Visitor;
 
@@ -32,7 +32,7 @@ pub(crate) struct PasskeyForm {
     signature: String,
     username: String,
     password: Option<String>,
-    /// Equal for all copies of this form: see [`crate::pending`].
+    /// Equal for all copies of this form: see [`crate::step::pending`].
     step: String,
 }
 

@@ -3,7 +3,7 @@
 use askama::Template;
 use watchword_api::{self as api, Permission};
 
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::request::ConsoleRequest;
 
 /// A section's label, its path, the permission that it needs, and its icon as a path of SVG.
 type Section = (&'static str, &'static str, Option<Permission>, &'static str);
@@ -100,7 +100,7 @@ const SECTIONS: [(&str, &[Section]); 4] = [
 /// The sections that an administrator may open.
 #[derive(Template)]
 #[template(path = "console/navigation.html")]
-pub(super) struct Navigation {
+pub(in crate::console) struct Navigation {
     /// The heading and the links of each group that has any.
     groups: Vec<(&'static str, Vec<SectionLink>)>,
 }
@@ -113,7 +113,7 @@ struct SectionLink {
 }
 
 impl Navigation {
-    pub(super) fn of(cx: &ConsoleRequest) -> Self {
+    pub(in crate::console) fn of(cx: &ConsoleRequest) -> Self {
         let link = |&(label, path, needs, icon): &Section| {
             let is_current = cx.path.split('/').next() == Some(path);
             let is_open = needs.is_none_or(|needs| cx.caller.has(needs));

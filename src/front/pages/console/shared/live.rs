@@ -24,12 +24,12 @@ use watchword_sign_in::PageError;
 use crate::console::component::{Text, sentence};
 use crate::console::people::job;
 use crate::console::people::verification::progress;
-use crate::console::request::ConsoleRequest;
-use crate::console::route::Route;
+use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::route::Route;
 use crate::console::{node, sign_ins, source};
 
 /// A part changes at most once in this time, so that people can read it.
-pub(super) const PAUSE: Duration = Duration::from_secs(1);
+pub(in crate::console) const PAUSE: Duration = Duration::from_secs(1);
 
 /// The further pause for a source that is not running: the nodes count its people each time.
 const IDLE_SOURCE_PAUSE: Duration = Duration::from_secs(3);
@@ -46,7 +46,7 @@ type MakePart =
 
 type Stop = Extension<CancellationToken>;
 
-pub(super) fn routes() -> Vec<Route> {
+pub(in crate::console) fn routes() -> Vec<Route> {
     vec![
         Route::new("/live/sign-ins", ListAttempts::NEEDS, get(sign_ins)),
         Route::new("/live/nodes", ListMembers::NEEDS, get(nodes)),
@@ -61,13 +61,13 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 /// Each role has its own headline, so this needs no permission.
-pub(super) async fn headline(Extension(stop): Stop, cx: ConsoleRequest) -> Response {
+pub(in crate::console) async fn headline(Extension(stop): Stop, cx: ConsoleRequest) -> Response {
     stream(cx, stop, |cx, before| {
         Box::pin(async move {
             if before.is_some() {
                 tokio::time::sleep(HEADLINE_PAUSE).await;
             }
-            Ok((super::overview::live_headline(cx).await?.to_string(), 0))
+            Ok((crate::console::overview::live_headline(cx).await?.to_string(), 0))
         })
     })
 }
@@ -99,7 +99,7 @@ async fn nodes(Extension(stop): Stop, cx: ConsoleRequest) -> Response {
 
 async fn certificate(Extension(stop): Stop, cx: ConsoleRequest) -> Response {
     stream(cx, stop, |cx, _| {
-        Box::pin(async move { Ok((super::certificate::live_part(cx).await?.1.to_string(), 0)) })
+        Box::pin(async move { Ok((crate::console::certificate::live_part(cx).await?.1.to_string(), 0)) })
     })
 }
 
@@ -113,14 +113,14 @@ async fn joining(Extension(stop): Stop, cx: ConsoleRequest) -> Response {
 
 async fn setup_list(Extension(stop): Stop, cx: ConsoleRequest) -> Response {
     stream(cx, stop, |cx, _| {
-        Box::pin(async move { Ok((super::setup::live_part(cx).await?.to_string(), 0)) })
+        Box::pin(async move { Ok((crate::console::setup::live_part(cx).await?.to_string(), 0)) })
     })
 }
 
 /// Dropped requests leave no entry in the log, so this does not wait for one.
 async fn requests(Extension(stop): Stop, cx: ConsoleRequest) -> Response {
     stream(cx, stop, |cx, _| {
-        Box::pin(async move { Ok((super::application::live_requests(cx).await?.to_string(), 0)) })
+        Box::pin(async move { Ok((crate::console::application::live_requests(cx).await?.to_string(), 0)) })
     })
 }
 

@@ -14,9 +14,9 @@ use watchword_api::{LoginCause, LoginState, LoginStep, LoginView, PageProgress, 
 use watchword_base::random::RandomError;
 
 use crate::error_page::PageError;
-use crate::form_id::{digest, drawn};
+use crate::form::id::{digest, drawn};
 use crate::page::Page;
-use crate::second_factor::PromptAnswer;
+use crate::step::second_factor::PromptAnswer;
 use crate::visitor::{Visitor, YEAR_SECONDS, cookie, text_in};
 
 /// The cookie with the secret of the browser. It is there before the first form is sent.

@@ -3,13 +3,13 @@
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 /// A name as one part of an address.
-pub(super) fn segment(name: &str) -> String {
+pub(in crate::console) fn segment(name: &str) -> String {
     const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
     utf8_percent_encode(name, RESERVED).to_string()
 }
 
 /// An address with those of these parameters that have a value.
-pub(super) fn address<'a>(
+pub(in crate::console) fn address<'a>(
     path: &str,
     parameters: impl IntoIterator<Item = (&'a str, &'a str)>,
 ) -> String {

@@ -4,8 +4,8 @@ use watchword_api::{CountPeople, ListUsers, UserFilter, UserView};
 use watchword_sign_in::PageError;
 
 use crate::console::component::{Field, FieldOption, headcount};
-use crate::console::form_data::FormData;
-use crate::console::request::ConsoleRequest;
+use crate::console::shared::form_data::FormData;
+use crate::console::shared::request::ConsoleRequest;
 
 /// The most things that are offered as ticks. A longer list is searched.
 const TICKS_MAX: usize = 100;
@@ -13,7 +13,7 @@ const TICKS_MAX: usize = 100;
 const FOUND_MAX: usize = 21;
 
 /// Picks a person. The field `user` has the name.
-pub(super) async fn person(cx: &ConsoleRequest) -> Result<Field, PageError> {
+pub(in crate::console) async fn person(cx: &ConsoleRequest) -> Result<Field, PageError> {
     let q = cx.form().text("user-search");
     let query = UserFilter { q, limit: Some(FOUND_MAX), ..UserFilter::default() };
     let option = |user: UserView| match user.full_name.is_empty() {
@@ -26,12 +26,12 @@ pub(super) async fn person(cx: &ConsoleRequest) -> Result<Field, PageError> {
 }
 
 /// The name that [`person`] was sent with.
-pub(super) fn chosen_person(form: &FormData) -> Result<String, PageError> {
+pub(in crate::console) fn chosen_person(form: &FormData) -> Result<String, PageError> {
     form.text("user").ok_or_else(|| PageError::Refused("choose a person".to_owned()))
 }
 
 /// Asks whether something is for everybody or for some groups. `now` are the present groups.
-pub(super) async fn scope(cx: &ConsoleRequest, now: &[String]) -> Result<Vec<Field>, PageError> {
+pub(in crate::console) async fn scope(cx: &ConsoleRequest, now: &[String]) -> Result<Vec<Field>, PageError> {
     let all = cx.call_if_allowed(CountPeople {}).await?.unwrap_or_default().groups;
     let option = |name: &str| match all.get(name) {
         Some(count) => FieldOption::from((name, name, headcount(count.total))),
@@ -59,7 +59,7 @@ pub(super) async fn scope(cx: &ConsoleRequest, now: &[String]) -> Result<Vec<Fie
 }
 
 /// The groups that [`scope`] was sent with. None stands for everybody.
-pub(super) fn chosen_groups(form: &FormData) -> Result<Vec<String>, PageError> {
+pub(in crate::console) fn chosen_groups(form: &FormData) -> Result<Vec<String>, PageError> {
     if form.get("scope") == "everybody" {
         return Ok(Vec::new());
     }
@@ -69,7 +69,7 @@ pub(super) fn chosen_groups(form: &FormData) -> Result<Vec<String>, PageError> {
 }
 
 /// What is ticked in the field `name`, and what was picked in the field `NAME-more`.
-pub(super) fn chosen(form: &FormData, name: &str) -> Vec<String> {
+pub(in crate::console) fn chosen(form: &FormData, name: &str) -> Vec<String> {
     let mut all = form.ticked(name);
     all.extend(form.text(&format!("{name}-more")));
     all.sort_unstable();

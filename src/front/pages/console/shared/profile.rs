@@ -10,12 +10,12 @@ use crate::console::component::sentence;
 use crate::console::{CONSOLE_PATH, cut_off};
 
 const FILES: [StaticFile; 2] = [
-    StaticFile::style("/console.css", include_str!("../files/console.css")),
-    StaticFile::script("/console.js", include_str!("../files/console.js")),
+    StaticFile::style("/console.css", include_str!("../../files/console.css")),
+    StaticFile::script("/console.js", include_str!("../../files/console.js")),
 ];
 
 /// Administrators sign in, in English, and get back to the page that they have asked for.
-pub(super) struct Console;
+pub(in crate::console) struct Console;
 
 #[derive(Template)]
 #[template(path = "console/sign_in.html")]

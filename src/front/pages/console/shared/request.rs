@@ -16,10 +16,10 @@ use watchword_sign_in::{Page, PageError, PageResult, Site, Visitor, render_as};
 
 use crate::console::component::{Card, Form, FormRefusal, Prose, Text, View, sentence};
 use crate::console::cut_off;
-use crate::console::form_data::FormData;
-use crate::console::navigation::Navigation;
-use crate::console::route::{RequiredPermission, ShowsAlerts};
-use crate::console::url::address;
+use crate::console::shared::form_data::FormData;
+use crate::console::shared::navigation::Navigation;
+use crate::console::shared::route::{RequiredPermission, ShowsAlerts};
+use crate::console::shared::url::address;
 
 /// So many sites that do not know of a change are named. The sentences must fit into a cookie.
 const UNAWARE_SITES_MAX: usize = 3;
@@ -27,24 +27,24 @@ const UNAWARE_SITES_MAX: usize = 3;
 /// Somebody who is signed in to the console. A handler that takes one runs for nobody else, and not
 /// for somebody who lacks the permission of its route.
 pub(crate) struct ConsoleRequest {
-    pub(super) visitor: Visitor,
-    pub(super) caller: CallerView,
+    pub(in crate::console) visitor: Visitor,
+    pub(in crate::console) caller: CallerView,
     /// The alerts, if they were asked for in advance: by the route, or because the node is cut off.
-    pub(super) alerts: Option<Vec<AlertView>>,
-    pub(super) page: Page,
+    pub(in crate::console) alerts: Option<Vec<AlertView>>,
+    pub(in crate::console) page: Page,
     /// The scheme, host and port at which the browser has reached the console. The API is there, too.
-    pub(super) origin: String,
+    pub(in crate::console) origin: String,
     /// The page, behind the path of the console.
-    pub(super) path: String,
-    pub(super) query: FormData,
+    pub(in crate::console) path: String,
+    pub(in crate::console) query: FormData,
     /// The form that was sent. `None`: the page was only opened.
-    pub(super) sent: Option<FormData>,
+    pub(in crate::console) sent: Option<FormData>,
     /// The file in that form.
-    pub(super) file: Bytes,
+    pub(in crate::console) file: Bytes,
     /// All files in that form, each with the name of its field and its own name.
     files: Vec<(String, String, Bytes)>,
     /// Why that form was refused, once it is known.
-    pub(super) refusal: Arc<OnceLock<FormRefusal>>,
+    pub(in crate::console) refusal: Arc<OnceLock<FormRefusal>>,
 }
 
 impl FromRequest<Site> for ConsoleRequest {
@@ -135,25 +135,25 @@ impl ConsoleRequest {
     }
 
     /// The file that was chosen in the field `name`, for a form that has several.
-    pub(super) fn file_named(&self, name: &str) -> Option<&[u8]> {
+    pub(in crate::console) fn file_named(&self, name: &str) -> Option<&[u8]> {
         let (.., file) =
             self.files.iter().find(|(field, _, file)| field == name && !file.is_empty())?;
         Some(file.as_ref())
     }
 
     /// All files that were chosen, with their names.
-    pub(super) fn uploads(&self) -> Vec<(&str, &[u8])> {
+    pub(in crate::console) fn uploads(&self) -> Vec<(&str, &[u8])> {
         let chosen = self.files.iter().filter(|(_, path, _)| !path.is_empty());
         chosen.map(|(_, path, file)| (path.as_str(), file.as_ref())).collect()
     }
 
     /// Calls an operation with the administrator's rights.
-    pub(super) async fn call<O: Operation>(&self, operation: O) -> Result<O::Answer, PageError> {
+    pub(in crate::console) async fn call<O: Operation>(&self, operation: O) -> Result<O::Answer, PageError> {
         self.visitor.call(operation).await
     }
 
     /// The same, for something that not every role may see.
-    pub(super) async fn call_if_allowed<O: Operation>(
+    pub(in crate::console) async fn call_if_allowed<O: Operation>(
         &self,
         operation: O,
     ) -> Result<Option<O::Answer>, PageError> {
@@ -164,7 +164,7 @@ impl ConsoleRequest {
     }
 
     /// Whether the administrator may call this operation now, for some people at least.
-    pub(super) fn may<O: Operation>(&self) -> bool {
+    pub(in crate::console) fn may<O: Operation>(&self) -> bool {
         self.caller.may::<O>() && (O::DECLARATION.is_safe() || !self.is_read_only())
     }
 
@@ -198,7 +198,7 @@ impl ConsoleRequest {
 
     /// Whether the administrator may add people and change their groups. A role for some groups may
     /// not.
-    pub(super) fn may_add_people(&self) -> bool {
+    pub(in crate::console) fn may_add_people(&self) -> bool {
         self.may::<AddUser>() && !self.caller.limited.iter().any(|one| one == AddUser::NEEDS.name())
     }
 
@@ -211,24 +211,24 @@ impl ConsoleRequest {
     }
 
     /// The address of this page, behind the path of the console.
-    pub(super) fn here(&self) -> String {
+    pub(in crate::console) fn here(&self) -> String {
         address(&self.path, self.query.pairs())
     }
 
     /// The form that was sent; empty if there is none.
-    pub(super) fn form(&self) -> &FormData {
+    pub(in crate::console) fn form(&self) -> &FormData {
         static NONE: FormData = FormData(Vec::new());
         self.sent.as_ref().unwrap_or(&NONE)
     }
 
     /// Leads to a page, which first says what was done, and which sites do not know of it. `news` is
     /// empty if the page says the former by itself.
-    pub(super) fn done(&self, to: &str, news: &str) -> PageResult {
+    pub(in crate::console) fn done(&self, to: &str, news: &str) -> PageResult {
         let lines = [vec![news.replace('\n', " ")], self.unaware_sites()].concat();
         Ok(self.visitor.set_notice(self.visitor.redirect(to), Some(&lines.join("\n"))))
     }
 
-    pub(super) fn show(&self, view: View) -> PageResult {
+    pub(in crate::console) fn show(&self, view: View) -> PageResult {
         Ok(self.render_as(StatusCode::OK, view))
     }
 
@@ -238,7 +238,7 @@ impl ConsoleRequest {
 
     /// Shows a page with a form. When the form is sent, does `act`. If the nodes refuse that, shows
     /// the page again with their reason.
-    pub(super) async fn ask(
+    pub(in crate::console) async fn ask(
         &self,
         view: View,
         act: impl Future<Output = PageResult>,
@@ -259,7 +259,7 @@ impl ConsoleRequest {
 
     /// Asks, and then removes the record called `name` by `operation`. `page` is its own page, and
     /// `list` the page that lists it.
-    pub(super) async fn remove(
+    pub(in crate::console) async fn remove(
         &self,
         (name, operation): (&str, impl Operation),
         what_happens: &str,
@@ -273,7 +273,7 @@ impl ConsoleRequest {
     }
 
     /// A page that asks before something is done that cannot be undone.
-    pub(super) fn warning(
+    pub(in crate::console) fn warning(
         &self,
         question: String,
         what_happens: &str,

@@ -10,7 +10,7 @@ use watchword_api::{
 
 use crate::error_page::PageError;
 use crate::page::{MessagePage, Page, PageResult, render};
-use crate::session::NEXT;
+use crate::step::session::NEXT;
 use crate::translation::english;
 use crate::visitor::Visitor;
 

@@ -7,14 +7,14 @@ use watchword_api::PASSPHRASE_BYTES_MIN;
 use watchword_sign_in::PageError;
 
 use crate::console::component::Field;
-use crate::console::form_data::FormData;
-use crate::console::url::segment;
+use crate::console::shared::form_data::FormData;
+use crate::console::shared::url::segment;
 
 /// The forms whose answer is a file. Nothing may be sent ahead of it, however long it takes.
-pub(super) const FORM_PATHS: [&str; 2] = ["/backups/download", "/tokens/download"];
+pub(in crate::console) const FORM_PATHS: [&str; 2] = ["/backups/download", "/tokens/download"];
 
 /// A file with this name and media type.
-pub(super) fn file(name: &str, media_type: &str, content: impl Into<Body>) -> Response {
+pub(in crate::console) fn file(name: &str, media_type: &str, content: impl Into<Body>) -> Response {
     let disposition = format!("attachment; filename=\"{}\"", segment(name));
     let headers = [
         (CONTENT_TYPE, media_type),
@@ -25,7 +25,7 @@ pub(super) fn file(name: &str, media_type: &str, content: impl Into<Body>) -> Re
 }
 
 /// Asks twice for the passphrase of a file: with a slip in it, nobody could open the file.
-pub(super) fn passphrase_fields(label: &str, hint: &str) -> [Field; 2] {
+pub(in crate::console) fn passphrase_fields(label: &str, hint: &str) -> [Field; 2] {
     [
         Field::secret("passphrase", label)
             .hint(format!("At least {PASSPHRASE_BYTES_MIN} characters. {hint}"))
@@ -35,7 +35,7 @@ pub(super) fn passphrase_fields(label: &str, hint: &str) -> [Field; 2] {
 }
 
 /// The passphrase of those fields, unless both are empty.
-pub(super) fn passphrase(form: &FormData) -> Result<Option<String>, PageError> {
+pub(in crate::console) fn passphrase(form: &FormData) -> Result<Option<String>, PageError> {
     let typed = form.secret("passphrase");
     if typed != form.secret("again") {
         return Err(PageError::Refused("the two passphrases are not the same".to_owned()));
@@ -47,7 +47,7 @@ pub(super) fn passphrase(form: &FormData) -> Result<Option<String>, PageError> {
 }
 
 /// The same where there must be one.
-pub(super) fn required_passphrase(form: &FormData) -> Result<String, PageError> {
+pub(in crate::console) fn required_passphrase(form: &FormData) -> Result<String, PageError> {
     passphrase(form)?.ok_or_else(too_short)
 }
 

@@ -9,10 +9,10 @@ use watchword_api::{
 };
 
 use crate::error_page::PageError;
-use crate::new_password;
+use crate::step::new_password;
 use crate::page::{Page, PageResult};
-use crate::second_factor::{PromptAnswer, PromptQuery};
-use crate::setback::Setback;
+use crate::step::second_factor::{PromptAnswer, PromptQuery};
+use crate::step::setback::Setback;
 use crate::translation::english;
 use crate::visitor::Visitor;
 
@@ -29,7 +29,7 @@ const TIMED_OUT: &str = english("Your sign-in has timed out. Enter your password
 pub(crate) struct PasswordForm {
     username: String,
     password: String,
-    /// Equal for all copies of this form: see [`crate::pending`].
+    /// Equal for all copies of this form: see [`crate::step::pending`].
     #[serde(default)]
     step: String,
 }
