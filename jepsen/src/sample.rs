@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
+use crate::checker::register::wgl;
 use crate::checker::register::{Access, Action};
-use crate::checker::wgl;
 use crate::history::{Event, Kind, NEMESIS, Process};
 use crate::operation::{self, Operation};
 use crate::rng::Rng;

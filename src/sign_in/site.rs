@@ -10,13 +10,13 @@ use axum::routing::{get, post};
 
 use crate::api_client::NodeApi;
 use crate::error_page::FailedRequest;
+use crate::form::csrf;
 use crate::page::{BrandingCache, Page, PageResult};
 use crate::static_file::StaticFile;
+use crate::step::{new_password, passkey_first, pending, remembered_browser, session};
 use crate::translation::english;
 use crate::visitor::Visitor;
-use crate::form::csrf;
 use crate::{error_page, form, static_file};
-use crate::step::{new_password, passkey_first, pending, remembered_browser, session};
 
 /// What differs between sites.
 pub trait SiteProfile: Sync {

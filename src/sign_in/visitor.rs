@@ -15,11 +15,11 @@ use watchword_base::sender::{PlainHttp, Sender};
 
 use crate::application::ApplicationVisit;
 use crate::form::{FormNote, SentForm};
-use crate::step::invitation::INVITATION;
 use crate::page_calls::PageCalls;
+use crate::site::Site;
+use crate::step::invitation::INVITATION;
 use crate::step::pending::Pending;
 use crate::step::remembered_browser::BrowserCookies;
-use crate::site::Site;
 use crate::translation::Translation;
 
 /// The cookie with the secret of the session. No script can read it.

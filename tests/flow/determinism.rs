@@ -3,7 +3,7 @@
 use std::thread;
 
 use watchword_keys::pki::PrivateKey;
-use watchword_sim::entropy;
+use watchword_sim::environment::entropy;
 
 /// Returns a new key and a signature, made under `seed`.
 fn key_and_signature(seed: u64) -> (Vec<u8>, Vec<u8>) {

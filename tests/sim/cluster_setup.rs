@@ -25,7 +25,7 @@ use watchword_keys::config::KeySource;
 use watchword_keys::pki::{Authority, PrivateKey};
 use watchword_keys::{Keyring, Owner};
 
-use crate::host::{CLUSTER, Host, Identity};
+use crate::environment::host::{CLUSTER, Host, Identity};
 use crate::maintenance::Backup;
 
 /// The join token for all full nodes.

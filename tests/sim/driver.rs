@@ -16,14 +16,15 @@ use watchword_core::node::FOUNDER;
 use watchword_radius::packet::Code;
 
 use crate::cluster_setup::ClusterSetup;
+use crate::environment::entropy;
+use crate::environment::host::{Host, software};
+use crate::environment::net::network;
 use crate::fault::membership_changes::{HostAction, MembershipWork};
 use crate::history::{Event, SharedHistory};
-use crate::host::{Host, software};
 use crate::invariant::{self, Invariant, Moment};
-use crate::net::network;
 use crate::observe::{NodeObservation, Observer};
 use crate::scenario::Scenario;
-use crate::{archive_check, entropy, panics};
+use crate::{archive_check, panics};
 
 /// The hosts of a run, and what is known about them.
 pub(crate) struct Driver<'a> {

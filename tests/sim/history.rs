@@ -12,8 +12,8 @@ use watchword_core::id::ChallengeId;
 use watchword_core::time::Timestamp;
 use watchword_radius::packet::Code;
 
-use crate::entropy;
-use crate::phone::{Call, Phone};
+use crate::environment::entropy;
+use crate::peer::phone::{Call, Phone};
 
 /// Counters that a token of the simulation can use.
 const COUNTERS: usize = 600;

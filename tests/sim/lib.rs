@@ -9,16 +9,16 @@
 //! * `sites`: another kind of run, with two sites and a witness
 //! * `alone`: a third kind, in which a site is cut off and goes on alone
 //! * `driver`: the ticks of a run of any kind
-//! * [`host`], [`net`], [`cluster_setup`]: a host with its node, the network, and the creation of
-//!   the cluster
-//! * `workload`: clients, users, administrators and programs; [`ldap`]: connections over LDAP
+//! * [`environment`]: hosts with their nodes, the network and its delays, time and randomness
+//! * [`cluster_setup`]: the creation of the cluster
+//! * `workload`: clients, users, administrators and programs
 //! * [`maintenance`]: a new data key, and backups
-//! * [`phone`], [`provider`], [`directory`]: the phones, a provider of SMS and calls, a directory
+//! * [`peer`]: the phones, a provider of SMS and calls, a directory, connections over LDAP
 //! * `archive_check`: what must be true of the archives
-//! * `fault`: causes faults; [`distance`]: the delays and rates of links
+//! * `fault`: causes faults
 //! * `history`: the logins and changes of a run; `observe`: the nodes as they are after a tick
 //! * `invariant`: what must be true; `progress`: what must happen
-//! * [`entropy`], [`panics`]: time and randomness for all code of the process, and panics
+//! * [`panics`]: remembers the panics of all tasks
 //! * [`seeds`]: runs many seeds, each in a process of its own
 //!
 //! The modules with a link are public, because the tests in `tests/flow` use them, too.
@@ -26,22 +26,16 @@
 mod alone;
 mod archive_check;
 pub mod cluster_setup;
-pub mod directory;
-pub mod distance;
 mod driver;
-pub mod entropy;
+pub mod environment;
 mod fault;
 mod history;
-pub mod host;
 mod invariant;
-pub mod ldap;
 pub mod maintenance;
-pub mod net;
 mod observe;
 pub mod panics;
-pub mod phone;
+pub mod peer;
 mod progress;
-pub mod provider;
 mod scenario;
 pub mod seeds;
 mod sites;

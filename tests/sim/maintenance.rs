@@ -3,7 +3,7 @@
 use watchword_admin::AdminError;
 use watchword_api::{RekeySpec, ReplaceDataKey};
 
-use crate::host::Handles;
+use crate::environment::host::Handles;
 
 /// What a backup holds. Its file is left out: the passphrase takes long, and decides nothing.
 pub struct Backup {

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use watchword_cluster::{InspectedEntry, MemoryDisk, NodeId, Role};
 use watchword_core::State;
 
-use crate::host::Host;
+use crate::environment::host::Host;
 
 /// A term and a node: a vote, or a leader.
 pub(crate) type Ballot = (u64, NodeId);

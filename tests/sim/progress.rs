@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use watchword_cluster::NodeId;
 
-use crate::distance::patience;
-use crate::entropy;
+use crate::environment::distance::patience;
+use crate::environment::entropy;
 use crate::observe::NodeObservation;
 
 /// How long a connected majority of close nodes may decide nothing. The simulated network never

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use fastrand::Rng;
 
-use crate::distance::{Route, patience};
+use crate::environment::distance::{Route, patience};
 
 /// Length of a tick.
 pub(crate) const TICK: Duration = Duration::from_millis(2);

@@ -32,8 +32,6 @@ pub mod register;
 pub mod session;
 pub mod sites;
 pub mod verdicts;
-pub mod wgl;
-pub mod zones;
 
 use std::fmt;
 

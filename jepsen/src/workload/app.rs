@@ -11,10 +11,10 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use serde_json::json;
 
-use super::client::{Client, Operator, Party};
-use super::phone::{Act, Owner};
-use super::provider::Provider;
-use super::users::Pool;
+use super::actor::client::{Client, Operator, Party};
+use super::actor::phone::{Act, Owner};
+use super::actor::provider::Provider;
+use super::actor::users::Pool;
 use super::{Stage, Workload};
 use crate::checker::{Check, Checker};
 use crate::generator::Generator;

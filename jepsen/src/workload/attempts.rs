@@ -9,8 +9,8 @@ use std::time::Duration;
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use super::client::{Operator, Party, Racer};
-use super::users::Pool;
+use super::actor::client::{Operator, Party, Racer};
+use super::actor::users::Pool;
 use super::{Stage, Workload};
 use crate::checker::{Check, Checker};
 use crate::client::radius::Question;

@@ -10,11 +10,11 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 
-use super::application::Application;
-use super::client::Operator;
-use super::phone::{Act, Owner};
-use super::provider::Provider;
-use super::users::Pool;
+use super::actor::application::Application;
+use super::actor::client::Operator;
+use super::actor::phone::{Act, Owner};
+use super::actor::provider::Provider;
+use super::actor::users::Pool;
 use super::{Stage, Workload};
 use crate::checker::{Check, Checker};
 use crate::db::Directory;

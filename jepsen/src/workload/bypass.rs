@@ -6,8 +6,8 @@ use std::time::Duration;
 use anyhow::Result;
 use serde_json::Value;
 
-use super::client::{Operator, Party, Racer};
-use super::users::Pool;
+use super::actor::client::{Operator, Party, Racer};
+use super::actor::users::Pool;
 use super::{Stage, Workload, logins};
 use crate::checker::{Check, Checker};
 use crate::client::radius::{Question, Reply};

@@ -12,9 +12,9 @@ use std::time::Duration;
 use anyhow::{Result, anyhow};
 use serde_json::{Value, json};
 
-use super::client::{Client, Operator, Party, Racer};
-use super::provider::{Provider, add_phone};
-use super::users::{Pool, User};
+use super::actor::client::{Client, Operator, Party, Racer};
+use super::actor::provider::{Provider, add_phone};
+use super::actor::users::{Pool, User};
 use super::{Stage, Workload, logins};
 use crate::checker::{Check, Checker};
 use crate::client::radius::{Flight, Question};

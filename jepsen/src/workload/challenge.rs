@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use anyhow::Result;
 
-use super::client::Party;
-use super::users::Pool;
+use super::actor::client::Party;
+use super::actor::users::Pool;
 use super::{Stage, Workload, logins};
 use crate::checker::{Check, Checker};
 use crate::client::radius::Reply;

@@ -12,8 +12,8 @@ use std::time::Duration;
 use anyhow::{Result, anyhow};
 use serde_json::{Value, json};
 
-use super::client::Operator;
-use super::users::{Pool, User};
+use super::actor::client::Operator;
+use super::actor::users::{Pool, User};
 use super::{Stage, Workload};
 use crate::checker::{Check, Checker};
 use crate::generator::Generator;

@@ -9,8 +9,8 @@ use std::time::Duration;
 use anyhow::Result;
 use serde_json::json;
 
-use super::client::{Party, Racer};
-use super::users::Pool;
+use super::actor::client::{Party, Racer};
+use super::actor::users::Pool;
 use super::{Stage, Workload, logins};
 use crate::checker::{Check, Checker};
 use crate::client::radius::{Question, Reply};

@@ -10,9 +10,9 @@ use std::time::Duration;
 use anyhow::Result;
 use serde_json::json;
 
+use super::actor::client::{Operator, Party, Racer};
+use super::actor::users::Pool;
 use super::attempts::last_places;
-use super::client::{Operator, Party, Racer};
-use super::users::Pool;
 use super::{Stage, Workload};
 use crate::checker::{Check, Checker};
 use crate::client::radius::Question;

@@ -11,8 +11,8 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use serde_json::Value;
 
-use super::client::{Operator, Party, Racer};
-use super::users::{Pool, User};
+use super::actor::client::{Operator, Party, Racer};
+use super::actor::users::{Pool, User};
 use super::{Stage, Workload, logins};
 use crate::checker::{Check, Checker};
 use crate::client::radius::{Question, Reply};

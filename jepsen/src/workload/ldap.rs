@@ -10,9 +10,9 @@ use std::time::Duration;
 use anyhow::{Result, anyhow};
 use serde_json::Value;
 
-use super::application::Application;
-use super::client::{Party, Racer};
-use super::users::{Pool, User};
+use super::actor::application::Application;
+use super::actor::client::{Party, Racer};
+use super::actor::users::{Pool, User};
 use super::{Stage, Workload};
 use crate::checker::{Check, Checker};
 use crate::client::radius::{Question, Reply};

@@ -4,36 +4,32 @@
 //! several can run at the same time. It uses only the public interfaces of the product, and does
 //! not judge: it records its requests and the answers.
 
+mod actor;
 mod again;
 mod alone;
 mod app;
-mod application;
 mod attempts;
 mod burst;
 mod bypass;
 mod call;
 mod challenge;
 mod change;
-mod client;
 mod counter;
 mod durability;
 mod gate;
 mod ldap;
 mod lockout;
 mod passcode;
-mod phone;
 mod program;
-mod provider;
 mod register;
 mod retransmit;
 mod session;
 mod steady;
 mod text;
-mod users;
 mod web;
 
+pub use actor::users::COLUMNS;
 pub use alone::NAME as ALONE;
-pub use users::COLUMNS;
 
 use std::collections::BTreeSet;
 use std::time::Duration;

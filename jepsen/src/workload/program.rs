@@ -14,9 +14,9 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow};
 use serde_json::{Value, json};
 
-use super::client::{Client, Operator, Party, Racer};
-use super::phone::{Act, Owner};
-use super::users::{Pool, User};
+use super::actor::client::{Client, Operator, Party, Racer};
+use super::actor::phone::{Act, Owner};
+use super::actor::users::{Pool, User};
 use super::{Stage, Workload, logins};
 use crate::checker::{Check, Checker};
 use crate::client::program::{Program, Said};

@@ -10,8 +10,8 @@ use std::time::Duration;
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use super::client::Operator;
-use super::users::Pool;
+use super::actor::client::Operator;
+use super::actor::users::Pool;
 use super::{Stage, Workload};
 use crate::checker::{Check, Checker};
 use crate::generator::Generator;

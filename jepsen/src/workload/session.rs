@@ -9,9 +9,9 @@ use std::time::Duration;
 use anyhow::Result;
 use serde_json::json;
 
-use super::client::Operator;
+use super::actor::client::Operator;
+use super::actor::users::Pool;
 use super::register::read;
-use super::users::Pool;
 use super::{Stage, Workload};
 use crate::checker::{Check, Checker};
 use crate::generator::Generator;

@@ -9,9 +9,9 @@ use std::time::Duration;
 
 use anyhow::Result;
 
-use super::client::{Operator, Party};
-use super::provider::{Provider, add_phone};
-use super::users::Pool;
+use super::actor::client::{Operator, Party};
+use super::actor::provider::{Provider, add_phone};
+use super::actor::users::Pool;
 use super::{Stage, Workload, logins};
 use crate::checker::{Check, Checker};
 use crate::generator::Generator;

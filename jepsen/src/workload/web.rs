@@ -10,8 +10,8 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow};
 use serde_json::{Value, json};
 
-use super::client::Client;
-use super::users::Pool;
+use super::actor::client::Client;
+use super::actor::users::Pool;
 use super::{Stage, Workload};
 use crate::checker::{Check, Checker};
 use crate::client::web::{Cookies, Credentials, Granted, REDIRECT_URI, Said, WebNode};

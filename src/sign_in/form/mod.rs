@@ -8,8 +8,8 @@
 //! The nodes keep an answer for ten minutes, and only for the same session. So the browser keeps a
 //! list of the forms that have changed something, and a later copy is not passed on.
 
-pub(crate) mod id;
 pub(crate) mod csrf;
+pub(crate) mod id;
 
 use std::sync::Arc;
 

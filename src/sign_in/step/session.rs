@@ -9,8 +9,8 @@ use watchword_api::{
 };
 
 use crate::error_page::PageError;
-use crate::step::new_password;
 use crate::page::{Page, PageResult};
+use crate::step::new_password;
 use crate::step::second_factor::{PromptAnswer, PromptQuery};
 use crate::step::setback::Setback;
 use crate::translation::english;

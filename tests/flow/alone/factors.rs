@@ -145,7 +145,7 @@ mod slow {
             assert_eq!(it.head_vpn.login("quinn", PASSWORD).await, Asked);
 
             // The cut may have taken the provider away, too.
-            head.cut(watchword_sim::provider::CARRIER);
+            head.cut(watchword_sim::peer::provider::CARRIER);
             assert_eq!(it.branch_vpn.login("tom", PASSWORD).await, Rejected);
             assert_eq!(it.head_vpn.login("tom", PASSWORD).await, Accepted);
         });

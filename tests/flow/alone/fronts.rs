@@ -12,7 +12,7 @@ use watchword_core::alone::Terms;
 use watchword_core::client::EapMethod::TtlsPap;
 use watchword_core::user::device::Contact;
 use watchword_radius::attribute::AttributeType;
-use watchword_sim::provider::ProviderRequest;
+use watchword_sim::peer::provider::ProviderRequest;
 
 use super::{PASSWORD, allow, flow_with_branch, flow_with_deputy, terms, until};
 use crate::harness::ldap_message::{equal, message, search, who_am_i};

@@ -21,7 +21,7 @@ use watchword_core::command::SetDeputy;
 use watchword_core::login::attempt::Attempt;
 use watchword_core::node::VotePolicy;
 use watchword_radius::packet::Code;
-use watchword_sim::entropy;
+use watchword_sim::environment::entropy;
 
 use crate::harness::{Nas, Placement, Question, Scene, User, flow_of};
 

@@ -7,7 +7,7 @@ use watchword_api::{
     LeaseView, UnawareSite,
 };
 use watchword_base::clock::rfc3339;
-use watchword_sim::entropy;
+use watchword_sim::environment::entropy;
 
 use super::{
     PASSWORD, allow, flow_with_deputy, flow_with_neighbour, lease_of, terms, until, until_leased,

@@ -4,7 +4,7 @@ mod slow {
     use watchword_api::{self as api, Deletion};
     use watchword_auth::AppAnswer;
     use watchword_core::login::attempt::Reason;
-    use watchword_sim::host::Handles;
+    use watchword_sim::environment::host::Handles;
 
     use crate::alone::*;
     use crate::harness::{Accepted, Outcome as _, Rejected, minutes, text};

@@ -7,11 +7,11 @@ use watchword_api::{
     QuestionsSpec, SettingsEdit, UserEdit, UserView,
 };
 
-use super::nas::Nas;
+use super::browser::web::ORIGIN;
+use super::client::nas::Nas;
 use super::outcome::Outcome as _;
 use super::question::SECRET;
 use super::scene::Scene;
-use super::web::ORIGIN;
 
 /// Greatest number of attempts that [`Scene::attempts`] returns.
 const ATTEMPTS_MAX: usize = 1_000;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use watchword_core::command::EnableFeature;
 use watchword_core::format::FEATURE_LEVEL;
-use watchword_sim::distance::Route;
+use watchword_sim::environment::distance::Route;
 
 use super::scene::Scene;
 

@@ -9,8 +9,9 @@ use std::time::Duration;
 use tracing_subscriber::EnvFilter;
 use watchword_core::format::FEATURE_LEVEL;
 use watchword_sim::cluster_setup::Placement;
-use watchword_sim::net::network;
-use watchword_sim::{entropy, panics};
+use watchword_sim::environment::entropy;
+use watchword_sim::environment::net::network;
+use watchword_sim::panics;
 
 use super::counters::Counters;
 use super::scene::{Scene, World};

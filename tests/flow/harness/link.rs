@@ -5,7 +5,7 @@ use std::sync::Arc;
 use watchword_auth::{DeputyStatus, MemoryJournal};
 use watchword_core::node::NodeId;
 use watchword_core::{Applied, Command, State};
-use watchword_sim::host::Handles;
+use watchword_sim::environment::host::Handles;
 
 use super::scene::Scene;
 

@@ -17,13 +17,13 @@ use watchword_cluster::{ReadError, Role, Status, recover_in_memory};
 use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::node::FOUNDER;
 use watchword_sim::cluster_setup::{ClusterSetup, Placement, admit_as, place_founder, wait_until};
-use watchword_sim::entropy;
-use watchword_sim::host::{self, Handles, Host, all_vote};
+use watchword_sim::environment::entropy;
+use watchword_sim::environment::host::{self, Handles, Host, all_vote};
 use watchword_sim::maintenance::Backup;
 
-use super::company::Company;
 use super::counters::Counters;
 use super::drive::TICK;
+use super::server::company::Company;
 
 /// How long a disk takes to sync, and the number of entries between two snapshots.
 const SYNC: Duration = Duration::from_millis(1);

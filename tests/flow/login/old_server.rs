@@ -6,7 +6,7 @@ use std::rc::Rc;
 use data_encoding::BASE32_NOPAD;
 use watchword_api::{self as api, DeviceKind, DeviceSpec, MoveQuery, MoveStatus, PolicyChange};
 use watchword_radius::attribute::AttributeType;
-use watchword_sim::directory::CORP;
+use watchword_sim::peer::directory::CORP;
 
 use crate::harness::chap::{question, response};
 use crate::harness::{

@@ -5,7 +5,7 @@ use watchword_api::{
     self as api, AccountEdit, EnrolmentAnswer, EnrolmentSpec, InvitationSpec, SignIn,
 };
 use watchword_core::user::device::Contact;
-use watchword_sim::provider::CARRIER;
+use watchword_sim::peer::provider::CARRIER;
 
 use crate::harness::{Outcome as _, flow, minutes, text};
 

@@ -7,7 +7,7 @@ use watchword_api::{self as api, UserEdit};
 
 use super::Run;
 use super::plan::{DEPUTY, FOUNDER, MOVER, Messages, Mishap};
-use crate::entropy;
+use crate::environment::entropy;
 
 /// The leap to the end of a lease of an hour. It is less than the error that the nodes allow.
 const LEAP: Duration = Duration::from_secs(59 * 60 + 30);

@@ -30,9 +30,10 @@ use watchword_core::alone::Lease;
 pub(crate) use plan::Plan;
 
 use crate::driver::Driver;
+use crate::environment::{distance, entropy};
 use crate::fault::link::Links;
+use crate::panics;
 use crate::seeds::Outcome;
-use crate::{distance, entropy, panics};
 use office::Office;
 
 /// Length of a tick, and so the time that a message takes.

@@ -19,8 +19,8 @@ use watchword_radius::packet::Code;
 use watchword_radius::request::{MessageAuthenticatorRule, Request};
 use watchword_radius::secret::Secret;
 
+use crate::environment::host::{Host, RADIUS};
 use crate::history::{ChangeRequest, Event, Login, PasscodeEntry, SharedHistory, current_step};
-use crate::host::{Host, RADIUS};
 use crate::workload::app_users::end_of;
 use crate::workload::nas::secret;
 

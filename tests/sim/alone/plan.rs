@@ -8,7 +8,7 @@ use fastrand::Rng;
 use watchword_core::node::VotePolicy;
 
 use crate::cluster_setup::Placement;
-use crate::net::LATENCY_MIN;
+use crate::environment::net::LATENCY_MIN;
 use crate::scenario::{Scenario, pick};
 
 /// The host of the founder. It is no deputy, and is never cut off.

@@ -20,14 +20,14 @@ use super::office::{self, Office};
 use super::plan::{APP_USERS, FOUNDER, Plan, TOKEN_USERS};
 use crate::cluster_setup::{ClusterSetup, admit_as, place_founder};
 use crate::driver::Driver;
+use crate::environment::host::{Host, Pace};
 use crate::fault::link::Links;
 use crate::fault::membership_changes::{HostAction, MembershipWork};
 use crate::history::{Class, SharedHistory};
-use crate::host::{Host, Pace};
 use crate::invariant;
 use crate::observe::NodeObservation;
-use crate::phone::Phone;
-use crate::provider::APP_URL;
+use crate::peer::phone::Phone;
+use crate::peer::provider::APP_URL;
 use crate::workload::administrator::invent_users;
 use crate::workload::nas::secret;
 

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use turmoil::Sim;
 
-use crate::distance::Route;
-use crate::net::LATENCY_MIN;
+use crate::environment::distance::Route;
+use crate::environment::net::LATENCY_MIN;
 
 /// How often a lossy link fails, for each message.
 const FAIL_RATE: f64 = 0.02;

@@ -10,7 +10,7 @@ use watchword_api as api;
 use watchword_core::node::NodeId;
 
 use crate::cluster_setup::{ClusterSetup, admit};
-use crate::host::Host;
+use crate::environment::host::Host;
 
 /// How often a step is tried before the next task has its turn.
 const TRIES: usize = 40;

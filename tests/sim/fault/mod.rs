@@ -13,10 +13,10 @@ use std::time::Duration;
 use fastrand::Rng;
 use turmoil::Sim;
 
-use crate::entropy;
+use crate::environment::entropy;
+use crate::environment::host::{Host, all_vote};
 use crate::fault::link::{Direction, LinkFault, Links, between, towards};
 use crate::fault::membership_changes::{MembershipWork, Task};
-use crate::host::{Host, all_vote};
 use crate::scenario::{Fault, Scenario};
 use watchword_cluster::Role;
 

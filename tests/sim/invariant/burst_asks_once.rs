@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use watchword_core::settings::Settings;
 
 use super::{Invariant, Moment};
-use crate::entropy;
+use crate::environment::entropy;
 use crate::history::{ChangeRequest, Class, End, Event};
 
 #[derive(Default)]

@@ -4,7 +4,7 @@
 //! does not check that time.
 
 use super::{Invariant, Moment};
-use crate::entropy;
+use crate::environment::entropy;
 
 #[derive(Default)]
 pub(crate) struct ChallengeInTime {

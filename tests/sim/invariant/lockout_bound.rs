@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use watchword_core::login::attempt::{Reason, Verdict};
 
 use super::{Invariant, Moment};
-use crate::directory::folded;
 use crate::history::{Class, Person};
+use crate::peer::directory::folded;
 
 pub(crate) struct LockoutBound {
     limit: u64,

@@ -6,8 +6,8 @@ use watchword_core::login::attempt::Verdict;
 use watchword_radius::packet::Code;
 
 use super::{Invariant, Moment};
-use crate::directory::folded;
 use crate::history::Event;
+use crate::peer::directory::folded;
 
 #[derive(Default)]
 pub(crate) struct RecordedOnce {

@@ -1,7 +1,7 @@
 //! No entry has a time stamp of a wrong day, whatever day all clocks show at a start.
 
 use super::{Invariant, Moment};
-use crate::entropy;
+use crate::environment::entropy;
 
 /// How far the time of a state may be from the true time, in milliseconds. A node trusts a clock
 /// that is up to a day from the last known time, and single clocks may be some minutes wrong

@@ -24,15 +24,16 @@ use watchword_radius::packet::Code;
 
 pub(crate) use plan::Plan;
 
-use crate::distance::{self, patience};
 use crate::driver::Driver;
+use crate::environment::distance::{self, patience};
+use crate::environment::entropy;
+use crate::environment::host::Handles;
 use crate::fault::Nemesis;
 use crate::history::Event;
-use crate::host::Handles;
 use crate::observe::NodeObservation;
+use crate::panics;
 use crate::seeds::Outcome;
 use crate::workload::nas::RunFlags;
-use crate::{entropy, panics};
 use plan::Site;
 
 /// Length of a tick.

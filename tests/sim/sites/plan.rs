@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use fastrand::Rng;
 
-use crate::distance::Route;
+use crate::environment::distance::Route;
 use crate::scenario::{Fault, Scenario, pick};
 
 /// The numbers of full nodes at the two sites. If they differ, one node is left to step in.

@@ -18,11 +18,11 @@ use super::Run;
 use super::plan::{Plan, Site};
 use crate::cluster_setup::{ClusterSetup, Placement, admit_as, place_founder};
 use crate::driver::Driver;
-use crate::entropy;
+use crate::environment::entropy;
+use crate::environment::host::Host;
 use crate::fault::Nemesis;
 use crate::fault::membership_changes::{HostAction, MembershipWork};
 use crate::history::{Class, SharedHistory};
-use crate::host::Host;
 use crate::workload::administrator::{Operator, invent_users, shared_client};
 use crate::workload::nas::{Nas, RunFlags, secret};
 

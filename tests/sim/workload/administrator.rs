@@ -18,12 +18,12 @@ use watchword_cluster::ProposeError;
 use watchword_core::user::device::Contact;
 
 use crate::cluster_setup::cheap_hash;
-use crate::directory::{self, CORP};
-use crate::distance::patience;
+use crate::environment::distance::patience;
+use crate::environment::host::Host;
 use crate::history::{ChangeRequest, Class, End, Field, Person, SharedHistory};
-use crate::host::Host;
-use crate::phone::Phone;
-use crate::provider::{APP_URL, providers};
+use crate::peer::directory::{self, CORP};
+use crate::peer::phone::Phone;
+use crate::peer::provider::{APP_URL, providers};
 use crate::scenario::{CLOCK_ERROR_SECONDS_MAX, Scenario, challenge_seconds};
 use crate::workload::nas::{LoginStyle, RunFlags, secret};
 use crate::workload::{role_changes, source_runs};

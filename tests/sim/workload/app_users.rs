@@ -11,10 +11,10 @@ use watchword_auth::{AppAnswer, AppError};
 use watchword_cluster::ProposeError;
 use watchword_core::id::ChallengeId;
 
+use crate::environment::host::Host;
 use crate::history::{ChangeRequest, Class, End, Event, History, Person, SharedHistory};
-use crate::host::Host;
-use crate::phone::{Call, hear, next_turn};
-use crate::provider::{ProviderHandler, ProviderReply, ProviderRequest};
+use crate::peer::phone::{Call, hear, next_turn};
+use crate::peer::provider::{ProviderHandler, ProviderReply, ProviderRequest};
 use crate::workload::nas::RunFlags;
 
 /// The key that a user presses to approve.

@@ -12,10 +12,10 @@ use tokio::time::{sleep, timeout};
 use watchword_auth::own_directory::PEOPLE;
 use watchword_radius::packet::Code;
 
-use crate::distance::patience;
+use crate::environment::distance::patience;
+use crate::environment::host::Host;
 use crate::history::{Event, Login, SharedHistory};
-use crate::host::Host;
-use crate::ldap::{Connection, INVALID_CREDENTIALS, SUCCESS, UNAVAILABLE};
+use crate::peer::ldap::{Connection, INVALID_CREDENTIALS, SUCCESS, UNAVAILABLE};
 
 /// How long the application waits for a connection, and for the answer to a bind.
 const CONNECT: Duration = Duration::from_millis(500);

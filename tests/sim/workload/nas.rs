@@ -15,9 +15,9 @@ use watchword_radius::packet::Code;
 use watchword_radius::request::{MessageAuthenticatorRule, Request, SentRequest};
 use watchword_radius::secret::Secret;
 
-use crate::directory;
+use crate::environment::host::{Host, RADIUS};
 use crate::history::{Class, Event, Login, PasscodeEntry, Person, SharedHistory};
-use crate::host::{Host, RADIUS};
+use crate::peer::directory;
 use crate::scenario::{CLOCK_ERROR_SECONDS_MAX, challenge_seconds};
 use crate::workload::application::Application;
 

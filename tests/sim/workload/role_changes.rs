@@ -9,8 +9,8 @@ use watchword_api::{self as api, BlockSpec, GrantView, RoleFilter, UserSpec};
 use watchword_core::access::actor::Actor;
 use watchword_core::id::RequestId;
 
-use crate::distance::patience;
-use crate::host::Host;
+use crate::environment::distance::patience;
+use crate::environment::host::Host;
 use crate::workload::nas::RunFlags;
 
 /// The administrator, and a user whom only this one changes.

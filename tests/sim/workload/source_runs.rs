@@ -17,8 +17,8 @@ use watchword_core::sync::{Presence, RunReport, SourceKind, SourcePerson, SyncSo
 use watchword_core::user::Profile;
 use watchword_core::user::name_index::FullName;
 
-use crate::distance::patience;
-use crate::host::Host;
+use crate::environment::distance::patience;
+use crate::environment::host::Host;
 use crate::workload::nas::RunFlags;
 
 /// The source.

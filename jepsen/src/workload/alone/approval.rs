@@ -11,10 +11,10 @@ use super::{Alone, NAME, deputy};
 use crate::client::radius::{Question, Reply};
 use crate::generator::Generator;
 use crate::workload::Stage;
+use crate::workload::actor::client::{Operator, Party, Racer};
+use crate::workload::actor::phone::{Act, Owner};
+use crate::workload::actor::users::Pool;
 use crate::workload::app::number_in;
-use crate::workload::client::{Operator, Party, Racer};
-use crate::workload::phone::{Act, Owner};
-use crate::workload::users::Pool;
 
 /// One client at the deputy, one at the head office, and a slow one at any node.
 pub(super) const CLIENTS: usize = 3;

@@ -12,8 +12,8 @@ use std::time::Duration;
 use anyhow::{Result, anyhow, ensure};
 use serde_json::{Value, json};
 
-use super::client::{Client, Operator, Party, Racer};
-use super::users::Pool;
+use super::actor::client::{Client, Operator, Party, Racer};
+use super::actor::users::Pool;
 use super::{Stage, Workload};
 use crate::branch::SITE;
 use crate::checker::{Check, Checker};

@@ -11,7 +11,7 @@ use crate::client::radius::Question;
 use crate::generator::Generator;
 use crate::rng::Rng;
 use crate::workload::Stage;
-use crate::workload::client::Party;
+use crate::workload::actor::client::Party;
 
 /// A token has a new passcode only every 30 s, so there must be many.
 pub(super) const TOKENS: usize = 5_000;

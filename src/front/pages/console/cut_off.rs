@@ -14,9 +14,9 @@ use watchword_sign_in::{Page, PageError, PageResult, SiteProfile, Visitor, rende
 
 use crate::console::component::{Text, Tone};
 use crate::console::node;
+use crate::console::setup::first_owner;
 use crate::console::shared::profile::Console;
 use crate::console::shared::request::ConsoleRequest;
-use crate::console::setup::first_owner;
 
 #[derive(Template)]
 #[template(path = "console/code.html")]

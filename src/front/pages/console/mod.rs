@@ -22,10 +22,10 @@ mod reply;
 mod report;
 mod setting;
 mod setup;
+mod shared;
 mod sign_ins;
 mod source;
 mod token;
-mod shared;
 
 use axum::extract::{DefaultBodyLimit, Request};
 use axum::http::Method;
@@ -38,8 +38,8 @@ use watchword_sign_in::{NodeApi, Site, keep_alive};
 
 use crate::console::people::{account, bulk, help_desk, import, person};
 use crate::console::shared::profile::Console;
-use crate::console::shared::{download, live};
 use crate::console::shared::route::{Route, ShowsAlerts};
+use crate::console::shared::{download, live};
 
 /// Where the console is, at each node.
 pub const CONSOLE_PATH: &str = "/admin";

@@ -12,10 +12,10 @@ use crate::console::component::{
     Action, Card, CardColumns, Cell, Chart, Count, Counters, Live, Table, Text, Tone, View,
     capital, counted, figure,
 };
-use crate::console::shared::form_data::FormData;
 use crate::console::people::person;
-use crate::console::shared::request::ConsoleRequest;
 use crate::console::setup::{self, Guidance};
+use crate::console::shared::form_data::FormData;
+use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::url::address;
 use crate::console::{directory, node, people, report, sign_ins, source};
 

@@ -6,9 +6,9 @@ use watchword_api::{ListRecordings, PutRecording, RecordingSpec, RecordingView, 
 use watchword_sign_in::PageResult;
 
 use crate::console::component::{Action, Card, Cell, Field, Form, Table, View};
+use crate::console::setting::LANGUAGES;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
-use crate::console::setting::LANGUAGES;
 use crate::console::shared::url::address;
 
 const PAGE: &str = "providers/recordings";

@@ -13,11 +13,11 @@ use watchword_sign_in::{PageError, PageResult};
 use crate::console::component::{
     Action, Card, Cell, Chart, Facts, Field, Form, Table, Text, Tone, View, capital,
 };
+use crate::console::shared::csv_export;
 use crate::console::shared::form_data::parse_number;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::Route;
 use crate::console::shared::url::address;
-use crate::console::shared::csv_export;
 use crate::console::{people, sign_ins};
 
 const DAYS: [(&str, &str); 5] = [

@@ -12,9 +12,9 @@ use watchword_sign_in::{PageError, PageResult};
 use crate::console::component::{
     Action, Actions, Card, Cell, Field, Form, Live, Mistake, Table, Tone, View,
 };
+use crate::console::people::person;
 use crate::console::shared::csv_export::CsvChunk;
 use crate::console::shared::form_data::{FormData, parse_number};
-use crate::console::people::person;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::Route;
 use crate::console::shared::url::address;

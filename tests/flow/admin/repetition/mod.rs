@@ -9,7 +9,7 @@ use std::time::Duration;
 use serde_json::json;
 use watchword_api::{self as api, AuditQuery, PAGE_MAX, declarations};
 use watchword_auth::AppAnswer;
-use watchword_sim::provider::ProviderRequest;
+use watchword_sim::peer::provider::ProviderRequest;
 
 use crate::harness::{
     Accepted, Call, Outcome as _, Reply, Scene, days, flow, flow_at_both_levels, flow_of_three,

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use watchword_api::{self as api, RekeySpec};
-use watchword_sim::host::Handles;
+use watchword_sim::environment::host::Handles;
 
 use super::{TwoSites, flow_with_witness};
 use crate::harness::{Accepted, Outcome, Rejected};

@@ -67,7 +67,7 @@ mod slow {
 #[test]
 fn the_script_has_every_form_of_the_portal() {
     flow(async |at| {
-        let describe = |node: watchword_sim::host::Handles| async move {
+        let describe = |node: watchword_sim::environment::host::Handles| async move {
             format!("{:?}", portal(NodeApi::in_process(in_process_api(node.admin))))
         };
         let router = at.run(describe).await;

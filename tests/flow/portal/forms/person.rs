@@ -8,7 +8,7 @@ use watchword_api::{self as api, AttemptQuery, AuditQuery, SignIn};
 use watchword_base::clock;
 use watchword_core::factor::{Algorithm, Generator};
 use watchword_core::user::device::Contact;
-use watchword_sim::provider::ProviderRequest;
+use watchword_sim::peer::provider::ProviderRequest;
 
 use super::script::Case;
 use crate::harness::passkey::{PAGE, created, sign};

@@ -5,7 +5,7 @@ use std::time::Duration;
 use watchword_api as api;
 use watchword_auth::AppAnswer;
 use watchword_core::user::device::Contact;
-use watchword_sim::provider::CARRIER;
+use watchword_sim::peer::provider::CARRIER;
 
 use super::*;
 use crate::harness::{Outcome as _, approval, flow, flow_at_both_levels, minutes, text};

@@ -13,8 +13,8 @@ use watchword_core::command::Checkpoint;
 use super::request::RENAMED_GUEST;
 use super::{PAUSE, Shop};
 use crate::archive_check;
+use crate::environment::host::{Handles, Host};
 use crate::fault::membership_changes::HostAction;
-use crate::host::{Handles, Host};
 
 /// How many of a hundred seeds have each interlude.
 const PERCENT: u8 = 25;

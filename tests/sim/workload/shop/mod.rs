@@ -18,10 +18,10 @@ use watchword_admin::AdminError;
 use watchword_auth::AppAnswer;
 
 use crate::cluster_setup::ClusterSetup;
-use crate::entropy;
+use crate::environment::entropy;
+use crate::environment::host::{Handles, Host};
 use crate::fault::membership_changes::MembershipWork;
 use crate::history::{ApiReply, SharedHistory};
-use crate::host::{Handles, Host};
 use crate::workload::nas::RunFlags;
 use interlude::Interlude;
 use request::{Account, Request};

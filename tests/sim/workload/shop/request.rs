@@ -15,9 +15,9 @@ use watchword_core::Refusal;
 use watchword_core::factor::{Algorithm, DIGITS_MIN, Generator};
 use watchword_core::id::RequestId;
 
+use crate::environment::host::Handles;
 use crate::history::ApiAnswer;
-use crate::host::Handles;
-use crate::phone::Phone;
+use crate::peer::phone::Phone;
 
 const SHOP: &str = "shop";
 /// A user with a token and an app.

@@ -10,14 +10,14 @@ use watchword_api::{
 };
 use watchword_sign_in::{PageError, PageResult};
 
+use crate::console::application;
 use crate::console::component::{Action, Card, Cell, Field, Form, Table, View};
 use crate::console::people::person;
 use crate::console::people::person::PersonRecord;
+use crate::console::shared::choice;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 use crate::console::shared::url::{address, segment};
-use crate::console::application;
-use crate::console::shared::choice;
 
 /// Sessions that the page lists.
 const SESSIONS_MAX: usize = 50;

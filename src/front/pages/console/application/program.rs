@@ -13,10 +13,10 @@ use crate::console::administrator::role::{
 use crate::console::application::kind::{Kind, KindFields};
 use crate::console::application::policy::PolicyChoices;
 use crate::console::application::{is_built_in, page_of, privacyidea};
-use crate::console::shared::choice;
 use crate::console::component::{
     Action, Actions, Card, Cell, Field, Form, SecretBox, Table, Text, View,
 };
+use crate::console::shared::choice;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 use crate::console::shared::url::address;

@@ -10,6 +10,7 @@ use futures::FutureExt;
 use watchword_api::{ActorKind, AuditQuery, AuditView, FieldView, ListChanges, VerifyHistory};
 use watchword_sign_in::{PageError, PageResult};
 
+use crate::console::component;
 use crate::console::component::{
     Action, Actions, Card, Cell, Facts, Field, Form, Mistake, Table, Text, Tone, View, counted,
     figure,
@@ -19,7 +20,6 @@ use crate::console::shared::form_data::FormData;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::Route;
 use crate::console::shared::url::address;
-use crate::console::component;
 use crate::console::shared::{csv_export, days};
 
 /// The parameters that select changes.

@@ -18,8 +18,8 @@ use askama::Template;
 use watchword_api::Country;
 
 use crate::console::component::Component;
-use crate::console::shared::form_data::FormData;
 use crate::console::people::import::FILE_BYTES_MAX;
+use crate::console::shared::form_data::FormData;
 
 /// The most options that a picker shows. If it has more, it says so.
 const PICKER_OPTIONS_MAX: usize = 20;

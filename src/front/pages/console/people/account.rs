@@ -10,10 +10,10 @@ use watchword_sign_in::PageResult;
 use crate::console::component::{
     Action, Actions, Card, Facts, Field, Form, SecretBox, Text, Tone, View,
 };
-use crate::console::shared::form_data::FormData;
 use crate::console::people::groups::{self, KnownGroups};
 use crate::console::people::help_desk::{back, page};
 use crate::console::people::person::{PersonRecord, page_of};
+use crate::console::shared::form_data::FormData;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 use crate::console::source;

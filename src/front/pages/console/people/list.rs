@@ -12,10 +12,10 @@ use crate::console::component::{
     Action, Actions, Card, Cell, Field, Form, SORTING, Table, View, figure, headcount,
     is_descending,
 };
+use crate::console::people::{bulk, job, person};
 use crate::console::shared::csv_export;
 use crate::console::shared::csv_export::CsvChunk;
 use crate::console::shared::form_data::FormData;
-use crate::console::people::{bulk, job, person};
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::Route;
 use crate::console::shared::url::address;

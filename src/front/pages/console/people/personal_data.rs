@@ -8,8 +8,8 @@ use watchword_sign_in::{PageError, PageResult};
 use crate::console::component::{
     Action, Actions, Card, Cell, Field, Form, Table, Text, View, counted, sentence,
 };
-use crate::console::shared::download;
 use crate::console::people::person::{PersonRecord, page_of};
+use crate::console::shared::download;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 use crate::console::shared::url::address;

@@ -4,8 +4,8 @@ use watchword_api::{GatewaySpec, ProviderSpec, PutProvider};
 use watchword_sign_in::PageResult;
 
 use crate::console::component::{Card, Field, Form, Mistake, View};
-use crate::console::shared::form_data::FormData;
 use crate::console::provider::connection;
+use crate::console::shared::form_data::FormData;
 use crate::console::shared::request::ConsoleRequest;
 
 const TWILIO: &str = "https://api.twilio.com/2010-04-01/Accounts/{account}";

@@ -3,8 +3,8 @@
 use watchword_api::{GatewaySpec, MailServerView, OAuthSpec, ProviderSpec, ProviderView, Security};
 
 use crate::console::component::{Field, Mistake};
-use crate::console::shared::form_data::FormData;
 use crate::console::provider::connection;
+use crate::console::shared::form_data::FormData;
 
 /// The ways to protect the connection, each with its word in the API and its label.
 pub(super) const ENCRYPTIONS: [(Security, &str, &str); 3] = [

@@ -7,9 +7,9 @@ use watchword_api::{
 };
 use watchword_sign_in::{PageError, PageResult};
 
-use crate::console::shared::choice;
 use crate::console::component::{Card, Field, FieldOption, Form, View};
 use crate::console::reply::page_of;
+use crate::console::shared::choice;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::url::address;
 

@@ -31,7 +31,10 @@ pub(in crate::console) fn chosen_person(form: &FormData) -> Result<String, PageE
 }
 
 /// Asks whether something is for everybody or for some groups. `now` are the present groups.
-pub(in crate::console) async fn scope(cx: &ConsoleRequest, now: &[String]) -> Result<Vec<Field>, PageError> {
+pub(in crate::console) async fn scope(
+    cx: &ConsoleRequest,
+    now: &[String],
+) -> Result<Vec<Field>, PageError> {
     let all = cx.call_if_allowed(CountPeople {}).await?.unwrap_or_default().groups;
     let option = |name: &str| match all.get(name) {
         Some(count) => FieldOption::from((name, name, headcount(count.total))),

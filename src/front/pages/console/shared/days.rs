@@ -12,7 +12,10 @@ pub(in crate::console) const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
 /// When the day in the parameter `field` begins, in milliseconds since 1970. `None`: there is none.
 /// The parameter `FIELD-zone` has the reader's offset from UTC on that day, in minutes.
-pub(in crate::console) fn beginning(query: &FormData, field: &'static str) -> Result<Option<u64>, Mistake> {
+pub(in crate::console) fn beginning(
+    query: &FormData,
+    field: &'static str,
+) -> Result<Option<u64>, Mistake> {
     let Some(day) = query.given(field) else { return Ok(None) };
     let midnight = humantime::parse_rfc3339(&format!("{day}T00:00:00Z")).ok();
     let midnight = midnight.and_then(|time| time.duration_since(UNIX_EPOCH).ok());

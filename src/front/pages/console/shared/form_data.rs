@@ -90,7 +90,10 @@ impl FormData {
     }
 
     /// The variant of one of the API's enums that the value names.
-    pub(in crate::console) fn choice<T: DeserializeOwned>(&self, name: &str) -> Result<T, PageError> {
+    pub(in crate::console) fn choice<T: DeserializeOwned>(
+        &self,
+        name: &str,
+    ) -> Result<T, PageError> {
         let chosen = serde_json::from_value(self.get(name).into());
         chosen.map_err(|error| PageError::Refused(format!("{name}: {error}")))
     }

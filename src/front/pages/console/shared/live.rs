@@ -99,7 +99,9 @@ async fn nodes(Extension(stop): Stop, cx: ConsoleRequest) -> Response {
 
 async fn certificate(Extension(stop): Stop, cx: ConsoleRequest) -> Response {
     stream(cx, stop, |cx, _| {
-        Box::pin(async move { Ok((crate::console::certificate::live_part(cx).await?.1.to_string(), 0)) })
+        Box::pin(
+            async move { Ok((crate::console::certificate::live_part(cx).await?.1.to_string(), 0)) },
+        )
     })
 }
 
@@ -120,7 +122,9 @@ async fn setup_list(Extension(stop): Stop, cx: ConsoleRequest) -> Response {
 /// Dropped requests leave no entry in the log, so this does not wait for one.
 async fn requests(Extension(stop): Stop, cx: ConsoleRequest) -> Response {
     stream(cx, stop, |cx, _| {
-        Box::pin(async move { Ok((crate::console::application::live_requests(cx).await?.to_string(), 0)) })
+        Box::pin(async move {
+            Ok((crate::console::application::live_requests(cx).await?.to_string(), 0))
+        })
     })
 }
 

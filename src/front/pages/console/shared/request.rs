@@ -148,7 +148,10 @@ impl ConsoleRequest {
     }
 
     /// Calls an operation with the administrator's rights.
-    pub(in crate::console) async fn call<O: Operation>(&self, operation: O) -> Result<O::Answer, PageError> {
+    pub(in crate::console) async fn call<O: Operation>(
+        &self,
+        operation: O,
+    ) -> Result<O::Answer, PageError> {
         self.visitor.call(operation).await
     }
 

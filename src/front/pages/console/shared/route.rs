@@ -24,7 +24,11 @@ pub(in crate::console) struct ShowsAlerts;
 impl Route {
     /// `needs` comes from the operation that the page is for, such as `BlockUser::NEEDS`. In `path`, a
     /// name stands behind a fixed word, so that nobody can be called like a page.
-    pub(in crate::console) fn new(path: &'static str, needs: Permission, handler: MethodRouter<Site>) -> Self {
+    pub(in crate::console) fn new(
+        path: &'static str,
+        needs: Permission,
+        handler: MethodRouter<Site>,
+    ) -> Self {
         Self { path, needs, handler }
     }
 
@@ -40,6 +44,8 @@ impl Route {
 }
 
 /// A page that shows a form, and takes it.
-pub(in crate::console) fn get_or_post<T: 'static>(handler: impl Handler<T, Site>) -> MethodRouter<Site> {
+pub(in crate::console) fn get_or_post<T: 'static>(
+    handler: impl Handler<T, Site>,
+) -> MethodRouter<Site> {
     on(MethodFilter::GET.or(MethodFilter::POST), handler)
 }

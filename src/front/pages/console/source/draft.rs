@@ -5,8 +5,8 @@ use watchword_sign_in::PageError;
 
 use crate::console::component::ItemOrder;
 use crate::console::shared::request::ConsoleRequest;
-use crate::console::source::page_of;
 use crate::console::shared::url::address;
+use crate::console::source::page_of;
 
 /// A source that an administrator is looking at, or changing.
 pub(super) struct SourceDraft {

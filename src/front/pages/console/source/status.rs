@@ -13,9 +13,9 @@ use crate::console::component::{
 };
 use crate::console::directory;
 use crate::console::shared::request::ConsoleRequest;
+use crate::console::shared::url::address;
 use crate::console::source::draft::SourceDraft;
 use crate::console::source::{product, rule};
-use crate::console::shared::url::address;
 
 pub(super) async fn show(Path(name): Path<String>, cx: ConsoleRequest) -> PageResult {
     let draft = SourceDraft::load(&cx, &name).await?;

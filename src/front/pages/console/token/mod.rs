@@ -11,9 +11,9 @@ use watchword_api::{
 };
 use watchword_sign_in::{PageError, PageResult};
 
-use crate::console::shared::choice;
 use crate::console::component::{Action, Actions, Card, Cell, Field, Form, Table, Tone, View};
 use crate::console::people::person;
+use crate::console::shared::choice;
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
 use crate::console::shared::url::address;

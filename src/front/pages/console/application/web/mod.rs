@@ -10,8 +10,8 @@ use watchword_api::{ClientView, WHOLE_SESSION_SECONDS};
 use watchword_sign_in::PageError;
 
 use crate::console::application::kind::Kind;
-use crate::console::shared::choice;
 use crate::console::component::{Changes, Field, Mistake, duration};
+use crate::console::shared::choice;
 use crate::console::shared::request::ConsoleRequest;
 
 /// What the form offers as the age of a second factor, until somebody chooses another.

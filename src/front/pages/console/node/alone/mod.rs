@@ -12,8 +12,8 @@ use watchword_sign_in::{PageError, PageResult};
 use crate::console::component::{Action, Card, Cell, Table, Text, Tone, View, sentence};
 use crate::console::shared::request::ConsoleRequest;
 use crate::console::shared::route::{Route, get_or_post};
-use crate::console::sign_ins;
 use crate::console::shared::url::address;
+use crate::console::sign_ins;
 
 pub(in crate::console) const PAGE: &str = "nodes/alone";
 pub(super) const TITLE: &str = "Going on alone";

@@ -7,14 +7,14 @@ use watchword_api::{
 use watchword_sign_in::{PageError, PageResult};
 
 use super::{PAGE, allowed, named_site};
+use crate::console::application;
 use crate::console::component::{
     Action, Actions, Card, Field, FieldOption, Form, Stack, Text, Tone, View, headcount, sentence,
 };
-use crate::console::shared::form_data::{FormData, parse_number};
 use crate::console::node::{members, title};
-use crate::console::shared::request::ConsoleRequest;
-use crate::console::application;
 use crate::console::shared::choice;
+use crate::console::shared::form_data::{FormData, parse_number};
+use crate::console::shared::request::ConsoleRequest;
 
 /// What the form proposes: a working day.
 const HOURS: u32 = 8;

@@ -1,0 +1,7 @@
+//! The servers that the nodes ask, or send to.
+
+pub(super) mod company;
+pub(super) mod external_services;
+pub(super) mod mail;
+pub(super) mod syslog;
+pub(super) mod web;
