@@ -332,6 +332,14 @@ fn arguments_of(path: &[&str]) -> Vec<String> {
     lines.filter(|line| line.starts_with(['-', '<', '['])).map(str::to_owned).collect()
 }
 
+/// Whether `argument` is a flag that the help leaves out where it does nothing, and the command at
+/// `path` still takes it.
+fn takes_hidden(path: &[&str], argument: &str) -> bool {
+    let mut command = watchword();
+    command.args(path).args(argument.split(' ')).arg("--help");
+    ["--as <USER>", "--request <ID>"].contains(&argument) && run(&mut command, "").status == Some(0)
+}
+
 #[test]
 fn no_command_flag_or_value_of_a_release_is_gone() {
     for release in releases() {
@@ -351,7 +359,8 @@ fn no_command_flag_or_value_of_a_release_is_gone() {
                 argument.strip_prefix('<').map(|name| format!("[{}", name.replace('>', "]")));
             let is_optional =
                 |known: &String| optional.as_ref().is_some_and(|it| known.starts_with(it));
-            if !known.iter().any(|known| is_it(known) || is_optional(known)) {
+            let is_shown = known.iter().any(|known| is_it(known) || is_optional(known));
+            if !is_shown && !takes_hidden(path, &argument) {
                 gone.push(line);
             }
         }

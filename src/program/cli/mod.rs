@@ -13,7 +13,7 @@ mod terminal;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use clap::{Args, CommandFactory, FromArgMatches, Parser, Subcommand};
+use clap::{Arg, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use watchword_base::error_chain::chain;
 
@@ -42,6 +42,7 @@ enum Command {
     /// Serve the user portal from a host in the DMZ that has no key and no data
     Portal(host::portal::PortalArgs),
     /// Create the first node of a new cluster
+    #[command(mut_args = hide_api_flags)]
     Init(host::init::InitArgs),
     /// Print a new link that makes the first owner, in place of a lost or expired one
     #[command(after_help = "Example:\n  watchword owner-link")]
@@ -50,12 +51,15 @@ enum Command {
     #[command(after_help = "Example:\n  watchword setup")]
     Setup(ListArgs),
     /// Run a node
+    #[command(mut_args = hide_api_flags)]
     Serve(host::serve::ServeArgs),
     /// Validate the node's file and try each thing it names
+    #[command(mut_args = hide_api_flags)]
     Check(host::check::CheckArgs),
     /// Show the state of the node and the cluster
     Status(command::cluster::status::StatusArgs),
     /// Join a cluster, and run the node
+    #[command(mut_args = hide_api_flags)]
     Join(host::join::JoinArgs),
     /// List the nodes of the cluster
     Members(command::cluster::members::MembersArgs),
@@ -76,6 +80,7 @@ enum Command {
     /// Remove a node and let another take its place
     Replace(command::cluster::members::ReplaceArgs),
     /// Continue with this node alone when a majority is lost for good
+    #[command(mut_args = hide_api_flags)]
     Recover(host::recover::RecoverArgs),
     /// Show which release each node runs, and finish an upgrade
     Upgrade(command::cluster::upgrade::UpgradeArgs),
@@ -89,6 +94,7 @@ enum Command {
     /// Check a backup
     Verify(command::cluster::backup::VerifyArgs),
     /// Create the first node of a new cluster from a backup
+    #[command(mut_args = hide_api_flags)]
     Restore(command::cluster::backup::RestoreArgs),
     /// The certificate that the nodes show for HTTPS
     #[command(subcommand)]
@@ -188,6 +194,15 @@ struct NodeArgs {
     /// If the node is cut off from the majority, accept its last state, which may be old
     #[arg(long, global = true)]
     last_state: bool,
+}
+
+/// For commands that use only the node's file of [`NodeArgs`]. Scripts may still pass them the other
+/// flags, which do nothing there.
+fn hide_api_flags(flag: Arg) -> Arg {
+    match flag.get_id().as_str() {
+        "acting_as" | "request" | "last_state" => flag.hide(true),
+        _ => flag,
+    }
 }
 
 // The options of a command that only lists something.

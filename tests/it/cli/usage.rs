@@ -304,6 +304,16 @@ fn a_node_without_init_and_a_node_whose_port_is_taken_do_not_start() {
 }
 
 #[test]
+fn flags_that_do_nothing_for_a_command_are_accepted_but_not_shown() {
+    let help = Help::read(run(watchword().args(["init", "--help"]), "").done());
+    assert!(help.flags.contains("--config"), "{}", help.text);
+    for flag in ["--as", "--request", "--last-state"] {
+        assert!(!help.flags.contains(flag), "{}", help.text);
+    }
+    Directory::new().cli(&["init", "--as", "jo", "--request", "7", "--last-state"]).done();
+}
+
+#[test]
 fn a_service_manager_can_ask_whether_there_is_a_node_to_run() {
     let directory = Directory::new();
     let said = directory.cli(&["serve", "--is-made"]).refused();

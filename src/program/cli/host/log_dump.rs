@@ -23,7 +23,8 @@ pub(crate) enum LogCommand {
 
 #[derive(Args)]
 #[command(
-    after_help = "Example:\n  watchword log dump --format json --config /etc/watchword/watchword.toml"
+    after_help = "Example:\n  watchword log dump --format json --config /etc/watchword/watchword.toml",
+    mut_args = crate::cli::hide_api_flags
 )]
 pub(crate) struct DumpArgs {
     #[command(flatten)]

@@ -58,6 +58,7 @@ pub(crate) enum ClientCommand {
     #[command(after_help = "Example:\n  watchword client secret vpn")]
     Secret(OneClientArgs),
     /// Change a client
+    #[command(mut_args = policy::offer_passkey)]
     Edit(Box<EditClientArgs>),
     /// Write the adapter for an AD FS farm into a zip file
     Adapter(AdapterArgs),

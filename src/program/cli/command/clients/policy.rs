@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use clap::Args;
+use clap::{Arg, Args};
 use watchword_api::PolicyChange;
 use watchword_base::clock::in_ms;
 use watchword_core::client::{PasscodeInput, Scope};
@@ -82,6 +82,14 @@ pub(super) struct PolicyArgs {
     /// ttls-pap, ttls-mschapv2, mschapv2; none: they pass EAP on to a RADIUS directory [default: none]
     #[arg(long, value_name = "none|METHOD,…")]
     eap: Option<String>,
+}
+
+/// For `client edit`: the client may have a sign-in page, and only there do passkeys work.
+pub(super) fn offer_passkey(flag: Arg) -> Arg {
+    match flag.get_id().as_str() {
+        "second_factor" => flag.value_name("none|any|passkey,totp,hotp,app,text,call,recovery,questions"),
+        _ => flag,
+    }
 }
 
 impl PolicyArgs {
