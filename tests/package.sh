@@ -115,6 +115,9 @@ strangers=$(inside 'find /etc/watchword /var/lib/watchword ! -user watchword')
 [ "$strangers" = /etc/watchword/watchword.toml ] || fail "not the user's own: $strangers"
 installed=$(inside "$layout")
 inside 'zgrep --quiet full.*name /usr/share/man/man1/watchword-user-add.1.gz' || fail "there is no manual page"
+manual=$root/usr/share/doc/watchword
+links=$(grep -ohP '\]\(\K[^)#:]+(?=[)#])' "$manual"/*.md | sort -u)
+for link in $links; do [ -e "$manual/$link" ] || fail "the manual links to $link, which is not in the package"; done
 
 echo "lets the first user in"
 password='correct horse'
