@@ -87,7 +87,9 @@ pub(super) struct PolicyArgs {
 /// For `client edit`: the client may have a sign-in page, and only there do passkeys work.
 pub(super) fn offer_passkey(flag: Arg) -> Arg {
     match flag.get_id().as_str() {
-        "second_factor" => flag.value_name("none|any|passkey,totp,hotp,app,text,call,recovery,questions"),
+        "second_factor" => {
+            flag.value_name("none|any|passkey,totp,hotp,app,text,call,recovery,questions")
+        }
         _ => flag,
     }
 }
