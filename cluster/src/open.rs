@@ -23,12 +23,12 @@ use watchword_proto::peer_server::PeerServer;
 use crate::blocking::off_thread;
 use crate::cut_off;
 use crate::log::block::log_id;
-use crate::log::group_commit;
 use crate::log::medium::{Medium, RecoveredStore, StoreRequest};
 use crate::log::memory_disk::MemoryDisk;
 use crate::log::payload::Payload;
 use crate::log::raft_log::LogStore;
 use crate::log::snapshot::SnapshotSlot;
+use crate::log::{group_commit, snapshot_schedule};
 use crate::member::health_poll::HealthPoll;
 use crate::member::leader_contact::LeaderContact;
 use crate::member::leader_quorum::Quorum;
@@ -263,8 +263,11 @@ impl Cluster {
         let snapshot_slot = SnapshotSlot::new(medium.clone(), recovered.snapshot.clone());
         let checkpoints = Arc::default();
         // An operator who wants frequent snapshots still wants a slow node to catch up.
-        let timeout_entries =
-            options.snapshot_after_entries.max(options::SNAPSHOT_AFTER_ENTRIES).saturating_mul(3);
+        let timeout_entries = options
+            .snapshot_after_entries
+            .unwrap_or(0)
+            .max(options::SNAPSHOT_AFTER_ENTRIES)
+            .saturating_mul(3);
         let hold = snapshot_slot.hold().clone();
         // A simulation has no files.
         let has_files = storage::exists(&options.data_dir).map_err(&failed)?;
@@ -373,6 +376,10 @@ impl Cluster {
             drop(TypeConfig::spawn(history_upkeep::keep(cluster.clone(), options.history_grace)));
             drop(TypeConfig::spawn(history_signature::keep(cluster.clone(), options.checkpoint)));
             drop(TypeConfig::spawn(raft_membership::keep(cluster.clone(), pace)));
+            if options.snapshot_after_entries.is_none() {
+                let schedule = snapshot_schedule::keep(cluster.clone(), snapshot_slot.clone());
+                drop(TypeConfig::spawn(schedule));
+            }
             drop(TypeConfig::spawn(refresh::keep(cluster.clone(), snapshot_slot)));
         }
         // No other node may lead before its clock was compared with others. A sole voter has nobody

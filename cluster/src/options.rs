@@ -19,8 +19,7 @@ use crate::raft_types::NodeId;
 use crate::storage::OpenError;
 use crate::witness::kind::NodeKind;
 
-/// Entries between two snapshots. The larger the state, the more CPU a snapshot costs; a restart
-/// replays up to this many entries. See DESIGN.md for the figures.
+/// Entries between two snapshots at most, unless the options name another number.
 pub const SNAPSHOT_AFTER_ENTRIES: u64 = 400_000;
 /// Entries that stay in the log behind a snapshot. A peer that was away for a moment gets these
 /// instead of the whole state.
@@ -58,8 +57,8 @@ pub struct Options {
     pub clock: Clock,
     /// The lower bounds of the timing.
     pub timing: Timing,
-    /// Entries between two snapshots.
-    pub snapshot_after_entries: u64,
+    /// Entries between two snapshots. Without a number, the size of the state decides.
+    pub snapshot_after_entries: Option<u64>,
     /// How peers are reached. Without it the node is alone.
     pub transport: Option<Transport>,
     /// Whether this node offers connections for good, because the others cannot connect to it.
@@ -105,7 +104,7 @@ impl Options {
             node_id,
             clock,
             timing: Timing::default(),
-            snapshot_after_entries: SNAPSHOT_AFTER_ENTRIES,
+            snapshot_after_entries: None,
             transport: None,
             outbound_only: false,
             settle: Duration::from_secs(2),
@@ -201,6 +200,7 @@ impl Timing {
 pub(crate) fn config(options: &Options) -> Result<Config, OpenError> {
     let ms = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
     let timing = options.timing.for_openraft();
+    let snapshot_after = options.snapshot_after_entries.unwrap_or(SNAPSHOT_AFTER_ENTRIES);
     let mut config = Config {
         cluster_name: "watchword".to_owned(),
         heartbeat_interval: ms(timing.heartbeat),
@@ -214,11 +214,11 @@ pub(crate) fn config(options: &Options) -> Result<Config, OpenError> {
         // having written it yet. A follower that has forgotten what it has acknowledged refuses by
         // itself, see `rollback_guard`.
         allow_log_reversion: Some(true),
-        snapshot_policy: SnapshotPolicy::LogsSinceLast(options.snapshot_after_entries),
-        max_in_snapshot_log_to_keep: LOG_TAIL_ENTRIES.min(options.snapshot_after_entries / 2),
+        snapshot_policy: SnapshotPolicy::LogsSinceLast(snapshot_after),
+        max_in_snapshot_log_to_keep: LOG_TAIL_ENTRIES.min(snapshot_after / 2),
         // If snapshots are frequent, as in tests, a peer that catches up still gets its entries in
         // several messages.
-        max_payload_entries: PAYLOAD_ENTRIES_MAX.min(options.snapshot_after_entries / 8).max(1),
+        max_payload_entries: PAYLOAD_ENTRIES_MAX.min(snapshot_after / 8).max(1),
         max_append_entries: Some(BATCH_ENTRIES_MAX),
         api_batch_capacity: BATCH_ENTRIES_MAX,
         ..Config::default()

@@ -262,7 +262,7 @@ impl StateMachine {
         let state = decoded.map_err(io::Error::other)?;
         check_feature_level(&state)?;
         sync(&self.archive).await?;
-        self.snapshot_slot.keep(meta, &data, &bytes).await?;
+        self.snapshot_slot.keep(meta, &data, bytes).await?;
         // The old state is dropped after the lock is released, because dropping it takes long.
         let old = self.view.change(|current| std::mem::replace(current, state));
         self.skip_to(meta);
@@ -402,7 +402,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
         let state = self.state.clone();
         let bytes = off_thread(move || state.encode()).await?;
         sync(&self.archive).await?;
-        self.snapshot_slot.put(self.meta.clone(), &bytes.map_err(io::Error::other)?).await
+        self.snapshot_slot.put(self.meta.clone(), bytes.map_err(io::Error::other)?.into()).await
     }
 }
 

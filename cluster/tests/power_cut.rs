@@ -23,7 +23,7 @@
 
 mod common;
 
-use common::add_user;
+use common::{add_user, finish_upgrade};
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader, Lines, Write};
 use std::panic::{self, AssertUnwindSafe};
@@ -33,12 +33,16 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use watchword_cluster::{Cluster, Options};
+use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::time::Timestamp;
 use watchword_core::user::name::UserName;
 
 const CUTS: &str = "WATCHWORD_POWER_CUTS";
 const WRITER_DIR: &str = "WATCHWORD_POWER_CUT_DIR";
 const WRITER_KIND: &str = "WATCHWORD_POWER_CUT_KIND";
+
+/// Users that a store gets before it has the newest feature level.
+const UPGRADE_AFTER: u64 = 600;
 
 /// How long a file system may be busy after its last user has gone.
 const BUSY_MAX: Duration = Duration::from_secs(20);
@@ -147,7 +151,7 @@ fn acknowledge(number: u64) {
 fn options(dir: &Path) -> Options {
     // Snapshots are frequent, so that they and the purges of the log happen between the cuts.
     let clock = Arc::new(|| Timestamp(1_700_000_000_000));
-    Options { snapshot_after_entries: 400, ..Options::new(dir, 1, clock) }
+    Options { snapshot_after_entries: Some(400), ..Options::new(dir, 1, clock) }
 }
 
 #[tokio::main]
@@ -159,6 +163,13 @@ async fn write_store(dir: &Path) {
     };
     let mut next = cluster.state().user_count() as u64;
     for group in (1..=20).cycle() {
+        // The first entries and snapshots go to the database alone, as during an upgrade.
+        if next >= UPGRADE_AFTER
+            && cluster.state().feature_level() < FEATURE_LEVEL
+            && cluster.propose(finish_upgrade()).await.is_err()
+        {
+            return;
+        }
         let commands = (next..next + group).map(add_user).collect();
         if cluster.propose_many(commands).await.is_err() {
             return;

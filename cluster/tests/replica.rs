@@ -223,7 +223,7 @@ async fn snapshots_are_taken_while_proposals_go_on() {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_log_is_purged_behind_a_snapshot_and_the_store_opens_again() {
     let dir = tempfile::tempdir().expect("a directory");
-    let small = || Options { snapshot_after_entries: 100, ..options(dir.path()) };
+    let small = || Options { snapshot_after_entries: Some(100), ..options(dir.path()) };
     let cluster = Cluster::create(small(), "a:1".to_owned()).await.expect("created");
     for number in 0..350 {
         cluster.propose(add_user(number)).await.expect("applied");

@@ -168,6 +168,8 @@ pub enum Mutant {
     TrustAnyAddress,
     TrustAnyOffer,
     AcceptRolledBack,
+    ReplayEndedRound,
+    ForgetDamagedPage,
     MarkUnwritten,
     TrustDates,
     KeepTorn,

@@ -306,7 +306,8 @@ pub struct RaftConfig {
     /// How long a new node must keep up with the leader before it may vote.
     #[serde(with = "humantime_serde")]
     pub promote_after: Duration,
-    /// After how many entries a node takes a snapshot and deletes old entries.
+    /// After how many entries a node takes a snapshot and deletes old entries. Without it, the size of
+    /// the state decides.
     pub snapshot_after: Option<u64>,
     /// How often the nodes compare their states, if anything has changed.
     #[serde(with = "humantime_serde")]

@@ -37,8 +37,9 @@ const SEALED: u8 = 3;
 /// A block is closed before it gets longer than this. An entry that is longer has its own block.
 ///
 /// sled's cache cannot drop a page unless it holds several per shard, so its memory is bounded only
-/// while pages are small. Blocks of 64 KiB would keep the whole log in memory.
-pub(crate) const BLOCK_BYTES: usize = 4096;
+/// while pages are small. Blocks of 64 KiB would keep the whole log in memory. A block also fits
+/// into a page of the write-ahead log.
+pub(crate) const BLOCK_BYTES: usize = 4032;
 
 /// The problem with a block.
 #[derive(Debug, thiserror::Error)]
@@ -210,6 +211,11 @@ pub(crate) fn frames(block: &[u8]) -> Result<Vec<Frame<'_>>, BlockError> {
         frames.push(Frame { id: log_id(term, node, index), kind, content });
     }
     if rest.0.is_empty() && !frames.is_empty() { Ok(frames) } else { Err(BlockError::Malformed) }
+}
+
+/// The index of the first entry of a block, after a check.
+pub(crate) fn first_index(block: &[u8]) -> Result<u64, BlockError> {
+    frames(block)?.first().map(|frame| frame.id.index).ok_or(BlockError::Malformed)
 }
 
 /// Makes a log id from its parts.

@@ -50,6 +50,11 @@ impl EncodedCommand {
         &self.0.entry
     }
 
+    /// Returns the format of its bytes.
+    pub(crate) fn format(&self) -> Format {
+        self.0.format
+    }
+
     /// Returns the bytes that are stored and sent.
     pub(crate) fn bytes(&self) -> &[u8] {
         &self.0.bytes

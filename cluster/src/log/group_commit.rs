@@ -1,8 +1,8 @@
 //! The one thread that writes the store, and group commit.
 //!
 //! The thread makes one group of all requests that wait when it looks. It writes the group's blocks
-//! of the log, flushes and syncs once, moves the sidecar once, and then tells every waiter. Between
-//! the groups it writes snapshots and removes old blocks in small steps, so that a login never
+//! of the log, commits them once, and then tells every waiter. Between the groups it removes old
+//! blocks, and writes the snapshots that the database keeps, in small steps, so that a login never
 //! waits for more than one step. A failed write or sync is final: nobody knows what reached the
 //! device, and a second sync could succeed although the kernel has dropped the data. The thread
 //! then refuses everything.

@@ -22,7 +22,7 @@ use crate::log::sidecar::Marks;
 use crate::raft_types::{
     LogId, NodeId, RaftEntry, SnapshotMeta, StoredMembership, TypeConfig, Vote,
 };
-use crate::storage::Reader;
+use crate::storage::{Reader, SnapshotWriter};
 
 /// The sender for a result. The caller may not wait any more.
 pub(crate) type ResultSender<T> = oneshot::Sender<io::Result<T>>;
@@ -294,6 +294,31 @@ impl Medium {
     ) -> io::Result<Vec<Vec<u8>>> {
         let reader = self.reader.clone();
         off_thread(move || reader.chunks(generation, numbers)).await?
+    }
+
+    /// Writes what `fill` pushes into the file of a snapshot that is not the current one yet. A
+    /// failure is final, like that of any other write.
+    pub(crate) async fn write_snapshot_file(
+        &self,
+        generation: u64,
+        meta: SnapshotMeta,
+        fill: impl FnOnce(&mut SnapshotWriter) -> io::Result<()> + Send + 'static,
+    ) -> io::Result<SnapshotRecord> {
+        let reader = self.reader.clone();
+        let written =
+            off_thread(move || reader.write_snapshot_file(generation, meta, fill)).await?;
+        if let Err(error) = &written
+            && !self.reader.is_closed()
+        {
+            self.progress.set_fault(error.to_string());
+        }
+        written
+    }
+
+    /// Removes the files of all snapshots but the `current` one.
+    pub(crate) async fn remove_snapshot_files(&self, current: u64) -> io::Result<()> {
+        let reader = self.reader.clone();
+        off_thread(move || reader.remove_snapshot_files(current)).await?
     }
 
     /// Returns the reports of the writer.

@@ -117,7 +117,7 @@ impl MemoryDisk {
         (witnessed.purged, last.max(witnessed.purged))
     }
 
-    /// All bytes of the store and its sidecar, for a search.
+    /// All bytes of the store, for a search.
     pub fn contents(&self) -> Vec<u8> {
         self.drive.contents()
     }

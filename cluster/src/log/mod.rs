@@ -12,4 +12,5 @@ pub(crate) mod payload;
 pub(crate) mod raft_log;
 pub(crate) mod sidecar;
 pub(crate) mod snapshot;
+pub(crate) mod snapshot_schedule;
 pub(crate) mod write_hook;

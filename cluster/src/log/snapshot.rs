@@ -2,7 +2,8 @@
 //!
 //! A snapshot becomes the current one when its record is durable. That record is written after all
 //! pieces. So after a crash at any point, the earlier snapshot is still the current one. The pieces
-//! of others are removed afterwards.
+//! of others are removed afterwards. The pieces are in a file, or in the database if an earlier
+//! release may have to read them.
 //!
 //! A peer that gets a snapshot next needs the log behind it. A new snapshot would remove that log,
 //! so none is taken meanwhile; see [`SnapshotHold`].
@@ -10,11 +11,13 @@
 use std::io;
 use std::sync::{Arc, Mutex as StdMutex, PoisonError};
 
+use bytes::Bytes;
 use tokio::sync::{Mutex, RwLock};
+use watchword_core::format::Format;
 
 use crate::log::medium::{Medium, SnapshotRecord, StoreRequest};
 use crate::raft_types::{NodeId, Snapshot, SnapshotMeta};
-use crate::storage::CHUNK_BYTES;
+use crate::storage::{CHUNK_BYTES, allows_files};
 use crate::transfer::snapshot_hold::SnapshotHold;
 
 /// Pieces written in one step. A login may have to wait for one step.
@@ -31,10 +34,12 @@ pub(crate) enum SnapshotData {
 
 impl SnapshotData {
     /// The encoded state.
-    pub(crate) async fn read(&self) -> io::Result<Arc<[u8]>> {
+    pub(crate) async fn read(&self) -> io::Result<Bytes> {
         match self {
-            Self::Stored(snapshot_slot, record) => snapshot_slot.read(record).await.map(Arc::from),
-            Self::Received(bytes) => Ok(bytes.clone()),
+            Self::Stored(snapshot_slot, record) => {
+                snapshot_slot.read(record).await.map(Bytes::from)
+            }
+            Self::Received(bytes) => Ok(Bytes::from_owner(bytes.clone())),
         }
     }
 
@@ -124,7 +129,7 @@ impl SnapshotSlot {
         &self,
         meta: &SnapshotMeta,
         data: &SnapshotData,
-        bytes: &[u8],
+        bytes: Bytes,
     ) -> io::Result<()> {
         match data {
             SnapshotData::Stored(snapshot_slot, _)
@@ -139,7 +144,7 @@ impl SnapshotSlot {
     }
 
     /// Writes a snapshot and makes it the current one, unless there is a newer one.
-    pub(crate) async fn put(&self, meta: SnapshotMeta, bytes: &[u8]) -> io::Result<Snapshot> {
+    pub(crate) async fn put(&self, meta: SnapshotMeta, bytes: Bytes) -> io::Result<Snapshot> {
         let mut generation = self.generation.lock().await;
         if let Some(current) = self.current()
             && current.meta.last_log_id > meta.last_log_id
@@ -147,7 +152,24 @@ impl SnapshotSlot {
             return Ok(current);
         }
         *generation += 1;
-        let generation = *generation;
+        let record = if Format::of_bytes(&bytes).is_ok_and(allows_files) {
+            self.medium
+                .write_snapshot_file(*generation, meta, move |file| file.push(&bytes))
+                .await?
+        } else {
+            self.write_to_database(*generation, meta, &bytes).await?
+        };
+        let snapshot = self.make_current(record).await?;
+        self.medium.remove_snapshot_files(*generation).await?;
+        Ok(snapshot)
+    }
+
+    async fn write_to_database(
+        &self,
+        generation: u64,
+        meta: SnapshotMeta,
+        bytes: &[u8],
+    ) -> io::Result<SnapshotRecord> {
         let mut chunks = 0;
         for run in bytes.chunks(CHUNK_BYTES * CHUNKS_PER_REQUEST) {
             let run: Vec<_> = run.chunks(CHUNK_BYTES).map(<[u8]>::to_vec).collect();
@@ -157,14 +179,8 @@ impl SnapshotSlot {
                 .call(|done| StoreRequest::PutChunks { generation, first, chunks: run, done })
                 .await?;
         }
-        let record = SnapshotRecord {
-            generation,
-            meta,
-            bytes: bytes.len() as u64,
-            chunks,
-            crc: crc32fast::hash(bytes),
-        };
-        self.make_current(record).await
+        let crc = crc32fast::hash(bytes);
+        Ok(SnapshotRecord { generation, meta, bytes: bytes.len() as u64, chunks, crc })
     }
 
     /// Makes a snapshot the current one, after all of its pieces are durable.

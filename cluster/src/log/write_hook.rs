@@ -22,11 +22,11 @@ pub(crate) enum WriteStep {
     Lowered,
     /// The records were handed to the database.
     Written,
-    /// The database wrote its buffers to the file.
+    /// The database wrote its buffers to its file, unless the write-ahead log takes the group.
     Flushed,
-    /// The file was synced to the device.
+    /// The database's file, or the write-ahead log, was synced to the device.
     Synced,
-    /// The sidecar was written and synced.
+    /// The sidecar was written.
     Marked,
 }
 

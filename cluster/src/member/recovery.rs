@@ -148,7 +148,7 @@ pub async fn create_from(
     let aside = storage::staging_directory(data_dir)?;
     create_store(&aside, node_id, None).await?;
     let (disk, _) = open_store(&aside, node_id).await?;
-    let written = begin_with(&disk, node_id, address, index, &bytes).await;
+    let written = begin_with(&disk, node_id, address, index, bytes).await;
     close(&aside, disk).await?;
     let placed = written.and_then(|()| history::set_aside(data_dir));
     placed.and_then(|()| storage::place(data_dir)).map_err(failed(data_dir))
@@ -173,7 +173,7 @@ pub async fn create_in_memory_from(
     let bytes = state.encode().map_err(|error| failed(memory)(io::Error::other(error)))?;
     disk.create(node_id, None).map_err(failed(memory))?;
     let (medium, _) = disk.open(node_id)?;
-    let written = begin_with(&medium, node_id, address, index, &bytes).await;
+    let written = begin_with(&medium, node_id, address, index, bytes).await;
     close(memory, medium).await?;
     written.map_err(failed(memory))
 }
@@ -183,7 +183,7 @@ async fn begin_with(
     node_id: NodeId,
     address: String,
     index: u64,
-    bytes: &[u8],
+    bytes: Vec<u8>,
 ) -> io::Result<()> {
     let last: LogId = log_id(1, node_id, index.max(1));
     let alone = Membership::from(BTreeMap::from([(node_id, BasicNode::new(address))]));
@@ -192,7 +192,7 @@ async fn begin_with(
         last_membership: StoredMembership::new(Some(last), alone),
     };
     disk.call(|done| StoreRequest::Vote { vote: Vote::new(1, node_id), done }).await?;
-    SnapshotSlot::new(disk.clone(), None).put(meta, bytes).await?;
+    SnapshotSlot::new(disk.clone(), None).put(meta, bytes.into()).await?;
     disk.call(|done| StoreRequest::Purge { upto: last, done }).await
 }
 

@@ -81,20 +81,7 @@ pub(super) fn scan_snapshot(
     recovered: &RecoveredStore,
 ) -> Result<(), OpenError> {
     let Some(snapshot) = &recovered.snapshot else { return Ok(()) };
-    let (mut crc, mut length) = (crc32fast::Hasher::new(), 0);
-    for number in 0..snapshot.chunks {
-        let name = || format!("chunk {number} of snapshot {}", snapshot.generation);
-        let chunk = records.read_chunk(snapshot.generation, number);
-        let chunk = chunk.map_err(|error| damaged(&name(), error))?;
-        crc.update(&chunk);
-        length += chunk.len() as u64;
-    }
-    if (crc.finalize(), length) == (snapshot.crc, snapshot.bytes) {
-        Ok(())
-    } else {
-        let name = format!("snapshot {}", snapshot.generation);
-        Err(damaged(&name, "its chunks are inconsistent"))
-    }
+    records.visit_snapshot(snapshot, |_| ()).map_err(|error| damaged("the snapshot", error))
 }
 
 /// Compares the store with what this node has promised.

@@ -9,9 +9,10 @@ use openraft::entry::RaftEntry as _;
 
 use super::database::Database;
 use super::drive::Drive;
+use super::folder::Folder;
 use super::records::Records;
 use super::trees::Trees;
-use super::{DATABASE, OpenError, SIDECAR, STORE, StoreOwner, lock};
+use super::{DATABASE, OpenError, STORE, StoreOwner, lock};
 use crate::log::block::BlockWriter;
 use crate::log::catch_panic::catch_panic;
 use crate::log::sidecar::{Marks, Sidecar};
@@ -74,13 +75,12 @@ pub(crate) fn place(data_dir: &Path) -> io::Result<()> {
 
 fn fill(dir: &Path, node_id: NodeId, first: Option<&RaftEntry>) -> io::Result<()> {
     let path = dir.join(DATABASE);
-    begin(&Records::new(Trees::Database(Database::create(&path)?)), node_id, first)?;
+    let trees = Trees::Database(Database::create(&path)?);
+    begin(&Records::new(trees, Folder::Disk(dir.to_owned())), node_id, first)?;
     for entry in fs::read_dir(&path)? {
         let path = entry?.path();
         File::open(&path)?.sync_all()?;
     }
-    let marks = Marks { vote: None, last: first.map(|first| first.log_id()) };
-    Sidecar::create(&dir.join(SIDECAR), node_id, marks)?;
     sync_dir(&path)?;
     sync_dir(dir)
 }
@@ -91,22 +91,21 @@ pub(crate) fn create_on(
     node_id: NodeId,
     first: Option<&RaftEntry>,
 ) -> io::Result<()> {
-    begin(&Records::new(Trees::Drive(drive.clone())), node_id, first)?;
-    drive.sync()?;
-    Sidecar::create_on(
-        drive,
-        node_id,
-        Marks { vote: None, last: first.map(|first| first.log_id()) },
-    )
+    let records = Records::new(Trees::Drive(drive.clone()), Folder::Drive(drive.clone()));
+    begin(&records, node_id, first)?;
+    drive.sync()
 }
 
 /// Writes what every store holds from its beginning.
 fn begin(records: &Records, node_id: NodeId, first: Option<&RaftEntry>) -> io::Result<()> {
     records.put_record("identity", &StoreOwner { node_id })?;
     if let Some(first) = first {
-        records.put_block(BlockWriter::start(first).map_err(io::Error::other)?)?;
+        let (index, block) = BlockWriter::start(first).map_err(io::Error::other)?.finish();
+        records.put_block(index, block)?;
     }
-    records.flush()
+    records.flush()?;
+    let marks = Marks { vote: None, last: first.map(|first| first.log_id()) };
+    Sidecar::create(records.folder(), node_id, marks)
 }
 
 /// Makes the names in a directory durable.

@@ -1,7 +1,7 @@
 //! A drive in memory, for simulations: it loses at a crash what was not synced.
 //!
-//! It holds the same trees as the database, and the sidecar. It keeps the writes since the last
-//! sync in their order. A crash leaves a first part of them, as on a real disk: a batch is there as
+//! It holds the same trees as the database, and the plain files. It keeps the writes to the trees
+//! since the last sync in their order. A crash leaves a first part of them, as on a real disk: a batch is there as
 //! a whole or not at all, and no write is there without those before it.
 
 use std::collections::BTreeMap;
@@ -29,8 +29,9 @@ struct DriveContent {
     synced: Image,
     /// The writes since the last sync, in order.
     pending: Vec<(Tree, Batch)>,
-    /// The sidecar's file. It is written and synced in one.
-    sidecar: Vec<u8>,
+    /// The plain files. What is written there is durable at once: no time passes between such a write
+    /// and its sync.
+    files: BTreeMap<String, Vec<u8>>,
     /// The votes that became durable since somebody asked, as they are filed.
     votes: Vec<Vec<u8>>,
     is_dead: bool,
@@ -51,7 +52,7 @@ impl Drive {
             votes: vote.map(|vote| vote.to_vec()).into_iter().collect(),
             live: left.clone(),
             synced: left,
-            sidecar: content.sidecar.clone(),
+            files: content.files.clone(),
             ..DriveContent::default()
         };
         Self(Arc::new(Mutex::new(left)))
@@ -67,10 +68,10 @@ impl Drive {
         self.content().live.is_empty()
     }
 
-    /// All keys and values, and the sidecar, one after the other.
+    /// All keys and values, and the plain files, one after the other.
     pub(crate) fn contents(&self) -> Vec<u8> {
         let content = self.content();
-        let mut bytes = content.sidecar.clone();
+        let mut bytes = content.files.values().map(Vec::as_slice).collect::<Vec<_>>().concat();
         for ((_, key), value) in &content.live {
             bytes.extend_from_slice(key);
             bytes.extend_from_slice(value);
@@ -127,30 +128,22 @@ impl Drive {
         std::mem::take(&mut self.content().votes)
     }
 
-    /// Part of the sidecar's file, durably.
-    pub(crate) fn write_sidecar(&self, bytes: &[u8], at: u64) -> io::Result<()> {
-        let at = usize::try_from(at).map_err(io::Error::other)?;
-        let mut content = self.powered()?;
-        let end = at.saturating_add(bytes.len());
-        if content.sidecar.len() < end {
-            content.sidecar.resize(end, 0);
-        }
-        if let Some(place) = content.sidecar.get_mut(at..end) {
-            place.copy_from_slice(bytes);
-        }
-        Ok(())
+    /// Reads or changes the plain files.
+    pub(super) fn with_files<T>(
+        &self,
+        work: impl FnOnce(&mut BTreeMap<String, Vec<u8>>) -> T,
+    ) -> io::Result<T> {
+        Ok(work(&mut self.powered()?.files))
     }
 
-    /// Reads the sidecar's file from `at` on, as much as fits.
-    pub(crate) fn read_sidecar(&self, bytes: &mut [u8], at: u64) -> io::Result<usize> {
-        let at = usize::try_from(at).map_err(io::Error::other)?;
-        let content = self.powered()?;
-        let there = content.sidecar.get(at..).unwrap_or_default();
-        let length = there.len().min(bytes.len());
-        for (to, from) in bytes.iter_mut().zip(there) {
-            *to = *from;
-        }
-        Ok(length)
+    /// Reads or changes one of them.
+    pub(super) fn with_file<T>(
+        &self,
+        name: &str,
+        work: impl FnOnce(&mut Vec<u8>) -> T,
+    ) -> io::Result<T> {
+        let done = self.with_files(|files| files.get_mut(name).map(work))?;
+        done.ok_or_else(|| io::ErrorKind::NotFound.into())
     }
 
     fn powered(&self) -> io::Result<MutexGuard<'_, DriveContent>> {

@@ -1,11 +1,12 @@
-//! The durable store: log, vote and snapshot in sled, the sidecar beside it.
+//! The durable store: log, vote and snapshot in sled, and some plain files beside it.
 //!
 //! It does one thing at a time and knows no threads or futures; [`crate::log::group_commit`] decides what is
 //! written together. DESIGN.md says what we rely on sled for, and what not. The rules kept here
 //! are:
 //!
-//! * a change counts as made after [`Storage::commit`], which flushes sled's buffers, syncs the
-//!   file through a descriptor of our own (sled's flush does not) and then writes the sidecar;
+//! * a change counts as made after [`Storage::commit`]. That syncs the write-ahead log, or else flushes
+//!   sled and syncs its file through a descriptor of our own (sled's flush does not). Then it writes
+//!   the sidecar;
 //! * every record carries our checksum, and opening reads every one of them;
 //! * no value is so long that sled would move it into a file of its own, which it never syncs.
 //!
@@ -15,9 +16,11 @@
 //! * `open`: from the files to a store that is known to be whole
 //! * `check`: what opening demands of every record
 //! * `store`: the open store: what is written and made durable; `reader`: what is read meanwhile
-//! * `records`: what is filed under which key
+//! * `wal`: makes new entries durable before the database does
+//! * `records`: what is filed under which key; `snapshot_file`: a snapshot outside the database
 //! * `trees`: keys and values: on a disk in a `database`, the only file that names sled; in a
 //!   simulation on a `drive`
+//! * `folder`: the plain files, on a disk or on a `drive`
 //! * `error`: why a store cannot be created or opened
 //!
 //! ```text
@@ -25,6 +28,8 @@
 //! data_dir/raft.new/          a store that is being created
 //! data_dir/raft.restore/      one that is being filled before it takes its place
 //! data_dir/raft/sled/         the database, see `database`
+//! data_dir/raft/wal           see `wal`
+//! data_dir/raft/snapshot.N    see `snapshot_file`
 //! data_dir/raft/sidecar       see `sidecar`
 //! data_dir/raft/removed       there once a member has said that this node was removed
 //! data_dir/raft/outdated      there once a member has remembered more than the store holds
@@ -35,6 +40,7 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
+use watchword_core::format::{Format, Rules};
 
 use crate::raft_types::{NodeId, Vote};
 
@@ -43,19 +49,24 @@ mod create;
 mod database;
 mod drive;
 mod error;
+mod folder;
 mod open;
 mod reader;
 mod records;
+mod snapshot_file;
 mod store;
 mod trees;
+mod wal;
 
 pub(crate) use create::{create, create_on, place, staging_directory};
 pub(crate) use drive::Drive;
 pub use error::OpenError;
+pub(crate) use folder::{Folder, PlainFile};
 #[cfg(test)]
 pub(crate) use open::open;
 pub(crate) use open::{open_as, open_on};
 pub(crate) use reader::Reader;
+pub(crate) use snapshot_file::SnapshotWriter;
 pub(crate) use store::Storage;
 
 /// Length of the pieces of a snapshot; small for the same reason as blocks are.
@@ -64,9 +75,14 @@ pub(crate) const CHUNK_BYTES: usize = 4096;
 const STORE: &str = "raft";
 const LOCK: &str = "raft.lock";
 const DATABASE: &str = "sled";
-const SIDECAR: &str = "sidecar";
 const REMOVED: &str = "removed";
 const OUTDATED: &str = "outdated";
+
+/// Whether data in this format may be kept outside the database. An administrator can go back to a
+/// release that would not find it there, as long as that release can read the format.
+pub(crate) fn allows_files(format: Format) -> bool {
+    Rules::at(format.level()).has_store_files
+}
 
 /// The file that says that this node was removed from its cluster.
 pub(crate) fn removed_marker(data_dir: &Path) -> PathBuf {

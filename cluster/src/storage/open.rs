@@ -4,18 +4,19 @@ use std::fs::{self, File};
 use std::io;
 use std::path::Path;
 
-use rustix::fs::{Advice, fadvise};
-
 use super::create::sync_dir;
 use super::database::{self, Database};
 use super::drive::Drive;
 use super::error::damaged;
+use super::folder::{Folder, settle};
 use super::records::Records;
 use super::trees::Trees;
+use super::wal::{self, Wal};
 use super::{
-    DATABASE, OpenError, SIDECAR, STORE, Storage, StoreOwner, check, lock, outdated_marker,
-    removed_marker,
+    DATABASE, OpenError, STORE, Storage, StoreOwner, check, lock, outdated_marker, removed_marker,
+    snapshot_file,
 };
+use crate::log::block;
 use crate::log::catch_panic::catch_panic;
 use crate::log::medium::RecoveredStore;
 use crate::log::sidecar::{Marks, Sidecar, SidecarError};
@@ -58,9 +59,9 @@ pub(crate) fn open_as(
         return Err(damaged("the database", "its file is missing"));
     }
     let checked = catch_panic(|| {
-        let records = Records::new(Trees::Database(open_database(&dir)?));
-        let sidecar = |node| Sidecar::open(&dir.join(SIDECAR), node);
-        check_all(&dir, records, sidecar, node_id, Some(lock), WriteHook::Nothing)
+        let records =
+            Records::new(Trees::Database(open_database(&dir)?), Folder::Disk(dir.clone()));
+        check_all(&dir, records, node_id, Some(lock), WriteHook::Nothing)
     });
     checked.unwrap_or_else(|panic| Err(damaged("the database", panic)))
 }
@@ -72,9 +73,8 @@ pub(crate) fn open_on(
     node_id: NodeId,
     probe: WriteHook,
 ) -> Result<(Storage, RecoveredStore), OpenError> {
-    let records = Records::new(Trees::Drive(drive.clone()));
-    let sidecar = |node| Sidecar::open_on(drive, node);
-    check_all(Path::new("memory"), records, sidecar, Some(node_id), None, probe)
+    let records = Records::new(Trees::Drive(drive.clone()), Folder::Drive(drive.clone()));
+    check_all(Path::new("memory"), records, Some(node_id), None, probe)
 }
 
 fn open_database(dir: &Path) -> Result<Database, OpenError> {
@@ -85,12 +85,7 @@ fn open_database(dir: &Path) -> Result<Database, OpenError> {
     let file = File::open(path.join(database::FILE)).map_err(failed)?;
     file.lock().map_err(failed)?;
     file.unlock().map_err(failed)?;
-    // A killed process may have left data that only the kernel holds. From here on it counts as
-    // durable: the node answers for it, and the database notes that it is there.
-    file.sync_all().map_err(failed)?;
-    // Data that a failed sync has lost may still be in the kernel's cache. It would be read as if
-    // it were on the disk.
-    fadvise(&file, 0, None, Advice::DontNeed).map_err(|error| failed(error.into()))?;
+    settle(&file).map_err(failed)?;
     let database = Database::open(&path, file, failed)?;
     // When sled opened, it replaced its note of where the log ends by renaming a file. The older
     // note refers to data that may soon be overwritten. So the new name must be durable before
@@ -103,11 +98,11 @@ fn open_database(dir: &Path) -> Result<Database, OpenError> {
 fn check_all(
     dir: &Path,
     records: Records,
-    sidecar: impl FnOnce(NodeId) -> Result<Sidecar, SidecarError>,
     node_id: Option<NodeId>,
     lock: Option<File>,
     probe: WriteHook,
 ) -> Result<(Storage, RecoveredStore), OpenError> {
+    let failed = |source| OpenError::Io { dir: dir.to_owned(), source };
     let identity: StoreOwner = records
         .read_record("identity")?
         .ok_or_else(|| damaged("record \"identity\"", "missing"))?;
@@ -115,14 +110,24 @@ fn check_all(
     if identity.node_id != expected {
         return Err(OpenError::WrongNode { found: identity.node_id, expected });
     }
-    let sidecar = sidecar(expected).map_err(|error| match error {
-        SidecarError::Io(source) => OpenError::Io { dir: dir.to_owned(), source },
-        other => damaged("the sidecar", other),
-    })?;
+    let (sidecar, promised) =
+        Sidecar::open(records.folder(), expected).map_err(|error| match error {
+            SidecarError::Io(source) => failed(source),
+            other => damaged("the sidecar", other),
+        })?;
+    let round = records.read_record(wal::NAME)?.unwrap_or(0);
+    let (wal, ahead) = Wal::open(records.folder(), round, failed)?;
+    // The database may have some of these blocks already. They are durable either way.
+    for block in ahead.blocks {
+        let first = block::first_index(&block);
+        let first = first.map_err(|error| damaged("the write-ahead log", error))?;
+        records.put_block(first, block).map_err(failed)?;
+    }
+    let committed = records.read_record("committed")?;
     let mut recovered = RecoveredStore {
         vote: records.read_record("vote")?,
         purged: records.read_record("purged")?,
-        committed: records.read_record("committed")?,
+        committed: ahead.committed.max(committed),
         snapshot: records.read_record("snapshot")?,
         promises: records.read_record("promises")?.unwrap_or_default(),
         ..RecoveredStore::default()
@@ -131,17 +136,20 @@ fn check_all(
     check::scan_snapshot(&records, &recovered)?;
     let storage = Storage {
         records,
+        wal,
         sidecar,
         marks: Marks { vote: recovered.vote, last: recovered.last },
         purged: recovered.purged,
         removable: recovered.purged,
         covered: recovered.covered(),
-        committed: recovered.committed,
+        committed,
         known_committed: recovered.committed,
         filling: None,
         probe,
         _lock: lock,
     };
-    check::check_age(storage.promises(), storage.sidecar.marks())?;
+    check::check_age(storage.promises(), promised)?;
+    let current = recovered.snapshot.as_ref().map(|snapshot| snapshot.generation);
+    snapshot_file::remove_others(storage.records.folder(), current).map_err(failed)?;
     Ok((storage, recovered))
 }

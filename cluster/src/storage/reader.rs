@@ -1,13 +1,16 @@
 //! Reads the store at the same time as the writing thread, so that no read waits for a sync.
+//!
+//! The files of snapshots do not go through that thread either, so that no login waits for them.
 
 use std::io;
 use std::ops::Range;
 use std::sync::{Arc, PoisonError, RwLock};
 
 use super::records::Records;
+use super::snapshot_file::{self, SnapshotWriter};
 use crate::log::catch_panic::catch_panic;
 use crate::log::medium::SnapshotRecord;
-use crate::raft_types::RaftEntry;
+use crate::raft_types::{RaftEntry, SnapshotMeta};
 
 /// Reads the store while it is open. Clones share it.
 #[derive(Clone)]
@@ -26,17 +29,41 @@ impl Reader {
 
     /// Returns a complete snapshot, after a check. Blocks.
     pub(crate) fn snapshot(&self, snapshot: &SnapshotRecord) -> io::Result<Vec<u8>> {
-        self.read(|records| records.read_snapshot(snapshot))
+        let mut bytes = Vec::with_capacity(usize::try_from(snapshot.bytes).unwrap_or(0));
+        self.read(|records| {
+            records.visit_snapshot(snapshot, |chunk| bytes.extend_from_slice(chunk))
+        })?;
+        Ok(bytes)
     }
 
     /// Returns some pieces of a snapshot, after a check of each. Blocks.
     pub(crate) fn chunks(&self, generation: u64, numbers: Range<u32>) -> io::Result<Vec<Vec<u8>>> {
-        self.read(|records| numbers.map(|number| records.read_chunk(generation, number)).collect())
+        self.read(|records| records.read_chunks(generation, numbers))
     }
 
-    /// Waits until all reads have ended, and allows no new ones, because the store will be closed.
+    /// Writes what `fill` pushes into the file of a snapshot that is not the current one yet. Blocks.
+    pub(crate) fn write_snapshot_file(
+        &self,
+        generation: u64,
+        meta: SnapshotMeta,
+        fill: impl FnOnce(&mut SnapshotWriter) -> io::Result<()>,
+    ) -> io::Result<SnapshotRecord> {
+        self.read(|records| SnapshotWriter::write(records.folder(), generation, meta, fill))
+    }
+
+    /// Removes the files of all snapshots but the `current` one. Blocks.
+    pub(crate) fn remove_snapshot_files(&self, current: u64) -> io::Result<()> {
+        self.read(|records| snapshot_file::remove_others(records.folder(), Some(current)))
+    }
+
+    /// Waits until all calls have ended, and allows no new ones, because the store will be closed.
     pub(crate) fn close(&self) {
         drop(self.0.write().unwrap_or_else(PoisonError::into_inner).take());
+    }
+
+    /// Whether [`Reader::close`] was called.
+    pub(crate) fn is_closed(&self) -> bool {
+        self.0.read().unwrap_or_else(PoisonError::into_inner).is_none()
     }
 
     fn read<T>(&self, read: impl FnOnce(&Records) -> io::Result<T>) -> io::Result<T> {

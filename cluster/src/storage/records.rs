@@ -3,15 +3,17 @@
 //! This module knows the keys, but not the meaning of the values.
 
 use std::io;
+use std::ops::Range;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use watchword_core::format::codec;
 
-use super::OpenError;
 use super::database::Blob;
 use super::error::damaged;
+use super::folder::Folder;
 use super::trees::{Batch, Pair, Tree, Trees};
+use super::{OpenError, snapshot_file};
 use crate::log::block::{self, BlockWriter};
 use crate::log::checksum;
 use crate::log::medium::SnapshotRecord;
@@ -21,31 +23,41 @@ use crate::raft_types::RaftEntry;
 const RECORD_MEMORY_MAX: usize = 1024 * 1024;
 /// Read at once when the log is read back.
 const READ_BYTES_MAX: usize = 4 * 1024 * 1024;
+/// Pieces of a snapshot that are read at once.
+const CHUNKS_AT_ONCE: u32 = 64;
 
 /// The open store's records. Clones share them.
 #[derive(Clone)]
-pub(super) struct Records(Trees);
+pub(super) struct Records {
+    trees: Trees,
+    folder: Folder,
+}
 
 impl Records {
-    /// Makes the records in `trees`.
-    pub(super) fn new(trees: Trees) -> Self {
-        Self(trees)
+    /// Makes the records in `trees`, and in the snapshot files of `folder`.
+    pub(super) fn new(trees: Trees, folder: Folder) -> Self {
+        Self { trees, folder }
+    }
+
+    /// The place of the plain files.
+    pub(super) fn folder(&self) -> &Folder {
+        &self.folder
     }
 
     /// Hands everything that was written to the operating system.
     pub(super) fn flush(&self) -> io::Result<()> {
-        self.0.flush()
+        self.trees.flush()
     }
 
     /// Makes everything durable that was flushed.
     pub(super) fn sync(&self) -> io::Result<()> {
-        self.0.sync()
+        self.trees.sync()
     }
 
     /// Replaces the record of this name.
     pub(super) fn put_record<T: Serialize>(&self, name: &str, value: &T) -> io::Result<()> {
         let bytes = codec::encode(value).map_err(io::Error::other)?;
-        self.0.put(Tree::Meta, name.as_bytes(), checksum::seal(&bytes))
+        self.trees.put(Tree::Meta, name.as_bytes(), checksum::seal(&bytes))
     }
 
     /// Reads the record of this name.
@@ -53,34 +65,33 @@ impl Records {
         &self,
         name: &str,
     ) -> Result<Option<T>, OpenError> {
-        let stored = self.0.get(Tree::Meta, name.as_bytes());
+        let stored = self.trees.get(Tree::Meta, name.as_bytes());
         stored
             .map_err(|error| damaged(&format!("record {name:?}"), error))
             .and_then(|stored| stored.map(|stored| read_record(name, &stored)).transpose())
     }
 
     /// Files a block of the log under its first index.
-    pub(super) fn put_block(&self, block: BlockWriter) -> io::Result<()> {
-        let (first, block) = block.finish();
-        self.0.put(Tree::Log, &first.to_be_bytes(), block)
+    pub(super) fn put_block(&self, first: u64, block: Vec<u8>) -> io::Result<()> {
+        self.trees.put(Tree::Log, &first.to_be_bytes(), block)
     }
 
     /// All blocks of the log in their order, each with its key.
     pub(super) fn blocks(&self) -> impl Iterator<Item = io::Result<Pair>> {
-        self.0.pairs_from(Tree::Log, &[])
+        self.trees.pairs_from(Tree::Log, &[])
     }
 
     /// The block that begins at or before `index`.
     pub(super) fn block_of(&self, index: u64) -> io::Result<Option<Blob>> {
-        Ok(self.0.last_until(Tree::Log, &index.to_be_bytes())?.map(|(_, block)| block))
+        Ok(self.trees.last_until(Tree::Log, &index.to_be_bytes())?.map(|(_, block)| block))
     }
 
     /// Entries of the log from `from` on, up to `to`, or as many as are read at once.
     pub(super) fn entries(&self, from: u64, to: u64) -> io::Result<Vec<RaftEntry>> {
         let (mut entries, mut bytes) = (Vec::new(), 0);
-        let start = self.0.last_until(Tree::Log, &from.to_be_bytes())?;
+        let start = self.trees.last_until(Tree::Log, &from.to_be_bytes())?;
         let start = start.map_or_else(|| Blob::from(&from.to_be_bytes()), |(key, _)| key);
-        for pair in self.0.pairs_from(Tree::Log, &start) {
+        for pair in self.trees.pairs_from(Tree::Log, &start) {
             let (key, block) = pair?;
             if *key >= to.to_be_bytes()[..] || bytes >= READ_BYTES_MAX {
                 break;
@@ -100,14 +111,14 @@ impl Records {
     /// later. Does both or neither.
     pub(super) fn cut_blocks(&self, from: u64, rest: Option<BlockWriter>) -> io::Result<()> {
         let mut batch: Batch = Vec::new();
-        for pair in self.0.pairs_from(Tree::Log, &from.to_be_bytes()) {
+        for pair in self.trees.pairs_from(Tree::Log, &from.to_be_bytes()) {
             batch.push((pair?.0.to_vec(), None));
         }
         if let Some(rest) = rest {
             let (first, block) = rest.finish();
             batch.push((first.to_be_bytes().to_vec(), Some(block)));
         }
-        self.0.apply(Tree::Log, batch)
+        self.trees.apply(Tree::Log, batch)
     }
 
     /// Removes some of the blocks that have no entry after `upto`. Returns whether there may be
@@ -120,7 +131,7 @@ impl Records {
     ) -> io::Result<bool> {
         let next = upto.saturating_add(1).to_be_bytes();
         let mut batch: Batch = Vec::new();
-        let mut keys = self.0.pairs_from(Tree::Log, &[]).map(|pair| pair.map(|(key, _)| key));
+        let mut keys = self.trees.pairs_from(Tree::Log, &[]).map(|pair| pair.map(|(key, _)| key));
         let mut key = keys.next().transpose()?;
         while let Some(first) = key.filter(|first| **first < next[..] && batch.len() < at_most) {
             // A block ends where the next begins.
@@ -133,35 +144,57 @@ impl Records {
             key = following;
         }
         let removed = batch.len();
-        self.0.apply(Tree::Log, batch)?;
+        self.trees.apply(Tree::Log, batch)?;
         Ok(removed == at_most)
     }
 
     /// Files one piece of a snapshot.
     pub(super) fn put_chunk(&self, generation: u64, number: u32, chunk: &[u8]) -> io::Result<()> {
-        self.0.put(Tree::Snapshots, &chunk_key(generation, number), checksum::seal(chunk))
+        self.trees.put(Tree::Snapshots, &chunk_key(generation, number), checksum::seal(chunk))
     }
 
-    /// Reads one piece of a snapshot.
-    pub(super) fn read_chunk(&self, generation: u64, number: u32) -> io::Result<Vec<u8>> {
-        let stored = self.0.get(Tree::Snapshots, &chunk_key(generation, number))?;
-        let stored = stored.ok_or_else(|| io::Error::other("it is missing"))?;
-        let chunk = checksum::open(&stored);
-        chunk.map(<[u8]>::to_vec).ok_or_else(|| io::Error::other("its checksum does not match"))
+    /// Reads pieces of a snapshot, from its file or else from the database, and checks each.
+    pub(super) fn read_chunks(
+        &self,
+        generation: u64,
+        numbers: Range<u32>,
+    ) -> io::Result<Vec<Vec<u8>>> {
+        let file = snapshot_file::open(&self.folder, generation)?;
+        let in_file = file.map(|file| snapshot_file::read(&file, numbers.clone())).transpose()?;
+        let read = |(position, number): (usize, u32)| -> io::Result<Vec<u8>> {
+            let key = chunk_key(generation, number);
+            let open = |stored: &[u8]| checksum::open(stored).map(<[u8]>::to_vec);
+            let chunk = match &in_file {
+                Some(chunks) => chunks.get(position).map(|stored| open(stored)),
+                None => self.trees.get(Tree::Snapshots, &key)?.map(|stored| open(&stored)),
+            };
+            let problem = match chunk {
+                Some(Some(chunk)) => return Ok(chunk),
+                Some(None) => "has a wrong checksum",
+                None => "is missing",
+            };
+            Err(io::Error::other(format!("chunk {number} of snapshot {generation} {problem}")))
+        };
+        numbers.enumerate().map(read).collect()
     }
 
-    /// Reads a whole snapshot and checks it.
-    pub(super) fn read_snapshot(&self, snapshot: &SnapshotRecord) -> io::Result<Vec<u8>> {
-        let generation = snapshot.generation;
-        let mut bytes = Vec::with_capacity(usize::try_from(snapshot.bytes).unwrap_or(0));
-        for number in 0..snapshot.chunks {
-            let chunk = self.read_chunk(generation, number).map_err(|error| {
-                io::Error::other(format!("chunk {number} of snapshot {generation}: {error}"))
-            })?;
-            bytes.extend_from_slice(&chunk);
+    /// Shows `see` a whole snapshot, piece by piece, and checks it.
+    pub(super) fn visit_snapshot(
+        &self,
+        snapshot: &SnapshotRecord,
+        mut see: impl FnMut(&[u8]),
+    ) -> io::Result<()> {
+        let (generation, mut crc, mut length) = (snapshot.generation, crc32fast::Hasher::new(), 0);
+        for first in (0..snapshot.chunks).step_by(CHUNKS_AT_ONCE as usize) {
+            let end = snapshot.chunks.min(first.saturating_add(CHUNKS_AT_ONCE));
+            for chunk in self.read_chunks(generation, first..end)? {
+                crc.update(&chunk);
+                length += chunk.len() as u64;
+                see(&chunk);
+            }
         }
-        if (bytes.len() as u64, crc32fast::hash(&bytes)) == (snapshot.bytes, snapshot.crc) {
-            Ok(bytes)
+        if (length, crc.finalize()) == (snapshot.bytes, snapshot.crc) {
+            Ok(())
         } else {
             Err(io::Error::other(format!("the chunks of snapshot {generation} are inconsistent")))
         }
@@ -171,7 +204,7 @@ impl Records {
     pub(super) fn remove_chunks(&self, generation: u64, at_most: usize) -> io::Result<bool> {
         let end = chunk_key(generation, 0);
         let mut batch: Batch = Vec::new();
-        for pair in self.0.pairs_from(Tree::Snapshots, &[]).take(at_most) {
+        for pair in self.trees.pairs_from(Tree::Snapshots, &[]).take(at_most) {
             let (key, _) = pair?;
             if *key >= end[..] {
                 break;
@@ -179,7 +212,7 @@ impl Records {
             batch.push((key.to_vec(), None));
         }
         let removed = batch.len();
-        self.0.apply(Tree::Snapshots, batch)?;
+        self.trees.apply(Tree::Snapshots, batch)?;
         Ok(removed == at_most)
     }
 
@@ -187,7 +220,7 @@ impl Records {
     #[cfg(test)]
     pub(super) fn lose_block(&self, first: u64) {
         let batch = vec![(first.to_be_bytes().to_vec(), None)];
-        self.0.apply(Tree::Log, batch).expect("removed");
+        self.trees.apply(Tree::Log, batch).expect("removed");
         self.flush().expect("flushed");
     }
 }

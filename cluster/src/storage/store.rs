@@ -9,10 +9,13 @@ use std::io;
 
 use openraft::entry::RaftEntry as _;
 
+use super::allows_files;
 use super::reader::Reader;
 use super::records::Records;
+use super::wal::{self, Wal};
 use crate::log::block::{self, BlockWriter};
 use crate::log::medium::{SnapshotRecord, up_to_end};
+use crate::log::payload::Payload;
 use crate::log::sidecar::{Marks, Sidecar};
 use crate::log::write_hook::{WriteHook, WriteStep};
 use crate::raft_types::{LogId, NodeId, RaftEntry, Vote};
@@ -20,6 +23,7 @@ use crate::raft_types::{LogId, NodeId, RaftEntry, Vote};
 /// The open store.
 pub(crate) struct Storage {
     pub(super) records: Records,
+    pub(super) wal: Wal,
     pub(super) sidecar: Sidecar,
     pub(super) marks: Marks,
     pub(super) purged: Option<LogId>,
@@ -28,7 +32,7 @@ pub(crate) struct Storage {
     /// The last entry that a snapshot covers. One that came from the leader may cover more than the
     /// log has.
     pub(super) covered: Option<LogId>,
-    /// The commit mark that is filed.
+    /// The commit mark that the database has.
     pub(super) committed: Option<LogId>,
     /// How far this node knows the log to be committed: perhaps further than it is written.
     pub(super) known_committed: Option<LogId>,
@@ -47,6 +51,9 @@ impl Storage {
             return Err(io::Error::other(format!("entry {id} would leave a gap in the log")));
         }
         self.marks.last = Some(id);
+        if !may_go_ahead(entry) {
+            self.wal.bypass();
+        }
         let full = match &mut self.filling {
             Some(block) => {
                 if block.add(entry).map_err(io::Error::other)? {
@@ -57,19 +64,32 @@ impl Storage {
             None => None,
         };
         self.filling = Some(BlockWriter::start(entry).map_err(io::Error::other)?);
-        full.map_or(Ok(()), |block| self.records.put_block(block))
+        full.map_or(Ok(()), |block| self.put_block(block))
+    }
+
+    fn put_block(&mut self, block: BlockWriter) -> io::Result<()> {
+        let (first, block) = block.finish();
+        self.wal.add(&block);
+        self.records.put_block(first, block)
+    }
+
+    /// The records, for a change that the write-ahead log cannot hold. The next commit syncs the
+    /// database.
+    fn change(&mut self) -> &Records {
+        self.wal.bypass();
+        &self.records
     }
 
     /// Replaces the vote, not yet durable.
     pub(crate) fn put_vote(&mut self, vote: Vote) -> io::Result<()> {
-        self.records.put_record("vote", &vote)?;
+        self.change().put_record("vote", &vote)?;
         self.marks.vote = Some(vote);
         Ok(())
     }
 
     /// Replaces the record of what the members have promised. This is not durable yet.
-    pub(crate) fn put_promises(&self, promises: &BTreeMap<NodeId, Marks>) -> io::Result<()> {
-        self.records.put_record("promises", promises)
+    pub(crate) fn put_promises(&mut self, promises: &BTreeMap<NodeId, Marks>) -> io::Result<()> {
+        self.change().put_record("promises", promises)
     }
 
     /// Notes how far this node knows the log to be committed. The next commit marks it, as far as
@@ -93,7 +113,7 @@ impl Storage {
     /// Notes that everything up to `upto` is forgotten, not yet durable. The blocks stay until
     /// [`Storage::remove_blocks`].
     pub(crate) fn put_purged(&mut self, upto: LogId) -> io::Result<()> {
-        self.records.put_record("purged", &upto)?;
+        self.change().put_record("purged", &upto)?;
         // openraft may still be sending these entries to a follower. By the next purge it has sent
         // them.
         let is_whole = self.marks.last <= Some(upto);
@@ -121,7 +141,9 @@ impl Storage {
             Some(block) => shortened(&block, from)?,
             None => None,
         };
-        self.records.cut_blocks(from, rest)?;
+        // Otherwise the write-ahead log could bring the entries back after a crash.
+        self.end_round()?;
+        self.change().cut_blocks(from, rest)?;
         self.commit().await
     }
 
@@ -130,31 +152,55 @@ impl Storage {
     pub(crate) fn remove_blocks(&mut self, at_most: usize) -> io::Result<bool> {
         let Some(upto) = self.removable else { return Ok(false) };
         let is_end = self.marks.last.is_none_or(|last| last.index <= upto.index);
-        self.records.remove_blocks(upto.index, is_end, at_most)
+        self.change().remove_blocks(upto.index, is_end, at_most)
     }
 
     /// Writes a piece of a snapshot, not yet durable.
-    pub(crate) fn put_chunk(&self, generation: u64, number: u32, chunk: &[u8]) -> io::Result<()> {
-        self.records.put_chunk(generation, number, chunk)
+    pub(crate) fn put_chunk(
+        &mut self,
+        generation: u64,
+        number: u32,
+        chunk: &[u8],
+    ) -> io::Result<()> {
+        self.change().put_chunk(generation, number, chunk)
     }
 
     /// Makes a snapshot the current one. This is not durable yet.
     pub(crate) fn put_snapshot(&mut self, snapshot: &SnapshotRecord) -> io::Result<()> {
         self.covered = snapshot.meta.last_log_id;
-        self.records.put_record("snapshot", snapshot)
+        self.change().put_record("snapshot", snapshot)
     }
 
     /// Removes some pieces of snapshots before `generation`; says whether there may be more.
-    pub(crate) fn remove_chunks(&self, generation: u64, at_most: usize) -> io::Result<bool> {
-        self.records.remove_chunks(generation, at_most)
+    pub(crate) fn remove_chunks(&mut self, generation: u64, at_most: usize) -> io::Result<bool> {
+        self.change().remove_chunks(generation, at_most)
     }
 
     /// Makes everything durable that was written, then moves the sidecar.
     pub(crate) async fn commit(&mut self) -> io::Result<()> {
         if let Some(block) = self.filling.take() {
-            self.records.put_block(block)?;
+            self.put_block(block)?;
         }
+        match self.wal.take_group() {
+            Some(blocks) => self.commit_ahead(&blocks).await,
+            None => self.commit_database().await,
+        }
+    }
+
+    /// Commits a group that has only new entries, with one sync.
+    async fn commit_ahead(&mut self, blocks: &[Vec<u8>]) -> io::Result<()> {
+        self.reached(WriteStep::Written).await?;
+        self.reached(WriteStep::Flushed).await?;
+        self.wal.write(blocks, up_to_end(self.known_committed, self.marks.last))?;
+        self.reached(WriteStep::Synced).await?;
+        self.sidecar.note(self.promises())?;
+        self.reached(WriteStep::Marked).await
+    }
+
+    /// Commits any group. Afterwards the database alone has everything.
+    async fn commit_database(&mut self) -> io::Result<()> {
         self.mark_committed()?;
+        self.end_round()?;
         self.reached(WriteStep::Written).await?;
         self.records.flush()?;
         self.reached(WriteStep::Flushed).await?;
@@ -162,6 +208,11 @@ impl Storage {
         self.reached(WriteStep::Synced).await?;
         self.sidecar.write(self.promises())?;
         self.reached(WriteStep::Marked).await
+    }
+
+    /// Notes behind the blocks of the write-ahead log that the database has all of them.
+    fn end_round(&mut self) -> io::Result<()> {
+        self.wal.end_round().map_or(Ok(()), |round| self.records.put_record(wal::NAME, &round))
     }
 
     /// Returns the promises of this node. A node that gets a snapshot has acknowledged all entries
@@ -202,6 +253,17 @@ impl Storage {
     #[cfg(test)]
     pub(crate) fn lose_block(&self, first: u64) {
         self.records.lose_block(first);
+    }
+}
+
+/// Whether the write-ahead log may take `entry`.
+fn may_go_ahead(entry: &RaftEntry) -> bool {
+    match &entry.payload {
+        Payload::Normal(command) => allows_files(command.format()),
+        // No earlier release has witnesses.
+        Payload::Sealed(_) => true,
+        // These are rare, and do not say which releases may still run.
+        Payload::Blank | Payload::Membership(_) => false,
     }
 }
 

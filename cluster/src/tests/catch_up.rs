@@ -98,7 +98,7 @@ fn replica(dir: &Path, node: u64, transport: Transport, began: Instant) -> Optio
         transport: Some(transport),
         settle: Duration::from_millis(200),
         checkpoint: Duration::from_millis(500),
-        snapshot_after_entries: 2_000,
+        snapshot_after_entries: Some(2_000),
         ..Options::new(dir, node, Arc::new(clock))
     }
 }

@@ -67,7 +67,14 @@ async fn nothing_acknowledged_is_lost_whenever_the_process_dies() {
     for number in 0..8 {
         cluster.propose(add_user(number)).await.expect("applied");
         wrecker.acknowledged.store(number + 1, Ordering::SeqCst);
-        if number == 4 {
+        if number == 2 {
+            cluster.snapshot().await.expect("taken");
+        }
+        // From here on, entries go to the write-ahead log and snapshots into files.
+        if number == 3 {
+            cluster.propose(finish_upgrade()).await.expect("applied");
+        }
+        if number == 5 {
             cluster.snapshot().await.expect("taken");
         }
     }
@@ -119,6 +126,15 @@ fn append(storage: &mut Storage, term: u64, indexes: std::ops::Range<u64>) {
     block_on(storage.commit()).expect("durable");
 }
 
+/// Appends to the write-ahead log, which takes no group before the first commit.
+fn append_ahead(storage: &mut Storage, term: u64, indexes: std::ops::Range<u64>) {
+    block_on(storage.commit()).expect("durable");
+    for index in indexes {
+        storage.append(&entry_in(Format::NEWEST, term, index)).expect("appended");
+    }
+    block_on(storage.commit()).expect("durable");
+}
+
 fn put_snapshot(storage: &mut Storage, generation: u64, last: LogId) {
     let bytes = vec![generation as u8; 100];
     storage.put_chunk(generation, 0, &bytes).expect("written");
@@ -143,7 +159,7 @@ fn purge(storage: &mut Storage, upto: LogId) {
 #[test]
 fn a_crash_leaves_the_store_before_the_change_or_after_it() {
     type Change = fn(&mut Storage);
-    let changes: [(&str, Change); 11] = [
+    let changes: [(&str, Change); 12] = [
         ("append", |storage| append(storage, 1, 0..10)),
         ("append again", |storage| append(storage, 1, 10..15)),
         ("vote", |storage| {
@@ -154,6 +170,7 @@ fn a_crash_leaves_the_store_before_the_change_or_after_it() {
             block_on(storage.truncate(Some(log_id(1, 1, 12)))).expect("truncated");
         }),
         ("append in a later term", |storage| append(storage, 2, 13..20)),
+        ("write ahead", |storage| append_ahead(storage, 2, 20..25)),
         ("truncate across blocks", |storage| {
             block_on(storage.truncate(Some(log_id(1, 1, 7)))).expect("truncated");
         }),

@@ -38,12 +38,15 @@ fn everything(dir: &Path) -> Result<Everything, OpenError> {
 }
 
 /// Makes a store with every kind of content: log, vote, snapshot, purged entries.
-fn store(dir: &Path, close: bool) {
+fn store(dir: &Path, close: bool, is_upgraded: bool) {
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     runtime.block_on(async {
-        let options = Options { snapshot_after_entries: 60, ..options(dir) };
+        let options = Options { snapshot_after_entries: Some(60), ..options(dir) };
         let live = Options { data_dir: dir.join("live"), ..options.clone() };
         let cluster = Cluster::create(live, "a:1".into()).await.expect("created");
+        if is_upgraded {
+            cluster.propose(finish_upgrade()).await.expect("applied");
+        }
         for number in 0..120 {
             cluster.propose(add_user(number)).await.expect("applied");
         }
@@ -109,9 +112,9 @@ impl Damage {
     }
 }
 
-fn damaged_stores_are_refused_or_whole(close: bool, cases: u32) {
+fn damaged_stores_are_refused_or_whole(close: bool, is_upgraded: bool, cases: u32) {
     let dir = tempfile::tempdir().expect("a directory");
-    store(dir.path(), close);
+    store(dir.path(), close, is_upgraded);
     let store = dir.path().join("store");
     let whole = {
         let copy = dir.path().join("whole");
@@ -150,12 +153,14 @@ fn damaged_stores_are_refused_or_whole(close: bool, cases: u32) {
 
 #[test]
 fn a_closed_store_that_is_damaged_is_refused_or_whole() {
-    damaged_stores_are_refused_or_whole(true, 150);
+    damaged_stores_are_refused_or_whole(true, false, 75);
+    damaged_stores_are_refused_or_whole(true, true, 75);
 }
 
 #[test]
 fn a_store_of_a_killed_process_that_is_damaged_is_refused_or_whole() {
-    damaged_stores_are_refused_or_whole(false, 150);
+    damaged_stores_are_refused_or_whole(false, false, 75);
+    damaged_stores_are_refused_or_whole(false, true, 75);
 }
 
 /// The database alone cannot notice that it is an old copy, but the sidecar can. The control proves

@@ -24,6 +24,7 @@ mod resting_learner;
 mod slow_link;
 mod snapshot;
 mod transfer;
+mod wal;
 mod witness;
 
 use std::fs;
@@ -36,7 +37,7 @@ use watchword_core::Entry;
 use watchword_core::format::Format;
 use watchword_core::time::Timestamp;
 
-use common::add_user;
+use common::{add_user, finish_upgrade};
 
 use crate::log::block::log_id;
 use crate::log::encoded_command::EncodedCommand;
@@ -49,10 +50,15 @@ use crate::{Cluster, Credentials, Options, Transport, node_name};
 
 /// A log entry that adds the user whose number is its index.
 fn entry(term: u64, index: u64) -> RaftEntry {
+    entry_in(Format::OLDEST, term, index)
+}
+
+/// The same in a format.
+fn entry_in(format: Format, term: u64, index: u64) -> RaftEntry {
     let entry = Entry { time: Timestamp(index), command: add_user(index) };
     RaftEntry::new(
         log_id(term, 1, index),
-        Payload::Normal(EncodedCommand::new(entry, Format::OLDEST).expect("encodes")),
+        Payload::Normal(EncodedCommand::new(entry, format).expect("encodes")),
     )
 }
 

@@ -44,7 +44,10 @@ async fn nobody_who_reads_waits_for_a_sync() {
         last_log_id: Some(log_id(1, 1, 19)),
         last_membership: StoredMembership::default(),
     };
-    let kept = SnapshotSlot::new(medium.clone(), None).put(meta, &bytes).await.expect("written");
+    let kept = SnapshotSlot::new(medium.clone(), None)
+        .put(meta, bytes.clone().into())
+        .await
+        .expect("written");
     while synced.try_recv().is_ok() {}
 
     hangs.store(true, Ordering::Relaxed);

@@ -130,7 +130,7 @@ impl SnapshotSender {
 
     async fn read(&self) -> Result<Bytes, Status> {
         self.snapshot.snapshot.hold_for(self.ends.1);
-        Ok(Bytes::from_owner(self.snapshot.snapshot.read().await?))
+        Ok(self.snapshot.snapshot.read().await?)
     }
 }
 

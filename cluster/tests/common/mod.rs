@@ -1,7 +1,8 @@
 //! The commands that the tests inside and outside the crate propose.
 
 use watchword_core::Command;
-use watchword_core::command::AddUser;
+use watchword_core::command::{AddUser, EnableFeature};
+use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::id::UserId;
 use watchword_core::user::Profile;
 use watchword_core::user::name::UserName;
@@ -20,4 +21,10 @@ pub(crate) fn add_user(number: u64) -> Command {
         devices: Vec::new(),
     }
     .into()
+}
+
+/// Enables the newest feature level. From then on, a store has a write-ahead log and snapshot files.
+#[allow(dead_code, reason = "not every test binary needs it")]
+pub(crate) fn finish_upgrade() -> Command {
+    EnableFeature { level: FEATURE_LEVEL }.into()
 }

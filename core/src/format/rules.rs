@@ -139,6 +139,9 @@ rules! {
         has_old_servers,
         /// Web applications can be clients.
         has_web_clients,
+        /// A node keeps new entries in a write-ahead log, and snapshots in files. Earlier releases look
+        /// only in the database.
+        has_store_files,
     }
 }
 

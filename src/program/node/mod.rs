@@ -379,10 +379,7 @@ pub fn options(config: &Config, identity: &Identity) -> Result<Options, NodeErro
         outbound_only: config.peers.outbound_only,
         settle: config.raft.promote_after,
         checkpoint: config.raft.compare_every,
-        snapshot_after_entries: config
-            .raft
-            .snapshot_after
-            .unwrap_or(options.snapshot_after_entries),
+        snapshot_after_entries: config.raft.snapshot_after,
         timing: Timing { heartbeat, election_min, election_max },
         epoch: identity.epoch,
         instance: u64::from_le_bytes(random::bytes().map_err(PkiError::from)?),

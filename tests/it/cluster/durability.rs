@@ -117,15 +117,15 @@ fn flip(file: &Path, at: usize) {
 fn a_record_that_was_altered_is_named_and_the_node_does_not_start() {
     let directory = stopped();
     let name = b"bob-of-the-damaged-record";
-    let bytes = fs::read(database(&directory)).expect("the file is there");
-    let places: Vec<usize> = bytes
-        .windows(name.len())
-        .enumerate()
-        .filter_map(|(place, window)| (window == name).then_some(place))
-        .collect();
-    assert!(!places.is_empty(), "the name stands in the log");
-    for place in places {
-        flip(&database(&directory), place);
+    let places_in = |file: &Path| -> Vec<usize> {
+        let bytes = fs::read(file).expect("the file is there");
+        let windows = bytes.windows(name.len()).enumerate();
+        windows.filter_map(|(place, window)| (window == name).then_some(place)).collect()
+    };
+    assert!(!places_in(&database(&directory)).is_empty(), "the name stands in the log");
+    // The write-ahead log may still have a whole copy.
+    for file in [database(&directory), directory.path("data/raft/wal")] {
+        places_in(&file).into_iter().for_each(|place| flip(&file, place));
     }
     let said = directory.cli(&["serve"]).refused();
     assert!(said.contains("rebuild it from the other members"), "{said}");
@@ -136,7 +136,13 @@ fn a_record_that_was_altered_is_named_and_the_node_does_not_start() {
 
 #[test]
 fn a_part_that_is_missing_is_named_and_the_node_does_not_start() {
-    for part in ["data/raft/sidecar", "data/raft/sled/db", "data/keyring.json", "data/raft"] {
+    for part in [
+        "data/raft/sidecar",
+        "data/raft/wal",
+        "data/raft/sled/db",
+        "data/keyring.json",
+        "data/raft",
+    ] {
         let directory = stopped();
         let path = directory.path(part);
         if path.is_dir() {

@@ -339,7 +339,7 @@ fn begin(host: &Host, identity: &Identity) -> anyhow::Result<Options> {
         settle: Duration::from_millis(300),
         timing: host.pace.get().timing,
         checkpoint: host.pace.get().checkpoint,
-        snapshot_after_entries: host.snapshot_after,
+        snapshot_after_entries: Some(host.snapshot_after),
         instance: start << 8 | host.number as u64,
         sign: Arc::new(move |message| key.sign(message).ok()),
         ..Options::new(&identity.dir, identity.node, Arc::new(clock::now))
