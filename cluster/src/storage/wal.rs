@@ -143,7 +143,10 @@ fn read(bytes: &[u8], round: u64) -> Result<WalContent, OpenError> {
     for (number, slot) in bytes.chunks(SLOT_BYTES).enumerate() {
         let pages = slot.chunks(PAGE_BYTES).take(copies).filter_map(WalPage::decode);
         let Some(page) = pages.max_by_key(|page| page.round) else { continue };
-        if page.round > round && !Mutant::AcceptRolledBack.is_active() {
+        if page.round > round {
+            if Mutant::AcceptRolledBack.is_active() {
+                break;
+            }
             return Err(OpenError::RolledBack {
                 record: "round of the write-ahead log",
                 found: round.to_string(),

@@ -142,10 +142,16 @@ fn flip(path: &Path, length: u64, rng: &mut Rng) -> Result<u64> {
     Ok(flipped)
 }
 
-/// Shortens the file to between a tenth and nine tenths of its length; returns how many bytes it
-/// has lost.
+/// Shortens the file; returns how many bytes it has lost.
 fn truncate(path: &Path, length: u64, rng: &mut Rng) -> Result<u64> {
-    let kept = (length as f64 * (0.1 + 0.8 * rng.unit())) as u64;
+    let kept = if rng.below(3) == 0 {
+        (length as f64 * (0.1 + 0.8 * rng.unit())) as u64
+    } else {
+        // Only the latest writes. That is harder to notice: the rest still names the right snapshot.
+        let bytes = fs::read(path).context("reading the store")?;
+        let used = bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
+        used.saturating_sub(10_000 + rng.below(30_000)) as u64
+    };
     let file = File::options().write(true).open(path).context("opening the store")?;
     file.set_len(kept).and_then(|()| file.sync_all()).context("damaging the store")?;
     Ok(length - kept)
