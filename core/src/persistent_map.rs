@@ -19,6 +19,8 @@ use arrayvec::ArrayVec;
 const WIDTH: usize = 16;
 /// A node with fewer is merged into a neighbour that has room.
 const FEW: usize = WIDTH / 4;
+/// A search looks at one key of so many first.
+const STRIDE: usize = 4;
 
 /// See the [module](self).
 #[derive(Clone)]
@@ -45,13 +47,34 @@ impl<K, V> Default for OrdMap<K, V> {
 }
 
 impl<K: Ord + Clone, V: Clone> FromIterator<(K, V)> for OrdMap<K, V> {
+    /// Builds full nodes, from the leaves up. Of the pairs with one key, the last one counts.
     fn from_iter<I: IntoIterator<Item = (K, V)>>(pairs: I) -> Self {
-        let mut map = Self::default();
-        for (key, value) in pairs {
-            map.insert(key, value);
+        let mut pairs: Vec<_> = pairs.into_iter().collect();
+        pairs.sort_by(|(one, _), (other, _)| one.cmp(other));
+        pairs.reverse();
+        pairs.dedup_by(|(one, _), (other, _)| one == other);
+        pairs.reverse();
+        let len = pairs.len();
+        let mut level = pack(pairs, Node::Leaf);
+        while level.len() > 1 {
+            level = pack(level, Node::Branch);
         }
-        map
+        level.pop().map_or_else(Self::default, |(_, root)| Self { root, len })
     }
+}
+
+/// Puts sorted `items` into as few nodes as possible.
+fn pack<K: Clone, V, T>(
+    items: Vec<(K, T)>,
+    node: fn(ArrayVec<(K, T), WIDTH>) -> Node<K, V>,
+) -> Vec<Child<K, V>> {
+    let mut items = items.into_iter();
+    let next = || {
+        let full: ArrayVec<_, WIDTH> = items.by_ref().take(WIDTH).collect();
+        let first = full.first()?.0.clone();
+        Some((first, Arc::new(node(full))))
+    };
+    std::iter::from_fn(next).collect()
 }
 
 impl<K: Ord + Clone, V: Clone> OrdMap<K, V> {
@@ -270,7 +293,7 @@ where
     K: std::borrow::Borrow<Q>,
 {
     let others = children.get(1..).unwrap_or_default();
-    others.partition_point(|(first, _)| first.borrow() <= key)
+    count_while(others, |(first, _)| first.borrow() <= key)
 }
 
 /// Returns the place of `key` in `pairs`, or the place at which it belongs.
@@ -278,7 +301,20 @@ fn place_of<K, V, Q: Ord + ?Sized>(pairs: &[(K, V)], key: &Q) -> Result<usize, u
 where
     K: std::borrow::Borrow<Q>,
 {
-    pairs.binary_search_by(|(other, _)| other.borrow().cmp(key))
+    let at = count_while(pairs, |(other, _)| other.borrow() < key);
+    if pairs.get(at).is_some_and(|(other, _)| other.borrow() == key) { Ok(at) } else { Err(at) }
+}
+
+/// As `partition_point`, but from the front: the processor then fetches the keys ahead, while a
+/// binary search waits for memory at each step.
+fn count_while<T>(items: &[T], is_before: impl Fn(&T) -> bool) -> usize {
+    let mut at = 0;
+    for step in [STRIDE, 1] {
+        while items.get(at + step - 1).is_some_and(&is_before) {
+            at += step;
+        }
+    }
+    at
 }
 
 /// Inserts below `node`. Returns the value before, and the right half of `node` if it was split.
@@ -302,7 +338,10 @@ fn insert<K: Ord + Clone, V: Clone>(
             }
         },
         Node::Branch(children) => {
-            let at = child_of(children, &key);
+            let mut at = child_of(children, &key);
+            if relieve(children, at).is_some() {
+                at = child_of(children, &key);
+            }
             let Some((_, child)) = children.get_mut(at) else { return (None, None) };
             let (before, split) = insert(child, key, value);
             let right = split.and_then(|split| insert_or_split(children, at + 1, split));
@@ -312,6 +351,23 @@ fn insert<K: Ord + Clone, V: Clone>(
             (before, right)
         }
     }
+}
+
+/// Moves pairs from a full leaf to a neighbour that has much room, so that the leaf need not be split.
+/// Otherwise keys that come in order would leave each leaf half empty. `None`: nothing was moved.
+fn relieve<K: Clone, V: Clone>(children: &mut [Child<K, V>], at: usize) -> Option<()> {
+    let is_full = matches!(&*children.get(at)?.1, Node::Leaf(pairs) if pairs.is_full());
+    let has_room = |at: &usize| children.get(*at).is_some_and(|(_, it)| it.len() + FEW <= WIDTH);
+    let other = is_full.then(|| at.checked_sub(1).into_iter().chain([at + 1]).find(has_room))??;
+    let [(_, left), (first, right), ..] = children.get_mut(at.min(other)..)? else { return None };
+    let (Node::Leaf(left), Node::Leaf(right)) = (Arc::make_mut(left), Arc::make_mut(right)) else {
+        return None;
+    };
+    let mut both: Vec<_> = left.drain(..).chain(right.drain(..)).collect();
+    right.extend(both.drain(both.len() / 2..));
+    left.extend(both);
+    *first = right.first()?.0.clone();
+    Some(())
 }
 
 /// Inserts `item` at `at`; when there is no room, returns the upper half, split off.
@@ -372,11 +428,17 @@ fn merge<K: Clone, V: Clone>(children: &mut ArrayVec<Child<K, V>, WIDTH>, at: us
     else {
         return;
     };
-    let (_, right) = children.remove(left + 1);
+    let (first, right) = children.remove(left + 1);
     let Some((_, left)) = children.get_mut(left) else { return };
     match (Arc::make_mut(left), Arc::unwrap_or_clone(right)) {
         (Node::Leaf(left), Node::Leaf(right)) => left.extend(right),
-        (Node::Branch(left), Node::Branch(right)) => left.extend(right),
+        (Node::Branch(left), Node::Branch(mut right)) => {
+            // Nothing has read the key of the first child, so that child may hold lower ones.
+            if let Some((unread, _)) = right.first_mut() {
+                *unread = first;
+            }
+            left.extend(right);
+        }
         // All leaves are equally deep, so neighbours are of one kind.
         (Node::Leaf(_), Node::Branch(_)) | (Node::Branch(_), Node::Leaf(_)) => {}
     }
@@ -442,6 +504,19 @@ mod tests {
         }
     }
 
+    fn inserted(keys: impl Iterator<Item = u16>) -> Map {
+        let mut map = Map::default();
+        keys.for_each(|key| assert_eq!(map.insert(key, 0), None));
+        map
+    }
+
+    fn leaves(node: &Node<u16, u32>) -> usize {
+        match node {
+            Node::Leaf(_) => 1,
+            Node::Branch(children) => children.iter().map(|(_, child)| leaves(child)).sum(),
+        }
+    }
+
     fn pairs(map: &Map) -> Vec<(u16, u32)> {
         map.iter().map(|(&key, &value)| (key, value)).collect()
     }
@@ -490,6 +565,17 @@ mod tests {
         }
 
         #[test]
+        fn it_is_collected_as_the_standard_map_is(
+            all in prop::collection::vec((0..600_u16, any::<u32>()), 0..1_000),
+        ) {
+            let map: Map = all.iter().copied().collect();
+            let model: BTreeMap<_, _> = all.into_iter().collect();
+            depth(&map.root, None, None);
+            prop_assert_eq!(map.len(), model.len());
+            prop_assert!(map.iter().eq(model.iter()));
+        }
+
+        #[test]
         fn changes_between_two_versions_are_found(before in steps(), after in steps()) {
             let (mut map, mut model) = (Map::default(), BTreeMap::new());
             for step in &before {
@@ -528,7 +614,7 @@ mod tests {
         let downwards = upwards.clone().rev();
         let scattered = upwards.clone().map(|n| n.wrapping_mul(40_503));
         for order in [upwards.collect::<Vec<_>>(), downwards.collect(), scattered.collect()] {
-            let mut map: Map = order.iter().map(|&key| (key, 0)).collect();
+            let mut map = inserted(order.iter().copied());
             assert!(depth(&map.root, None, None) <= deepest);
             for key in &order {
                 assert_eq!(map.remove(key), Some(0));
@@ -553,6 +639,22 @@ mod tests {
         }
         assert_eq!((map.len(), map.first()), (0, None));
         assert_eq!((map.insert(1, 1), map.len()), (None, 1));
+    }
+
+    #[test]
+    fn keys_that_come_in_order_before_others_fill_their_leaves() {
+        let map = inserted((10_000..10_100).chain(0..10_000));
+        assert!(leaves(&map.root) * (WIDTH - FEW) < map.len(), "{}", leaves(&map.root));
+    }
+
+    #[test]
+    fn a_key_below_that_of_a_first_child_survives_a_merge() {
+        let mut map: Map = (0..512).map(|key| (key, 0)).collect();
+        // The second branch loses its first leaf, whose neighbour is too full for a merge.
+        (256..272).for_each(|key| assert_eq!(map.remove(&key), Some(0)));
+        map.insert(260, 1);
+        (0..200).chain(300..512).for_each(|key| assert_eq!(map.remove(&key), Some(0)));
+        assert_eq!((map.get(&260), depth(&map.root, None, None)), (Some(&1), 1));
     }
 
     #[test]
