@@ -119,7 +119,7 @@ identifier! {
 pub struct ParseIdError;
 
 /// The digits of an id. Each login writes some ids, so this is fast.
-fn hex(id: [u8; 16]) -> [u8; 32] {
+pub(crate) fn hex(id: [u8; 16]) -> [u8; 32] {
     std::array::from_fn(|at| {
         let byte = id.get(at / 2).copied().unwrap_or_default();
         match if at % 2 == 0 { byte >> 4 } else { byte & 0xf } {

@@ -47,6 +47,7 @@ pub mod sealed;
 pub mod settings;
 pub mod setup;
 pub mod sha256;
+pub mod sparse;
 /// The replicated state itself.
 pub mod state;
 pub mod sync;

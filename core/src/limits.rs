@@ -6,6 +6,8 @@
 
 use std::ops::RangeInclusive;
 
+use crate::time::DAY_MS;
+
 /// Longest user name as presented or stored, in bytes of UTF-8. RFC 2865 section 5.1 leaves 253.
 pub const USER_NAME_BYTES_MAX: usize = 253;
 /// Longest free text (full name, mail address, reason, application name), in bytes.
@@ -52,7 +54,7 @@ pub const TEXT_AGAIN_MS: u64 = 30_000;
 /// Texts of one login that are remembered besides the latest.
 pub const TEXTS_MAX: usize = 8;
 /// How long an answer by text is remembered, in milliseconds.
-pub const SEEN_SMS_MS: u64 = 24 * 60 * 60 * 1000;
+pub const SEEN_SMS_MS: u64 = DAY_MS;
 /// Answers by text that are remembered; the oldest is dropped first.
 pub const SEEN_SMS_MAX: usize = 16_384;
 /// Clients in the cluster.
@@ -80,17 +82,17 @@ pub const CAPABILITIES_MAX: usize = 65_536;
 /// Networks whose users one client trusts.
 pub const TRUSTED_NETWORKS_MAX: usize = 64;
 /// How long a client may remember that both factors were shown, in milliseconds: up to a day.
-pub const REMEMBERING_MS: RangeInclusive<u64> = 1_000..=24 * 60 * 60 * 1000;
+pub const REMEMBERING_MS: RangeInclusive<u64> = 1_000..=DAY_MS;
 /// Logins that are remembered for that; the one that expires first is dropped first.
 pub const RECENT_LOGINS_MAX: usize = 262_144;
 /// How long a client may remember a browser, in milliseconds: 90 days.
-pub const BROWSER_MS_MAX: u64 = 90 * 24 * 60 * 60 * 1000;
+pub const BROWSER_MS_MAX: u64 = 90 * DAY_MS;
 /// Remembered browsers of one user, at all clients; the one that was idle longest is dropped first.
 pub const USER_BROWSERS_MAX: usize = 20;
 /// How long a client may wait for an answer, in milliseconds.
 pub const CLIENT_TIMEOUT_MS: RangeInclusive<u64> = 1_000..=120_000;
 /// How long a shared secret stays valid after it was replaced, in milliseconds: up to 90 days.
-pub const PREVIOUS_SECRET_MS_MAX: u64 = 90 * 24 * 60 * 60 * 1000;
+pub const PREVIOUS_SECRET_MS_MAX: u64 = 90 * DAY_MS;
 /// Sources of first factors of one client.
 pub const CLIENT_SOURCES_MAX: usize = 8;
 /// Groups for which one client demands other second factors.
@@ -183,7 +185,7 @@ pub const USER_OPEN_CHALLENGES_MAX: usize = 3;
 pub const ACTIVATIONS_MAX: usize = 65_536;
 /// How long such a code may be valid, in milliseconds: up to 30 days. See also
 /// [`State::invitation_ms`](crate::state::State::invitation_ms).
-pub const ACTIVATION_MS: RangeInclusive<u64> = 60_000..=30 * 24 * 60 * 60 * 1000;
+pub const ACTIVATION_MS: RangeInclusive<u64> = 60_000..=30 * DAY_MS;
 /// Methods that one user tries at once.
 pub const USER_ENROLMENTS_MAX: usize = 4;
 /// Methods that users are trying.
@@ -196,7 +198,7 @@ pub const ENROLMENT_FAILURES_MAX: u32 = 10;
 /// milliseconds.
 pub const SECOND_FACTOR_MS: u64 = 5 * 60 * 1000;
 /// How long people can object to a change of their accounts, in milliseconds: a week.
-pub const NOTICE_MS: u64 = 7 * 24 * 60 * 60 * 1000;
+pub const NOTICE_MS: u64 = 7 * DAY_MS;
 /// Changes to which one person can object.
 pub const USER_NOTICES_MAX: usize = 128;
 /// Changes to which all people together can object at feature level 2.
@@ -229,7 +231,7 @@ pub const ADMINISTRATORS_MAX: usize = 4_096;
 /// Keys of programs.
 pub const KEYS_MAX: usize = 4_096;
 /// How long a key may count, in milliseconds: from a minute to ten years.
-pub const KEY_MS: RangeInclusive<u64> = 60_000..=3_653 * 24 * 60 * 60 * 1000;
+pub const KEY_MS: RangeInclusive<u64> = 60_000..=3_653 * DAY_MS;
 /// People who are signed in; the session that ends first is dropped first.
 pub const SESSIONS_MAX: usize = 65_536;
 /// Sessions for web applications; the one that ends first is dropped first.
@@ -243,7 +245,7 @@ pub const USER_CLIENT_SESSIONS_MAX: usize = 32;
 /// Accounts in Entra that are linked to one user.
 pub const USER_ENTRA_LINKS_MAX: usize = 8;
 /// How long a refresh token may outlast its session, in milliseconds: a year.
-pub const OFFLINE_MS_MAX: u64 = 365 * 24 * 60 * 60 * 1000;
+pub const OFFLINE_MS_MAX: u64 = 365 * DAY_MS;
 /// Entries in each list of a web application, such as its groups or its addresses.
 pub const WEB_LIST_MAX: usize = 64;
 /// Bytes of one such address.
@@ -251,7 +253,7 @@ pub const WEB_URL_BYTES_MAX: usize = 1_024;
 /// Signing keys for one purpose.
 pub const SIGNING_KEYS_MAX: usize = 4;
 /// How long a session may last, in milliseconds: a day.
-pub const SESSION_MS_MAX: u64 = 24 * 60 * 60 * 1000;
+pub const SESSION_MS_MAX: u64 = DAY_MS;
 /// Roles that one administrator has.
 pub const GRANTS_MAX: usize = 8;
 /// Changes kept in the history of the settings.
@@ -280,7 +282,7 @@ pub const BACKUP_HOURS: RangeInclusive<u32> = 1..=168;
 /// Scheduled backups that a node keeps.
 pub const BACKUPS_KEPT: RangeInclusive<u32> = 1..=1_000;
 /// How long a token may admit nodes, in milliseconds: a week.
-pub const TOKEN_MS_MAX: u64 = 7 * 24 * 60 * 60 * 1000;
+pub const TOKEN_MS_MAX: u64 = 7 * DAY_MS;
 /// Longest public key or certificate, in bytes of DER.
 pub const KEY_BYTES_MAX: usize = 2_048;
 /// Longest encoded log entry, in bytes.

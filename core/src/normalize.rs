@@ -14,6 +14,9 @@ const ZEROS: [char; 18] = [
 
 /// Returns `text` in one form: composed letters, ASCII digits, plain spaces and no invisible marks.
 pub fn plain(text: &str) -> String {
+    if text.is_ascii() {
+        return text.to_owned();
+    }
     let letters = text.chars().filter(|letter| !is_mark(*letter)).nfc();
     written(letters.map(|letter| if is_blank(letter) { ' ' } else { digit(letter) }), text)
 }
@@ -21,7 +24,7 @@ pub fn plain(text: &str) -> String {
 /// Returns `text` with composed letters and no other change. Directories and MS-CHAPv2 need this
 /// form, because they compare the password as the user has set it there.
 pub fn composed(text: &str) -> String {
-    written(text.nfc(), text)
+    if text.is_ascii() { text.to_owned() } else { written(text.nfc(), text) }
 }
 
 /// Collects letters that were made of `text`. The string never grows: it may contain a secret, and
@@ -35,6 +38,9 @@ fn written(letters: impl Iterator<Item = char>, text: &str) -> String {
 
 /// Returns the ASCII digit for a digit of any script, and every other letter unchanged.
 pub fn digit(letter: char) -> char {
+    if letter.is_ascii() {
+        return letter;
+    }
     let value = |zero: &char| u32::from(letter).checked_sub(u32::from(*zero)).filter(|it| *it < 10);
     let digit = ZEROS.iter().find_map(value).and_then(|value| char::from_digit(value, 10));
     digit.unwrap_or(letter)
@@ -98,7 +104,9 @@ mod tests {
         }
 
         #[test]
-        fn ascii_stays_as_it_is(text in "[ -~]{0,40}") {
+        fn ascii_stays_as_it_is(text in "[\\x00-\\x7f]{0,40}") {
+            // With a mark, which is dropped, the text takes the general way.
+            prop_assert_eq!(&plain(&format!("{text}\u{200e}")), &text);
             prop_assert_eq!(plain(&text), text);
         }
     }

@@ -66,7 +66,7 @@ impl<K: Ord + Clone, V: Clone> FromIterator<(K, V)> for OrdMap<K, V> {
 /// Puts sorted `items` into as few nodes as possible.
 fn pack<K: Clone, V, T>(
     items: Vec<(K, T)>,
-    node: fn(ArrayVec<(K, T), WIDTH>) -> Node<K, V>,
+    node: impl Fn(ArrayVec<(K, T), WIDTH>) -> Node<K, V>,
 ) -> Vec<Child<K, V>> {
     let mut items = items.into_iter();
     let next = || {

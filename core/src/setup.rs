@@ -5,11 +5,11 @@ use crate::access::owner::is_owner;
 use crate::command::Refusal;
 use crate::mutant::Mutant;
 use crate::state::State;
-use crate::time::Timestamp;
+use crate::time::{DAY_MS, Timestamp};
 use crate::time_correction::Shift;
 
 /// How long the link for the first owner lasts, in milliseconds: a day.
-pub const OWNER_LINK_MS: u64 = 24 * 60 * 60 * 1000;
+pub const OWNER_LINK_MS: u64 = DAY_MS;
 
 /// What the state knows of the first steps.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

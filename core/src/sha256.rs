@@ -3,11 +3,21 @@
 //! AWS-LC computes it, because its assembly is fast even on processors without instructions for
 //! SHA. This crate uses nothing of that library but hashes and MACs.
 
+use arrayvec::ArrayVec;
 use aws_lc_rs::digest::{self, Context, SHA256};
 
 /// The SHA-256 of `bytes`. Unlike [`Sha256`], it does not allocate.
 pub fn sha256(bytes: impl AsRef<[u8]>) -> [u8; 32] {
     to_array(&digest::digest(&SHA256, bytes.as_ref()))
+}
+
+/// The SHA-256 of `parts`, one after the other. It does not allocate if they are short.
+pub fn sha256_of(parts: &[&[u8]]) -> [u8; 32] {
+    let mut joined = ArrayVec::<u8, 256>::new();
+    match parts.iter().try_for_each(|part| joined.try_extend_from_slice(part)) {
+        Ok(()) => sha256(&joined),
+        Err(_) => parts.iter().fold(Sha256::new(), Sha256::chain_update).finalize(),
+    }
 }
 
 /// The SHA-256 of bytes that come in parts.
@@ -61,5 +71,7 @@ mod tests {
         assert_eq!(hash[..16], 0xba78_16bf_8f01_cfea_4141_40de_5dae_2223_u128.to_be_bytes());
         assert_eq!(hash[16..], 0xb003_61a3_9617_7a9c_b410_ff61_f200_15ad_u128.to_be_bytes());
         assert_eq!(Sha256::new().chain_update("a").chain_update("bc").finalize(), hash);
+        assert_eq!(sha256_of(&[b"a", b"bc"]), hash);
+        assert_eq!(sha256_of(&[&[7; 200], &[7; 100]]), sha256([7; 300]));
     }
 }

@@ -15,7 +15,7 @@ use crate::backup::Backups;
 use crate::client::capabilities::CapabilityTable;
 use crate::client::dictionary::Dictionary;
 use crate::client::{CONSOLE, Client, PORTAL, built_in};
-use crate::command::{Applied, Entry, Moment};
+use crate::command::{Applied, Command, Entry, Moment, Refusal};
 use crate::data_key::DataKeys;
 use crate::directory::Directory;
 use crate::format::Format;
@@ -163,9 +163,7 @@ impl Default for State {
             nodes: Nodes::default(),
             data_keys: DataKeys::default(),
             unfinished: UnfinishedLogins::default(),
-
             sms_dedup: SmsDedup::default(),
-
             spent_steps: OrdMap::default(),
             accepted_logins: AcceptedLogins::default(),
             burst_answers: BurstAnswers::default(),
@@ -204,6 +202,18 @@ impl State {
             .apply(self, Moment { index, now: self.time, stamped: entry.time, issuer: None })
     }
 
+    /// What `command` would make of this state at `time`.
+    ///
+    /// # Errors
+    /// When [`State::apply`] would refuse it.
+    pub fn foresee(&self, time: Timestamp, command: Command) -> Result<Self, Refusal> {
+        let mut copy = self.clone();
+        match copy.apply(u64::MAX, &Entry { time, command }) {
+            Applied::Refused(refusal) => Err(refusal),
+            _ => Ok(copy),
+        }
+    }
+
     /// Time of the latest entry. It never runs backwards.
     pub fn time(&self) -> Timestamp {
         self.time
@@ -237,6 +247,11 @@ impl State {
     /// Records that the user `id`, who is in the state, has the name `name`.
     pub(crate) fn insert_name(&mut self, name: &UserName, id: UserId) {
         self.user_names.insert(name.clone(), id);
+        self.insert_other_forms(name, id);
+    }
+
+    /// Records the further forms by which the name `name` of the user `id` is found.
+    pub(crate) fn insert_other_forms(&mut self, name: &UserName, id: UserId) {
         if !self.rules().has_full_names {
             let folded = name.folded_anew();
             if folded != *name {

@@ -16,10 +16,10 @@ use std::fmt;
 
 use data_encoding::{BASE64, HEXLOWER};
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 use watchword_api::PASSPHRASE_BYTES_MIN;
 use watchword_core::State;
 use watchword_core::format::SnapshotError;
+use watchword_core::sha256::{Sha256, sha256};
 use zeroize::Zeroizing;
 
 use watchword_base::random::{self, RandomError};
@@ -157,7 +157,7 @@ pub fn write(
     let release = env!("CARGO_PKG_VERSION").to_owned();
     let header = Header { cluster, created, release, index, salt: BASE64.encode(&salt) };
     let mut bytes = format!("{MAGIC}{FORMAT}\n{}\n", serde_json::to_string(&header)?).into_bytes();
-    let digest = Sha256::digest(&bytes);
+    let digest = sha256(&bytes);
     bytes.extend_from_slice(format!("{}\n", HEXLOWER.encode(&digest)).as_bytes());
     let key = PassphraseKey::derive(passphrase, &salt)?;
     let mut push = |part, is_last, clear: &[u8]| {
@@ -248,7 +248,7 @@ fn read_header(bytes: &[u8]) -> Result<(Header, [u8; 32], &[u8]), BackupError> {
     let told: [u8; 32] =
         HEXLOWER.decode(digest).ok().and_then(|told| told.try_into().ok()).ok_or_else(damaged)?;
     let covered = bytes.len() - rest.len() - digest.len() - 1;
-    let digest: [u8; 32] = Sha256::digest(bytes.get(..covered).unwrap_or_default()).into();
+    let digest = sha256(bytes.get(..covered).unwrap_or_default());
     if digest != told {
         return Err(damaged());
     }

@@ -24,13 +24,12 @@ use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer, UnixTime};
 use time::OffsetDateTime;
 use watchword_core::id::ClusterId;
 use watchword_core::sha256::sha256;
-use watchword_core::time::Timestamp;
+use watchword_core::time::{DAY_MS, Timestamp};
 use webpki::{EndEntityCert, KeyUsage};
 use zeroize::Zeroizing;
 
 use watchword_base::random::{self, RandomError};
 
-const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 /// How long a node's certificate is valid.
 const NODE_DAYS: u64 = 90;
 /// Age at which a node renews its certificate.

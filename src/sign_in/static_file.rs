@@ -3,6 +3,7 @@
 use std::io::Read;
 use std::sync::{Arc, LazyLock};
 
+use aws_lc_rs::digest::{Context, SHA256};
 use axum::Router;
 use axum::body::Bytes;
 use axum::http::header::{
@@ -15,7 +16,6 @@ use axum::routing::get;
 use data_encoding::{BASE64, HEXLOWER};
 use flate2::Compression;
 use flate2::read::GzEncoder;
-use sha2::{Digest, Sha256};
 
 use crate::colour;
 use crate::site::{Site, SiteProfile};
@@ -59,9 +59,9 @@ impl StaticFile {
 
 /// A short digest of the files of a site.
 pub(crate) fn version(profile: &dyn SiteProfile) -> String {
-    let mut digest = Sha256::new();
-    SHARED.iter().chain(profile.files()).for_each(|file| digest.update(file.content));
-    HEXLOWER.encode(&digest.finalize()).chars().take(8).collect()
+    let mut digest = Context::new(&SHA256);
+    SHARED.iter().chain(profile.files()).for_each(|file| digest.update(file.content.as_bytes()));
+    HEXLOWER.encode(digest.finish().as_ref()).chars().take(8).collect()
 }
 
 pub(crate) fn router(profile: &dyn SiteProfile) -> Router<Site> {

@@ -190,7 +190,9 @@ impl State {
     fn revoke_for_promotion(&mut self, id: UserId) -> usize {
         let Some(user) = self.user(id) else { return 0 };
         let is_lost = |issuer| !self.permits(issuer, ReplaceCodes::PERMISSION, Some(id));
-        let sheets = self.devices_of(user).filter(|(_, device)| device.issuer.is_some_and(is_lost));
+        let sheets = self
+            .devices_of(user)
+            .filter(|(_, device)| device.issuer.as_deref().copied().is_some_and(is_lost));
         let sheets: Vec<_> = sheets.map(|(device, _)| device).collect();
         // The code of an invitation may have opened a session of the portal, which can add methods.
         // Recovery codes may have opened any session.

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use sha2::{Digest, Sha256};
 use smol_str::SmolStr;
 
 use super::{Moment, RecordDigest, RecordVersion, Refusal};
@@ -15,7 +14,8 @@ use crate::id::{
 };
 use crate::node::NodeId;
 use crate::recording::PromptKey;
-use crate::settings::{Kind, Setting, Value};
+use crate::settings::{Setting, Value};
+use crate::sha256::sha256;
 use crate::state::State;
 use crate::user::self_service::SelfService;
 
@@ -200,7 +200,7 @@ impl Subject {
             Target::Settings(keys) => {
                 for key in keys {
                     // A secret URL stays whole here, so that `Fields` can find its server.
-                    let is_url = Setting::find(key).is_ok_and(|it| it.kind == Kind::SecretUrl);
+                    let is_url = Setting::is_secret_url(key);
                     let text = if is_url { Value::to_string } else { Value::brief };
                     let value = state.settings().explicit(key).map(text);
                     fields.add_texts(key, value);
@@ -263,7 +263,7 @@ impl Subject {
                 let own = https.certificate.as_ref().and_then(|it| it.chain.first());
                 let hex =
                     |digest: &[u8]| digest.iter().map(|it| format!("{it:02x}")).collect::<String>();
-                fields.add_texts("fingerprint", own.map(|der| hex(&Sha256::digest(der))));
+                fields.add_texts("fingerprint", own.map(|der| hex(&sha256(der))));
                 if let Some(acme) = &https.acme {
                     fields.add("authority", &acme.directory);
                     fields.add("trust", &acme.trust);

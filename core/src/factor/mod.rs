@@ -16,6 +16,7 @@ pub mod recovery;
 /// Time-based passcodes, RFC 6238.
 pub mod totp;
 
+use aws_lc_rs::hmac::{HMAC_SHA256, HMAC_SHA512, Key, sign};
 use hmac::digest::KeyInit;
 use hmac::{Hmac, Mac};
 use serde::{Deserialize, Serialize};
@@ -142,7 +143,10 @@ pub fn digits(typed: &str) -> Option<String> {
         return None;
     }
     let counts = |c: &char| !c.is_whitespace() && !is_mark(*c) && !matches!(c, '-' | '\0');
-    let digits: String = typed.nfkc().filter(counts).map(digit).collect();
+    let digits: String = match typed.bytes().all(|byte| byte.is_ascii_digit()) {
+        true => typed.to_owned(),
+        false => typed.nfkc().filter(counts).map(digit).collect(),
+    };
     digits.bytes().all(|digit| digit.is_ascii_digit()).then_some(digits)
 }
 
@@ -172,8 +176,8 @@ pub struct Generator {
 
 enum KeyedMac {
     Sha1(Hmac<sha1::Sha1>),
-    Sha256(Hmac<sha2::Sha256>),
-    Sha512(Box<Hmac<sha2::Sha512>>),
+    /// AWS-LC's keys are large, and few tokens need one.
+    Sha2(Box<Key>),
 }
 
 impl Generator {
@@ -186,8 +190,8 @@ impl Generator {
         }
         let mac = match algorithm {
             Algorithm::Sha1 => KeyedMac::Sha1(keyed(key)),
-            Algorithm::Sha256 => KeyedMac::Sha256(keyed(key)),
-            Algorithm::Sha512 => KeyedMac::Sha512(Box::new(keyed(key))),
+            Algorithm::Sha256 => KeyedMac::Sha2(Box::new(Key::new(HMAC_SHA256, key))),
+            Algorithm::Sha512 => KeyedMac::Sha2(Box::new(Key::new(HMAC_SHA512, key))),
         };
         Self { mac, digits: digits.clamp(DIGITS_MIN, DIGITS_MAX) }
     }
@@ -209,18 +213,17 @@ impl Generator {
     fn value(&self, moving_factor: u64) -> u32 {
         let message = moving_factor.to_be_bytes();
         let truncated = match &self.mac {
-            KeyedMac::Sha1(mac) => truncate(mac.clone(), message),
-            KeyedMac::Sha256(mac) => truncate(mac.clone(), message),
-            KeyedMac::Sha512(mac) => truncate(Hmac::clone(mac), message),
+            KeyedMac::Sha1(mac) => {
+                truncate(&mac.clone().chain_update(message).finalize().into_bytes())
+            }
+            KeyedMac::Sha2(key) => truncate(sign(key, &message).as_ref()),
         };
         truncated % 10u32.pow(u32::from(self.digits))
     }
 }
 
 /// Dynamic truncation, RFC 4226 section 5.3: 31 bits at the offset that the last nibble names.
-fn truncate<M: Mac>(mut mac: M, message: [u8; 8]) -> u32 {
-    mac.update(&message);
-    let digest = mac.finalize().into_bytes();
+fn truncate(digest: &[u8]) -> u32 {
     let offset = usize::from(digest.last().copied().unwrap_or(0) & 0x0f);
     let word = digest.get(offset..offset + 4).and_then(|four| four.try_into().ok());
     u32::from_be_bytes(word.unwrap_or([0; 4])) & 0x7fff_ffff

@@ -3,11 +3,10 @@
 //! A code has 74 random bits, so its plain digest gives nothing away, and stays valid when the data
 //! key is replaced. The scratch codes of other servers are short, so their digests have a key.
 
-use sha2::{Digest, Sha256};
-
 use super::Passcode;
 use crate::id::DeviceId;
 use crate::normalize::plain;
+use crate::sha256::Sha256;
 
 /// The digest of a code.
 pub type RecoveryDigest = [u8; 32];
@@ -29,7 +28,7 @@ pub fn new_code(random: [u8; 16]) -> String {
 
 /// The digest of a scratch code, under the secret `key` of its sheet.
 pub fn scratch_digest(key: &[u8], code: &Passcode) -> RecoveryDigest {
-    Sha256::new().chain_update(code.as_str()).chain_update(key).finalize().into()
+    Sha256::new().chain_update(code.as_str()).chain_update(key).finalize()
 }
 
 /// A code that a user has typed, without its spaces and hyphens, and in one case.
@@ -52,7 +51,7 @@ impl RecoveryCode {
 
     /// Its digest on the sheet `device`.
     pub fn digest(&self, device: DeviceId) -> RecoveryDigest {
-        Sha256::new().chain_update(device.0).chain_update(&self.0).finalize().into()
+        Sha256::new().chain_update(device.0).chain_update(&self.0).finalize()
     }
 }
 

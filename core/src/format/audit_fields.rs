@@ -7,8 +7,11 @@
 //! [`Sealed`]: crate::sealed::Sealed
 
 use std::collections::BTreeMap;
-use std::fmt::{self, Display};
+use std::fmt::Display;
 use std::hash::Hasher;
+use std::sync::Arc;
+
+use smol_str::SmolStr;
 
 use super::description::Description;
 use super::stored::Stored;
@@ -16,11 +19,12 @@ use super::{Format, Rules};
 
 use crate::history::record::FieldChange;
 use crate::history::secret::{HIDDEN, without_secret};
+use crate::id::hex;
 
 /// The fields of a record, by name.
 pub(crate) struct Fields {
     format: Format,
-    values: BTreeMap<String, Leaf>,
+    values: BTreeMap<SmolStr, Leaf>,
 }
 
 impl Fields {
@@ -31,33 +35,41 @@ impl Fields {
 
     /// Adds the fields of `record`, under the name `name` if that is not empty.
     pub(crate) fn add(&mut self, name: &str, record: &impl Stored) {
-        flatten(record.describe(self.format), name.to_owned(), &mut self.values);
+        flatten(record.describe(self.format), &mut path(name), &mut self.values);
     }
 
     /// Adds one field that lists `texts`.
     pub(crate) fn add_texts(&mut self, name: &str, texts: impl IntoIterator<Item = impl Display>) {
         let texts = texts.into_iter().map(Description::text).collect();
-        flatten(Description::List(texts), name.to_owned(), &mut self.values);
+        flatten(Description::List(texts), &mut path(name), &mut self.values);
     }
 
     /// The fields that differ `after` a change, by name.
     pub(crate) fn changes(&self, after: &Self) -> Vec<FieldChange> {
         let (before, after) = (&self.values, &after.values);
-        let added = after.keys().filter(|name| !before.contains_key(*name));
-        let mut names: Vec<_> = before.keys().chain(added).collect();
-        names.retain(|name| before.get(*name) != after.get(*name));
-        names.sort_unstable();
-        let hides = Rules::at(self.format.level()).hides_secret_urls;
-        let text = |name: &str, value: Option<&Leaf>| {
-            let text = value?.to_string();
-            Some(if hides { without_secret(name, &text).into() } else { text.into() })
+        let rules = Rules::at(self.format.level());
+        let kept = before.iter().map(|(name, value)| (name, Some(value), after.get(name)));
+        let added = after.iter().filter(|(name, _)| !before.contains_key(*name));
+        let all = kept.chain(added.map(|(name, value)| (name, None, Some(value))));
+        let text = |name: &str, value: &Leaf| match rules.hides_secret_urls {
+            true => Arc::<str>::from(without_secret(name, value.text())),
+            false => value.text().into(),
         };
-        let change = |name: &String| FieldChange {
-            field: name.into(),
-            before: text(name, before.get(name)),
-            after: text(name, after.get(name)),
-        };
-        names.into_iter().map(change).collect()
+        let mut changes: Vec<_> = all
+            .filter(|&(name, before, after)| match (before, after) {
+                (Some(one), None) | (None, Some(one)) => {
+                    !(rules.omits_clear_lockouts && is_clear_lockout(name, one))
+                }
+                _ => before != after,
+            })
+            .map(|(name, before, after)| FieldChange {
+                field: name.clone(),
+                before: before.map(|value| text(name, value)),
+                after: after.map(|value| text(name, value)),
+            })
+            .collect();
+        changes.sort_unstable_by(|one, other| one.field.cmp(&other.field));
+        changes
     }
 }
 
@@ -69,49 +81,79 @@ enum Leaf {
     Secret(u64),
 }
 
-impl Display for Leaf {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl Leaf {
+    fn text(&self) -> &str {
         match self {
-            Self::Text(text) => f.write_str(text),
-            Self::Secret(_) => f.write_str(HIDDEN),
+            Self::Text(text) => text,
+            Self::Secret(_) => HIDDEN,
         }
     }
 }
 
+/// A path that begins with `name`, and has room for the names below.
+fn path(name: &str) -> String {
+    String::with_capacity(64) + name
+}
+
 /// Adds a value to `fields`, under the name `path`.
-fn flatten(value: Description, path: String, fields: &mut BTreeMap<String, Leaf>) {
+fn flatten(value: Description, path: &mut String, fields: &mut BTreeMap<SmolStr, Leaf>) {
     let leaf = match value {
         Description::Nothing => return,
         Description::Sealed(ciphertext) => Leaf::Secret(hashed(&ciphertext)),
         Description::Fields(items) => {
-            items.into_iter().for_each(|(name, item)| flatten(item, below(&path, name), fields));
+            items.into_iter().for_each(|(name, item)| flatten_below(item, path, name, fields));
             return;
         }
         Description::Variant(variant, content) => {
-            let is_struct = matches!(*content, Description::Fields(_));
-            flatten(*content, if is_struct { path.clone() } else { below(&path, "value") }, fields);
+            match *content {
+                content @ Description::Fields(_) => flatten(content, path, fields),
+                content => flatten_below(content, path, "value", fields),
+            }
             Leaf::Text(words(variant))
         }
         Description::List(items) => match list_text(&items) {
             Some(text) => Leaf::Text(text),
             None => {
-                for (number, item) in (1..).zip(items) {
-                    flatten(item, below(&path, &format!("{number}")), fields);
+                for (number, item) in (1_usize..).zip(items) {
+                    flatten_below(item, path, &number.to_string(), fields);
                 }
                 return;
             }
         },
         Description::Byte(number) => Leaf::Text(number.to_string()),
+        Description::Text(text) => Leaf::Text(text),
         simple => Leaf::Text(text(&simple).unwrap_or_default()),
     };
     let leaf = match leaf {
         Leaf::Text(text) if text.is_empty() => return,
-        Leaf::Text(text) if may_hold_secret(&path, &text) => Leaf::Secret(hashed(text.as_bytes())),
+        Leaf::Text(text) if may_hold_secret(path, &text) => Leaf::Secret(hashed(text.as_bytes())),
         leaf => leaf,
     };
-    if !is_bookkeeping(&path) {
-        fields.insert(path, leaf);
+    if !is_bookkeeping(path) {
+        fields.insert(path.as_str().into(), leaf);
     }
+}
+
+/// The same for the part `name` of what is at `path`.
+fn flatten_below(
+    value: Description,
+    path: &mut String,
+    name: &str,
+    fields: &mut BTreeMap<SmolStr, Leaf>,
+) {
+    let length = path.len();
+    if length > 0 {
+        path.push('.');
+    }
+    path.push_str(name);
+    flatten(value, path, fields);
+    path.truncate(length);
+}
+
+/// Whether a field says only that a user has no failures.
+fn is_clear_lockout(path: &str, value: &Leaf) -> bool {
+    matches!(value.text(), "0" | "@0")
+        && ["password_lockout.", "passcode_lockout."].iter().any(|name| path.starts_with(name))
 }
 
 /// Fields that change by themselves with every change.
@@ -130,10 +172,6 @@ fn hashed(secret: &[u8]) -> u64 {
     let mut hasher = std::hash::DefaultHasher::new();
     hasher.write(secret);
     hasher.finish()
-}
-
-fn below(path: &str, name: &str) -> String {
-    if path.is_empty() { name.to_owned() } else { format!("{path}.{name}") }
 }
 
 /// The text of a value that has no parts, and is no byte of something longer.
@@ -162,10 +200,10 @@ fn list_text(items: &[Description]) -> Option<String> {
         None => items.iter().map(text).collect::<Option<Vec<_>>>().map(|texts| texts.join(", ")),
         Some(bytes) if bytes.is_empty() => Some(String::new()),
         // Ids have sixteen bytes. Anything else may be a key or a digest.
-        Some(bytes) if bytes.len() == 16 => {
-            Some(bytes.iter().map(|byte| format!("{byte:02x}")).collect())
-        }
-        Some(bytes) => text(&Description::length(bytes.len())),
+        Some(bytes) => match <[u8; 16]>::try_from(bytes.as_slice()) {
+            Ok(id) => String::from_utf8(hex(id).to_vec()).ok(),
+            Err(_) => text(&Description::length(bytes.len())),
+        },
     }
 }
 

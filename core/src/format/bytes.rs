@@ -18,19 +18,41 @@ const EIGHT_BYTES: u8 = 253;
 /// Most entries and records fit, so the vector need not grow.
 const USUAL_BYTES: usize = 256;
 
+/// A writer with a sink hands its bytes over when it has so many.
+const PIECE_BYTES: usize = 64 * 1024;
+
+/// Takes the bytes of a long value, piece by piece.
+type Sink<'a> = &'a mut dyn FnMut(&[u8]);
+
 /// Writes values in one format.
-pub(crate) struct Writer {
+pub(crate) struct Writer<'a> {
     bytes: Vec<u8>,
+    sink: Option<Sink<'a>>,
     format: Format,
     needed: Format,
 }
 
-impl Writer {
+impl<'a> Writer<'a> {
     /// Begins with the mark of `format`.
     pub(super) fn new(format: Format, capacity: usize) -> Self {
         let mut bytes = Vec::with_capacity(capacity);
         bytes.push(format.mark());
-        Self { bytes, format, needed: Format::OLDEST }
+        Self { bytes, sink: None, format, needed: Format::OLDEST }
+    }
+
+    /// The same for a long value. All but its last bytes go to `sink`.
+    pub(super) fn streaming(format: Format, sink: Sink<'a>) -> Self {
+        Self { sink: Some(sink), ..Self::new(format, 2 * PIECE_BYTES) }
+    }
+
+    /// Ends a row of a table. Here the bytes so far may go to the sink.
+    pub(super) fn end_row(&mut self) {
+        if let Some(sink) = &mut self.sink
+            && self.bytes.len() >= PIECE_BYTES
+        {
+            sink(&self.bytes);
+            self.bytes.clear();
+        }
     }
 
     /// Writes one value.

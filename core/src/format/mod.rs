@@ -33,12 +33,12 @@ pub use rules::Rules;
 pub use snapshot::SnapshotError;
 
 use serde::Serialize;
-use sha2::{Digest, Sha256};
 
 use crate::command::{Command, Entry, RecordDigest, Refusal};
 use crate::history::record::{Record, Salt};
 use crate::id::UserId;
 use crate::settings::Setting;
+use crate::sha256::sha256;
 use crate::state::State;
 use crate::user::User;
 use bytes::{Reader, Writer};
@@ -103,7 +103,7 @@ impl Format {
 
     /// The version of a record: a digest of its bytes.
     pub(crate) fn version(self, record: &impl Stored) -> RecordDigest {
-        let digest = Sha256::digest(Writer::of(record, self).finish());
+        let digest = sha256(Writer::of(record, self).finish());
         std::array::from_fn(|at| digest.get(at).copied().unwrap_or_default())
     }
 }

@@ -142,6 +142,8 @@ rules! {
         /// A node keeps new entries in a write-ahead log, and snapshots in files. Earlier releases look
         /// only in the database.
         has_store_files,
+        /// The history does not list the empty failure counters of a user who is added or deleted.
+        omits_clear_lockouts,
     }
 }
 

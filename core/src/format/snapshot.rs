@@ -5,8 +5,6 @@
 //! unit of the snapshot, and their digest is how nodes compare states. Records are written straight
 //! from the state, which is never copied.
 
-use sha2::{Digest, Sha256};
-
 use super::Format;
 use super::bytes::{Malformed, Reader, Writer};
 use super::codec::{DecodeError, EncodeError};
@@ -32,6 +30,7 @@ use crate::login::sms_dedup::SmsDedup;
 use crate::login::unfinished::UnfinishedLogins;
 use crate::mutant::Mutant;
 use crate::persistent_map::OrdMap;
+use crate::sha256::Sha256;
 use crate::state::State;
 use crate::user::activation::Activations;
 use crate::user::device::{Device, Oath};
@@ -173,10 +172,22 @@ impl State {
         // little smaller.
         let records = self.users.len() + self.devices.len();
         let attempts = usize::try_from(self.attempts.next() - self.attempts.first()).unwrap_or(0);
-        let mut out = Writer::new(self.format(), 4_096 + 160 * records + 96 * attempts);
+        let mut bytes = Vec::with_capacity(4_096 + 160 * records + 96 * attempts);
+        self.encode_into(&mut |piece| bytes.extend_from_slice(piece))?;
+        Ok(bytes)
+    }
+
+    /// Hands the same bytes to `sink` piece by piece, so that they are never all in memory.
+    ///
+    /// # Errors
+    /// As [`State::encode`]. What `sink` has got until then is no state.
+    pub fn encode_into(&self, sink: &mut dyn FnMut(&[u8])) -> Result<(), EncodeError> {
+        let mut out = Writer::streaming(self.format(), &mut *sink);
         let side = (self.format() == Format::V2).then(|| SideTables::of(self));
         write_parts(self, &side.unwrap_or_default(), &mut out);
-        out.finish_whole()
+        let rest = out.finish_whole()?;
+        sink(&rest);
+        Ok(())
     }
 
     /// The inverse of [`State::encode`].
@@ -198,12 +209,15 @@ impl State {
     /// # Errors
     /// As [`State::encode`].
     pub fn digest(&self) -> Result<[u8; 32], EncodeError> {
-        Ok(Sha256::digest(self.encode()?).into())
+        let mut hash = Sha256::new();
+        self.encode_into(&mut |piece| hash.update(piece))?;
+        Ok(hash.finalize())
     }
 
     fn build_indexes(&mut self) {
+        self.user_names = self.users.iter().map(|(&id, user)| (user.name.clone(), id)).collect();
         for (&id, user) in self.users.clone().iter() {
-            self.insert_name(&user.name, id);
+            self.insert_other_forms(&user.name, id);
             user.names.iter().for_each(|name| self.names.insert(name.clone(), id));
             user.link.iter().for_each(|link| self.index_link(id, link, true));
         }
@@ -270,7 +284,7 @@ tables! {
     <K: Ord, V: Sized> for OrdMap<K, V> {
         write(map, out) => {
             out.length(map.len());
-            map.iter().for_each(|(key, value)| { key.write(out); value.write(out) })
+            map.iter().for_each(|(key, value)| { key.write(out); value.write(out); out.end_row() })
         },
         read(input) => (0..input.length()?).map(|_| input.read::<(K, V)>()).collect(),
     }
@@ -278,7 +292,7 @@ tables! {
         write(attempts, out) => {
             attempts.first().write(out);
             (attempts.next() - attempts.first()).write(out);
-            attempts.iter_from(0).for_each(|(_, attempt)| attempt.write(out))
+            attempts.iter_from(0).for_each(|(_, attempt)| { attempt.write(out); out.end_row() })
         },
         read(input) => {
             Self::from_records(input.read()?, input.read()?).ok_or(Malformed::Invalid("first attempt"))

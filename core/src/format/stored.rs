@@ -18,8 +18,10 @@ use crate::id::{
 use crate::language::Language;
 use crate::recording::Recording;
 use crate::sealed::{KeyId, Sealed};
+use crate::sparse::{SharedDefault, Sparse};
 use crate::time::Timestamp;
 use crate::user::device::PublicKey;
+use crate::user::device_ids::DeviceIds;
 use crate::user::name::UserName;
 
 /// A type that has a layout. `layouts!` implements it for structs and enums.
@@ -41,6 +43,11 @@ pub(crate) trait Stored: Sized {
     /// Reads a sequence. Bytes do it faster.
     fn read_all(input: &mut Reader<'_>) -> Result<Vec<Self>, Malformed> {
         (0..input.length()?).map(|_| input.read()).collect()
+    }
+
+    /// The same into shared memory. Empty sequences share one allocation.
+    fn read_shared(input: &mut Reader<'_>) -> Result<Arc<[Self]>, Malformed> {
+        Self::read_all(input).map(|all| if all.is_empty() { Arc::default() } else { all.into() })
     }
 }
 
@@ -91,6 +98,10 @@ impl Stored for u8 {
 
     fn read_all(input: &mut Reader<'_>) -> Result<Vec<Self>, Malformed> {
         input.bytes().map(Vec::from)
+    }
+
+    fn read_shared(input: &mut Reader<'_>) -> Result<Arc<[Self]>, Malformed> {
+        input.bytes().map(|all| if all.is_empty() { Arc::default() } else { all.into() })
     }
 }
 
@@ -219,11 +230,27 @@ stored! {
     }
     <T> for Arc<[T]> {
         write(all, out) => T::write_all(all, out),
-        // Empty sequences share one allocation.
-        read(input) => {
-            T::read_all(input).map(|all| if all.is_empty() { Self::default() } else { all.into() })
-        },
+        read(input) => T::read_shared(input),
         describe(all, format) => Description::list(all, format),
+    }
+    for DeviceIds {
+        write(all, out) => DeviceId::write_all(all, out),
+        read(input) => (0..input.length()?).map(|_| input.read::<DeviceId>()).collect(),
+        describe(all, format) => Description::list(&all[..], format),
+    }
+}
+
+impl<T: Stored + SharedDefault> Stored for Sparse<T> {
+    fn write(&self, out: &mut Writer) {
+        T::write(self, out);
+    }
+
+    fn read(input: &mut Reader<'_>) -> Result<Self, Malformed> {
+        input.read::<T>().map(Self::from)
+    }
+
+    fn describe(&self, format: Format) -> Description {
+        T::describe(self, format)
     }
 }
 

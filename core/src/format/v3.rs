@@ -93,7 +93,7 @@ additions! { V3:
     }
     struct Device {
         #[moved] token: Option<Arc<Device>>,
-        issuer: Option<Issuer>,
+        issuer: Option<Box<Issuer>>,
         origin: Option<PhoneOrigin>,
         imported: Option<Arc<ImportMark>>,
     }

@@ -18,20 +18,19 @@ use std::fmt;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use sha2::{Digest as _, Sha256};
 
 use crate::command::{ErasePerson, Refusal};
 use crate::format::{Format, Rules};
 use crate::history::proof::Mark;
 use crate::history::record::{Record, Salt, SignedDigest};
+use crate::history::tombstone::Tombstone;
 use crate::id::UserId;
 use crate::limits::{NODES_MAX, SEGMENT_RECORDS_MAX, SIGNATURE_BYTES_MAX};
 use crate::node::NodeId;
 use crate::persistent_map::OrdMap;
+use crate::sha256::sha256_of;
 use crate::state::State;
-use crate::time::Timestamp;
-
-const DAY_MS: u64 = 24 * 60 * 60 * 1000;
+use crate::time::{DAY_MS, Timestamp};
 
 /// SHA-256 over the records so far.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,7 +40,7 @@ impl Digest {
     /// The digest of this one and `bytes`. For a record, use [`Digest::after`].
     #[must_use]
     pub fn then(&self, bytes: &[u8]) -> Self {
-        Self(Sha256::new().chain_update(self.0).chain_update(bytes).finalize().into())
+        Self(sha256_of(&[&self.0, bytes]))
     }
 }
 
@@ -153,8 +152,8 @@ impl History {
     fn add_record(&mut self, record: &Record, format: Format, now: Timestamp, attempts: u64) {
         let proves_erasures = Rules::at(format.level()).proves_erasures;
         let salt: Option<Salt> = self.salt_source.0.first_chunk().copied();
-        let salt = salt.filter(|_| proves_erasures && record.person().is_some());
-        let bytes = record.encode_salted(format, salt);
+        let person = record.person().filter(|_| proves_erasures);
+        let bytes = record.encode_salted(format, person.and(salt));
         if proves_erasures {
             self.salt_source = self.salt_source.then(&bytes);
         }
@@ -176,7 +175,10 @@ impl History {
             let segment = Segment { since: now, before: self.digest, attempts };
             self.segments.insert(self.next, segment);
         }
-        self.digest = self.digest.after(&bytes);
+        self.digest = match person {
+            Some(person) => self.digest.then(&Tombstone::hashed(person, &bytes).encode()),
+            None => self.digest.then(&bytes),
+        };
         self.unarchived.push(EncodedRecord { number: self.next, begins_segment, bytes });
         self.next += 1;
     }

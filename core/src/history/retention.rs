@@ -3,10 +3,10 @@
 //! Checkpoints do this, so it also happens while nobody logs in. Backups are copies of the state,
 //! and each node removes from its archive the segments that the state has forgotten.
 
-use super::{DAY_MS, History};
+use super::History;
 use crate::mutant::Mutant;
 use crate::state::State;
-use crate::time::Timestamp;
+use crate::time::{DAY_MS, Timestamp};
 
 impl State {
     /// The time of the oldest login or change that is kept. Nobody is shown an older one, even if

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use crate::mutant::Mutant;
-use crate::settings::{Kind, Setting};
+use crate::settings::Setting;
 
 /// Stands for a secret wherever people would read it.
 pub const HIDDEN: &str = "(secret)";
@@ -13,7 +13,7 @@ pub fn without_secret<'a>(field: &str, value: &'a str) -> Cow<'a, str> {
     if value.is_empty() || Mutant::ShowSecretUrl.is_active() {
         return value.into();
     }
-    let is_url = Setting::find(field).is_ok_and(|setting| setting.kind == Kind::SecretUrl);
+    let is_url = Setting::is_secret_url(field);
     if is_url || field.ends_with("gateway.url") || field.ends_with("token_url") {
         return origin(value).map_or(HIDDEN.into(), |origin| format!("{origin}/{HIDDEN}").into());
     }

@@ -17,9 +17,7 @@
 //!
 //! No record begins like this: its first byte is that of its format.
 
-use hmac::digest::KeyInit;
-use hmac::{Hmac, Mac};
-use sha2::Sha256;
+use aws_lc_rs::hmac;
 
 use crate::format::{Format, Rules};
 use crate::history::Digest;
@@ -46,7 +44,12 @@ impl Tombstone {
     pub(super) fn covered_for(record: &[u8]) -> Option<Self> {
         let rules = Rules::at(Format::of_bytes(record).ok()?.level());
         let person = rules.proves_erasures.then(|| person_in(record))??;
-        Some(Self::Hashed { person, content: Digest::default().then(record) })
+        Some(Self::hashed(person, record))
+    }
+
+    /// That of a salted `record` about `person`.
+    pub(super) fn hashed(person: UserId, record: &[u8]) -> Self {
+        Self::Hashed { person, content: Digest::default().then(record) }
     }
 
     /// Reads what the archive holds. `None`: it is no tombstone.
@@ -104,8 +107,8 @@ impl TombstoneKey {
 
     /// Says that a node has erased the record `number`, which led from `before` to `behind`.
     pub(super) fn seal(&self, number: u64, before: Digest, behind: Digest) -> Option<Seal> {
-        let mut mac = <Hmac<Sha256> as KeyInit>::new_from_slice(&self.0).ok()?;
-        mac.update(&[&number.to_be_bytes()[..], &before.0, &behind.0].concat());
-        mac.finalize().into_bytes().first_chunk().copied()
+        let key = hmac::Key::new(hmac::HMAC_SHA256, &self.0);
+        let mac = hmac::sign(&key, &[&number.to_be_bytes()[..], &before.0, &behind.0].concat());
+        mac.as_ref().first_chunk().copied()
     }
 }

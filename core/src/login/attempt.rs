@@ -630,7 +630,7 @@ impl Attempts {
         tail.push(attempt);
         self.next += 1;
         if tail.len() == BLOCK {
-            let full = std::mem::take(&mut self.tail);
+            let full = std::mem::replace(&mut self.tail, Arc::new(Vec::with_capacity(BLOCK)));
             self.blocks.insert((self.next - 1) / BLOCK as u64, full);
         }
     }

@@ -22,20 +22,17 @@ const FAN_IN: usize = 4;
 /// Longest run. A longer merge would hold up `apply`.
 const RUN_MAX: usize = TAIL * FAN_IN.pow(4);
 
-/// Entries that share a bucket of a run on average.
-const PER_BUCKET: usize = 8;
+/// Entries that share a word of a run's filter on average.
+const PER_WORD: usize = 4;
 
-/// Entries sorted by id, and by number where ids are equal, with an index of where each bucket of
-/// ids begins. Starts are 16 bits wide: no run is longer than [`RUN_MAX`].
+/// Entries sorted by id, and by number where ids are equal.
 ///
-/// Most look-ups are for an id that no run has. The marks are 16 bits of each id, side by side.
-/// They show this without reading the entries from memory.
+/// Most look-ups are for an id that no run has. A Bloom filter shows this with one read from memory,
+/// because all bits of an id lie in one word.
 #[derive(Clone)]
 struct Run {
     entries: Arc<[(RequestId, u64)]>,
-    marks: Arc<[u16]>,
-    starts: Arc<[u16]>,
-    bits: u32,
+    filter: Arc<[u64]>,
 }
 
 /// The index. A clone shares nearly everything.
@@ -51,17 +48,14 @@ pub(crate) struct Decisions {
 impl Decisions {
     /// Number of the latest attempt that decided `request`, unless it is forgotten.
     pub(crate) fn find(&self, request: RequestId) -> Option<u64> {
-        let in_tail = self.tail.iter().rev().find(|(id, _)| *id == request);
-        let found = match in_tail {
-            Some(&(_, number)) => Some(number),
-            None => self.runs.iter().rev().find_map(|run| run.find(request)),
-        };
-        found.filter(|&number| number >= self.oldest)
+        let in_tail = self.tail.iter().rfind(|(id, _)| *id == request);
+        let in_runs = || self.runs.iter().rev().find_map(|run| run.entries_of(request).last());
+        in_tail.or_else(in_runs).map(|&(_, number)| number).filter(|&number| number >= self.oldest)
     }
 
     /// Number of the earliest attempt of `request` that is not forgotten.
     pub(crate) fn find_first(&self, request: RequestId) -> Option<u64> {
-        let in_runs = self.runs.iter().filter_map(|run| run.candidates(request)).flatten();
+        let in_runs = self.runs.iter().flat_map(|run| run.entries_of(request));
         let mut all = in_runs.chain(self.tail.iter());
         all.find(|&&(id, number)| id == request && number >= self.oldest).map(|&(_, number)| number)
     }
@@ -71,7 +65,7 @@ impl Decisions {
         let tail = Arc::make_mut(&mut self.tail);
         tail.push((request, number));
         if tail.len() == TAIL {
-            let run = Run::new(std::mem::take(tail));
+            let run = Run::new(std::mem::replace(tail, Vec::with_capacity(TAIL)));
             let runs = Arc::make_mut(&mut self.runs);
             runs.push(run);
             merge(runs);
@@ -98,7 +92,8 @@ fn merge(runs: &mut Vec<Run>) {
         if length >= RUN_MAX || same.iter().any(|run| run.entries.len() != length) {
             return;
         }
-        let merged = same.iter().flat_map(|run| run.entries.iter().copied()).collect();
+        let mut merged = Vec::with_capacity(FAN_IN * length);
+        same.iter().for_each(|run| merged.extend_from_slice(&run.entries));
         runs.truncate(at);
         runs.push(Run::new(merged));
     }
@@ -108,52 +103,33 @@ impl Run {
     fn new(mut entries: Vec<(RequestId, u64)>) -> Self {
         // The stable sort finds sorted stretches and merges them in linear time.
         entries.sort();
-        let bits = (entries.len() / PER_BUCKET).max(1).ilog2();
-        let mut starts = vec![0u16; (1 << bits) + 1];
+        let mut filter = vec![0; (entries.len() / PER_WORD).max(1)];
         for &(id, _) in &entries {
-            if let Some(next) = starts.get_mut(bucket(id, bits) + 1) {
-                *next += 1;
-            }
+            let (at, bits) = place(id, filter.len());
+            filter.get_mut(at).into_iter().for_each(|word| *word |= bits);
         }
-        let mut sum = 0;
-        for start in &mut starts {
-            sum += *start;
-            *start = sum;
-        }
-        let marks = entries.iter().map(|&(id, _)| mark(id)).collect();
-        Self { entries: entries.into(), marks, starts: starts.into(), bits }
+        Self { entries: entries.into(), filter: filter.into() }
     }
 
-    /// Returns the highest number for `request`.
-    fn find(&self, request: RequestId) -> Option<u64> {
-        let found = self.candidates(request)?.iter().rev().find(|(id, _)| *id == request);
-        found.map(|&(_, number)| number)
-    }
-
-    /// The bucket of `request`, unless its marks show that it lacks the request.
+    /// The entries of `request`, the lowest number first.
     #[inline]
-    fn candidates(&self, request: RequestId) -> Option<&[(RequestId, u64)]> {
-        let at = bucket(request, self.bits);
-        let bucket = usize::from(*self.starts.get(at)?)..usize::from(*self.starts.get(at + 1)?);
-        let mark = mark(request);
-        if !self.marks.get(bucket.clone())?.contains(&mark) {
-            return None;
+    fn entries_of(&self, request: RequestId) -> &[(RequestId, u64)] {
+        let (at, bits) = place(request, self.filter.len());
+        if self.filter.get(at).is_none_or(|word| word & bits != bits) {
+            return &[];
         }
-        self.entries.get(bucket)
+        let from = self.entries.partition_point(|(id, _)| *id < request);
+        let rest = self.entries.get(from..).unwrap_or_default();
+        let count = rest.iter().take_while(|(id, _)| *id == request).count();
+        rest.get(..count).unwrap_or_default()
     }
 }
 
-/// The first `bits` bits of an id, which is uniformly random.
-fn bucket(id: RequestId, bits: u32) -> usize {
-    let [a, b, c, d, ..] = id.0;
-    let prefix = u64::from(u32::from_be_bytes([a, b, c, d]));
-    (prefix >> (32 - bits)) as usize
-}
-
-/// Returns bits of an id that do not choose its bucket.
-fn mark(id: RequestId) -> u16 {
-    let [.., a, b] = id.0;
-    u16::from_be_bytes([a, b])
+/// The word of an id in a filter of so many `words`, and its bits there. Ids are uniformly random.
+fn place(id: RequestId, words: usize) -> (usize, u64) {
+    let [a, b, c, d, .., e, f, g, h, i] = id.0;
+    let at = (u64::from(u32::from_be_bytes([a, b, c, d])) * words as u64) >> 32;
+    (at as usize, [e, f, g, h, i].into_iter().fold(0, |bits, byte| bits | (1 << (byte % 64))))
 }
 
 #[cfg(test)]
@@ -166,9 +142,8 @@ mod tests {
 
     /// Spreads small numbers over all ids, as the hash that makes them does.
     fn id(n: u32) -> RequestId {
-        let mut bytes = [0; 16];
-        bytes[..4].copy_from_slice(&n.wrapping_mul(0x9e37_79b9).to_be_bytes());
-        RequestId(bytes)
+        let spread = u128::from(n).wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835);
+        RequestId(spread.to_be_bytes())
     }
 
     #[test]

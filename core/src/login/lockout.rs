@@ -12,6 +12,7 @@
 //! the order of the log. So the limit is exact for all nodes together, and for parallel tries: if a
 //! right passcode comes after the limit in the log, it is refused.
 
+use crate::sparse::SharedDefault;
 use crate::time::Timestamp;
 use crate::time_correction::Shift;
 
@@ -32,6 +33,12 @@ pub struct Lockout {
     pub(crate) failures: u32,
     pub(crate) last_failure: Timestamp,
     pub(crate) locked_until: Timestamp,
+}
+
+impl SharedDefault for Lockout {
+    fn shared() -> &'static Self {
+        &Self { failures: 0, last_failure: Timestamp(0), locked_until: Timestamp(0) }
+    }
 }
 
 impl Lockout {
@@ -65,11 +72,6 @@ impl Lockout {
             self.locked_until = now.plus_ms(limits.lock_ms);
         }
         locks
-    }
-
-    /// Forgets all failures and any lock.
-    pub fn clear(&mut self) {
-        *self = Self::default();
     }
 
     /// Whether the last failure has a time from a clock that was ahead.

@@ -6,7 +6,6 @@
 
 use std::sync::Arc;
 
-use sha2::{Digest, Sha256};
 use unicode_normalization::UnicodeNormalization;
 
 use crate::access::{Access, Holder};
@@ -16,6 +15,7 @@ use crate::id::{DirectoryId, UserId};
 use crate::login::attempt::{Acceptance, Verdict};
 use crate::mutant::Mutant;
 use crate::persistent_map::OrdMap;
+use crate::sha256::sha256;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::User;
@@ -124,6 +124,6 @@ impl State {
 }
 
 fn digest(name: &UserName) -> [u8; 16] {
-    let digest: [u8; 32] = Sha256::digest(name.as_str()).into();
+    let digest = sha256(name.as_str());
     digest.first_chunk().copied().unwrap_or_default()
 }

@@ -6,9 +6,7 @@
 mod message;
 mod portal;
 
-use std::sync::Arc;
-
-use sha2::Digest;
+use std::sync::{Arc, LazyLock};
 
 use crate::language::Language;
 use crate::limits::{
@@ -16,6 +14,7 @@ use crate::limits::{
 };
 use crate::login::lockout::Limits;
 use crate::persistent_map::OrdMap;
+use crate::sha256::sha256;
 use crate::time::Timestamp;
 use crate::time_correction::Shift;
 use crate::user::{Method, User};
@@ -99,8 +98,7 @@ impl Value {
         if text.len() <= TEXT_BYTES_MAX {
             return text;
         }
-        let digest: [u8; 32] = sha2::Sha256::digest(&text).into();
-        let [first, second, ..] = digest;
+        let [first, second, ..] = sha256(&text);
         let beginning: String = text.chars().take(24).collect();
         format!("{beginning}… ({} letters, {first:02x}{second:02x})", text.chars().count())
     }
@@ -362,6 +360,14 @@ impl Setting {
         let found = table().find(|row| row.key == key).or_else(in_one_language);
         let found = found.or_else(for_one_group);
         found.ok_or_else(|| SettingError::Unknown(key.into()))
+    }
+
+    /// Whether `key` is that of a URL that may hold a secret. The history asks this about every field.
+    pub(crate) fn is_secret_url(key: &str) -> bool {
+        static KEYS: LazyLock<Vec<&str>> = LazyLock::new(|| {
+            table().filter(|row| row.kind == Kind::SecretUrl).map(|row| row.key).collect()
+        });
+        KEYS.contains(&key)
     }
 
     /// Whether only the rule `takes_long_urls` allows `value` for this setting.

@@ -12,10 +12,8 @@ use crate::id::{SourceId, UserId};
 use crate::limits::LEAVER_WINDOW_MS;
 use crate::mutant::Mutant;
 use crate::state::State;
-use crate::time::Timestamp;
+use crate::time::{DAY_MS, Timestamp};
 use crate::user::UserEntry;
-
-const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
 impl State {
     /// Whether `leavers` further leavers would have to wait at `now`. `source` may be a draft.

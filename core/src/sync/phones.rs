@@ -132,7 +132,7 @@ impl State {
         phones.sort_by_key(|it| rank(it));
         let mut phones = phones.into_iter();
         let in_order = |device| rank(device).and_then(|_| phones.next()).unwrap_or(device);
-        let devices: Arc<[DeviceId]> = user.devices.iter().map(in_order).copied().collect();
+        let devices = user.devices.iter().map(in_order).copied().collect();
         if let Some(user) = self.user_mut(id) {
             user.devices = devices;
         }

@@ -200,10 +200,10 @@ impl State {
             };
             let (names, Profile { full_name, mail, .. }) = names
                 .zip(checked_profile(&person.profile).ok())
-                .unwrap_or_else(|| (NamePlan::keeping(record), record.profile.clone()));
+                .unwrap_or_else(|| (NamePlan::keeping(record), Profile::clone(&record.profile)));
             let has_mail_alias = names.has_mail_alias;
             let update = UserUpdate {
-                profile: Profile { full_name, mail, ..record.profile.clone() },
+                profile: Profile { full_name, mail, ..Profile::clone(&record.profile) },
                 method: record.method,
                 enabled: record.enabled,
                 link: SourceLink { scim: Some(scim.clone()), has_mail_alias, ..link.clone() },
@@ -290,7 +290,7 @@ impl ReportPlan {
     fn updating(state: &State, id: UserId, user: &User, update: UserUpdate) -> Self {
         let UserUpdate { names, profile, method, enabled, link, phones } = &update;
         let is_same = (&names.shown, &*names.all) == (&user.name, &*user.names)
-            && (profile, method, enabled) == (&user.profile, &user.method, &user.enabled)
+            && (profile, method, enabled) == (&*user.profile, &user.method, &user.enabled)
             && Some(link) == user.link.as_deref()
             && !phones.changes_devices();
         if is_same {

@@ -14,9 +14,9 @@ use crate::id::{DeviceId, UserId};
 use crate::limits::{ACTIVATION_MS, ACTIVATIONS_MAX};
 use crate::persistent_map::OrdMap;
 use crate::state::State;
-use crate::time::Timestamp;
+use crate::time::{DAY_MS, Timestamp};
 use crate::user::User;
-use crate::user::reminder::{DAY_MS, Reminder};
+use crate::user::reminder::Reminder;
 use crate::user::self_service::Offer;
 
 /// The offers of the portal with which somebody gets a first method.

@@ -28,13 +28,25 @@ impl State {
         asker: Asker,
         user: &'a User,
     ) -> impl Iterator<Item = (DeviceId, &'a Arc<Device>)> {
-        self.devices_for(asker, user).filter_map(|(id, _)| Some((id, self.app_token(id)?)))
+        self.devices_for(asker, user)
+            .filter_map(move |(id, device)| Some((id, self.token_inside(asker, id, device)?)))
     }
 
     /// The device that makes the passcodes of `id`: the token inside an app, or the device itself.
     pub(crate) fn token_for(&self, asker: Asker, id: DeviceId) -> Option<&Arc<Device>> {
         let device = self.device_for(asker, id)?;
-        Some(self.app_token(id).unwrap_or(device))
+        Some(self.token_inside(asker, id, device).unwrap_or(device))
+    }
+
+    /// [`State::app_token`] of a `device` that was found for `asker`.
+    fn token_inside<'a>(
+        &'a self,
+        asker: Asker,
+        id: DeviceId,
+        device: &'a Device,
+    ) -> Option<&'a Arc<Device>> {
+        // The device of a trial is a copy.
+        if let Asker::Trial(_) = asker { self.app_token(id) } else { device.token.as_ref() }
     }
 
     /// The same for a change.

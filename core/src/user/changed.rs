@@ -47,5 +47,6 @@ impl People {
 
 /// When the user's locks end, or have ended.
 fn locks(user: &User) -> [Option<Timestamp>; 2] {
-    [user.password_lockout, user.passcode_lockout].map(|lockout| lockout.locked_until(Timestamp(0)))
+    [&user.password_lockout, &user.passcode_lockout]
+        .map(|lockout| lockout.locked_until(Timestamp(0)))
 }

@@ -32,7 +32,7 @@ pub struct Device {
     /// The token inside an app that shows passcodes; see [`super::app_token`].
     pub token: Option<Arc<Device>>,
     /// The administrator or program that has made recovery codes, and so has seen them.
-    pub issuer: Option<Issuer>,
+    pub issuer: Option<Box<Issuer>>,
     /// Where the number of a phone comes from, if that is known.
     pub origin: Option<PhoneOrigin>,
     /// What later imports recognise it by, if it has come from a file.
@@ -91,7 +91,7 @@ pub enum Kind {
     /// Questions that only the user can answer.
     Questions(Arc<[Question]>),
     /// A passkey or a security key.
-    Passkey(Passkey),
+    Passkey(Box<Passkey>),
 }
 
 /// A credential of WebAuthn.

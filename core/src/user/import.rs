@@ -3,11 +3,10 @@
 //! A file outlives its import, and still describes each token as it was. So the state recognises what
 //! has come from a file, also after it was deleted, and knows how much of it is used up.
 
-use sha2::{Digest, Sha256};
-
 use crate::factor::totp;
 use crate::id::UserId;
 use crate::mutant::Mutant;
+use crate::sha256::Sha256;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::device::{Device, Oath, Totp};
@@ -47,7 +46,7 @@ impl Fingerprint {
 
     fn of(what: &str, parts: &[&[u8]]) -> Self {
         let start = Sha256::new().chain_update("watchword import of ").chain_update(what);
-        Self(parts.iter().fold(start, |digest, part| digest.chain_update(part)).finalize().into())
+        Self(parts.iter().fold(start, |digest, part| digest.chain_update(part)).finalize())
     }
 }
 

@@ -5,6 +5,7 @@ pub mod activation;
 pub mod app_token;
 pub mod changed;
 pub mod device;
+pub mod device_ids;
 pub mod enrolment;
 mod erasure;
 pub mod import;
@@ -14,24 +15,26 @@ pub mod notice;
 pub mod reminder;
 pub mod self_service;
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use serde::{Deserialize, Serialize};
 
 use crate::access::revocation::Issuer;
 use crate::factor::Factor;
-use crate::id::{DeviceId, UserId};
+use crate::id::UserId;
 use crate::language::Language;
 use crate::login::lockout::Lockout;
 use crate::sealed::Sealed;
 use crate::settings::Settings;
+use crate::sparse::{SharedDefault, Sparse};
 use crate::sync::SourceLink;
-use crate::time::Timestamp;
+use crate::time::{DAY_MS, Timestamp};
+use crate::user::device_ids::DeviceIds;
 use crate::user::name::UserName;
 use crate::user::name_index::FullName;
 
 /// One user. A change makes a new value, which shares its texts with the old one. Fields that few
-/// users need are boxed, because there are many users.
+/// users need are boxed or [`Sparse`], because there are many users.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct User {
     /// Canonical name; unique.
@@ -39,15 +42,15 @@ pub struct User {
     /// The aliases, and `name` itself if it has a domain, in order; see [`name_index`].
     pub names: Arc<[FullName]>,
     /// The fields that an administrator can edit.
-    pub profile: Profile,
+    pub profile: Sparse<Profile>,
     /// False for a disabled user, whom all clients refuse unless they exempt disabled users.
     pub enabled: bool,
     /// The local password, if the user has one.
-    pub password: Option<Password>,
+    pub password: Option<Box<Password>>,
     /// The PIN that the user must show with each second factor, if there is one.
     pub pin: Option<Box<Pin>>,
     /// The user's devices, in the order of their enrolment.
-    pub devices: Arc<[DeviceId]>,
+    pub devices: DeviceIds,
     /// Whether the user has ever had a device.
     pub has_enrolled: bool,
     /// How the user wants to be asked, where there is a choice.
@@ -57,9 +60,9 @@ pub struct User {
     /// A bypass that has been granted and not yet used, perhaps one that has expired.
     pub bypass: Option<Box<Bypass>>,
     /// Failed passwords.
-    pub password_lockout: Lockout,
+    pub password_lockout: Sparse<Lockout>,
     /// Failed passcodes.
-    pub passcode_lockout: Lockout,
+    pub passcode_lockout: Sparse<Lockout>,
     /// When the user was added.
     pub created: Timestamp,
     /// Where the user comes from. `None`: an administrator or program has added the user.
@@ -77,6 +80,13 @@ pub struct Profile {
     pub groups: Arc<[Arc<str>]>,
     /// The language for messages and calls to the user, if one was set.
     pub language: Option<Language>,
+}
+
+impl SharedDefault for Profile {
+    fn shared() -> &'static Self {
+        static EMPTY: LazyLock<Profile> = LazyLock::new(Profile::default);
+        &EMPTY
+    }
 }
 
 /// How to ask for the second factor if the user has not typed one.
@@ -208,7 +218,7 @@ impl Pin {
     /// Whether the user must change it at `now`. The settings say how long a PIN is valid.
     pub fn has_expired(&self, now: Timestamp, settings: &Settings) -> bool {
         let days = settings.pin_days();
-        self.is_temporary || (days > 0 && now.ms_since(self.set) >= days * 86_400_000)
+        self.is_temporary || (days > 0 && now.ms_since(self.set) >= days * DAY_MS)
     }
 
     /// The hashes of this PIN and of the earlier ones, the latest first.
@@ -223,17 +233,17 @@ impl User {
         Self {
             name,
             names: Arc::default(),
-            profile: Profile::default(),
+            profile: Sparse::default(),
             enabled: true,
             password: None,
             pin: None,
-            devices: Arc::default(),
+            devices: DeviceIds::default(),
             has_enrolled: false,
             method: None,
             block: None,
             bypass: None,
-            password_lockout: Lockout::default(),
-            passcode_lockout: Lockout::default(),
+            password_lockout: Sparse::default(),
+            passcode_lockout: Sparse::default(),
             created,
             link: None,
         }
@@ -257,3 +267,15 @@ impl User {
 
 /// A user and its id, as look-ups return it.
 pub type UserEntry<'a> = (UserId, &'a Arc<User>);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// With the counters of its `Arc`, each of these fills a size class of the allocator.
+    #[test]
+    fn the_records_of_which_there_are_millions_stay_small() {
+        let sizes = [size_of::<User>(), size_of::<device::Device>()];
+        assert!(sizes.iter().all(|size| *size <= 144), "{sizes:?}: box what few records have");
+    }
+}

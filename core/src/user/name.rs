@@ -10,7 +10,7 @@
 
 use std::fmt;
 
-use smol_str::SmolStr;
+use smol_str::{SmolStr, StrExt};
 use unicode_normalization::UnicodeNormalization;
 
 use crate::limits::USER_NAME_BYTES_MAX;
@@ -65,11 +65,15 @@ impl UserName {
         if presented.len() > USER_NAME_BYTES_MAX {
             return Err(NameError::TooLong);
         }
-        // A shortcut for names that stay as they are, which most do: each login looks its user up
-        // several times.
-        let stays = |byte: u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'.' | b'_' | b'-');
-        if !presented.is_empty() && presented.bytes().all(stays) {
-            return Ok(Self(presented.into()));
+        // A shortcut for the usual names, which lose only their domain and their case.
+        let is_usual = |name: &str| {
+            let fits =
+                |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-');
+            !name.is_empty() && name.bytes().all(fits)
+        };
+        let bare = if is_usual(presented) { presented } else { without_domain(presented.trim()) };
+        if presented.is_ascii() && is_usual(bare) {
+            return Ok(Self(bare.to_ascii_lowercase_smolstr()));
         }
         let mut name = presented.to_owned();
         // Folding can yield characters that normalise further (and the reverse), so go on until
@@ -218,8 +222,9 @@ mod tests {
 
     proptest! {
         #[test]
-        fn the_shortcut_changes_nothing(name in "[a-z0-9._-]{1,30}") {
-            prop_assert_eq!(as_meant(fold(&name)), name);
+        fn the_shortcut_changes_nothing(text in r"[aB7.@\\ -]{1,30}") {
+            // With one character beyond ASCII, which folding drops, the name takes the general way.
+            prop_assert_eq!(canonical(&text), canonical(&format!("{text}\u{2003}")));
         }
     }
 

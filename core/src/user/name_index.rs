@@ -12,6 +12,7 @@
 //! only if somebody else had the bare name first. All further names are in
 //! [`User::names`](crate::user::User::names).
 
+use std::borrow::Cow;
 use std::fmt;
 use std::ops::Bound;
 
@@ -69,10 +70,9 @@ impl FullName {
     /// Whether both names have the same domain, as far as one can tell.
     fn is_beside(&self, other: &Self) -> bool {
         let (one, other) = (&*self.domain, &*other.domain);
-        let first = |domain: &str| domain.split('.').next().unwrap_or_default().to_owned();
         match one.contains('.') == other.contains('.') {
             true => one == other,
-            false => first(one) == first(other),
+            false => one.split('.').next() == other.split('.').next(),
         }
     }
 
@@ -107,7 +107,8 @@ fn domain_of(presented: &str) -> SmolStr {
     if is_plain && !presented.contains(['@', '\\']) {
         return SmolStr::default();
     }
-    let text = if is_plain { presented.to_owned() } else { plain(presented).nfkc().collect() };
+    let text: Cow<'_, str> =
+        if is_plain { presented.into() } else { plain(presented).nfkc().collect() };
     let text = text.trim();
     let (before, name) = match text.rsplit_once('\\') {
         Some((before, name)) if !name.is_empty() => (before, name),
@@ -161,6 +162,17 @@ impl State {
     pub fn named(&self, presented: &str) -> Option<UserEntry<'_>> {
         let id = self.find_user(presented).ok()??;
         Some((id, self.user(id)?))
+    }
+
+    /// Whether `presented` names this user.
+    pub(crate) fn is_called(&self, (id, user): UserEntry<'_>, presented: &str) -> bool {
+        FullName::canonical(presented).is_ok_and(|name| {
+            match !name.has_domain() && name.user == user.name {
+                // That needs no search among all users.
+                true => self.names.like(&name.user).all(|(_, holder)| holder == id),
+                false => self.holder(&name) == Ok(Some(id)),
+            }
+        })
     }
 
     /// The user whom `name` names.

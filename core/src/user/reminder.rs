@@ -12,12 +12,10 @@ use crate::id::UserId;
 use crate::mutant::Mutant;
 use crate::state::State;
 use crate::sync::Standing;
-use crate::time::Timestamp;
+use crate::time::{DAY_MS, Timestamp};
 use crate::user::User;
 use crate::user::activation::CodeDigest;
 
-/// A day, in milliseconds.
-pub const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 /// People are also reminded so many days before a period of grace ends.
 const DAYS_BEFORE_END: [u64; 4] = [14, 7, 3, 1];
 /// A period of grace that ends later than this gives nobody a reason to act.

@@ -10,13 +10,11 @@ use watchword_core::id::ChallengeId;
 use watchword_core::limits::CHALLENGE_MS_MAX;
 use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
 use watchword_core::login::challenge::ChallengeRef;
-use watchword_core::time::Timestamp;
+use watchword_core::time::{DAY_MS, Timestamp};
 use watchword_core::{Applied, State};
 
 use crate::common::*;
 use crate::login::challenge::{open, with_app};
-
-const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
 /// Those of `texts` that a snapshot, and so a backup, holds.
 fn held<'a>(state: &State, texts: &[&'a str]) -> Vec<&'a str> {

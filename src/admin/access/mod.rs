@@ -13,7 +13,6 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use data_encoding::BASE64URL_NOPAD;
-use sha2::{Digest, Sha256};
 use smol_str::SmolStr;
 use watchword_api::{self as api, CallerView, KeyView, MadeKey, SessionView, SignedIn};
 use watchword_base::clock;
@@ -25,6 +24,7 @@ use watchword_core::client::PORTAL;
 use watchword_core::command::{AddKey, EndAccess, EndSessions, NoteUse, OpenSession};
 use watchword_core::id::{AccessId, ClientId, RequestId, UserId};
 use watchword_core::login::attempt::Asker;
+use watchword_core::sha256::sha256;
 use watchword_core::state::State;
 use watchword_core::{Command, Refusal};
 use zeroize::Zeroizing;
@@ -87,7 +87,7 @@ impl PresentedSecret {
 }
 
 pub(crate) fn digest(secret: &str) -> [u8; 32] {
-    Sha256::digest(secret).into()
+    sha256(secret)
 }
 
 /// Gives a program a key. The client must be of the kind `sdk`, `adfs` or `privacyidea`.
@@ -404,7 +404,7 @@ fn parse_certificate(text: &str) -> Result<[u8; 32], AdminError> {
     let first = certificates
         .first()
         .ok_or_else(|| AdminError::Invalid("this holds no certificate in PEM".to_owned()))?;
-    Ok(Sha256::digest(first).into())
+    Ok(sha256(first))
 }
 
 fn permission(name: &str) -> Result<Permission, AdminError> {

@@ -11,7 +11,6 @@ use std::time::Duration;
 use async_trait::async_trait;
 use futures::future::join_all;
 use serde_json::json;
-use sha2::{Digest, Sha256};
 use tokio::time::MissedTickBehavior;
 use watchword_api::{self as api, AlertKind, AlertView, ProviderReport};
 use watchword_base::clock::rfc3339;
@@ -22,6 +21,7 @@ use watchword_core::command::NoteAlerts;
 use watchword_core::history::secret::origin;
 use watchword_core::id::ProviderId;
 use watchword_core::provider::Medium;
+use watchword_core::sha256::sha256;
 use watchword_core::state::State;
 use watchword_delivery::{Alert, Message, Webhook};
 
@@ -64,7 +64,7 @@ impl Recipient {
             Self::Mail(address) | Self::Webhook(address) => address.clone(),
             Self::Provider(id, _) => id.to_string(),
         };
-        let digest = Sha256::digest(json!([alert.kind, alert.subject, recipient]).to_string());
+        let digest = sha256(json!([alert.kind, alert.subject, recipient]).to_string());
         digest.iter().take(8).fold(0, |number, byte| (number << 8) | u64::from(*byte))
     }
 }

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use aws_lc_rs::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use data_encoding::HEXLOWER;
-use sha2::{Digest, Sha256};
 use watchword_api::{self as api, SigningKeyState, SigningKeyView, SigningPurpose, listed};
 use watchword_base::clock::{self, rfc3339};
 use watchword_cluster::off_thread;
 use watchword_core::client::WebProtocol;
 use watchword_core::command::{ChangeSigningKey, Entry, KeyChange};
 use watchword_core::id::SigningKeyId;
+use watchword_core::sha256::sha256;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::web::{KeyPurpose, SigningKey};
@@ -152,7 +152,7 @@ pub(super) fn view(state: &State, id: SigningKeyId, key: &SigningKey) -> Signing
         state: standing,
         created: rfc3339(key.created),
         signs_from: key.signs_from.map(rfc3339),
-        fingerprint: HEXLOWER.encode(&Sha256::digest(&key.certificate)),
+        fingerprint: HEXLOWER.encode(&sha256(&key.certificate)),
         sha1_fingerprint: HEXLOWER
             .encode(digest(&SHA1_FOR_LEGACY_USE_ONLY, &key.certificate).as_ref()),
         certificate: pem("CERTIFICATE", &key.certificate),

@@ -3,8 +3,8 @@
 use std::net::{IpAddr, SocketAddr};
 
 use data_encoding::HEXLOWER;
-use sha2::{Digest, Sha256};
 use watchword_api::ApiListenerView;
+use watchword_core::sha256::sha256;
 use watchword_core::state::State;
 
 use crate::Admin;
@@ -25,7 +25,7 @@ impl Admin {
             Err(_) => (format!("{host}:{}", address.port()), host == "localhost"),
         };
         let chain = certificate.chain();
-        let fingerprint = HEXLOWER.encode(&Sha256::digest(chain.first()?));
+        let fingerprint = HEXLOWER.encode(&sha256(chain.first()?));
         Some(ApiListenerView { url: format!("https://{authority}"), is_local, fingerprint })
     }
 }

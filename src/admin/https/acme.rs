@@ -9,9 +9,9 @@ use hyper::{Method, Request, StatusCode};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
-use sha2::{Digest, Sha256};
 use watchword_base::error_chain::chain;
 use watchword_core::directory::Trust;
+use watchword_core::sha256::sha256;
 use watchword_delivery::{HttpClient, HttpResponse, ProviderError};
 use watchword_keys::certificate::AcmeKey;
 use watchword_keys::pki::PkiError;
@@ -119,7 +119,7 @@ impl AcmeSession {
 
     /// What proves that this account has got the challenge with `token` (RFC 8555 section 8.1).
     pub(super) fn key_authorization(&self, token: &str) -> String {
-        format!("{token}.{}", BASE64URL_NOPAD.encode(&Sha256::digest(self.jwk())))
+        format!("{token}.{}", BASE64URL_NOPAD.encode(&sha256(self.jwk())))
     }
 
     /// Ties this account to one that the authority has made before (RFC 8555 section 7.3.4).

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use watchword_core::history::Digest;
 use watchword_core::id::UserId;
-use watchword_core::login::lockout::Lockout;
+use watchword_core::sparse::Sparse;
 use watchword_core::time::Timestamp;
 use watchword_core::user::User;
 use watchword_core::user::device::Oath;
@@ -43,8 +43,8 @@ impl Admin {
             // Anybody can type a wrong password.
             record: User {
                 password: None,
-                password_lockout: Lockout::default(),
-                passcode_lockout: Lockout::default(),
+                password_lockout: Sparse::default(),
+                passcode_lockout: Sparse::default(),
                 created: Timestamp(0),
                 ..User::clone(user)
             },

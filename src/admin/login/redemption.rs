@@ -2,7 +2,6 @@
 //! login that completes each.
 
 use async_trait::async_trait;
-use sha2::{Digest, Sha256};
 use watchword_api::{self as api, ChoicesView, PORTAL_PAGE};
 use watchword_core::client::FirstFactor;
 use watchword_core::command::RedeemLogin;
@@ -10,6 +9,7 @@ use watchword_core::id::{ClientId, RequestId, UserId};
 use watchword_core::login::attempt::Asker;
 use watchword_core::login::policy;
 use watchword_core::login::redemption::Redemption;
+use watchword_core::sha256::Sha256;
 use watchword_core::user::name_index::FullName;
 use watchword_core::{Command, Refusal, State};
 

@@ -12,10 +12,9 @@ use watchword_core::language::LanguageError;
 use watchword_core::login::browser::{Browser, BrowserName, System};
 use watchword_core::provider::Medium;
 use watchword_core::state::State;
-use watchword_core::time::Timestamp;
+use watchword_core::time::{DAY_MS, Timestamp};
 use watchword_core::user::User;
 use watchword_core::user::notice::{Notice, NoticeAuthor, NoticeKind, RemovedMethod};
-use watchword_core::user::reminder::DAY_MS;
 use watchword_delivery::letter::shows_logo;
 
 use super::Reader;

@@ -12,9 +12,9 @@ use watchword_core::command::{ClaimReminder, StartReminders};
 use watchword_core::id::UserId;
 use watchword_core::provider::Medium;
 use watchword_core::state::State;
-use watchword_core::time::Timestamp;
+use watchword_core::time::{DAY_MS, Timestamp};
 use watchword_core::user::activation::CodeDigest;
-use watchword_core::user::reminder::{CodeSeed, DAY_MS};
+use watchword_core::user::reminder::CodeSeed;
 use zeroize::Zeroizing;
 
 use super::concerns_all_mail;

@@ -239,7 +239,7 @@ impl Admin {
                 let passkey =
                     new_passkey(&made.client_data, &made.attestation, transports, expected);
                 let refused = |error| wrong("passkey", format!("the passkey was refused: {error}"));
-                device(Kind::Passkey(passkey.map_err(refused)?))
+                device(Kind::Passkey(Box::new(passkey.map_err(refused)?)))
             }
         }
     }

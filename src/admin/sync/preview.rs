@@ -197,7 +197,7 @@ fn affected(
     detail: String,
 ) -> AffectedPerson {
     let (username, profile) = match forecast.user.and_then(|id| Some((id, state.user(id)?))) {
-        Some((id, user)) => (state.own_name(id).to_string(), &user.profile),
+        Some((id, user)) => (state.own_name(id).to_string(), &*user.profile),
         None => (new_name(state, person), &person.profile),
     };
     AffectedPerson { username, full_name: profile.full_name.to_string(), detail }

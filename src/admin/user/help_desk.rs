@@ -7,7 +7,6 @@ use watchword_core::command::{BlockUser, ChangeUser, GrantBypass, UnblockUser, U
 use watchword_core::factor::digits;
 use watchword_core::id::UserId;
 use watchword_core::limits::PIN_DIGITS;
-use watchword_core::login::lockout::Lockout;
 use watchword_core::state::State;
 use zeroize::Zeroizing;
 
@@ -34,9 +33,9 @@ impl Handler<api::UnblockUser> for Admin {
         let (reason, by) = (op.query.reason.into(), self.caller_name(&state));
         let command = UnblockUser { user, reason, by }.into();
         self.check(&state, &command)?;
-        let open = Lockout::default();
+        let is_open = held.password_lockout.is_clear() && held.passcode_lockout.is_clear();
         // The history tells what was changed, and nothing else.
-        if held.block.is_some() || [held.password_lockout, held.passcode_lockout] != [open; 2] {
+        if held.block.is_some() || !is_open {
             self.propose(command).await?;
         }
         self.user_by_id(user).await

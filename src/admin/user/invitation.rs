@@ -12,7 +12,7 @@ use watchword_core::command::{InviteApp, WithdrawInvitation};
 use watchword_core::id::UserId;
 use watchword_core::provider::Medium;
 use watchword_core::state::State;
-use watchword_core::user::reminder::DAY_MS;
+use watchword_core::time::DAY_MS;
 
 use crate::mail::invitation::{invitation_mail, invitation_url};
 use crate::{Admin, AdminError, Handler, Repetition};

@@ -19,11 +19,10 @@ use watchword_core::history::proof::Erasures;
 use watchword_core::history::record::{self, SignedDigest};
 use watchword_core::history::tombstone::TombstoneKey;
 use watchword_core::id::{RequestId, UserId};
-use watchword_core::time::Timestamp;
+use watchword_core::time::{DAY_MS, Timestamp};
 use watchword_core::user::name::UserName;
 use watchword_core::{Applied, Command, Entry, State};
 
-const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 /// The feature level of release 06e0438.
 const RELEASED: u32 = 2;
 const JOHANNA: u8 = 1;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use tokio::sync::MutexGuard;
 use watchword_base::clock;
 use watchword_base::rate_limit::RateLimiter;
-use watchword_core::command::{ChallengeReport, ContactFailure, Entry};
+use watchword_core::command::{ChallengeReport, ContactFailure};
 use watchword_core::id::{ClientId, DeviceId, UserId};
 use watchword_core::login::open_challenge::OpenChallenge;
 use watchword_core::state::State;
@@ -113,16 +113,12 @@ impl Logins {
         &self,
         command: Command,
     ) -> Result<Applied, AppError> {
-        let foreseen = |command: &Command| {
-            let entry = Entry { time: clock::now(), command: command.clone() };
-            Some(self.cluster.state().apply(u64::MAX, &entry))
-                .filter(|applied| matches!(applied, Applied::Refused(_)))
-        };
-        if foreseen(&command).is_some() {
+        let refusal = || self.cluster.state().foresee(clock::now(), command.clone()).err();
+        if refusal().is_some() {
             // This node may be behind.
             self.catch_up().await?;
-            if let Some(refused) = foreseen(&command) {
-                return Ok(refused);
+            if let Some(refusal) = refusal() {
+                return Ok(Applied::Refused(refusal));
             }
         }
         Ok(self.propose(command).await?)

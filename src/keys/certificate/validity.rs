@@ -6,13 +6,12 @@ use std::time::Duration;
 
 use rustls::pki_types::{CertificateDer, UnixTime};
 use watchword_base::clock::rfc3339;
-use watchword_core::time::Timestamp;
+use watchword_core::time::{DAY_MS, Timestamp};
 use webpki::{EndEntityCert, Error, KeyUsage};
 
 use super::fields::Fields;
 use super::provider;
 
-const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 /// A node warns in the last fifth of a certificate's life. ACME clients renew when a third or a half
 /// is left, so the warning means that they have failed.
 const SOON_SHARE: u64 = 5;

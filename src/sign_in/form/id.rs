@@ -1,8 +1,8 @@
 //! The hidden field with the id of a form: see [`crate::form`].
 
+use aws_lc_rs::digest::{self, SHA256};
 use axum::body::Bytes;
 use data_encoding::HEXLOWER;
-use sha2::{Digest, Sha256};
 use watchword_base::random::{self, RandomError};
 
 const FIELD: &str = "form-id";
@@ -16,7 +16,8 @@ pub(crate) fn drawn() -> Result<String, RandomError> {
 
 /// A digest of all parts, in 32 hexadecimal digits.
 pub(crate) fn digest(parts: &[&[u8]]) -> String {
-    HEXLOWER.encode(Sha256::digest(parts.join(&b' ')).get(..16).unwrap_or_default())
+    let hash = digest::digest(&SHA256, &parts.join(&b' '));
+    HEXLOWER.encode(hash.as_ref().get(..16).unwrap_or_default())
 }
 
 /// The page, with `id` in each form that is posted to us. A form for another site has only the fields

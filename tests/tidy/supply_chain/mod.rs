@@ -145,6 +145,8 @@ fn exceptions_are_still_needed_and_have_reasons() {
 /// All that `core` may be built on: data structures, serialisation, hashes, text.
 const CORE_MAY_USE: &[&str] = &[
     "arrayvec",
+    "aws-lc-rs",
+    "aws-lc-sys",
     "bincode",
     "block-buffer",
     "cfg-if",
@@ -163,7 +165,6 @@ const CORE_MAY_USE: &[&str] = &[
     "serde_core",
     "serde_derive",
     "sha1",
-    "sha2",
     "smol_str",
     "subtle",
     "syn",
@@ -174,8 +175,10 @@ const CORE_MAY_USE: &[&str] = &[
     "typenum",
     "unicode-ident",
     "unicode-normalization",
+    "untrusted",
     "unty",
     "watchword-core",
+    "zeroize",
 ];
 
 #[test]

@@ -9,8 +9,8 @@ use crate::command::{Apply, Moment, Refusal};
 use crate::history::event::UserEventKind;
 use crate::id::{DeviceId, UserId};
 use crate::state::State;
+use crate::time::DAY_MS;
 use crate::user::activation::{Activation, CodeDigest};
-use crate::user::reminder::DAY_MS;
 
 /// Stores a code that enrols an app.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::access::revocation::Issuer;
 use crate::command::refusal::check_text;
+use crate::command::user::validation::compact;
 use crate::command::{Moment, Refusal, Text};
 use crate::factor::{DIGITS_MAX, DIGITS_MIN};
 use crate::id::{DeviceId, UserId};
@@ -63,7 +64,7 @@ pub(in crate::command) fn check_device(state: &State, new: &NewDevice) -> Result
 
 /// The record of a device that has passed [`check_device`].
 pub(in crate::command) fn enrolled(new: &NewDevice, user: Option<UserId>, at: Moment) -> Device {
-    let NewDevice { serial, label, kind, .. } = new.clone();
+    let kind = new.kind.clone();
     let issuer = at.issuer.filter(|issuer| {
         matches!(
             (&kind, issuer),
@@ -72,13 +73,13 @@ pub(in crate::command) fn enrolled(new: &NewDevice, user: Option<UserId>, at: Mo
     });
     Device {
         user,
-        serial,
-        label,
+        serial: compact(&new.serial),
+        label: compact(&new.label),
         kind,
         created: at.now,
         exported: None,
         token: None,
-        issuer,
+        issuer: issuer.map(Box::new),
         origin: None,
         imported: None,
     }

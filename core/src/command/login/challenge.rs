@@ -20,6 +20,7 @@ use crate::login::open_challenge::{Approval, OpenChallenge};
 use crate::login::unfinished::{LoginProgress, UnfinishedLogin};
 use crate::mutant::Mutant;
 use crate::state::State;
+use crate::time::DAY_MS;
 use crate::user::Block;
 
 /// Decides a login by its user's answer, and records what the user was told.
@@ -182,7 +183,7 @@ pub(in crate::command) fn end_challenges(state: &mut State, at: Moment, user: Us
 pub(in crate::command) fn block_for_fraud(state: &mut State, at: Moment, id: UserId) {
     state.journal(|| JournalItem::Fraud(id));
     let days = state.settings.fraud_block_days();
-    let until = Some(at.now.plus_ms(days * 86_400_000));
+    let until = Some(at.now.plus_ms(days * DAY_MS));
     // An administrator's block that lasts longer stays.
     let lasts_longer = |block: &Block| block.until.is_none() || block.until > until;
     // Nobody could unblock the last owner.

@@ -26,9 +26,9 @@ use crate::login::recent_accepts::AcceptedLogin;
 use crate::login::unfinished::{LoginProgress, PasswordDue};
 use crate::mutant::Mutant;
 use crate::state::State;
-use crate::user::Pin;
 use crate::user::device::{Contact, Device, Oath};
 use crate::user::name::{NameError, UserName};
+use crate::user::{Pin, UserEntry};
 
 /// The verdict on a finding, and what else follows from it.
 pub(super) struct Ruling {
@@ -276,10 +276,10 @@ pub(super) fn examinable<'a>(state: &'a State, at: Moment, command: &LoginClaim)
             Some(client) => Some(client.policy_for(command.asker)),
         },
     };
-    if let Some(user) = command.user {
+    if let Some(id) = command.user {
         // If the user was deleted, replaced by a new one of the same name, or renamed, the node
         // must look the name up again.
-        let user = state.user(user).filter(|_| is_called(state, command));
+        let user = state.user(id).filter(|&user| is_called(state, command, (id, user)));
         let Some(user) = user else { return Examinable::Stale };
         // The console tests the policy of a client that this entry does not name. So the node's
         // claim counts. The test lets nobody in.
@@ -328,10 +328,10 @@ pub(super) fn progress(state: &State, challenge: ChallengeRef) -> Option<LoginPr
 }
 
 /// Whether the name that was presented is still the user's.
-fn is_called(state: &State, command: &LoginClaim) -> bool {
+fn is_called(state: &State, command: &LoginClaim, user: UserEntry<'_>) -> bool {
     !state.rules().rechecks_names
         || Mutant::TrustOldName.is_active()
-        || state.find_user(&command.username) == Ok(command.user)
+        || state.is_called(user, &command.username)
 }
 
 /// Whether the problem that the node has found is solved by now. A node that is behind must not

@@ -3,8 +3,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sha2::{Digest, Sha256};
-
 use super::put_source::authorize_report;
 use super::record::SyncRecorder;
 use super::sweep_leavers::disable_leaver;
@@ -14,6 +12,7 @@ use crate::command::refusal::check_count;
 use crate::command::{Applied, Apply, Countable, Moment, Refusal};
 use crate::id::{DeviceId, ObjectId, SourceId, UserId};
 use crate::limits::BATCH_PEOPLE_MAX;
+use crate::sha256::Sha256;
 use crate::state::State;
 use crate::sync::phones::PhonePlan;
 use crate::sync::plan::{ReportPlan, UserUpdate};
@@ -186,7 +185,7 @@ impl BatchInProgress<'_> {
         }
         state.set_names(id, &names.shown, &names.all);
         if let Some(user) = state.user_mut(id) {
-            (user.profile, user.method, user.enabled) = (profile, method, enabled);
+            (user.profile, user.method, user.enabled) = (profile.into(), method, enabled);
         }
         self.change_phones(state, id, link.object, phones);
         (link.revision, link.modified) = (index, now);

@@ -66,7 +66,7 @@ impl Apply for AddUser {
             }
         }
         let user = User {
-            profile,
+            profile: profile.into(),
             enabled: self.enabled,
             password: self.password.as_ref().map(|password| password.set(at)),
             devices: self.devices.iter().map(|one| one.id).collect(),

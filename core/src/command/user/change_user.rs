@@ -60,7 +60,7 @@ impl Apply for ChangeUser {
             next.profile.groups = groups.clone();
         }
         next.profile.language = change.language.unwrap_or(next.profile.language);
-        next.profile = checked_profile(&next.profile)?;
+        next.profile = checked_profile(&next.profile)?.into();
         check_source_agrees(state, id, user, &next, change.enabled)?;
         if change.enabled == Some(false) {
             state.check_owner_stays(id)?;

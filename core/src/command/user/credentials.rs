@@ -29,9 +29,9 @@ impl NewPassword {
     }
 
     /// The record of this password when it is set at `at`.
-    pub(super) fn set(&self, at: Moment) -> Password {
+    pub(super) fn set(&self, at: Moment) -> Box<Password> {
         let Self { hash, nt_hash, is_temporary } = self.clone();
-        Password { hash, nt_hash, revision: at.index, is_temporary }
+        Box::new(Password { hash, nt_hash, revision: at.index, is_temporary })
     }
 }
 

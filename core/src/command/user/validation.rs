@@ -42,6 +42,6 @@ pub(crate) fn checked_profile(profile: &Profile) -> Result<Profile, Refusal> {
 }
 
 /// The text, where all empty ones share one allocation.
-fn compact(text: &Arc<str>) -> Arc<str> {
+pub(in crate::command) fn compact(text: &Arc<str>) -> Arc<str> {
     if text.is_empty() { Arc::default() } else { text.clone() }
 }

@@ -11,28 +11,30 @@ use crate::id::{ChallengeId, DeviceId, UserId};
 use crate::language::Language;
 use crate::login::lockout::Lockout;
 use crate::sealed::Sealed;
+use crate::sparse::Sparse;
 use crate::time::Timestamp;
 use crate::user::activation::{Activation, CodeDigest};
 use crate::user::device::{
     Contact, Device, Export, Hotp, Kind, Oath, Phone, PublicKey, Question, Totp,
 };
+use crate::user::device_ids::DeviceIds;
 use crate::user::name::UserName;
 use crate::user::{Block, Bypass, Method, Password, Pin, Profile, User};
 
 layouts! { V1:
     struct User {
         name: UserName,
-        profile: Profile,
+        profile: Sparse<Profile>,
         enabled: bool,
-        password: Option<Password>,
+        password: Option<Box<Password>>,
         pin: Option<Box<Pin>>,
-        devices: Arc<[DeviceId]>,
+        devices: DeviceIds,
         has_enrolled: bool,
         method: Option<Method>,
         block: Option<Box<Block>>,
         bypass: Option<Box<Bypass>>,
-        password_lockout: Lockout,
-        passcode_lockout: Lockout,
+        password_lockout: Sparse<Lockout>,
+        passcode_lockout: Sparse<Lockout>,
         created: Timestamp,
     }
     struct Profile {

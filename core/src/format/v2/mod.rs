@@ -111,7 +111,7 @@ additions! { V2:
         8 => NotAPicture(Arc<str>),
     }
     enum Kind {
-        5 => Passkey(Passkey),
+        5 => Passkey(Box<Passkey>),
     }
     enum Factor {
         7 => Passkey as passkey,

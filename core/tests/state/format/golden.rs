@@ -442,12 +442,12 @@ fn exact_commands() -> Vec<(&'static str, Command)> {
         (
             "begin_passkey",
             begin_enrolment(NewDevice {
-                kind: Kind::Passkey(Passkey {
+                kind: Kind::Passkey(Box::new(Passkey {
                     credential: [1; 16].into(),
                     public_key: [2; 77].into(),
                     counter: 4,
                     transports: [].into(),
-                }),
+                })),
                 ..totp_device(61)
             }),
         ),

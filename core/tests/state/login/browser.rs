@@ -34,7 +34,7 @@ pub(crate) fn remember(n: u8, session: u8) -> Command {
 pub(crate) fn passkey_device(n: u8) -> NewDevice {
     let (credential, public_key) = ([1; 16].into(), [2; 77].into());
     let passkey = Passkey { credential, public_key, counter: 0, transports: [].into() };
-    NewDevice { kind: Kind::Passkey(passkey), ..totp_device(n) }
+    NewDevice { kind: Kind::Passkey(Box::new(passkey)), ..totp_device(n) }
 }
 
 fn quick(days: u64) -> ClientPolicy {

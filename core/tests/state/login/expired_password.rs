@@ -29,7 +29,7 @@ fn with_temporary() -> Replica {
     replica
 }
 
-fn password(replica: &Replica) -> Password {
+fn password(replica: &Replica) -> Box<Password> {
     replica.state.user(user_id(1)).and_then(|alice| alice.password.clone()).expect("a password")
 }
 

@@ -25,7 +25,7 @@ use watchword_core::sync::{
     DirectoryPreset, DirectorySource, PersonOutcome, PersonProblem, Presence, RunReport, RunTicket,
     SourceKind, SourcePerson, SyncEffect, SyncRule, SyncSource,
 };
-use watchword_core::time::Timestamp;
+use watchword_core::time::{DAY_MS, Timestamp};
 use watchword_core::user::device::{Contact, Phone};
 use watchword_core::user::name_index::FullName;
 use watchword_core::user::{Profile, User};
@@ -36,7 +36,6 @@ use crate::common::*;
 
 const CORP: SourceId = SourceId([1; 16]);
 const LAB: SourceId = SourceId([2; 16]);
-const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
 fn object(n: u16) -> ObjectId {
     ObjectId(u128::from(n).to_be_bytes())

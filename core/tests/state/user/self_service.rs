@@ -351,7 +351,7 @@ fn a_passkey_counts_its_signatures() {
         counter: 4,
         transports: ["usb".into()].into(),
     };
-    let device = NewDevice { kind: Kind::Passkey(passkey), ..totp_device(9) };
+    let device = NewDevice { kind: Kind::Passkey(Box::new(passkey)), ..totp_device(9) };
     assert_eq!(replica.apply(own(1, begin(NewMethod::Device(device), &[]))), Applied::Done);
     let signs = |counter| Proof::Passkey { device: device_id(9), counter };
     let finding = Finding::proven(FirstProof::Signed, signs(5));

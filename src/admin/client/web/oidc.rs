@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use data_encoding::BASE32_NOPAD;
-use sha2::{Digest, Sha256};
 use watchword_api::{ClientProtocol, ClientView, OidcClientChange, OidcClientView};
 use watchword_base::clock::{self, rfc3339};
 use watchword_core::client::{OidcClient, OidcSecret, PreviousOidcSecret, WebProtocol};
+use watchword_core::sha256::sha256;
 use watchword_core::state::State;
 use watchword_core::web::TokenDigest;
 
@@ -115,7 +115,7 @@ fn changed_secret(
 }
 
 fn digest(secret: &str) -> TokenDigest {
-    Sha256::digest(secret).into()
+    sha256(secret)
 }
 
 fn scope(typed: &str) -> Result<Arc<str>, AdminError> {

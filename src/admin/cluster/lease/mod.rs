@@ -15,12 +15,11 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use watchword_api::{self as api, AloneSpec, AloneView, LeasesView, listed};
 use watchword_cluster::{Status, off_thread};
+use watchword_core::Command;
 use watchword_core::alone::Terms;
 use watchword_core::command::{ReclaimLeases, SetDeputy};
 use watchword_core::node::{Node, NodeId, is_same_site};
 use watchword_core::state::State;
-use watchword_core::time::Timestamp;
-use watchword_core::{Applied, Command, Entry, Refusal};
 
 use crate::client::find_client;
 use crate::{Admin, AdminError, Handler, Repetition};
@@ -63,7 +62,7 @@ impl Handler<api::AllowAlone> for Admin {
         let terms = terms_of(&state, &op.body)?;
         let command: Command = SetDeputy { node: deputy, terms: Some(terms.clone()) }.into();
         if op.query.dry_run {
-            foresee(&state, state.time(), command)?;
+            state.foresee(state.time(), command)?;
         } else {
             self.propose(command).await?;
         }
@@ -120,15 +119,6 @@ pub(super) fn check_stays(state: &State, node: NodeId, new_site: &str) -> Result
          forbid-alone {}",
         api::quoted(&site)
     )))
-}
-
-/// What `command` would make of `state` at `time`.
-fn foresee(state: &State, time: Timestamp, command: Command) -> Result<State, Refusal> {
-    let mut copy = state.clone();
-    match copy.apply(u64::MAX, &Entry { time, command }) {
-        Applied::Refused(refusal) => Err(refusal),
-        _ => Ok(copy),
-    }
 }
 
 fn is_at(node: &Node, site: &str) -> bool {

@@ -12,7 +12,6 @@ use watchword_core::node::NodeId;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
-use super::foresee;
 use crate::Admin;
 
 /// For how long an objection is news.
@@ -53,7 +52,8 @@ impl Admin {
         leases.sort_by(|one, other| one.site.cmp(&other.site));
         let lost_until = state.leases().lost_until(now);
         let lost_can_end_sooner = lost_until.is_some()
-            && foresee(state, now, ReclaimLeases.into())
+            && state
+                .foresee(now, ReclaimLeases.into())
                 .is_ok_and(|reclaimed| reclaimed.leases().lost_until(now) < lost_until);
         LeasesView { leases, lost_until: lost_until.map(rfc3339), lost_can_end_sooner }
     }

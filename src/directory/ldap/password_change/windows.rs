@@ -147,6 +147,8 @@ impl PasswordPolicy {
 
 #[cfg(test)]
 mod tests {
+    use watchword_core::time::DAY_MS;
+
     use super::*;
 
     fn entry(names: &[&str], values: &[&str]) -> SearchEntry {
@@ -157,7 +159,6 @@ mod tests {
 
     #[test]
     fn the_rule_that_windows_does_not_name_is_found_in_its_policy() {
-        const DAY_MS: u64 = 86_400_000;
         let set = Timestamp(1_700_000_000_000);
         let user = |set| entry(&USER, &["jmiller", "Miller, Jo Ann", set]);
         for (names, is_complex) in [(DOMAIN_RULES, "1"), (OWN_RULES, "TRUE")] {

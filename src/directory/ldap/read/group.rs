@@ -7,8 +7,8 @@
 use std::collections::{BTreeMap, HashSet};
 
 use ldap3::SearchEntry;
-use sha2::{Digest, Sha256};
 use watchword_core::id::ObjectId;
+use watchword_core::sha256::Sha256;
 use watchword_core::sync::DirectoryPreset;
 
 use super::session::{FILTER_TERMS_MAX, NO_ATTRIBUTES, PagedSearch, ReadSession};

@@ -5,8 +5,8 @@ use watchword_api::{
     self as api, DryRun, ImportRow, InvitationSpec, PhoneSpec, PinSpec, RowOutcome, UserEdit,
     UserSpec,
 };
+use watchword_core::time::DAY_MS;
 use watchword_core::user::device::Contact;
-use watchword_core::user::reminder::DAY_MS;
 
 use super::phone::Number;
 use super::{edit_user, full_name, mode, required, split_groups};

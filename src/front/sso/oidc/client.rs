@@ -6,11 +6,11 @@ use axum::http::HeaderMap;
 use axum::http::header::AUTHORIZATION;
 use data_encoding::BASE64;
 use percent_encoding::percent_decode_str;
-use sha2::{Digest, Sha256};
 use watchword_base::clock;
 use watchword_core::client::{Client, OidcClient, WebProtocol};
 use watchword_core::id::ClientId;
 use watchword_core::mutant::Mutant;
+use watchword_core::sha256::sha256;
 
 use super::refusal::{Refusal, check_single};
 use crate::Sso;
@@ -57,7 +57,7 @@ impl RelyingParty {
         let detail = match (&self.oidc.secret, shown) {
             (None, None) => return Ok(()),
             (Some(secret), Some(shown))
-                if secret.takes(&Sha256::digest(shown).into(), clock::now())
+                if secret.takes(&sha256(shown), clock::now())
                     || Mutant::SkipClientSecret.is_active() =>
             {
                 return Ok(());

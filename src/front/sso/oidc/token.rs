@@ -10,11 +10,11 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use serde_json::{Value, json};
-use sha2::{Digest, Sha256};
 use watchword_auth::web::{GrantError, IssuedTokens, TokenRequest};
 use watchword_base::clock;
 use watchword_core::id::ClientId;
 use watchword_core::mutant::Mutant;
+use watchword_core::sha256::sha256;
 use watchword_sign_in::Visitor;
 
 use super::assurance::Level;
@@ -160,12 +160,10 @@ fn check_verifier(challenge: Option<[u8; 32]>, verifier: Option<&str>) -> Result
         (Some(_), Some(verifier)) if !(43..=128).contains(&verifier.len()) => {
             "The code_verifier must have 43 to 128 characters."
         }
-        (Some(challenge), Some(verifier)) => {
-            match <[u8; 32]>::from(Sha256::digest(verifier)) == challenge {
-                true => return Ok(()),
-                false => "The code_verifier does not fit the code_challenge.",
-            }
-        }
+        (Some(challenge), Some(verifier)) => match sha256(verifier) == challenge {
+            true => return Ok(()),
+            false => "The code_verifier does not fit the code_challenge.",
+        },
     };
     Err(Refusal::invalid_grant("pkce", detail))
 }

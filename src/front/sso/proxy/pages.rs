@@ -10,10 +10,10 @@ use axum::{Extension, Router};
 use data_encoding::HEXLOWER;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 use watchword_api::SSO_PATH;
 use watchword_auth::web::Demands;
 use watchword_core::id::{AccessId, ClientId};
+use watchword_core::sha256::sha256;
 use watchword_sign_in::{Page, PageError, PageResult, Site, Visitor, cookie, english, render_as};
 
 use super::{Request, guards, redirect};
@@ -97,7 +97,7 @@ async fn start(
     }
     // The site's cookies may be what fails, so the count is kept here. Each page has its own, because
     // many tabs are no circle.
-    let page = Sha256::digest(format!("{}{}", request.origin, request.page));
+    let page = sha256(format!("{}{}", request.origin, request.page));
     let counter = format!("watchword-round-{}", HEXLOWER.encode(page.get(..6).unwrap_or_default()));
     let rounds: u8 = cookie(&headers, &counter).and_then(|it| it.parse().ok()).unwrap_or(0);
     let root = format!("{SSO_PATH}{START}");

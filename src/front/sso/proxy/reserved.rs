@@ -5,12 +5,12 @@
 
 use axum::http::request::Parts;
 use data_encoding::HEXLOWER;
-use sha2::{Digest, Sha256};
 use watchword_auth::web::{Code, TokenRequest};
 use watchword_base::{clock, random};
 use watchword_core::id::ClientId;
 use watchword_core::limits::SESSION_MS_MAX;
 use watchword_core::mutant::Mutant;
+use watchword_core::sha256::sha256;
 use watchword_core::web::Assurance;
 use watchword_sign_in::{PageError, PageResult};
 
@@ -198,5 +198,5 @@ impl<'a> SiteVisit<'a> {
 }
 
 fn digest(browser: &str) -> [u8; 32] {
-    Sha256::digest(browser).into()
+    sha256(browser)
 }

@@ -1,9 +1,9 @@
 //! Enveloped XML signatures, as SAML Core section 5.4 wants them.
 
 use data_encoding::BASE64;
-use sha2::{Digest, Sha256};
 use watchword_auth::Error;
 use watchword_auth::web::Signer;
+use watchword_core::sha256::sha256;
 
 use super::xml::{DS, XmlNode};
 
@@ -15,7 +15,7 @@ const SHA256: &str = "http://www.w3.org/2001/04/xmlenc#sha256";
 /// Gives `element` the attribute `ID`, and a signature behind its first child, the issuer.
 pub(super) fn sign(element: XmlNode, id: &str, signer: &Signer) -> Result<XmlNode, Error> {
     let element = element.attribute("ID", id);
-    let digest = BASE64.encode(&Sha256::digest(element.canonical()));
+    let digest = BASE64.encode(&sha256(element.canonical()));
     let method = |name: &'static str, uri: &str| DS.element(name).attribute("Algorithm", uri);
     let transforms = [ENVELOPED, EXCLUSIVE_C14N].map(|uri| method("Transform", uri));
     let reference = DS.element("Reference").attribute("URI", format!("#{id}")).children([

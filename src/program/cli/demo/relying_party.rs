@@ -8,8 +8,8 @@ use hyper::header::{AUTHORIZATION, CONTENT_TYPE};
 use hyper::{Request, StatusCode};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use sha2::{Digest, Sha256};
 use watchword_base::{clock, random};
+use watchword_core::sha256::sha256;
 use watchword_delivery::{HttpClient, percent_encoded};
 
 use crate::cli::Failure;
@@ -96,7 +96,7 @@ impl RelyingParty {
     /// Returns where the browser signs in. `is_fresh`: an open session is not enough.
     pub(super) async fn begin(&self, is_fresh: bool) -> Result<(String, SignInSecrets), Failure> {
         let secrets = SignInSecrets { state: draw()?, nonce: draw()?, verifier: draw()? };
-        let challenge = BASE64URL_NOPAD.encode(&Sha256::digest(secrets.verifier.as_bytes()));
+        let challenge = BASE64URL_NOPAD.encode(&sha256(secrets.verifier.as_bytes()));
         let query = encoded(&[
             ("response_type", "code"),
             ("client_id", &self.client_id),

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use clap::Args;
 use data_encoding::HEXLOWER;
-use sha2::{Digest, Sha256};
+use watchword_core::sha256::sha256;
 
 use crate::cli::command::setup::describe_link;
 use crate::cli::host::naming::NamingArgs;
@@ -65,7 +65,7 @@ pub(crate) fn run(args: &InitArgs) -> Done {
 /// SHA-256 of the certificate with which the node will start.
 fn fingerprint(config: &Config) -> Result<Option<String>, Failure> {
     let chain = node::https_certificate(config)?.map(|shown| shown.chain()).unwrap_or_default();
-    Ok(chain.first().map(|own| HEXLOWER.encode(&Sha256::digest(own))))
+    Ok(chain.first().map(|own| HEXLOWER.encode(&sha256(own))))
 }
 
 fn describe_joining(args: &InitArgs, config: &Config, cluster: &NewCluster) -> String {
