@@ -1,15 +1,18 @@
 //! Age and erasure reach all that the state knows of a person, and a login has one result.
 
+use watchword_core::access::actor::Actor;
 use watchword_core::client::PORTAL;
 use watchword_core::command::{
-    AnswerChallenge, BlockUser, ChallengeReport, Checkpoint, ContactFailure, DeleteUser,
+    AnswerChallenge, BlockUser, ChallengeReport, Change, Checkpoint, ContactFailure, DeleteUser,
     ErasePerson, Finding, FirstProof, FollowUp, HoldReply, LoginClaim, NewDevice, OpenSession,
     Proof, StartChallenge,
 };
+use watchword_core::history::record::Record;
 use watchword_core::id::ChallengeId;
 use watchword_core::limits::CHALLENGE_MS_MAX;
 use watchword_core::login::attempt::{Acceptance, Asker, Reason, Verdict};
 use watchword_core::login::challenge::ChallengeRef;
+use watchword_core::sha256::sha256;
 use watchword_core::time::{DAY_MS, Timestamp};
 use watchword_core::{Applied, State};
 
@@ -153,4 +156,35 @@ fn a_login_that_goes_on_to_a_passcode_has_one_result() {
     choosing.apply(AnswerChallenge { challenge: ChallengeId([2; 16]), answer, sms: None }.into());
     much_later(&mut choosing);
     assert_eq!(results(&choosing), [Verdict::Refused(Reason::Declined)]);
+}
+
+#[test]
+fn the_record_of_a_new_user_has_no_empty_failure_counters_from_level_3_on() {
+    for (level, counters) in [(2, 6), (3, 0)] {
+        let mut replica = Replica::at_level(level);
+        let (request, actor, from) = (request_id(1), Actor::Node(1), "".into());
+        let command = Box::new(new_user(1, "alice", vec![hotp_device(1)]));
+        let change = Change { request, since: 0, actor, from, command };
+        let before = replica.state.history().digest();
+        replica.state.take_records();
+        assert_eq!(replica.apply(change.into()), Applied::Done);
+        let bytes = replica.state.take_records().remove(0).bytes;
+        assert_eq!(replica.state.history().digest(), before.after(&bytes), "as a reader has it");
+        let Ok(Record::Event(event)) = Record::decode(&bytes) else { panic!("no event") };
+        let count = |name: &str| event.changes.iter().filter(|it| it.field.contains(name)).count();
+        assert_eq!((count("_lockout."), count("devices")), (counters, 1));
+    }
+}
+
+#[test]
+fn a_state_with_many_logins_is_encoded_in_short_pieces() {
+    let mut replica = Replica::with_alice();
+    for login in 0..4_000 {
+        replica.decide(conclude(login, passcode(1, login)));
+    }
+    let mut pieces = Vec::new();
+    replica.state.encode_into(&mut |piece| pieces.push(piece.to_vec())).expect("encodes");
+    assert!(pieces.len() > 2 && pieces.iter().all(|piece| piece.len() < 70_000));
+    let copy = State::decode(&pieces.concat()).expect("decodes");
+    assert_eq!(copy.digest().expect("encodes"), sha256(pieces.concat()));
 }
