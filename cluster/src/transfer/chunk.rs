@@ -7,7 +7,7 @@
 use bytes::Bytes;
 use fastcdc::v2020::FastCDC;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
+use watchword_core::sha256::sha256;
 
 /// Lengths of chunks. A login may wait behind one: the average takes 33 ms at 2 Mbit/s.
 pub(super) const BYTES_MIN: usize = 4 * 1024;
@@ -22,8 +22,7 @@ pub(crate) struct ChunkId([u8; 24]);
 impl ChunkId {
     /// The name of `chunk`.
     pub(crate) fn of(chunk: &[u8]) -> Self {
-        let digest: [u8; 32] = Sha256::digest(chunk).into();
-        let [id @ .., _, _, _, _, _, _, _, _] = digest;
+        let [id @ .., _, _, _, _, _, _, _, _] = sha256(chunk);
         Self(id)
     }
 }

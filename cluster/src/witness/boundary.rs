@@ -11,11 +11,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 use openraft::entry::RaftPayload as _;
 use openraft::raft::AppendEntriesRequest;
 use serde::Serialize;
-use sha2::{Digest, Sha256};
 use tonic::Status;
 use watchword_core::format::codec;
 use watchword_core::id::ClusterId;
 use watchword_core::mutant::Mutant;
+use watchword_core::sha256::sha256;
 
 use super::kind::{NodeKind, ProvedKinds};
 use crate::log::payload::{Payload, SealedPayload};
@@ -178,7 +178,7 @@ impl Boundary {
     fn name(&self, place: Place<'_>) -> Result<[u8; 16], Status> {
         let place = Some(place).filter(|_| !Mutant::SealForAnyPlace.is_active());
         let encoded = codec::encode(&(self.cluster.map(|cluster| cluster.0), self.epoch, place));
-        let digest = Sha256::digest(encoded.map_err(|error| Status::internal(error.to_string()))?);
+        let digest = sha256(encoded.map_err(|error| Status::internal(error.to_string()))?);
         let mut name = [0; 16];
         name.iter_mut().zip(digest).for_each(|(to, from)| *to = from);
         Ok(name)

@@ -10,7 +10,7 @@ use std::ops::Range;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use sha2::{Digest, Sha256};
+use watchword_core::sha256::Sha256;
 use tempfile::TempDir;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
@@ -199,5 +199,5 @@ fn open(dropped: &BTreeSet<KeyId>, place: [u8; 16], sealed: &[u8]) -> Option<Vec
 }
 
 fn tag(place: [u8; 16], plain: &[u8]) -> [u8; 32] {
-    Sha256::new().chain_update(place).chain_update(plain).finalize().into()
+    Sha256::new().chain_update(place).chain_update(plain).finalize()
 }
