@@ -309,14 +309,22 @@ impl Peer for PeerService {
     }
 
     async fn propose(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
-        self.member(&request)?;
+        let node = self.member(&request)?;
         let entries = open(request.get_ref())?;
-        frame(&self.0.propose_forwarded(entries).await).map(Response::new)
+        let outcomes = self.0.propose_forwarded(entries).await;
+        if let Some(last) = outcomes.iter().flatten().map(|proposed| proposed.index).max() {
+            self.0.inner.network.notices().note_awaited(node, last);
+        }
+        frame(&outcomes).map(Response::new)
     }
 
     async fn read_index(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
-        self.member(&request)?;
-        frame(&self.0.read_index().await).map(Response::new)
+        let node = self.member(&request)?;
+        let read = self.0.read_index().await;
+        if let Ok(index) = &read {
+            self.0.inner.network.notices().note_awaited(node, *index);
+        }
+        frame(&read).map(Response::new)
     }
 
     async fn survey(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {

@@ -2,14 +2,12 @@
 //!
 //! The caller's own task stamps a proposal with this node's time, encodes it and puts it into a
 //! queue. One task takes everything that waits there as one batch. If this node leads, it hands the
-//! batch to openraft. Otherwise it sends it to the leader, which stamps it again and queues it with
-//! what other nodes forward. A proposal that had to wait is stamped again first, so that the time
-//! of an entry comes from a clock that was right just then.
+//! batch to openraft. Otherwise it sends it to the leader, which stamps it again and puts it into its
+//! own queue. A proposal that had to wait is stamped again first, so that the time of an entry comes
+//! from a clock that was right just then. `batching` decides when a batch is taken.
 //!
-//! While more than a few proposals are under way, the next batch gathers for a moment. So batches
-//! grow under load, and at rest a proposal waits for nothing. The weight of all proposals in flight is
-//! limited. Beyond the limit the newest proposal is refused at once, so that a flood delays nobody
-//! for long.
+//! The weight of all proposals in flight is limited. Beyond the limit the newest proposal is refused
+//! at once, so that a flood delays nobody for long.
 //!
 //! ```text
 //!                        ┌─ this node leads ──► openraft ─── applied here ───┐
@@ -21,12 +19,15 @@
 //!
 //! A forwarded proposal that was sent and not answered may take effect: its outcome is unknown.
 
+mod batch;
+mod batching;
 mod route;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+use futures::TryFutureExt;
 use openraft::errors::{ClientWriteError, Fatal, ForwardToLeader};
 use openraft::raft::WriteResult;
 use openraft::type_config::TypeConfigExt;
@@ -37,14 +38,13 @@ use watchword_core::limits::ENTRY_BYTES_MAX;
 use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command, Entry, State};
 
-use route::BATCH_MAX;
+use batching::BATCH_MAX;
 pub(crate) use route::Route;
 
 use crate::Cluster;
 use crate::log::encoded_command::EncodedCommand;
 use crate::log::medium::Medium;
 use crate::raft_types::{Instant, TypeConfig};
-use crate::timeouts::Timeouts;
 use crate::witness::HAS_NO_STATE;
 
 /// Greatest size of all proposals under way, in bytes: some 27,000 logins.
@@ -105,21 +105,35 @@ pub struct Proposed {
 
 /// The queue in front of the log.
 pub(crate) struct Proposer {
-    queue: mpsc::UnboundedSender<QueuedProposal>,
-    /// The proposals that peers have forwarded, while this node leads.
-    forwarded: mpsc::UnboundedSender<ForwardedProposal>,
+    queue: mpsc::UnboundedSender<Queued>,
     in_flight: Arc<AtomicUsize>,
-    timeouts: Timeouts,
+    route: Arc<Route>,
 }
 
-/// A forwarded proposal in the queue.
-struct ForwardedProposal {
+/// What waits in the queue.
+enum Queued {
+    Own(QueuedProposal),
+    Forwarded(ForwardedProposals),
+}
+
+impl Queued {
+    /// The number of its proposals, and their weight.
+    fn size(&self) -> (usize, usize) {
+        match self {
+            Self::Own(own) => (1, own.ticket.weight),
+            Self::Forwarded(forwarded) => (forwarded.entries.len(), forwarded.ticket.weight),
+        }
+    }
+}
+
+/// The proposals that a peer has forwarded in one call.
+struct ForwardedProposals {
     entries: Vec<EncodedCommand>,
     answer: oneshot::Sender<Vec<Result<Proposed, ProposeError>>>,
     ticket: InFlightGuard,
 }
 
-/// A proposal in the queue.
+/// A proposal of this node.
 struct QueuedProposal {
     logged: EncodedCommand,
     /// The time at which it fails if it was not proposed until then.
@@ -141,14 +155,12 @@ impl Drop for InFlightGuard {
 }
 
 impl Proposer {
-    /// Starts the tasks that take from the queues. They end when the proposer is gone.
+    /// Starts the task that takes from the queue. It ends when the proposer is gone.
     pub(crate) fn start(route: Route) -> Self {
-        let timeouts = route.network.timeouts().clone();
+        let route = Arc::new(route);
         let (queue, waiting) = mpsc::unbounded_channel();
-        let (forwarded, of_peers) = mpsc::unbounded_channel();
-        drop(TypeConfig::spawn(route.clone().take_in(of_peers)));
-        drop(TypeConfig::spawn(route.hand_over(queue.downgrade(), waiting)));
-        Self { queue, forwarded, in_flight: Arc::default(), timeouts }
+        drop(TypeConfig::spawn(route.clone().hand_over(queue.downgrade(), waiting)));
+        Self { queue, in_flight: Arc::default(), route }
     }
 
     fn enter(&self, weight: usize) -> Result<InFlightGuard, ProposeError> {
@@ -164,10 +176,11 @@ impl Proposer {
     ) -> Result<oneshot::Receiver<Result<Proposed, ProposeError>>, ProposeError> {
         let ticket = self.enter(weight(&logged))?;
         let (answer, outcome) = oneshot::channel();
-        let deadline = TypeConfig::now() + self.timeouts.for_failover(LEADER_TIMEOUT);
+        let deadline =
+            TypeConfig::now() + self.route.network.timeouts().for_failover(LEADER_TIMEOUT);
         let waiting = QueuedProposal { logged, deadline, answer, ticket };
         let stopped = || ProposeError::Stopped { reason: "it was shut down".to_owned() };
-        self.queue.send(waiting).map_err(|_| stopped())?;
+        self.queue.send(Queued::Own(waiting)).map_err(|_| stopped())?;
         Ok(outcome)
     }
 }
@@ -178,8 +191,9 @@ impl Cluster {
     /// # Errors
     /// [`ProposeError::OutcomeUnknown`] when it may have been applied nevertheless; after every
     /// other error it was not and will not be.
-    pub async fn propose(&self, command: Command) -> Result<Applied, ProposeError> {
-        self.propose_indexed(command).await.map(|proposed| proposed.applied)
+    pub fn propose(&self, command: Command) -> impl Future<Output = Result<Applied, ProposeError>> {
+        // The future of an `async fn` would have room for a second copy of the command.
+        self.propose_indexed(command).map_ok(|proposed| proposed.applied)
     }
 
     /// Like [`Cluster::propose`], with the index of the entry.
@@ -246,8 +260,10 @@ impl Cluster {
             Err(error) => return refuse_all(error),
         };
         let (answer, outcomes) = oneshot::channel();
-        let forwarded = ForwardedProposal { entries: stamped, answer, ticket };
-        if self.inner.proposer.forwarded.send(forwarded).is_err() {
+        let forwarded = Queued::Forwarded(ForwardedProposals { entries: stamped, answer, ticket });
+        // Without a leader the queue stands still, and the sender must not wait in it.
+        let Proposer { queue, route, .. } = &self.inner.proposer;
+        if !route.takes_forwarded().await || queue.send(forwarded).is_err() {
             return refuse_all(ProposeError::NoLeader);
         }
         // The task answers everything that it has taken, unless the runtime itself is going down.

@@ -6,15 +6,13 @@ use std::time::Duration;
 use futures::StreamExt;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::type_config::TypeConfigExt;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+use tokio::sync::mpsc;
 use tonic::{Code, Status};
-use watchword_core::mutant::Mutant;
 use watchword_core::time::Timestamp;
 
-use super::{
-    BatchResult, ForwardedProposal, ProposeError, Proposed, QueuedProposal, checked, outcome,
-    stop_reason,
-};
+use super::batch::{ProposalBatch, RETRY};
+use super::batching::{Batching, UnderWay};
+use super::{BatchResult, ProposeError, Proposed, Queued, outcome, stop_reason};
 use crate::log::encoded_command::EncodedCommand;
 use crate::log::medium::Medium;
 use crate::member::health_poll::HealthPoll;
@@ -22,38 +20,17 @@ use crate::member::leader_contact::LeaderContact;
 use crate::member::leader_quorum;
 use crate::member::leader_transfer::ProposalGate;
 use crate::peer::client::{self, Network};
-use crate::raft_types::{Instant, NodeId, Raft, TypeConfig};
+use crate::raft_types::{NodeId, Raft, TypeConfig};
 use crate::state_machine::AppliedState;
 use crate::status;
 use crate::timeouts::transmission;
-
-/// The next batch is sent while fewer proposals than this are under way. With few callers, nobody
-/// waits for two rounds. With many, a batch gathers while the one before is under way. For three
-/// nodes together, a batch costs as much as some dozens of proposals.
-const FEW: usize = 16;
-/// How long a batch gathers at most. Otherwise, between distant nodes, it would wait for the round
-/// trips of the batch before.
-const GATHER_MAX: Duration = Duration::from_millis(20);
-/// How often all other tasks get a turn before a batch is sent, as long as that brings more
-/// proposals. Callers come in crowds, because the answers to one batch let all of its callers go on
-/// at once.
-const TURNS_MAX: usize = 8;
-/// Proposals in one batch, in number and weight.
-pub(super) const BATCH_MAX: usize = 1024;
-const BATCH_WEIGHT_MAX: usize = 2 * 1024 * 1024;
 
 /// How long a batch waits for its outcomes, and then for this node's own state to reach them. Each
 /// hop between nodes adds the time for the bytes, and round trips: its own, and two for a loss.
 const ANSWER_TIMEOUT: Duration = Duration::from_millis(2_500);
 const HOP_TRIPS: u32 = 3;
-/// Pause before a batch is routed again.
-const RETRY: Duration = Duration::from_millis(20);
-/// If a proposal was stamped longer ago than this, it gets a new stamp, in milliseconds. It has
-/// waited for something, and meanwhile the clock may have been corrected.
-const STAMP_AGE_MS_MAX: u64 = 100;
 
 /// The data of the task that takes proposals from the queue.
-#[derive(Clone)]
 pub(crate) struct Route {
     pub(crate) raft: Raft,
     pub(crate) medium: Medium,
@@ -74,57 +51,60 @@ enum Leader {
 impl Route {
     /// Takes what waits, batch by batch.
     pub(super) async fn hand_over(
-        self,
-        queue: mpsc::WeakUnboundedSender<QueuedProposal>,
-        mut waiting: mpsc::UnboundedReceiver<QueuedProposal>,
+        self: Arc<Self>,
+        queue: mpsc::WeakUnboundedSender<Queued>,
+        mut waiting: mpsc::UnboundedReceiver<Queued>,
     ) {
-        let permits = Arc::new(Semaphore::new(FEW));
-        let size = |one: &QueuedProposal| (1, one.ticket.weight);
-        while let Some((proposals, permit)) = next_batch(&mut waiting, &permits, size).await {
-            let batch = ProposalBatch { proposals, permit, queue: queue.clone() };
-            let Some(batch) = batch.drop_expired(TypeConfig::now()) else { continue };
-            let leader = self.leader_until(batch.deadline()).await;
+        let mut batching = Batching::default();
+        while let Some(all) = batching.next(&mut waiting, Queued::size, || self.votes_alone()).await
+        {
+            let mut batch = ProposalBatch::of(all, queue.clone());
+            if batch.count() == 0 {
+                continue;
+            }
+            let leader = self.leader_for(&mut batch).await;
             let stamped = leader.and_then(|(leader, now)| Ok((leader, batch.stamped(now)?)));
             match stamped {
-                Ok((Leader::Me, entries)) => self.write(batch, entries).await,
-                Ok((Leader::Other(leader, address), entries)) => {
-                    let forwarded = self.clone().forward(batch, entries, leader, address);
-                    drop(TypeConfig::spawn(forwarded));
+                Ok((Leader::Me, entries)) => {
+                    let under_way = batching.writes(entries.len());
+                    self.write(batch, entries, under_way).await;
                 }
-                // Others in the batch may have come later, and have time left.
-                Err(error) => drop(TypeConfig::spawn(batch.put_back(error))),
+                Ok((Leader::Other(leader, address), entries)) => {
+                    let under_way = batching.forwards(entries.len());
+                    let route = self.clone();
+                    drop(TypeConfig::spawn(async move {
+                        let outcomes = route.forward(&entries, leader, &address).await;
+                        batch.answer(outcomes, under_way).await;
+                    }));
+                }
+                Err(error) => {
+                    batch.refuse_forwarded();
+                    // Others in the batch may have come later, and have time left.
+                    drop(TypeConfig::spawn(batch.put_back(error)));
+                }
             }
         }
     }
 
-    /// Takes what peers have forwarded, batch by batch, and proposes it here or not at all.
-    pub(super) async fn take_in(self, mut forwarded: mpsc::UnboundedReceiver<ForwardedProposal>) {
-        let permits = Arc::new(Semaphore::new(FEW));
-        let size = |one: &ForwardedProposal| (one.entries.len(), one.ticket.weight);
-        while let Some((mut batch, permit)) = next_batch(&mut forwarded, &permits, size).await {
-            let has_quorum = self.wait_for_first_quorum().await;
-            // Peers that do not wait any more ask again, if they still need it.
-            batch.retain(|one| !one.answer.is_closed());
-            let timeout = self.answer_timeout(batch.iter().flat_map(|one| &one.entries), 1);
-            let entries = batch.iter().flat_map(|one| &one.entries);
-            let now = self.survey.time().ok().filter(|_| has_quorum && !self.halt.is_on());
-            let stamped = now.and_then(|now| stamped(entries, now).ok());
-            let written = match stamped {
-                Some(entries) => self.raft.client_write_many(entries).await.ok(),
-                None => None,
-            };
-            match written {
-                Some(results) => {
-                    drop(TypeConfig::spawn(answer_peers(batch, results, timeout, permit)))
-                }
-                // This node must decide nothing, has no quorum or hands over, or openraft has
-                // stopped, which other code notices. The peers look for another leader.
-                None => batch.into_iter().for_each(|one| {
-                    let outcomes = vec![Err(ProposeError::NoLeader); one.entries.len()];
-                    drop(one.answer.send(outcomes));
-                }),
-            }
+    /// Whether this node may propose what its peers forward. If it has just been elected, it waits
+    /// for the first answers of a quorum. Followers forward as soon as they hear of it, and a
+    /// refusal would cost them another round trip.
+    pub(super) async fn takes_forwarded(&self) -> bool {
+        if self.has_quorum() {
+            return !self.halt.is_on();
         }
+        let wait = self.raft.wait(Some(self.network.timeouts().quorum_silence()));
+        let me = Some(self.node_id);
+        let answered = wait.metrics(
+            |metrics| metrics.current_leader != me || metrics.last_quorum_acked.is_some(),
+            "the first answers of a quorum",
+        );
+        answered.await.is_ok() && self.may_write()
+    }
+
+    /// Whether this node has a quorum, and is not handing over.
+    fn may_write(&self) -> bool {
+        self.has_quorum() && !self.halt.is_on()
     }
 
     /// Whether this node leads, and a quorum has recently answered it.
@@ -133,52 +113,46 @@ impl Route {
         leader_quorum::is_heard(&self.raft.metrics().borrow_watched(), timeout)
     }
 
-    /// The same, but if this node has just been elected, it waits for the first answers. Followers
-    /// forward as soon as they hear of it, and a refusal would cost them another round trip.
-    async fn wait_for_first_quorum(&self) -> bool {
-        if self.has_quorum() {
-            return true;
-        }
-        let wait = self.raft.wait(Some(self.network.timeouts().quorum_silence()));
-        let me = Some(self.node_id);
-        let answered = wait.metrics(
-            |metrics| metrics.current_leader != me || metrics.last_quorum_acked.is_some(),
-            "the first answers of a quorum",
-        );
-        answered.await.is_ok() && self.has_quorum()
+    fn votes_alone(&self) -> bool {
+        let members = self.raft.server_metrics().borrow_watched().membership_config.clone();
+        status::is_sole_voter(members.membership(), self.node_id)
     }
 
     /// How long `entries` may take over `hops` links, one after the other.
-    fn answer_timeout<'a>(
-        &self,
-        entries: impl IntoIterator<Item = &'a EncodedCommand>,
-        hops: u32,
-    ) -> Duration {
-        let bytes = entries.into_iter().map(|entry| entry.bytes().len()).sum();
+    fn answer_timeout(&self, entries: &[EncodedCommand], hops: u32) -> Duration {
+        let bytes = entries.iter().map(|entry| entry.bytes().len()).sum();
         let work = ANSWER_TIMEOUT + transmission(bytes) * hops;
         self.network.timeouts().for_any(work, HOP_TRIPS * hops)
     }
 
-    /// The leader and the time, as soon as this node knows both.
-    async fn leader_until(&self, deadline: Instant) -> Result<(Leader, Timestamp), ProposeError> {
+    /// The leader for `batch` and the time, as soon as this node knows both. What peers have
+    /// forwarded is proposed here and now, or refused.
+    async fn leader_for(
+        &self,
+        batch: &mut ProposalBatch,
+    ) -> Result<(Leader, Timestamp), ProposeError> {
         let mut metrics = self.raft.server_metrics();
         loop {
             let known = status::leader(&metrics.borrow_watched());
             let leader = match known {
                 Some((leader, _)) if leader == self.node_id => {
-                    (self.has_quorum() && !self.halt.is_on()).then_some(Leader::Me)
+                    self.may_write().then_some(Leader::Me)
                 }
                 Some((leader, address)) if self.contact.hears(leader) => {
                     Some(Leader::Other(leader, address))
                 }
                 Some(_) | None => None,
             };
-            let why_not = match (leader, self.survey.time()) {
-                (Some(leader), Ok(now)) => return Ok((leader, now)),
+            let time = self.survey.time();
+            if !matches!(leader, Some(Leader::Me)) || time.is_err() {
+                batch.refuse_forwarded();
+            }
+            let why_not = match (leader, time) {
+                (Some(leader), Ok(now)) if batch.count() > 0 => return Ok((leader, now)),
                 (_, Err(reason)) => ProposeError::Unfit { reason },
-                (None, Ok(_)) => ProposeError::NoLeader,
+                (_, Ok(_)) => ProposeError::NoLeader,
             };
-            if TypeConfig::now() >= deadline {
+            if batch.deadline().is_none_or(|deadline| TypeConfig::now() >= deadline) {
                 return Err(why_not);
             }
             // A new leader is known a moment before its first message.
@@ -193,12 +167,12 @@ impl Route {
     }
 
     /// Proposes a batch here, as `entries`.
-    async fn write(&self, batch: ProposalBatch, entries: Vec<EncodedCommand>) {
-        let timeout = self.answer_timeout(&entries, 1);
+    async fn write(&self, batch: ProposalBatch, entries: Vec<EncodedCommand>, under_way: UnderWay) {
+        let (count, timeout) = (entries.len(), self.answer_timeout(&entries, 1));
         match self.raft.client_write_many(entries).await {
             Ok(results) => drop(TypeConfig::spawn(async move {
-                let outcomes = outcomes(results, batch.proposals.len(), timeout).await;
-                batch.answer(outcomes).await;
+                let outcomes = outcomes(results, count, timeout).await;
+                batch.answer(outcomes, under_way).await;
             })),
             Err(fatal) => {
                 batch.fail(&ProposeError::Stopped { reason: stop_reason(&self.medium, &fatal) });
@@ -206,17 +180,16 @@ impl Route {
         }
     }
 
-    /// Asks the leader to propose a batch, as `entries`.
+    /// Asks the leader to propose `entries`. Returns their outcomes when this node's state shows them.
     async fn forward(
-        self,
-        batch: ProposalBatch,
-        entries: Vec<EncodedCommand>,
+        &self,
+        entries: &[EncodedCommand],
         leader: NodeId,
-        address: String,
-    ) {
-        let mut outcomes = match self.ask(&entries, leader, &address).await {
+        address: &str,
+    ) -> Vec<Result<Proposed, ProposeError>> {
+        let mut outcomes = match self.ask(entries, leader, address).await {
             Ok(outcomes) => outcomes,
-            Err(ForwardError::Unsent) => vec![Err(ProposeError::NoLeader); batch.proposals.len()],
+            Err(ForwardError::Unsent) => vec![Err(ProposeError::NoLeader); entries.len()],
             Err(ForwardError::Unknown) => {
                 // Callers try again at once, but only a few times. A dead leader must not get all
                 // of those tries in the moment before it counts as silent.
@@ -227,14 +200,14 @@ impl Route {
         let reached = outcomes.iter().flatten().map(|proposed| proposed.index).max();
         let mut changes = self.view.changes();
         let caught_up = changes.wait_for(|applied| Some(*applied) >= reached);
-        let timeout = self.answer_timeout(&entries, 1);
+        let timeout = self.answer_timeout(entries, 1);
         if !matches!(TypeConfig::timeout(timeout, caught_up).await, Ok(Ok(_))) {
             // The outcome is known, but this node's own state does not show it yet.
             for outcome in outcomes.iter_mut().filter(|outcome| outcome.is_ok()) {
                 *outcome = Err(ProposeError::OutcomeUnknown);
             }
         }
-        batch.answer(outcomes).await;
+        outcomes
     }
 
     async fn ask(
@@ -274,128 +247,6 @@ fn unanswered(status: &Status) -> ForwardError {
     if refused || client::is_unsent(status) { ForwardError::Unsent } else { ForwardError::Unknown }
 }
 
-/// Proposals that travel together. They hold the permit until they are answered.
-struct ProposalBatch {
-    /// Never empty.
-    proposals: Vec<QueuedProposal>,
-    permit: OwnedSemaphorePermit,
-    queue: mpsc::WeakUnboundedSender<QueuedProposal>,
-}
-
-impl ProposalBatch {
-    /// Returns the earliest deadline: that of the proposal that has waited longest.
-    fn deadline(&self) -> Instant {
-        self.proposals.iter().map(|one| one.deadline).min().unwrap_or_else(TypeConfig::now)
-    }
-
-    /// Refuses proposals whose time is over, and drops those whose callers do not wait any more.
-    /// None of them was proposed. Returns `None` if no others are left.
-    fn drop_expired(mut self, now: Instant) -> Option<Self> {
-        let wanted = self.proposals.into_iter().filter(|one| !one.answer.is_closed());
-        let (in_time, late): (Vec<_>, Vec<_>) = wanted.partition(|one| one.deadline > now);
-        late.into_iter().for_each(|one| tell(one, Err(ProposeError::NoLeader)));
-        self.proposals = in_time;
-        (!self.proposals.is_empty()).then_some(self)
-    }
-
-    /// Returns the commands with the time stamp `now`.
-    fn stamped(&self, now: Timestamp) -> Result<Vec<EncodedCommand>, ProposeError> {
-        stamped(self.proposals.iter().map(|one| &one.logged), now)
-    }
-
-    fn fail(self, error: &ProposeError) {
-        self.proposals.into_iter().for_each(|one| tell(one, Err(error.clone())));
-    }
-
-    /// Answers each with its outcome, by position; those without one may yet take effect. What was
-    /// not proposed goes back into the queue.
-    async fn answer(mut self, outcomes: Vec<Result<Proposed, ProposeError>>) {
-        let mut outcomes = outcomes.into_iter();
-        let mut unsent = Vec::new();
-        for one in std::mem::take(&mut self.proposals) {
-            match outcomes.next() {
-                Some(Err(ProposeError::NoLeader)) => unsent.push(one),
-                Some(outcome) => tell(one, outcome),
-                None => tell(one, Err(ProposeError::OutcomeUnknown)),
-            }
-        }
-        self.proposals = unsent;
-        self.put_back(ProposeError::NoLeader).await;
-    }
-
-    /// After a moment, puts proposals back into the queue that were not proposed. Those whose time
-    /// is over get `error`.
-    async fn put_back(self, error: ProposeError) {
-        drop(self.permit);
-        if self.proposals.is_empty() {
-            return;
-        }
-        TypeConfig::sleep(RETRY).await;
-        for one in self.proposals {
-            match self.queue.upgrade() {
-                Some(queue) if TypeConfig::now() < one.deadline => drop(queue.send(one)),
-                _ => tell(one, Err(error.clone())),
-            }
-        }
-    }
-}
-
-/// Takes what waits as one batch, as soon as fewer than [`FEW`] proposals are under way, or after
-/// [`GATHER_MAX`]. The permit is for all proposals of the batch, or for as many as are free. `size`
-/// gives the number of proposals in one item, and their weight. `None` when nobody can propose any
-/// more.
-async fn next_batch<T>(
-    queue: &mut mpsc::UnboundedReceiver<T>,
-    permits: &Arc<Semaphore>,
-    size: impl Fn(&T) -> (usize, usize),
-) -> Option<(Vec<T>, OwnedSemaphorePermit)> {
-    let first = queue.recv().await?;
-    // The semaphore is never closed.
-    let mut permit = match TypeConfig::timeout(GATHER_MAX, permits.clone().acquire_owned()).await {
-        Ok(permit) => permit.ok()?,
-        Err(_) => permits.clone().try_acquire_many_owned(0).ok()?,
-    };
-    let mut waiting = queue.len();
-    for _ in 0..TURNS_MAX {
-        tokio::task::yield_now().await;
-        if queue.len() == waiting {
-            break;
-        }
-        waiting = queue.len();
-    }
-    let (mut count, mut weight) = size(&first);
-    let mut batch = vec![first];
-    while count < BATCH_MAX && weight < BATCH_WEIGHT_MAX {
-        let Ok(next) = queue.try_recv() else { break };
-        let (more, heavier) = size(&next);
-        count += more;
-        weight += heavier;
-        batch.push(next);
-    }
-    // No other task takes permits, so the free ones stay free.
-    let more = permits.available_permits().min(count.saturating_sub(1));
-    if let Ok(more) = permits.clone().try_acquire_many_owned(u32::try_from(more).unwrap_or(0)) {
-        permit.merge(more);
-    }
-    Some((batch, permit))
-}
-
-/// Returns the commands with the time stamp `now`.
-fn stamped<'a>(
-    entries: impl Iterator<Item = &'a EncodedCommand>,
-    now: Timestamp,
-) -> Result<Vec<EncodedCommand>, ProposeError> {
-    let stamped = |logged: &EncodedCommand| {
-        let time = logged.entry().time;
-        let is_fresh = time.ms_since(now).max(now.ms_since(time)) <= STAMP_AGE_MS_MAX;
-        if is_fresh || Mutant::StampAtArrival.is_active() {
-            return Ok(logged.clone());
-        }
-        checked(logged.clone().restamped(now))
-    };
-    entries.map(stamped).collect()
-}
-
 /// Returns the outcomes of a batch of `count` that come in time, in its order. openraft does not
 /// report on entries that a cut-off leader has appended until there is a message from another
 /// leader. In a partition that may take hours.
@@ -415,27 +266,6 @@ async fn outcomes(
     // Results that have not come by then are missing at the end.
     drop(TypeConfig::timeout(timeout, all).await);
     outcomes
-}
-
-/// Passes the results of a batch on to each peer.
-async fn answer_peers(
-    batch: Vec<ForwardedProposal>,
-    results: impl futures::Stream<Item = BatchResult> + Unpin + Send,
-    timeout: Duration,
-    permit: OwnedSemaphorePermit,
-) {
-    let count = batch.iter().map(|one| one.entries.len()).sum();
-    let mut outcomes = outcomes(results, count, timeout).await.into_iter();
-    drop(permit);
-    for one in batch {
-        // The peer may not wait any more.
-        drop(one.answer.send(outcomes.by_ref().take(one.entries.len()).collect()));
-    }
-}
-
-/// Answers. The caller may not wait any more, but the entry is still in the log.
-fn tell(one: QueuedProposal, result: Result<Proposed, ProposeError>) {
-    drop(one.answer.send(result));
 }
 
 #[cfg(test)]

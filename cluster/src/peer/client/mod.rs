@@ -34,6 +34,7 @@ use crate::member::health_poll::HealthPoll;
 use crate::member::leader_quorum::Quorum;
 use crate::member::rollback_guard::{PeerPromises, remind};
 use crate::options::Options;
+use crate::peer::commit_notice::CommitNotices;
 use crate::peer::heartbeat::RestingLearners;
 use crate::peer::idle_timeout::{PING_AFTER, PING_TIMEOUT};
 use crate::peer::reverse::ParkedConnections;
@@ -123,6 +124,7 @@ pub(crate) struct Network {
     promises: PeerPromises,
     transfers: Transfers,
     resting: RestingLearners,
+    notices: CommitNotices,
 }
 
 /// A handle to what a peer serves.
@@ -201,6 +203,7 @@ impl Network {
             promises,
             transfers: Transfers::default(),
             resting: RestingLearners::default(),
+            notices: CommitNotices::default(),
         }
     }
 
@@ -243,6 +246,11 @@ impl Network {
     /// Returns the learners that rest while this node leads.
     pub(crate) fn resting(&self) -> &RestingLearners {
         &self.resting
+    }
+
+    /// Returns what decides when followers are told of commits.
+    pub(crate) fn notices(&self) -> &CommitNotices {
+        &self.notices
     }
 
     /// Closes the connections that this node has stopped using, because their pings cost traffic.

@@ -355,10 +355,13 @@ impl RaftNetworkV2<TypeConfig> for RaftPeer {
         Box::pin(async move {
             let answers = match &mut self.purpose {
                 Purpose::Heartbeats => self.send_heartbeat(input, option).await?,
-                Purpose::Entries(search) => match search.take() {
-                    Some(search) => self.send_or_answer(input, search).await?,
-                    None => self.send_stream(input).await?,
-                },
+                Purpose::Entries(search) => {
+                    let input = self.network.notices.merged(self.target, input);
+                    match search.take() {
+                        Some(search) => self.send_or_answer(input, search).await?,
+                        None => self.send_stream(input).await?,
+                    }
+                }
             };
             Ok(answers as BoxStream<'s, _>)
         })

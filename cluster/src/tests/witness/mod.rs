@@ -10,7 +10,6 @@ use std::ops::Range;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use watchword_core::sha256::Sha256;
 use tempfile::TempDir;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
@@ -20,6 +19,7 @@ use watchword_core::format::FEATURE_LEVEL;
 use watchword_core::id::TokenId;
 use watchword_core::node::Authority;
 use watchword_core::sealed::{KeyId, Sealed};
+use watchword_core::sha256::Sha256;
 use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command};
 
