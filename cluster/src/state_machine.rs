@@ -399,10 +399,9 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
             return received.ok_or_else(|| io::Error::other("the witness has no snapshot"));
         }
         self.wait_for_peers().await;
-        let state = self.state.clone();
-        let bytes = off_thread(move || state.encode()).await?;
         sync(&self.archive).await?;
-        self.snapshot_slot.put(self.meta.clone(), bytes.map_err(io::Error::other)?.into()).await
+        // The copy is taken, so that the thread that encodes it also frees it.
+        self.snapshot_slot.put_state(self.meta.clone(), std::mem::take(&mut self.state)).await
     }
 }
 

@@ -13,11 +13,13 @@ use std::sync::{Arc, Mutex as StdMutex, PoisonError};
 
 use bytes::Bytes;
 use tokio::sync::{Mutex, RwLock};
+use watchword_core::State;
 use watchword_core::format::Format;
 
+use crate::blocking::off_thread;
 use crate::log::medium::{Medium, SnapshotRecord, StoreRequest};
 use crate::raft_types::{NodeId, Snapshot, SnapshotMeta};
-use crate::storage::{CHUNK_BYTES, allows_files};
+use crate::storage::{CHUNK_BYTES, SnapshotWriter, allows_files};
 use crate::transfer::snapshot_hold::SnapshotHold;
 
 /// Pieces written in one step. A login may have to wait for one step.
@@ -145,6 +147,25 @@ impl SnapshotSlot {
 
     /// Writes a snapshot and makes it the current one, unless there is a newer one.
     pub(crate) async fn put(&self, meta: SnapshotMeta, bytes: Bytes) -> io::Result<Snapshot> {
+        if Format::of_bytes(&bytes).is_ok_and(allows_files) {
+            self.replace(meta, Pieces::InFile(Box::new(move |file| file.push(&bytes)))).await
+        } else {
+            self.replace(meta, Pieces::InDatabase(bytes)).await
+        }
+    }
+
+    /// The same for a state. If it goes into a file, its bytes are never all in memory.
+    pub(crate) async fn put_state(&self, meta: SnapshotMeta, state: State) -> io::Result<Snapshot> {
+        if allows_files(state.format()) {
+            return self
+                .replace(meta, Pieces::InFile(Box::new(move |file| encode(&state, file))))
+                .await;
+        }
+        let bytes = off_thread(move || state.encode()).await?.map_err(io::Error::other)?;
+        self.put(meta, bytes.into()).await
+    }
+
+    async fn replace(&self, meta: SnapshotMeta, pieces: Pieces) -> io::Result<Snapshot> {
         let mut generation = self.generation.lock().await;
         if let Some(current) = self.current()
             && current.meta.last_log_id > meta.last_log_id
@@ -152,12 +173,11 @@ impl SnapshotSlot {
             return Ok(current);
         }
         *generation += 1;
-        let record = if Format::of_bytes(&bytes).is_ok_and(allows_files) {
-            self.medium
-                .write_snapshot_file(*generation, meta, move |file| file.push(&bytes))
-                .await?
-        } else {
-            self.write_to_database(*generation, meta, &bytes).await?
+        let record = match pieces {
+            Pieces::InFile(fill) => {
+                self.medium.write_snapshot_file(*generation, meta, fill).await?
+            }
+            Pieces::InDatabase(bytes) => self.write_to_database(*generation, meta, &bytes).await?,
         };
         let snapshot = self.make_current(record).await?;
         self.medium.remove_snapshot_files(*generation).await?;
@@ -197,4 +217,22 @@ impl SnapshotSlot {
         let _stays = self.reading.read().await;
         self.medium.read_snapshot(record.clone()).await
     }
+}
+
+/// Where the pieces of a new snapshot go, and what they are made of.
+enum Pieces {
+    InFile(Fill),
+    InDatabase(Bytes),
+}
+
+type Fill = Box<dyn FnOnce(&mut SnapshotWriter) -> io::Result<()> + Send>;
+
+fn encode(state: &State, file: &mut SnapshotWriter) -> io::Result<()> {
+    let mut pushed = Ok(());
+    let encoded = state.encode_into(&mut |bytes| {
+        if pushed.is_ok() {
+            pushed = file.push(bytes);
+        }
+    });
+    encoded.map_err(io::Error::other).and(pushed)
 }
