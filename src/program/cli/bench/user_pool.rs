@@ -39,7 +39,10 @@ impl Pool {
         let mut ready: Vec<u32> = (0..u32::try_from(next.len()).unwrap_or(u32::MAX)).collect();
         // Users with the lowest counter or time step come first. This continues the order of an
         // earlier run, and prefers users who have not used the current time step.
-        ready.sort_by_key(|&user| next.get(user as usize).copied());
+        // Among equals the order is scattered: neighbours in the file may be neighbours in the
+        // server's memory, and real users do not log in by the alphabet.
+        let scattered = |user: u32| user.wrapping_mul(0x9e37_79b9);
+        ready.sort_by_key(|&user| (next.get(user as usize).copied(), scattered(user)));
         Self { ready: ready.into(), next, budget: None }
     }
 
@@ -109,6 +112,12 @@ mod tests {
         let mut pool = Pool::new(vec![9, 8, 9]);
         assert_eq!(pool.take(None, true), login(1, 8));
         assert_eq!(pool.take(None, true), login(0, 9));
+    }
+
+    #[test]
+    fn neighbours_in_the_file_do_not_follow_each_other() {
+        let order = Vec::from(Pool::new(vec![0; 10_000]).ready);
+        assert!(order.windows(2).all(|pair| pair[0].abs_diff(pair[1]) > 1_000));
     }
 
     #[test]
