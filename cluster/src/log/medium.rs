@@ -61,6 +61,8 @@ pub(crate) enum StoreRequest {
     Purge {
         /// The last to forget. The log may end before it.
         upto: LogId,
+        /// Whether openraft may still be sending these entries to a peer.
+        has_peers: bool,
         /// Told when it is durable.
         done: ResultSender<()>,
     },

@@ -23,6 +23,7 @@ use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{LogState, OptionalSend, RaftLogReader};
 
 use crate::log::medium::{Medium, RecoveredStore, StoreRequest};
+use crate::log::payload::Payload;
 use crate::raft_types::{LogId, RaftEntry, TypeConfig, Vote};
 
 /// Encoded length of the entries that stay in memory.
@@ -51,6 +52,8 @@ struct LogCache {
     /// Index of the oldest entry that can still be read. openraft may purge an entry that it is
     /// about to send.
     kept: u64,
+    /// False only while this node has been the only member since its start.
+    has_peers: bool,
     /// The newest entries, consecutive up to `last`.
     entries: VecDeque<RaftEntry>,
     bytes: usize,
@@ -63,12 +66,14 @@ impl LogStore {
     /// The log on `medium`.
     pub(crate) fn new(medium: Medium, recovered: &RecoveredStore) -> Self {
         let start = recovered.purged.map_or(0, |purged| purged.index + 1);
+        let members = recovered.effective_membership();
         let recent = LogCache {
             vote: recovered.vote,
             purged: recovered.purged,
             last: recovered.last,
             start,
             kept: start,
+            has_peers: members.is_none_or(|stored| stored.membership().nodes().count() != 1),
             entries: VecDeque::new(),
             bytes: 0,
             bytes_max: CACHE_BYTES_MAX,
@@ -152,6 +157,7 @@ impl LogCache {
             (self.start, self.kept) = (entry.index(), entry.index());
         }
         self.last = Some(entry.log_id());
+        self.has_peers |= matches!(entry.payload, Payload::Membership(_) | Payload::Sealed(_));
         self.bytes += size(&entry);
         self.sealed_under.extend(entry.payload.sealed_under().map(|key| (key, entry.index())));
         self.entries.push_back(entry);
@@ -183,7 +189,7 @@ impl LogCache {
 
     fn purge(&mut self, upto: LogId) {
         let is_whole = self.last <= Some(upto);
-        self.kept = if is_whole { upto.index + 1 } else { self.start };
+        self.kept = if is_whole || !self.has_peers { upto.index + 1 } else { self.start };
         while self.first().is_some_and(|first| first < self.kept) {
             self.pop_front();
         }
@@ -321,7 +327,8 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 
     async fn purge(&mut self, upto: LogId) -> Result<(), io::Error> {
-        self.medium.call(|done| StoreRequest::Purge { upto, done }).await?;
+        let has_peers = self.recent().has_peers;
+        self.medium.call(|done| StoreRequest::Purge { upto, has_peers, done }).await?;
         self.recent().purge(upto);
         Ok(())
     }

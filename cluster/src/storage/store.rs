@@ -112,12 +112,12 @@ impl Storage {
 
     /// Notes that everything up to `upto` is forgotten, not yet durable. The blocks stay until
     /// [`Storage::remove_blocks`].
-    pub(crate) fn put_purged(&mut self, upto: LogId) -> io::Result<()> {
+    pub(crate) fn put_purged(&mut self, upto: LogId, has_peers: bool) -> io::Result<()> {
         self.change().put_record("purged", &upto)?;
         // openraft may still be sending these entries to a follower. By the next purge it has sent
         // them.
         let is_whole = self.marks.last <= Some(upto);
-        self.removable = if is_whole { Some(upto) } else { self.purged };
+        self.removable = if is_whole || !has_peers { Some(upto) } else { self.purged };
         self.purged = Some(upto);
         self.marks.last = self.marks.last.max(Some(upto));
         Ok(())
@@ -147,7 +147,7 @@ impl Storage {
         self.commit().await
     }
 
-    /// Removes some blocks that hold nothing but what was purged before the last time; says whether
+    /// Removes some blocks that hold nothing but purged entries that nobody reads; says whether
     /// there may be more.
     pub(crate) fn remove_blocks(&mut self, at_most: usize) -> io::Result<bool> {
         let Some(upto) = self.removable else { return Ok(false) };

@@ -148,7 +148,7 @@ fn put_snapshot(storage: &mut Storage, generation: u64, last: LogId) {
 }
 
 fn purge(storage: &mut Storage, upto: LogId) {
-    storage.put_purged(upto).expect("written");
+    storage.put_purged(upto, true).expect("written");
     block_on(storage.commit()).expect("durable");
     while storage.remove_blocks(2).expect("removed") {}
     block_on(storage.commit()).expect("durable");
@@ -232,4 +232,19 @@ async fn a_store_that_was_not_finished_is_not_taken_for_one() {
     cluster.shutdown().await.expect("closed");
     let again = Cluster::create(options(&half), "a:1".into()).await;
     assert!(matches!(again, Err(OpenError::Exists(_))));
+}
+
+#[test]
+fn purged_blocks_stay_until_the_next_purge_only_for_peers() {
+    for has_peers in [true, false] {
+        let dir = tempfile::tempdir().expect("a directory");
+        storage::create(dir.path(), 1, None).expect("created");
+        let (mut storage, _) = storage::open(dir.path(), Some(1)).expect("opens");
+        append(&mut storage, 1, 0..5);
+        append(&mut storage, 1, 5..9);
+        storage.put_purged(log_id(1, 1, 6), has_peers).expect("written");
+        while storage.remove_blocks(2).expect("removed") {}
+        let left = storage.reader().entries(0, u64::MAX).expect("readable");
+        assert_eq!(left.len(), if has_peers { 9 } else { 4 });
+    }
 }
