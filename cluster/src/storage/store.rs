@@ -212,7 +212,7 @@ impl Storage {
 
     /// Notes behind the blocks of the write-ahead log that the database has all of them.
     fn end_round(&mut self) -> io::Result<()> {
-        self.wal.end_round().map_or(Ok(()), |round| self.records.put_record(wal::NAME, &round))
+        self.records.put_record(wal::NAME, &self.wal.end_round())
     }
 
     /// Returns the promises of this node. A node that gets a snapshot has acknowledged all entries

@@ -81,7 +81,7 @@ impl Wal {
         };
         folder.sync_names().map_err(&failed)?;
         // A crash may have left a part of a group. So the first commit begins a new round.
-        Ok((Self { file, slots, round, used: slots, group: None }, content))
+        Ok((Self { file, slots, round, used: 0, group: None }, content))
     }
 
     /// Adds a block to the next group.
@@ -118,14 +118,13 @@ impl Wal {
         self.file.sync()
     }
 
-    /// Ends the round, unless it is empty, and returns the number of the next one. The database must
-    /// have that number durably before the next write.
-    pub(super) fn end_round(&mut self) -> Option<u64> {
-        (self.used > 0).then(|| {
-            self.used = 0;
-            self.round += u64::from(!Mutant::ReplayEndedRound.is_active());
-            self.round
-        })
+    /// Ends the round, and returns the number of the next one. The database must have that number
+    /// durably before the next write. An empty round ends too: so each page shows which sync of the
+    /// database came before it.
+    pub(super) fn end_round(&mut self) -> u64 {
+        self.used = 0;
+        self.round += u64::from(!Mutant::ReplayEndedRound.is_active());
+        self.round
     }
 }
 
