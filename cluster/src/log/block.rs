@@ -109,7 +109,8 @@ impl BlockWriter {
         Ok(false)
     }
 
-    fn push(&mut self, entry: &RaftEntry) -> Result<(), EncodeError> {
+    /// Adds `entry`, whose index must follow, however long the block gets.
+    pub(crate) fn push(&mut self, entry: &RaftEntry) -> Result<(), EncodeError> {
         let id = entry.log_id();
         match &entry.payload {
             Payload::Blank => self.frame(BLANK, id, &[]),

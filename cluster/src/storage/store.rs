@@ -275,10 +275,27 @@ fn shortened(block: &[u8], from: u64) -> io::Result<Option<BlockWriter>> {
         let entry = frame.entry().map_err(io::Error::other)?;
         match &mut writer {
             None => writer = Some(BlockWriter::start(&entry).map_err(io::Error::other)?),
-            Some(writer) => {
-                writer.add(&entry).map_err(io::Error::other)?;
-            }
+            // A block of an earlier release may be longer than a new one.
+            Some(writer) => writer.push(&entry).map_err(io::Error::other)?,
         }
     }
     Ok(writer)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::log::block::{BLOCK_BYTES, log_id};
+
+    /// Earlier releases filled blocks up to 4096 bytes.
+    #[test]
+    fn a_cut_in_a_block_of_an_earlier_release_keeps_all_entries_before_it() {
+        let blank = |index| RaftEntry::new(log_id(1, 1, index), Payload::Blank);
+        let mut writer = BlockWriter::start(&blank(0)).expect("encodes");
+        (1..194).try_for_each(|index| writer.push(&blank(index))).expect("encodes");
+        let (_, whole) = writer.finish();
+        let (_, rest) = shortened(&whole, 193).expect("a block").expect("some stay").finish();
+        assert_eq!(block::frames(&rest).expect("a block").len(), 193);
+        assert!(BLOCK_BYTES < rest.len() && whole.len() <= 4096);
+    }
 }
