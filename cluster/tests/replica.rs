@@ -309,3 +309,25 @@ async fn the_disk_in_memory_keeps_what_was_acknowledged_and_loses_the_rest() {
     cluster.propose(add_user(99)).await.expect("applied");
     drop(pending);
 }
+
+mod slow {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_small_state_gets_its_snapshot_before_the_limit_of_entries() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let cluster = create(dir.path()).await;
+        for round in 1..=151 {
+            let proposals = (0..1000).map(|_| cluster.propose(add_user(0)));
+            futures::future::try_join_all(proposals).await.expect("applied or refused");
+            assert!(round >= 150 || cluster.status().snapshot.is_none(), "too early: {round}");
+        }
+        let taken = async {
+            while cluster.status().snapshot.is_none() {
+                tokio::time::sleep(Duration::from_millis(50)).await;
+            }
+        };
+        tokio::time::timeout(Duration::from_secs(60), taken).await.expect("a snapshot");
+        cluster.shutdown().await.expect("closed");
+    }
+}

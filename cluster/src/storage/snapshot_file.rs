@@ -89,5 +89,7 @@ pub(super) fn read(file: &PlainFile, numbers: Range<u32>) -> io::Result<Vec<Vec<
 /// Removes the files of all snapshots but the `current` one.
 pub(super) fn remove_others(folder: &Folder, current: Option<u64>) -> io::Result<()> {
     let current = current.map(name);
-    folder.remove(|name| name.starts_with(PREFIX) && Some(name) != current.as_deref())
+    folder.remove(|name| name.starts_with(PREFIX) && Some(name) != current.as_deref())?;
+    // A file that came back after a power cut could hide a later snapshot of its generation.
+    folder.sync_names()
 }
