@@ -142,7 +142,15 @@ fn a_right_guess_does_not_overtake_wrong_ones_at_other_nodes() {
                 accepted += usize::from(vpn.receive(sent).await.code == Accepted);
             }
         }
-        assert!(0 < accepted && accepted < USERS, "{accepted} of {USERS} were accepted");
+        assert!(accepted < USERS, "all were accepted");
+        // With a try to spare, the right guess counts wherever it comes in the log.
+        let user = at.user("spare").with_hotp().await;
+        let (wrong, right) = (user.wrong_passcode(0), user.passcode(0));
+        assert_eq!(vpn.login("spare", &wrong).await, Rejected);
+        let [wrong, right] = [(0, wrong), (1, right)]
+            .map(|(node, guess)| vpn.at(node).send(&Question::login("spare", &guess)));
+        assert_eq!(vpn.receive(&wrong).await.code, Rejected);
+        assert_eq!(vpn.receive(&right).await.code, Accepted);
     });
 }
 
