@@ -7,6 +7,7 @@
 use std::convert::Infallible;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -55,6 +56,8 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(75);
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 /// After this time, the next answer closes its connection.
 const LIFETIME: Duration = Duration::from_secs(120);
+/// How long a client may go on sending after its connection was closed.
+const LINGER: Duration = Duration::from_secs(30);
 /// How long requests under way may take when the server stops. That is enough to decide a login. A
 /// phone that waits longer asks another node.
 const STOP_GRACE: Duration = Duration::from_secs(1);
@@ -338,7 +341,8 @@ impl Server {
                 http.max_header_list_size(HEAD_BYTES_MAX as u32).max_send_buf_size(HEAD_BYTES_MAX);
                 // A client that is gone says nothing. One that is idle answers.
                 http.keep_alive_interval(TIMEOUT).keep_alive_timeout(TIMEOUT);
-                self.serve_until(http.serve_connection(TokioIo::new(stream), service), stop).await;
+                let connection = http.serve_connection(TokioIo::new(stream), service);
+                self.serve_until(pin!(connection), &stop).await;
             }
             None => self.serve_connection(stream, peer, slot, stop).await,
         }
@@ -393,12 +397,18 @@ impl Server {
         let mut http = http1::Builder::new();
         http.timer(TokioTimer::new()).max_buf_size(HEAD_BYTES_MAX);
         http.header_read_timeout((!self.has_no_timeouts).then_some(IDLE_TIMEOUT));
-        self.serve_until(http.serve_connection(TokioIo::new(stream), service), stop).await;
+        let mut connection = http.serve_connection(TokioIo::new(stream), service);
+        self.serve_until(Pin::new(&mut connection), &stop).await;
+        let stream = connection.into_parts().io.into_inner();
+        stop.run_until_cancelled(close_and_linger(stream)).await;
     }
 
     /// Lets a connection go on until it ends, `stop`, or the end of its lifetime.
-    async fn serve_until(&self, connection: impl GracefulConnection, stop: CancellationToken) {
-        let mut connection = std::pin::pin!(connection);
+    async fn serve_until(
+        &self,
+        mut connection: Pin<&mut impl GracefulConnection>,
+        stop: &CancellationToken,
+    ) {
         let lifetime = async {
             match self.has_no_timeouts {
                 true => std::future::pending().await,
@@ -415,6 +425,17 @@ impl Server {
         connection.as_mut().graceful_shutdown();
         drop(tokio::time::timeout(LIFETIME, connection).await);
     }
+}
+
+/// Stops sending, and reads until the client closes, too (RFC 9112 section 9.6). Data that stays unread
+/// would reset the connection, and a client that is still sending would lose its answer.
+async fn close_and_linger(mut stream: impl AsyncRead + AsyncWrite + Unpin) {
+    let closing = async {
+        stream.shutdown().await?;
+        tokio::io::copy(&mut stream, &mut tokio::io::sink()).await
+    };
+    // Whatever happens here, the client has been sent its answer.
+    let _closed = tokio::time::timeout(LINGER, closing).await;
 }
 
 /// The same body, and a flag that says whether it has been read to its end.
@@ -451,9 +472,7 @@ async fn client_hello(mut stream: Connection) -> io::Result<StartHandshake<Conne
     // A method begins with a capital letter, and a TLS record never does.
     if first.is_ascii_uppercase() {
         stream.write_all(USE_HTTPS).await?;
-        stream.shutdown().await?;
-        // A request that stays unread would reset the connection, and the answer might be lost.
-        tokio::io::copy(&mut stream.take(HEAD_BYTES_MAX as u64), &mut tokio::io::sink()).await?;
+        close_and_linger(stream).await;
         return Err(io::Error::new(io::ErrorKind::InvalidData, "plain HTTP at a port for HTTPS"));
     }
     let mut acceptor = Acceptor::default();
@@ -463,6 +482,8 @@ async fn client_hello(mut stream: Connection) -> io::Result<StartHandshake<Conne
 
 #[cfg(test)]
 mod tests {
+    use std::io::ErrorKind::BrokenPipe;
+
     use axum::routing::get;
     use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
     use tokio::time::sleep;
@@ -517,6 +538,16 @@ mod tests {
         assert!(!send(&mut client, whole).await.contains("connection: close"));
         assert!(ask(&mut client, "Content-Length: 2\r\n").await.contains("connection: close"));
         assert_eq!(client.read(&mut [0]).await.expect("the end"), 0);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_client_may_go_on_sending_for_a_while_after_an_early_answer() {
+        let (mut client, part) = (connect(Peer::Plain(HOST)), vec![b'x'; 4 * HEAD_BYTES_MAX]);
+        ask(&mut client, "Content-Length: 1000000\r\n").await;
+        assert_eq!(client.read(&mut [0]).await.expect("the end"), 0);
+        client.write_all(&part).await.expect("the server still reads");
+        sleep(LINGER + Duration::from_secs(1)).await;
+        assert_eq!(client.write_all(&part).await.map_err(|error| error.kind()), Err(BrokenPipe));
     }
 
     #[tokio::test]
