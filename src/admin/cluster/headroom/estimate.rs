@@ -10,9 +10,9 @@ use watchword_auth::NodeSpeed;
 use watchword_core::id::DirectoryId;
 
 /// A login at a busy node takes about so many times the processor time of a rehearsed decision. The
-/// rest is the front, the sockets, Raft, the store, the archive, and caches that miss. To check this,
-/// compare the estimate with `watchword bench radius`.
-const WHOLE_LOGIN: u32 = 6;
+/// rest is the front, the sockets, Raft, the store, the archive, caches that miss, and a core that waits
+/// while entries are applied. To check this, compare the estimate with `watchword bench radius`.
+const WHOLE_LOGIN: u32 = 12;
 /// Entries are written and applied one after the other, so further cores may add little. No benchmark
 /// has had more than these.
 const CORES_MAX: u64 = 2;
