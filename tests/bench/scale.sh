@@ -65,7 +65,7 @@ position() {
 # kill_under_load NAME
 declare -A applied_by
 kill_under_load() {
-    local now begun applied snapshot previous=0 goal=$logins
+    local now begun applied snapshot previous=0 goal=$logins is_last_stretch=
     start_from prepared
     now=$(position)
     begun=${now% *}
@@ -80,7 +80,12 @@ kill_under_load() {
             goal=$(((snapshot - previous) * 9 / 10))
             goal=$((goal < logins ? goal : logins)) previous=$snapshot
         fi
-        [ $((applied - begun)) -lt "$logins" ] || [ $((applied - snapshot)) -lt "$goal" ] || break
+        # Kill it just when it reaches the goal. Later, its next snapshot may be on disk already, and nothing is left to replay.
+        if [ $((applied - snapshot)) -lt "$goal" ]; then
+            [ $((applied - begun)) -lt "$logins" ] || is_last_stretch=yes
+        elif [ -n "$is_last_stretch" ]; then
+            break
+        fi
         sleep 0.02
     done
     crash "$first_node"
