@@ -163,7 +163,7 @@ for part in ${PARTS:-restart import}; do
         all="$(with_commas $((users + more_users))) users"
         report import 1 "import of $(with_commas "$more_users") users" s
         report import 2 "memory, $all" MB
-        report import 3 "peak of memory, $all" MB
+        report import 3 "peak memory, $all" MB
         report import 4 "disk, $all" MB
         ;;
     *) fail "PARTS has restart and import, not $part" ;;

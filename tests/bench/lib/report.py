@@ -65,7 +65,7 @@ def with_unit(figure: float, unit: str) -> str:
 
 
 def table(comparisons: list[Comparison]) -> str:
-    lines = ["| work | Watchword | beside | ratio | lowest and highest | command |", "|---|---|---|---|---|---|"]
+    lines = ["| work | Watchword | compared with | ratio | range | command |", "|---|---|---|---|---|---|"]
     previous = None
     for one in comparisons:
         ours, theirs = (with_unit(statistics.median(side), one.unit) for side in zip(*one.pairs))
@@ -93,14 +93,14 @@ def chart(comparisons: list[Comparison]) -> str:
     def x_of(advantage: float) -> float:
         return round(AXIS_START + (math.log2(advantage) - low) / (high - low) * (AXIS_END - AXIS_START), 1)
 
-    title = "Watchword beside its peers: how many times as good"
+    title = "Watchword and its peers: how many times as good"
     parts = [
         f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" viewBox="0 0 {WIDTH} {bottom + 14}" role="img">',
         f"<title>{title}</title><style>{STYLE}</style>",
         f'<rect class="back" x="0.5" y="0.5" width="{WIDTH - 1}" height="{bottom + 13}" rx="6"/>',
         text(16, 26, title, "start", "title"),
         text(16, 45, "A higher rate, or less time, memory or disk. Bars are medians; lines span all pairs of runs.", "start", "faint"),
-        text(PEER_END, TOP - 7, "beside", "end", "faint"),
+        text(PEER_END, TOP - 7, "compared with", "end", "faint"),
     ]
     for power in range(low, high + 1):
         x = x_of(2**power)
