@@ -26,10 +26,11 @@ use watchword_core::mutant::Mutant;
 
 use super::error::ApiError;
 use super::request::{AnyInput, Json, Path, ProviderForm, is_json, query};
+use super::server::LINGER;
 use watchword_base::connection_limit::ConnectionSlot;
 
-/// How much of a body that is too long is read and forgotten, in bytes.
-const DISCARDED_MAX: usize = 16 * 1024 * 1024;
+/// How much of a body that is too long is read and forgotten, in bytes: more than any route takes.
+const DISCARDED_MAX: usize = 2 * watchword_api::IMPORT_BYTES_MAX;
 
 /// What an argument of a handler reads.
 pub(super) trait Reads {
@@ -234,16 +235,13 @@ impl BodyLimits {
     }
 }
 
-/// How long the body of a request that is refused may take.
-const DISCARD_TIMEOUT: Duration = Duration::from_secs(5);
-
 /// Reads the body of a request that is refused before anybody reads it. Over HTTP/2, some clients lose an
 /// answer that comes before they have sent everything.
 pub(super) async fn discard(request: Request) {
     if request.version() == Version::HTTP_2 {
         let reading = read_whole(request.into_body(), 0);
         // Whoever takes longer hears nothing.
-        let _read = tokio::time::timeout(DISCARD_TIMEOUT, reading).await;
+        let _read = tokio::time::timeout(LINGER, reading).await;
     }
 }
 
@@ -304,5 +302,29 @@ impl BodyLimits {
             request.extensions_mut().insert(BodyDigest(Digest::default().then(&bytes)));
         }
         Ok(next.run(request).await)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::convert::Infallible;
+
+    use futures::StreamExt;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_refused_import_is_read_to_its_end_although_it_is_long_and_slow() {
+        let part = Bytes::from(vec![0; watchword_api::IMPORT_BYTES_MAX / 8]);
+        let (sender, parts) = futures::channel::mpsc::channel(0);
+        let mut request = Request::new(Body::from_stream(parts));
+        *request.version_mut() = Version::HTTP_2;
+        // In base64, a file is a third longer.
+        let slowly = futures::stream::repeat(part).take(12).then(async |part| {
+            tokio::time::sleep(Duration::from_secs(2)).await;
+            Ok(Ok::<_, Infallible>(part))
+        });
+        let (sent, ()) = tokio::join!(slowly.forward(sender), discard(request));
+        assert_eq!(sent, Ok(()));
     }
 }

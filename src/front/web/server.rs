@@ -56,8 +56,8 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(75);
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 /// After this time, the next answer closes its connection.
 const LIFETIME: Duration = Duration::from_secs(120);
-/// How long a client may go on sending after its connection was closed.
-const LINGER: Duration = Duration::from_secs(30);
+/// How long a client may go on sending a request that is refused.
+pub(super) const LINGER: Duration = Duration::from_secs(30);
 /// How long requests under way may take when the server stops. That is enough to decide a login. A
 /// phone that waits longer asks another node.
 const STOP_GRACE: Duration = Duration::from_secs(1);
