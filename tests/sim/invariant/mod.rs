@@ -7,32 +7,12 @@ use watchword_radius::packet::Code;
 use crate::history::{Event, History, Login};
 use crate::observe::{Ballot, NodeObservation};
 
-mod acknowledged;
-mod approved_once;
-mod both_factors;
-mod burst_asks_once;
-mod bypass_once;
-mod challenge_in_time;
 mod decision_stays;
-mod digest_equality;
-mod election_safety;
-mod leader_completeness;
-mod lockout_bound;
-mod log_matching;
-mod monotonic_applied;
-mod no_false_refusal;
-mod one_verdict;
-mod passcode_once;
-mod reached_once;
-mod recorded_once;
+mod login;
+mod raft;
 mod right_day;
 mod same_answer;
-mod same_login;
-mod shown_once;
-mod shut_out;
 mod whole_run;
-mod witness_reads_nothing;
-mod witness_writes_nothing;
 
 /// A moment at which the invariants are checked.
 pub(crate) struct Moment<'a> {
@@ -124,30 +104,30 @@ pub(crate) trait Invariant {
 /// Returns all invariants, for a cluster that locks a user after `failures_max` failures.
 pub(crate) fn all(failures_max: u64) -> Vec<Box<dyn Invariant>> {
     let mut all: Vec<Box<dyn Invariant>> = vec![
-        Box::new(election_safety::ElectionSafety::default()),
-        Box::new(log_matching::LogMatching::default()),
-        Box::new(leader_completeness::LeaderCompleteness::default()),
-        Box::new(digest_equality::DigestEquality::default()),
-        Box::new(monotonic_applied::MonotonicApplied::default()),
-        Box::new(passcode_once::PasscodeOnce::default()),
-        Box::new(both_factors::BothFactors),
-        Box::new(one_verdict::OneVerdict::default()),
-        Box::new(same_login::SameLogin::default()),
-        Box::new(recorded_once::RecordedOnce::default()),
-        Box::new(lockout_bound::LockoutBound::new(failures_max)),
-        Box::new(shut_out::ShutOut::default()),
-        Box::new(bypass_once::BypassOnce::default()),
-        Box::new(approved_once::ApprovedOnce::default()),
-        Box::new(reached_once::ReachedOnce::default()),
-        Box::new(burst_asks_once::BurstAsksOnce::default()),
-        Box::new(challenge_in_time::ChallengeInTime::default()),
-        Box::new(acknowledged::Acknowledged::default()),
-        Box::new(no_false_refusal::NoFalseRefusal),
-        Box::new(shown_once::ShownOnce),
+        Box::new(raft::election_safety::ElectionSafety::default()),
+        Box::new(raft::log_matching::LogMatching::default()),
+        Box::new(raft::leader_completeness::LeaderCompleteness::default()),
+        Box::new(raft::digest_equality::DigestEquality::default()),
+        Box::new(raft::monotonic_applied::MonotonicApplied::default()),
+        Box::new(login::passcode_once::PasscodeOnce::default()),
+        Box::new(login::both_factors::BothFactors),
+        Box::new(login::one_verdict::OneVerdict::default()),
+        Box::new(login::same_login::SameLogin::default()),
+        Box::new(login::recorded_once::RecordedOnce::default()),
+        Box::new(login::lockout_bound::LockoutBound::new(failures_max)),
+        Box::new(login::shut_out::ShutOut::default()),
+        Box::new(login::bypass_once::BypassOnce::default()),
+        Box::new(login::approved_once::ApprovedOnce::default()),
+        Box::new(login::reached_once::ReachedOnce::default()),
+        Box::new(login::burst_asks_once::BurstAsksOnce::default()),
+        Box::new(login::challenge_in_time::ChallengeInTime::default()),
+        Box::new(raft::acknowledged::Acknowledged::default()),
+        Box::new(login::no_false_refusal::NoFalseRefusal),
+        Box::new(login::shown_once::ShownOnce),
         Box::new(right_day::RightDay),
         Box::new(whole_run::WholeRun),
-        Box::new(witness_reads_nothing::WitnessReadsNothing::default()),
-        Box::new(witness_writes_nothing::WitnessWritesNothing::default()),
+        Box::new(raft::witness_reads_nothing::WitnessReadsNothing::default()),
+        Box::new(raft::witness_writes_nothing::WitnessWritesNothing::default()),
     ];
     all.extend(of_programs());
     all
@@ -157,10 +137,10 @@ pub(crate) fn all(failures_max: u64) -> Vec<Box<dyn Invariant>> {
 /// other runs.
 pub(crate) fn of_deputies() -> Vec<Box<dyn Invariant>> {
     vec![
-        Box::new(digest_equality::DigestEquality::default()),
-        Box::new(passcode_once::PasscodeOnce::default()),
-        Box::new(approved_once::ApprovedOnce::default()),
-        Box::new(both_factors::BothFactors),
+        Box::new(raft::digest_equality::DigestEquality::default()),
+        Box::new(login::passcode_once::PasscodeOnce::default()),
+        Box::new(login::approved_once::ApprovedOnce::default()),
+        Box::new(login::both_factors::BothFactors),
     ]
 }
 

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Invariant, Moment};
 use crate::history::{ChangeRequest, Class, End};
+use crate::invariant::{Invariant, Moment};
 
 #[derive(Default)]
 pub(crate) struct BypassOnce {

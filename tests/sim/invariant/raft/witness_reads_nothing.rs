@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Invariant, Moment};
+use crate::invariant::{Invariant, Moment};
 use crate::observe::NodeObservation;
 
 #[derive(Default)]

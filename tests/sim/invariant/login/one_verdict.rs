@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 
 use watchword_radius::packet::Code;
 
-use super::{Invariant, Moment};
 use crate::history::Event;
+use crate::invariant::{Invariant, Moment};
 
 #[derive(Default)]
 pub(crate) struct OneVerdict {

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use watchword_core::settings::Settings;
 
-use super::{Invariant, Moment};
 use crate::environment::entropy;
 use crate::history::{ChangeRequest, Class, End, Event};
+use crate::invariant::{Invariant, Moment};
 
 #[derive(Default)]
 pub(crate) struct BurstAsksOnce {

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use watchword_core::id::ChallengeId;
 
-use super::{Invariant, Moment};
 use crate::history::{Event, PasscodeEntry};
+use crate::invariant::{Invariant, Moment};
 
 #[derive(Default)]
 pub(crate) struct ReachedOnce {

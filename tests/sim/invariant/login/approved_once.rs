@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use watchword_core::id::ChallengeId;
 
-use super::{Invariant, Moment};
 use crate::history::{ChangeRequest, Class, End};
+use crate::invariant::{Invariant, Moment};
 
 #[derive(Default)]
 pub(crate) struct ApprovedOnce {

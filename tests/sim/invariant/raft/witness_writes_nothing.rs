@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use watchword_cluster::{NodeId, Role};
 
-use super::{Invariant, Moment};
+use crate::invariant::{Invariant, Moment};
 use crate::observe::Ballot;
 
 #[derive(Default)]

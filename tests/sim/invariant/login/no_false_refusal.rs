@@ -2,8 +2,8 @@
 
 use watchword_radius::packet::Code;
 
-use super::{Invariant, Moment};
 use crate::history::{Class, Event};
+use crate::invariant::{Invariant, Moment};
 
 pub(crate) struct NoFalseRefusal;
 

@@ -1,8 +1,8 @@
 //! No login is accepted without both factors: a right password, if the node checks it, and a right
 //! passcode, an approval or a bypass.
 
-use super::{Invariant, Moment};
 use crate::history::{ChangeRequest, PasscodeEntry};
+use crate::invariant::{Invariant, Moment};
 
 pub(crate) struct BothFactors;
 

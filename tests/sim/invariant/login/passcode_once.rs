@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::{Invariant, Moment};
 use crate::history::PasscodeEntry;
+use crate::invariant::{Invariant, Moment};
 
 #[derive(Default)]
 pub(crate) struct PasscodeOnce {

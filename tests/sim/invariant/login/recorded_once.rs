@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use watchword_core::login::attempt::Verdict;
 use watchword_radius::packet::Code;
 
-use super::{Invariant, Moment};
 use crate::history::Event;
+use crate::invariant::{Invariant, Moment};
 use crate::peer::directory::folded;
 
 #[derive(Default)]

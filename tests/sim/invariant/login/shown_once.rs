@@ -1,8 +1,8 @@
 //! If a login has gone on with a challenge, no node sends its password to the directory again,
 //! whichever copy of the request the node gets.
 
-use super::{Invariant, Moment};
 use crate::history::Event;
+use crate::invariant::{Invariant, Moment};
 
 pub(crate) struct ShownOnce;
 

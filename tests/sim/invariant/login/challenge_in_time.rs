@@ -3,8 +3,8 @@
 //! While more than one clock is wrong, the cluster itself may have the wrong time, so the invariant
 //! does not check that time.
 
-use super::{Invariant, Moment};
 use crate::environment::entropy;
+use crate::invariant::{Invariant, Moment};
 
 #[derive(Default)]
 pub(crate) struct ChallengeInTime {

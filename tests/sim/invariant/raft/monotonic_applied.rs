@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Invariant, Moment};
+use crate::invariant::{Invariant, Moment};
 
 #[derive(Default)]
 pub(crate) struct MonotonicApplied {

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use watchword_radius::packet::Code;
 
-use super::{Invariant, Moment};
 use crate::history::{Class, Event};
+use crate::invariant::{Invariant, Moment};
 
 #[derive(Default)]
 pub(crate) struct SameLogin {

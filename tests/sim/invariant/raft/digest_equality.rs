@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Invariant, Moment};
+use crate::invariant::{Invariant, Moment};
 
 /// Only states at a multiple of this index are compared: a digest takes long.
 const EVERY: u64 = 8;

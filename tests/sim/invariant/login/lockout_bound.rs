@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use watchword_core::login::attempt::{Reason, Verdict};
 
-use super::{Invariant, Moment};
 use crate::history::{Class, Person};
+use crate::invariant::{Invariant, Moment};
 use crate::peer::directory::folded;
 
 pub(crate) struct LockoutBound {

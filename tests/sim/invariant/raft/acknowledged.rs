@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use watchword_core::user::name::UserName;
 
-use super::{Invariant, Moment};
 use crate::history::{ChangeRequest, End, Event, Field};
+use crate::invariant::{Invariant, Moment};
 use crate::observe::NodeObservation;
 
 #[derive(Default)]

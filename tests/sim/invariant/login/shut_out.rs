@@ -4,8 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use super::{Invariant, Moment};
 use crate::history::{ChangeRequest, End, Event};
+use crate::invariant::{Invariant, Moment};
 
 #[derive(Default)]
 pub(crate) struct ShutOut {

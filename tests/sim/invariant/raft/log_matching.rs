@@ -9,7 +9,7 @@ use sha2::{Digest, Sha256};
 
 use watchword_cluster::{InspectedEntry, NodeId};
 
-use super::{Invariant, Logs, Moment};
+use crate::invariant::{Invariant, Logs, Moment};
 use crate::observe::{Ballot, NodeObservation};
 
 /// An index, and the leader that made the entry there.

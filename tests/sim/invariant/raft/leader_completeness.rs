@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use watchword_cluster::Role;
 
-use super::{Invariant, Logs, Moment};
+use crate::invariant::{Invariant, Logs, Moment};
 use crate::observe::Ballot;
 
 #[derive(Default)]
