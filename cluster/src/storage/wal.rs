@@ -187,7 +187,9 @@ impl<'a> WalPage<'a> {
         }
         bytes.extend_from_slice(self.block);
         checksum::seal_in_place(bytes.get_mut(start + 2..).unwrap_or_default());
-        bytes.resize(start + PAGE_BYTES, 0);
+        // Without optimisation, `resize` may write byte by byte, which would distort the counts of
+        // instructions.
+        bytes.extend_from_slice([0; PAGE_BYTES].get(bytes.len() - start..).unwrap_or_default());
     }
 
     /// The page, if it is whole.
