@@ -2,6 +2,7 @@
 //! `released/README.md`.
 
 mod app;
+mod sites;
 
 use std::collections::HashMap;
 use std::fs;
@@ -21,8 +22,8 @@ use crate::harness::{
 use crate::sdk::Program;
 
 /// The lists that a node is asked for. `holds.json` has the answers of the release, in this order.
-/// The first release has none for roles, administrators, keys and changes.
-const LISTINGS: [&[&str]; 11] = [
+/// Earlier releases lack the later ones.
+const LISTINGS: [&[&str]; 13] = [
     &["user", "list"],
     &["client", "list"],
     &["directory", "list"],
@@ -34,6 +35,8 @@ const LISTINGS: [&[&str]; 11] = [
     &["admin", "list"],
     &["key", "list"],
     &["audit", "--limit", "1000"],
+    &["sync", "list"],
+    &["signing-key", "list"],
 ];
 /// The lists in which later entries may stand between those of a release, and the field that
 /// identifies an entry.
@@ -42,8 +45,19 @@ const GROWING: [(&str, &str); 2] = [(".settings", "key"), ("audit --limit 1000",
 const ADDED_PERMISSIONS: [&str; 1] = ["users.provision"];
 /// Lists and values that a backup does not know, or that a restore removes so that nothing is accepted twice:
 /// see `docs/backup.md`.
-const CHANGED_BY_RESTORE: [&str; 6] =
-    ["audit", "bypass_until", "bypass_detail", "codes_left", "next_counter", "used"];
+const CHANGED_BY_RESTORE: [&str; 10] = [
+    "audit",
+    "bypass_until",
+    "bypass_detail",
+    "codes_left",
+    "next_counter",
+    "used",
+    "restored_from",
+    // An old server is no longer asked.
+    "is_asked",
+    "until",
+    "advice",
+];
 /// The description of a setting, and its range of values. These may differ in each release.
 const OF_THE_RELEASE: [&str; 2] = ["doc", "range"];
 /// Messages to users whose built-in words have been improved since a release.
@@ -77,6 +91,14 @@ fn releases() -> Vec<Release> {
     let folders = entries.map(|entry| entry.path()).filter(|path| path.is_dir());
     let releases: Vec<_> = folders.map(|folder| Release { folder }).collect();
     assert!(!releases.is_empty(), "there is a release");
+    releases
+}
+
+/// Returns those that have left this file.
+fn releases_with(file: &str) -> Vec<Release> {
+    let mut releases = releases();
+    releases.retain(|release| release.folder.join(file).exists());
+    assert!(!releases.is_empty(), "a release has {file}");
     releases
 }
 
@@ -120,7 +142,7 @@ impl Release {
         let held = self.text("holds.json");
         let held = serde_json::Deserializer::from_str(&held).into_iter::<Value>();
         let held: Vec<Value> = held.collect::<Result<_, _>>().expect("JSON");
-        assert!([7, LISTINGS.len()].contains(&held.len()), "an answer for each listing");
+        assert!([7, 11, LISTINGS.len()].contains(&held.len()), "an answer for each listing");
         let mut differences = Vec::new();
         let listings = LISTINGS.into_iter().zip(&held);
         for (words, held) in listings.filter(|(words, _)| !changed.contains(&words[0])) {
@@ -273,10 +295,7 @@ fn what_a_release_has_backed_up_is_restored() {
 #[test]
 fn the_api_key_and_the_app_of_a_release_still_work() {
     in_namespaces(|| {
-        let with_key = |release: &Release| release.folder.join("shop.key").exists();
-        let releases: Vec<_> = releases().into_iter().filter(with_key).collect();
-        assert!(!releases.is_empty(), "a release has a key and an app");
-        for release in releases {
+        for release in releases_with("shop.key") {
             let (clock, certificates) = (release.clock(), Certificates::new());
             let directory = release.directory().with_https(&certificates);
             let node = directory.serve_by(|command| set_clock(command, &clock));
@@ -289,6 +308,22 @@ fn the_api_key_and_the_app_of_a_release_still_work() {
             let (directory, _) = node.stop();
             let node = directory.serve_by(|command| set_clock(command, &clock));
             approve_a_login_at_the_shop(&release, &node, &certificates, &clock);
+        }
+    });
+}
+
+#[test]
+fn the_scim_token_of_a_release_still_works() {
+    in_namespaces(|| {
+        for release in releases_with("scim.key") {
+            let (clock, certificates) = (release.clock(), Certificates::new());
+            let directory = release.directory().with_https(&certificates);
+            let node = directory.serve_by(|command| set_clock(command, &clock));
+            let mut curl = Command::new("curl");
+            curl.args(["--silent", "--fail", "--cacert", &certificates.authority()]);
+            curl.args(["--oauth2-bearer", release.text("scim.key").trim()]);
+            let users = run(curl.arg(format!("{}/scim/v2/Users", address(&node))), "").json();
+            assert!(users["totalResults"].as_u64() > Some(0), "{users}");
         }
     });
 }

@@ -145,6 +145,14 @@ rules! {
         /// The history does not list the empty failure counters of a user who is added or deleted.
         omits_clear_lockouts,
     }
+    V4 {
+        /// An approval decides a sign-in to a web application, however long the user has taken.
+        awaits_web_approvals,
+        /// `apply` takes a synced email address for its user's name only as a whole.
+        matches_whole_mail,
+        /// `apply` denies leavers at clients that exempt disabled users.
+        denies_leavers,
+    }
 }
 
 impl State {

@@ -1,8 +1,6 @@
-//! Format 3. It is open until the next release, so new fields, variants and types go here.
+//! Format 3, released as b681ed8. It never changes.
 //!
-//! A field or variant of an earlier type goes into `additions!`, and a new type into `layouts!`. A new
-//! variant takes the next free tag. [`super::layout`] explains both macros. A new field is never
-//! `#[moved]`: that marks the fields that format 2 keeps in twins and side tables.
+//! `#[moved]` marks the fields that format 2 keeps in twins and side tables.
 
 mod alone;
 mod backup;
@@ -345,7 +343,6 @@ additions! { V3:
         domain: Arc<str>,
         preset: Option<DirectoryPreset>,
     }
-    // The next free tag is 95.
     enum Command {
         #![earlier(crate::format::v2::Twins)]
         80 => OpenRequest(OpenRequest),
@@ -577,3 +574,35 @@ layouts! { V3:
         address: IpAddr,
     }
 }
+
+/// The settings that it adds. A node of an earlier level would refuse them.
+pub(super) const SETTINGS: &[&str] = &[
+    "cluster.dead_voter_seconds",
+    "cluster.preferred_site",
+    "invitation.days",
+    "notify.address",
+    "notify.changes_by_others",
+    "notify.enrol_message",
+    "notify.password",
+    "notify.pin_removed",
+    "notify.renamed",
+    "passkey.origins",
+    "passkey.seconds",
+    "password.length_min",
+    "password.self_service",
+    "prompt.approve",
+    "prompt.call",
+    "prompt.ended",
+    "prompt.next_passcode",
+    "prompt.no_passkey",
+    "prompt.refused",
+    "prompt.reply",
+    "reminder.days",
+    "sign_in.seconds",
+    "soap.enabled",
+    "syslog.framing",
+    "syslog.transport",
+    "text.help_desk_message",
+    "user.time_zone",
+    "web.session_hours",
+];

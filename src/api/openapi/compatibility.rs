@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::{OpenApiVersion, openapi};
 
-const RELEASED: &str = include_str!("../../../tests/it/released/06e0438/openapi.json");
+const RELEASED: &str = include_str!("../../../tests/it/released/b681ed8/openapi.json");
 
 /// What `new` has lost or changed of `old`, as JSON pointers below `at`. Texts for people may change.
 fn breaks(old: &Value, new: &Value, at: &str) -> Vec<String> {

@@ -177,7 +177,9 @@ fn is_login(entry: &JournalEntry) -> bool {
 
 fn frame(owner: Owner, entries: Vec<JournalEntry>) -> io::Result<Vec<u8>> {
     let entry = Entry { time: Timestamp(0), command: HandIn { deputy: owner.1, entries }.into() };
-    let content = entry.encode(Format::NEWEST).map_err(io::Error::other)?;
+    // Until an upgrade is finished, the previous release must be able to read the journal.
+    let format = Format::of_level(entry.command.feature_level());
+    let content = entry.encode(format).map_err(io::Error::other)?;
     let length = u32::try_from(content.len()).map_err(io::Error::other)?;
     Ok([&length.to_be_bytes()[..], &checksum(owner, &content), &content].concat())
 }
@@ -274,5 +276,13 @@ mod tests {
             let whole = at / size;
             prop_assert_eq!(read_frames(OWNER, &bytes), ((0..whole as u64).map(entry).collect(), whole * size));
         }
+    }
+
+    #[test]
+    fn the_release_of_format_3_can_read_a_frame() {
+        let entry = JournalEntry { place: JournalPlace::default(), item: step(1) };
+        let frame = frame(OWNER, vec![entry]).expect("encodes");
+        let content = &frame[size_of::<u32>() + checksum(OWNER, &[]).len()..];
+        assert_eq!(Format::of_bytes(content).expect("a format").level(), 3);
     }
 }

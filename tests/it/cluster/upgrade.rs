@@ -262,8 +262,9 @@ fn an_archive_with_erasures_is_proved_as_far_as_it_can_be_while_nodes_are_upgrad
     const TOMORROW: &str = "+24h";
     let Some(released) = released_program() else { return };
     let nodes = Vec::from(Node::three_by(|it| signing(it).with_release(&released)));
-    if feature_level(&nodes[0]) == 1 {
-        return println!("{} has no archive", released.display());
+    // Level 1 has no archive, and from level 3 on every erasure is proved.
+    if feature_level(&nodes[0]) != 2 {
+        return println!("{} leaves no unproved erasures", released.display());
     }
     nodes[0].add_client("vpn", "127.0.0.1", &["--first-factor", "none"]);
     for name in ["erased.first", "erased.mixed", "kimberly", "erased.last"] {

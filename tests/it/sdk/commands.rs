@@ -75,8 +75,19 @@ fn a_session_does_what_the_role_allows_and_ends_with_it() {
 }
 
 /// Commands of a release that need the host of a node: its file, its key or its data.
-const LOCAL: [&str; 9] =
-    ["portal", "check", "delivery", "init", "join", "log dump", "recover", "restore", "serve"];
+const LOCAL: [&str; 11] = [
+    "console-code",
+    "owner-link",
+    "portal",
+    "check",
+    "delivery",
+    "init",
+    "join",
+    "log dump",
+    "recover",
+    "restore",
+    "serve",
+];
 
 /// All other commands of a release, as an owner gives them at another host. What stands behind `=>`
 /// is what the command then says, although nobody is there whom the node could ask.
@@ -125,10 +136,13 @@ device add jo hotp --key KEY
 device invite jo
 device list jo
 device resync DEVICE 338314 254676
+device rename DEVICE Spare
 device revoke DEVICE
 device import tokens.csv
 device export tokens --password-file secret
 device stock
+device find 1001
+device short-keys
 device assign 1001 jo
 device release 1001
 client add radius gate --address 192.0.2.7 --secret-file secret
@@ -136,7 +150,28 @@ client add radsec tunnel --certificate-name gate.example.org --ca-file CA
 client list
 client show gate
 client edit gate --rate 7
+client requests gate
+client secret gate
 client remove gate
+client catalogue
+client add from fortigate forti --address 192.0.2.10
+client add ldap binds --address 192.0.2.30
+client add privacyidea windows --address 192.0.2.0/24
+settings set app.url https://localhost
+client add adfs farm --federation-service fs.example.org
+client adapter farm adapter.zip
+client add oidc wiki --redirect-uri https://wiki.example.org/callback
+client add saml crm --entity-id https://crm.example.org --consumer-url https://crm.example.org/acs
+client add forward-auth site --site https://site.example.org
+client add entra microsoft --app-id GUID --tenant GUID --cloud https://127.0.0.1:1
+user entra link jo --tenant GUID --object GUID
+user entra list jo
+user entra unlink jo GUID
+signing-key add tokens
+signing-key list
+signing-key certificate SIGNING_KEY
+signing-key activate SIGNING_KEY
+signing-key remove SIGNING_KEY => in use
 directory add ldap corp --server ldaps://127.0.0.1:1 --template uid={user},dc=example --timeout 1s
 directory add radius far --server 127.0.0.1:1 --secret-file secret --timeout 1s
 directory add winbind domain --domain EXAMPLE
@@ -147,6 +182,60 @@ directory list
 directory test corp jo => refused
 directory users corp => lists nobody
 directory remove corp
+directory connect --server ldaps://127.0.0.1:1 --account reader => refused
+directory add ldap staff --server ldaps://127.0.0.1:1 --base dc=example --filter (uid={user}) --timeout 1s
+directory accounts staff wiki => refused
+directory groups staff vpn => refused
+directory units staff sales => refused
+directory servers staff => no server
+directory trust staff
+sync add staff --preset openldap
+sync edit staff --every 1h
+sync pause staff
+sync resume staff
+sync preview staff => refused
+sync run staff => has no rule
+sync remove staff --yes
+scim add okta
+scim token okta
+sync rule add okta --group vpn --yes
+sync rule edit okta 1 --method text --yes
+sync rule move okta 2 --to 1 --yes
+sync rule remove okta 1 --yes
+sync list
+sync show okta
+sync linked okta
+sync passed-over okta
+sync waiting okta
+sync approve okta => no leaver
+user unlink jo => does not come from a source
+user moving
+user verify jo => user has no device
+user browser list jo
+user browser forget jo
+user job list
+user job show 1-5f0c2a9e7b3d4c61 => there is no job
+user job start 1-5f0c2a9e7b3d4c61 => there is no job
+user job stop 1-5f0c2a9e7b3d4c61 => there is no job
+user job undo 1-5f0c2a9e7b3d4c61 => there is no job
+site list
+site allow-alone Lisbon --hours 8 => there is no site
+site forbid-alone Lisbon => there is no site
+site reclaim => no deputy
+site report
+backup-schedule show
+backup-schedule set --hours 6 --passphrase-file secret
+backup-schedule stop
+certificate show
+certificate order --accept-terms --directory https://127.0.0.1:1/acme => refused
+certificate renew => not ordered by ACME
+certificate stop
+certificate upload CA => private key is missing
+alert list
+alert test => nobody gets alerts
+mail preview invitation --user jo
+setup
+provider add webhook chat --url-file webhook.url
 provider add smpp carrier --address 127.0.0.1:1 --account mfa --password-file secret --sender 4711
 provider add http texts --url http://127.0.0.1:1/send --form to={to}&text={text}
 provider add sip pbx --address 127.0.0.1:1 --sender 4711
@@ -199,7 +288,7 @@ fn released() -> BTreeSet<String> {
 fn only_reads(words: &[&str]) -> bool {
     const VERBS: [&str; 7] = ["list", "show", "get", "find", "history", "data", "stock"];
     matches!(words, ["audit" | "attempts" | "upgrade"])
-        || words.iter().any(|word| VERBS.contains(word))
+        || (words[0] != "alert" && words.iter().any(|word| VERBS.contains(word)))
 }
 
 #[test]
@@ -212,9 +301,10 @@ fn every_released_command_that_speaks_to_a_node_works_from_elsewhere() {
         ("users.csv", "username\nsue\n".to_owned()),
         ("tokens.csv", format!("serial,hotp_key\n1001,{}\n", KEY.0)),
         ("settings.toml", "bypass.seconds = 90\n".to_owned()),
+        ("webhook.url", "https://127.0.0.1:1/alerts".to_owned()),
         ("dictionary.acme", "VENDOR\tAcme\t99999\n".to_owned()),
     ] {
-        fs::write(ann.home.join(name), text).expect("written");
+        write_secret(&ann.home.join(name), &text);
     }
     fs::write(ann.home.join("greeting.wav"), silence(1)).expect("written");
     let names = released();
@@ -241,6 +331,8 @@ fn every_released_command_that_speaks_to_a_node_works_from_elsewhere() {
                 "TOKEN" => id_of(&["token", "list"]),
                 "API_KEY" => id_of(&["key", "list"]),
                 "DEVICE" => id_of(&["device", "list", "jo"]),
+                "SIGNING_KEY" => id_of(&["signing-key", "list"]),
+                "GUID" => "00001111-aaaa-2222-bbbb-3333cccc4444".to_owned(),
                 "CA" => certificates.authority(),
                 "APPLE" => path("apple.p8"),
                 "GOOGLE" => path("google.json"),

@@ -1,5 +1,5 @@
 //! The state and its commands as bytes.
 
-mod format2;
 mod golden;
+mod released;
 mod replication;

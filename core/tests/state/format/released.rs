@@ -1,6 +1,6 @@
-//! This release reads, writes and applies everything as 06e0438 does.
+//! This release reads, writes and applies everything as the releases of formats 2 and 3 do.
 //!
-//! The code of that release has written the files in `tests/golden/format2`; bytes are hexadecimal text.
+//! The code of each release has written its folder in `tests/golden`; bytes are hexadecimal text.
 //! They never change.
 //!
 //! | file | each line |
@@ -9,6 +9,7 @@
 //! | `entries.jsonl` | the same entry, as `watchword log dump --format json` shows it |
 //! | `answers.txt` | the same for results, and the names of the first two variants in each |
 //! | `records.txt` | the same for the records of the history |
+//! | `snapshots.txt` | from format 3 on: a state with random values, for the types that only snapshots have |
 //! | `logs.txt` | an entry, its result, and the first bytes of the state's digest after it; `#` begins a log |
 //!
 //! The state's digest includes that of the history. So the logs also keep the words in which each change
@@ -22,14 +23,22 @@ use watchword_core::format::{FEATURE_LEVEL, Format, codec};
 use watchword_core::history::record::Record;
 use watchword_core::{Applied, Command, Entry, State};
 
-const ENTRIES: &str = include_str!("../../golden/format2/entries.txt");
-const DUMPED: &str = include_str!("../../golden/format2/entries.jsonl");
-const ANSWERS: &str = include_str!("../../golden/format2/answers.txt");
-const RECORDS: &str = include_str!("../../golden/format2/records.txt");
-const LOGS: &str = include_str!("../../golden/format2/logs.txt");
+/// The golden files with this name, each with its format.
+macro_rules! golden {
+    ($name:literal) => {
+        [
+            (Format::of_level(2), include_str!(concat!("../../golden/format2/", $name))),
+            (Format::of_level(3), include_str!(concat!("../../golden/format3/", $name))),
+        ]
+    };
+}
 
-fn format2() -> Format {
-    Format::of_level(2)
+fn lines(files: [(Format, &'static str); 2]) -> impl Iterator<Item = (Format, &'static str)> {
+    files.into_iter().flat_map(|(format, text)| text.lines().map(move |line| (format, line)))
+}
+
+fn entries() -> impl Iterator<Item = (Format, &'static str)> {
+    lines(golden!("entries.txt"))
 }
 
 fn bytes(hex: &str) -> Vec<u8> {
@@ -50,7 +59,7 @@ fn logs() -> impl Iterator<Item = (&'static str, Vec<Step>)> {
         let mut next = || columns.next().expect("three columns");
         Step { entry: Entry::decode(&next()).expect("decodes"), answer: next(), digest: next() }
     };
-    LOGS.split("# ").skip(1).map(move |log| {
+    golden!("logs.txt").into_iter().flat_map(|(_, logs)| logs.split("# ").skip(1)).map(move |log| {
         let (name, lines) = log.split_once('\n').expect("a name");
         (name, lines.lines().map(step).collect())
     })
@@ -62,10 +71,10 @@ fn restored(state: &State) -> State {
 
 #[test]
 fn every_entry_keeps_its_bytes_and_survives_the_newest_format() {
-    for line in ENTRIES.lines() {
+    for (format, line) in entries() {
         let entry = Entry::decode(&bytes(line)).expect(line);
-        assert_eq!(entry.encode(format2()).expect("encodes"), bytes(line), "{entry:?}");
-        assert!(entry.command.feature_level() <= 2, "{entry:?}");
+        assert_eq!(entry.encode(format).expect("encodes"), bytes(line), "{entry:?}");
+        assert!(entry.command.feature_level() <= format.level(), "{entry:?}");
         let newest = entry.encode(Format::NEWEST).expect("encodes");
         assert_eq!(Entry::decode(&newest).expect("decodes"), entry);
     }
@@ -86,8 +95,9 @@ fn every_entry_keeps_the_fields_of_its_json() {
             _ => now == released,
         }
     }
-    assert_eq!(ENTRIES.lines().count(), DUMPED.lines().count());
-    for (line, released) in ENTRIES.lines().zip(DUMPED.lines()) {
+    let dumped = golden!("entries.jsonl");
+    assert_eq!(entries().count(), lines(dumped).count());
+    for ((_, line), (_, released)) in entries().zip(lines(dumped)) {
         let entry = Entry::decode(&bytes(line)).expect(line);
         let now = serde_json::to_value(entry.described()).expect("JSON");
         assert!(keeps(&now, &released.parse().expect("JSON")), "{now}\n{released}");
@@ -96,7 +106,7 @@ fn every_entry_keeps_the_fields_of_its_json() {
 
 #[test]
 fn every_answer_keeps_its_bytes_and_its_meaning() {
-    for line in ANSWERS.lines() {
+    for (_, line) in lines(golden!("answers.txt")) {
         let (hex, variants) = line.split_once(' ').expect("two columns");
         let answer = codec::decode::<Applied, 65_536>(&bytes(hex)).expect(line);
         assert_eq!(codec::encode(&answer).expect("encodes"), bytes(hex), "{answer:?}");
@@ -107,10 +117,18 @@ fn every_answer_keeps_its_bytes_and_its_meaning() {
 
 #[test]
 fn every_record_keeps_its_bytes_and_survives_the_newest_format() {
-    for line in RECORDS.lines() {
+    for (format, line) in lines(golden!("records.txt")) {
         let record = Record::decode(&bytes(line)).expect(line);
-        assert_eq!(record.encode(format2()), bytes(line), "{record:?}");
+        assert_eq!(record.encode(format), bytes(line), "{record:?}");
         assert_eq!(Record::decode(&record.encode(Format::NEWEST)).expect("decodes"), record);
+    }
+}
+
+#[test]
+fn every_snapshot_keeps_its_bytes() {
+    for line in include_str!("../../golden/format3/snapshots.txt").lines() {
+        let state = State::decode(&bytes(line)).expect(line);
+        assert_eq!(state.encode().expect("encodes"), bytes(line));
     }
 }
 
@@ -170,7 +188,7 @@ fn a_snapshot_in_the_newest_format_loses_nothing_of_these_logs() {
 proptest! {
     #[test]
     fn a_damaged_entry_is_refused_or_survives_each_format(
-        line in select(ENTRIES.lines().collect::<Vec<_>>()),
+        (_, line) in select(entries().collect::<Vec<_>>()),
         damage in prop::collection::vec((any::<Index>(), prop_oneof![0..4u8, any::<u8>()]), 1..4),
     ) {
         let mut bytes = bytes(line);
