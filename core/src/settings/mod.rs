@@ -191,6 +191,8 @@ integer_settings! {
         "Seconds for which a voter may be down before a learner steps in for it; 0: no learner steps in.";
     soap_enabled, "soap.enabled", 0, 0, 1,
         "1 serves the predecessor's SOAP service, PfWsSdk.asmx, for existing scripts; 0 does not.";
+    sync_syncrepl, "sync.syncrepl", 0, 1, 1,
+        "1 lets directory sync use syncrepl with OpenLDAP; 0 makes it use modifyTimestamp.";
     attempts_kept, "attempts.kept", 1_024, 131_072, 1_048_576,
         "Number of attempts that the nodes keep in memory, to recognise requests that are sent again.";
     history_days, "history.days", 1, 90, 3_650,

@@ -35,6 +35,7 @@ pub(super) struct Feed {
     /// `None`: it is a SCIM source.
     directory: Option<(DirectoryId, Arc<Directory>)>,
     cursor: Option<Arc<[u8]>>,
+    allows_syncrepl: bool,
     /// People to read even if their entries have not changed.
     again: Vec<ObjectId>,
     linked: Box<dyn Fn() -> Vec<LinkedEntry> + Send + Sync>,
@@ -56,6 +57,7 @@ impl Feed {
         id: SourceId,
         source: &Arc<SyncSource>,
         cursor: Option<Arc<[u8]>>,
+        allows_syncrepl: bool,
     ) -> Result<Self, AdminError> {
         let directory = match source.directory() {
             Some(it) => {
@@ -74,6 +76,7 @@ impl Feed {
             settings: state.settings().clone(),
             directory,
             cursor,
+            allows_syncrepl,
             again,
             linked: Box::new(move || linked_entries(&cluster, id)),
         })
@@ -87,6 +90,7 @@ impl Feed {
             again: self.again.clone(),
             linked: &*self.linked,
             now: clock::now(),
+            allows_syncrepl: self.allows_syncrepl,
         };
         let steps = self.admin.people_reader.people((*id, &**directory), &self.source, request);
         let steps = steps.map(move |step| {

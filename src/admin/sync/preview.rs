@@ -55,7 +55,9 @@ impl Admin {
         draft: &SyncSource,
     ) -> Result<PreviewView, AdminError> {
         let draft = Arc::new(draft.clone());
-        let feed = Feed::new(self, &self.state().await?, id, &draft, None)?;
+        // A preview keeps no cursor, and could not record that syncrepl failed.
+        let allows_syncrepl = false;
+        let feed = Feed::new(self, &self.state().await?, id, &draft, None, allows_syncrepl)?;
         match self.tally(id, &draft, &feed).await {
             Ok(tally) => Ok(tally.finish(&self.cluster.state(), id, &draft)),
             Err(SyncError::Admin(error)) => Err(error),

@@ -22,7 +22,7 @@ use watchword_core::sync::{
     PersonOutcome, PersonProblem, Presence, RunReport, RunTicket, SourcePerson, SyncEffect,
     SyncSource,
 };
-use watchword_directory::ReadSummary;
+use watchword_directory::{ReadError, ReadSummary};
 
 use super::batch::{Compared, ENTRY_PEOPLE_MAX};
 use super::feed::{Feed, FeedStep};
@@ -34,6 +34,10 @@ use crate::{Admin, AdminError};
 
 /// How often a run checks that it still counts while it waits for its directory.
 const LOOK: Duration = Duration::from_millis(500);
+/// The method in the reports of a source that gave up syncrepl. Each run takes it over from the last
+/// report, so the text must not change. The cursor cannot hold this: a failed run stores none, and a
+/// full sync drops it.
+const FALLBACK_METHOD: &str = "modifyTimestamp as a fallback";
 
 /// How a run has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,6 +56,8 @@ struct Run<'a> {
     ticket: RunTicket,
     /// Whether the source has never had a run or a user.
     is_first: bool,
+    /// Whether a syncrepl search lost its connection, in this run or an earlier one.
+    has_fallen_back: bool,
     pace: Pace<'a>,
     report: RunReport,
     /// The leavers so far. One who is missing from a directory needs no report but the id.
@@ -87,6 +93,9 @@ impl Admin {
                          A corrected password, or a run that you start, ends the pause.",
                     );
                 }
+                if matches!(error, SyncError::Read(ReadError::SyncreplDisconnect(_))) {
+                    run.has_fallen_back = true;
+                }
                 run.report.failure = Some(chain(&error).into());
                 None
             }
@@ -115,13 +124,19 @@ impl<'a> Run<'a> {
         let Some((source, status)) = found.filter(|_| is_due(&state, id, started)) else {
             return Ok(None);
         };
-        let feed = Feed::new(admin, &state, id, source, status.cursor.clone())?;
+        let is_syncrepl_on = state.settings().sync_syncrepl() != 0;
+        // A run with the setting off clears the fallback, so that an administrator can try again.
+        let has_fallen_back = is_syncrepl_on
+            && status.last_run.as_ref().is_some_and(|last| &*last.method == FALLBACK_METHOD);
+        let allows_syncrepl = is_syncrepl_on && !has_fallen_back;
+        let feed = Feed::new(admin, &state, id, source, status.cursor.clone(), allows_syncrepl)?;
         let mut run = Self {
             admin,
             id,
             source: source.clone(),
             ticket: status.ticket(u64::from_be_bytes(random::bytes()?)),
             is_first: status.last_run.is_none() && state.linked_count(id) == 0,
+            has_fallen_back,
             pace: Pace::new(&admin.cluster),
             report: RunReport { started, ..RunReport::default() },
             leavers: BTreeMap::new(),
@@ -284,6 +299,14 @@ impl<'a> Run<'a> {
     async fn end(mut self, cursor: Option<Arc<[u8]>>) -> Result<(), AdminError> {
         for (_, effect) in self.contested.values() {
             self.report.counts.add(*effect);
+        }
+        if self.has_fallen_back {
+            self.report.method = FALLBACK_METHOD.into();
+            self.note(
+                "Syncrepl is off for this source because a server closed the connection during a \
+                 syncrepl search. To retry, set sync.syncrepl to 0, run a sync, set it to 1, and \
+                 run a full sync.",
+            );
         }
         let (admin, id) = (self.admin, self.id);
         if let Some(why) = admin.cluster.look(|state| invitation_obstacle(state, id)) {

@@ -99,7 +99,7 @@ impl<'a> ReadAttempt<'a> {
             Err(reason) => reason,
         };
         let now = self.request.now.seconds();
-        let position = changes::position(&mut self.session, now).await?;
+        let position = changes::position(&mut self.session, self.request).await?;
         let matcher = Matcher::read(&mut self.session).await?;
         let cursor = Cursor {
             server: self.session.server.to_string(),
@@ -116,8 +116,8 @@ impl<'a> ReadAttempt<'a> {
 
     /// The changes since the cursor, or why everybody must be read.
     async fn changes(&mut self, cursor: &Cursor) -> Result<Result<ChangeSet, FullRead>, ReadError> {
-        let (session, now) = (&mut self.session, self.request.now.seconds());
-        let changes = match changes::since(session, &cursor.position, now).await? {
+        let session = &mut self.session;
+        let changes = match changes::since(session, &cursor.position, self.request).await? {
             Ok(changes) => changes,
             Err(reason) => return Ok(Err(reason)),
         };

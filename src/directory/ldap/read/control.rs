@@ -9,6 +9,7 @@ use watchword_core::id::ObjectId;
 
 pub(super) const DIR_SYNC: &str = "1.2.840.113556.1.4.841";
 const EXTENDED_DN: &str = "1.2.840.113556.1.4.529";
+const MANAGE_DSA_IT: &str = "2.16.840.1.113730.3.4.2";
 const SHOW_DELETED: &str = "1.2.840.113556.1.4.417";
 const SYNC_REQUEST: &str = "1.3.6.1.4.1.4203.1.9.1.1";
 pub(super) const SYNC_STATE: &str = "1.3.6.1.4.1.4203.1.9.1.2";
@@ -42,11 +43,15 @@ pub(super) fn show_deleted() -> RawControl {
 }
 
 /// Asks once for the changes since `cookie`.
-pub(super) fn syncrepl(cookie: Option<&[u8]>) -> RawControl {
+///
+/// Like OpenLDAP's own replicas, it adds ManageDsaIT (RFC 3296), which turns the dynlist overlay off
+/// for this search. A server with dynamic groups is not safe to ask without it.
+pub(super) fn syncrepl(cookie: Option<&[u8]>) -> Vec<RawControl> {
     const REFRESH_ONLY: u8 = 1;
     let mut fields = element(tag::ENUMERATED, &[REFRESH_ONLY]);
     fields.extend(cookie.map(|cookie| element(tag::OCTET_STRING, cookie)).unwrap_or_default());
-    request(SYNC_REQUEST, &fields)
+    let manage_dsa_it = RawControl { ctype: MANAGE_DSA_IT.to_owned(), crit: false, val: None };
+    vec![request(SYNC_REQUEST, &fields), manage_dsa_it]
 }
 
 /// The value of the control with this OID.

@@ -14,6 +14,12 @@ pub enum ReadError {
     /// A server has not answered, or refuses.
     #[error(transparent)]
     Server(#[from] ServerError),
+    /// The connection closed during a syncrepl search. The caller must not allow another one.
+    #[error(
+        "{0} closed the connection during a syncrepl search, so later syncs use modifyTimestamp; \
+         check that the server is still running"
+    )]
+    SyncreplDisconnect(String),
     /// The directory only checks passwords.
     #[error("directory {0:?} cannot list people; it needs LDAP, a base and an account to search")]
     NoSearch(Arc<str>),

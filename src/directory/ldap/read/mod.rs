@@ -55,6 +55,8 @@ pub struct ReadRequest<'a> {
     pub linked: &'a (dyn Fn() -> Vec<LinkedEntry> + Send + Sync),
     /// The time, by which accounts expire.
     pub now: Timestamp,
+    /// Whether OpenLDAP may get a syncrepl search. Otherwise the read compares timestamps.
+    pub allows_syncrepl: bool,
 }
 
 /// What earlier runs have noted about the entry of a user.
@@ -213,6 +215,8 @@ impl SourceReader {
                 }
                 // Each further server would count the wrong password towards a lock-out.
                 Err(error) if error.is_refused() => return Err(error),
+                // The same search could stop each further server, too.
+                Err(error @ ReadError::SyncreplDisconnect(_)) => return Err(error),
                 Err(error) => failures.push(error),
             }
         }

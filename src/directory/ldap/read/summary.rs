@@ -59,6 +59,8 @@ pub enum FullRead {
     Restored,
     /// The server refuses to list the changes, for this reason.
     Refused(String),
+    /// The cursor is that of syncrepl, which is no longer allowed.
+    SyncreplOff,
     /// A full read is quicker.
     ManyChanges,
     /// This container has changed. If it was renamed or moved, so were the people in it.
@@ -76,6 +78,7 @@ impl fmt::Display for FullRead {
             Self::OtherServer(server) => write!(f, "The last run read another server, {server}."),
             Self::Restored => f.write_str("The server was restored from a backup, or replaced."),
             Self::Refused(why) => write!(f, "The server does not list the changes: {why}."),
+            Self::SyncreplOff => f.write_str("Syncrepl was turned off."),
             Self::ManyChanges => f.write_str("Too many entries have changed to read them singly."),
             Self::Container(dn) => write!(f, "The container {dn} was renamed, moved or changed."),
         }

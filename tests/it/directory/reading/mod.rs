@@ -117,7 +117,8 @@ impl Mirror {
         let links: Vec<_> = self.people.values().map(link).collect();
         let (linked, cursor) = (|| links.clone(), self.cursor.clone());
         let (cursor, now) = (cursor.as_deref(), self.now());
-        let request = ReadRequest { cursor, again: Vec::new(), linked: &linked, now };
+        let request =
+            ReadRequest { cursor, again: Vec::new(), linked: &linked, now, allows_syncrepl: true };
         let reading = self.directories.read(ID, &self.directory, &self.source, request);
         let mut reading = self.runtime.block_on(reading).map_err(|error| chain(&error))?;
         let (mut read, mut left) = (Vec::new(), Vec::new());

@@ -4,6 +4,7 @@
 mod connect;
 mod openldap;
 mod source;
+mod syncrepl;
 
 /// Tests that need a domain, many people, or a time-out.
 mod slow {

@@ -13,7 +13,7 @@ use watchword_core::sync::DirectoryPreset;
 
 use super::cursor::ServerPosition;
 use super::session::ReadSession;
-use super::{FullRead, ReadError};
+use super::{FullRead, ReadError, ReadRequest};
 
 /// The most changed entries that are read by their ids.
 const CHANGES_MAX: usize = 10_000;
@@ -40,30 +40,32 @@ impl ChangeSet {
 /// that the next read repeats what changes meanwhile.
 pub(super) async fn position(
     session: &mut ReadSession<'_>,
-    now: u64,
+    request: &ReadRequest<'_>,
 ) -> Result<ServerPosition, ReadError> {
     let found = match session.preset() {
         DirectoryPreset::ActiveDirectory => Some(active_directory::position(session).await?),
+        DirectoryPreset::OpenLdap if !request.allows_syncrepl => None,
         DirectoryPreset::OpenLdap => syncrepl::position(session).await?,
         // Its syncrepl names entries by another id than `ipaUniqueID`.
         DirectoryPreset::FreeIpa => None,
     };
-    Ok(found.unwrap_or(ServerPosition::Timestamp(now)))
+    Ok(found.unwrap_or(ServerPosition::Timestamp(request.now.seconds())))
 }
 
 /// The changes since `old`, or why everybody must be read.
 pub(super) async fn since(
     session: &mut ReadSession<'_>,
     old: &ServerPosition,
-    now: u64,
+    request: &ReadRequest<'_>,
 ) -> Result<Result<ChangeSet, FullRead>, ReadError> {
     match old {
         ServerPosition::Controller(old) => active_directory::since(session, old).await,
+        ServerPosition::Syncrepl(_) if !request.allows_syncrepl => Ok(Err(FullRead::SyncreplOff)),
         ServerPosition::Syncrepl(cookie) => syncrepl::since(session, cookie).await,
         // Only a roll call finds deletions here. It compares the timestamps as it goes.
         ServerPosition::Timestamp(_) => Ok(Ok(ChangeSet {
             may_hide_deletions: true,
-            ..ChangeSet::none(ServerPosition::Timestamp(now))
+            ..ChangeSet::none(ServerPosition::Timestamp(request.now.seconds()))
         })),
     }
 }

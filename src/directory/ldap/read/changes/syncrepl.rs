@@ -6,6 +6,7 @@
 use ldap3::{LdapError, LdapResult, ResultEntry, Scope, SearchOptions};
 
 use super::{CHANGES_MAX, ChangeSet};
+use crate::ldap::ServerError;
 use crate::ldap::read::control::{self, SyncDone, SyncNews};
 use crate::ldap::read::cursor::ServerPosition;
 use crate::ldap::read::session::{NO_ATTRIBUTES, ReadSession};
@@ -18,8 +19,9 @@ pub(super) async fn position(
     session: &mut ReadSession<'_>,
 ) -> Result<Option<ServerPosition>, ReadError> {
     // OpenLDAP's cookie is that of the whole database, so the search of one entry yields it.
-    let (context, controls) = (session.context.clone(), vec![control::syncrepl(None)]);
-    let (_, result) = session.ask(&context, Scope::Base, ANYTHING, NO_ATTRIBUTES, controls).await?;
+    let (context, controls) = (session.context.clone(), control::syncrepl(None));
+    let answer = session.ask(&context, Scope::Base, ANYTHING, NO_ATTRIBUTES, controls).await;
+    let (_, result) = answer.map_err(search_error)?;
     let cookie = done(&result).and_then(|done| done.cookie);
     Ok(cookie.map(|cookie| ServerPosition::Syncrepl(cookie.to_vec())))
 }
@@ -48,7 +50,7 @@ pub(super) async fn since(
         }
         Ok::<_, LdapError>(stream.finish().await)
     };
-    let result = session.server.listed(asked).await?;
+    let result = session.server.listed(asked).await.map_err(search_error)?;
     if result.rc == code::SIZE_LIMIT_EXCEEDED || changes.ids.len() > CHANGES_MAX {
         return Ok(Err(FullRead::ManyChanges));
     }
@@ -60,6 +62,14 @@ pub(super) async fn since(
     changes.may_hide_deletions |= !done.names_deleted;
     changes.position = ServerPosition::Syncrepl(done.cookie.unwrap_or(cookie).to_vec());
     Ok(Ok(changes))
+}
+
+/// Tells a closed connection from other failures: the search itself may have stopped the server.
+fn search_error(error: impl Into<ReadError>) -> ReadError {
+    match error.into() {
+        ReadError::Server(ServerError::Broken(server)) => ReadError::SyncreplDisconnect(server),
+        error => error,
+    }
 }
 
 fn done(result: &LdapResult) -> Option<SyncDone<'_>> {

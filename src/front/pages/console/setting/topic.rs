@@ -204,6 +204,7 @@ pub(super) const TOPICS: &[Topic] = &[
             row("clock.error_seconds_max", "A node's clock may be off by", SECONDS, "A node that is further off decides no sign-ins."),
             row("attempts.kept", "Keep in memory", Number("sign-ins"), "The nodes use them to recognise a repeated request."),
         ]),
+        ("Directory sync", &[row("sync.syncrepl", "Syncrepl for OpenLDAP", Switch, "When off, each sync lists all users and compares modifyTimestamp.")]),
         ("Older scripts", &[row("soap.enabled", "Serve the predecessor's SOAP service", Switch, "For scripts that call PfWsSdk.asmx.")]),
     ]},
 ];
