@@ -41,6 +41,34 @@ fn a_key_counts_only_for_its_protocol_and_from_its_addresses() {
 }
 
 #[test]
+fn the_registry_values_identify_a_user_by_account_name_and_realm() {
+    flow(async |at| {
+        let windows = at.plug_in("windows", |_| {}).await;
+        let name = "windows".to_owned();
+        let values = at.perform(api::ShowApplicationSetup { name }).await.done().values;
+        for (name, value) in [("send_upn", "0"), ("resolve_upn", "1"), ("default_realm", "DOMAIN")]
+        {
+            let is_listed = values.iter().any(|it| it.name == name && it.value == value);
+            assert!(is_listed, "{name} must be {value}: {values:?}");
+        }
+
+        let jo = at.user("jo@corp.example").with_hotp().await;
+        at.user("jo@lab.example").await;
+        let sam = at.user("sam").with_hotp().await;
+        for (user, realm, passcode, is_accepted) in [
+            ("jo", "LAB", jo.passcode(0), false),
+            ("jo", "", jo.passcode(0), false),
+            ("jo", "CORP", jo.passcode(0), true),
+            ("sam", "CORP", sam.passcode(0), true),
+        ] {
+            let form = format!("pass={passcode}&realm={realm}&user={user}");
+            let reply = windows.send("POST", "/validate/check", form).await;
+            assert_eq!(reply.result() == "ACCEPT", is_accepted, "{user} in {realm:?}: {reply:?}");
+        }
+    });
+}
+
+#[test]
 fn unsafe_rules_and_keys_that_allow_more_are_refused() {
     flow(async |at| {
         at.plug_in("windows", |_| {}).await;
