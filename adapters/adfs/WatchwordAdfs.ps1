@@ -276,12 +276,22 @@ function Get-ServiceNameFinding([string] $Json) {
         'cannot lead people back. Correct the application, download the adapter again, and run Upgrade.')
 }
 
+# In both lists, Watchword could count as both factors.
+function Get-PolicyConflict {
+    if (-not (Test-IsPrimaryMethod) -or @(Get-SecondFactors) -notcontains $Provider) { return }
+    New-Finding farm policy failed ('Watchword is both a primary and an additional authentication method, so users may be able ' +
+        'to sign in without a password. Clear it from one list in AD FS Management, under Service, Authentication Methods.')
+}
+
 # ---- The actions
 
 function Install-Adapter([string[]] $Farm, [string] $Work) {
     $isRegistered = Test-IsRegistered
     if ($Action -eq 'Upgrade' -and -not $isRegistered) { throw 'The adapter is not installed. Run Install.' }
     if ($Key -and $CertificateThumbprint) { throw 'Give either -Key or -CertificateThumbprint.' }
+    # The administrator must choose the list: some sign-ins may depend on either for their second factor.
+    $conflict = Get-PolicyConflict
+    if ($conflict -and $Action -eq 'Install') { throw "$($conflict.Detail) Nothing was changed." }
     $json = Get-NewConfiguration $(if ($isRegistered) { Get-RegisteredConfiguration $Work })
     $probe = Build-Probe $Work
     $signingKey = Get-SigningKey $isRegistered
@@ -318,6 +328,11 @@ function Install-Adapter([string[]] $Farm, [string] $Work) {
             Invoke-OnServer $server Restart-Adfs
         }
     }
+    if (Test-IsPrimaryMethod) {
+        if ($conflict) { Write-Findings $conflict }
+        Write-Host 'Done. Watchword is a primary authentication method, so the additional methods were not changed.'
+        return
+    }
     # Other providers stay, so there is no moment without a second factor.
     $others = @(Get-SecondFactors)
     if ($Action -eq 'Install' -and $others -notcontains $Provider) {
@@ -344,7 +359,10 @@ function Test-Adapter([string[]] $Farm, [string] $Work) {
     if (-not (Test-IsRegistered) -or -not (Test-Path $file)) { throw 'The adapter is not installed. Run Install.' }
     $json = Get-RegisteredConfiguration $Work
     $findings = @(Get-ServiceNameFinding $json)
-    if (Test-IsPrimaryMethod) {
+    $conflict = Get-PolicyConflict
+    if ($conflict) {
+        $findings += $conflict
+    } elseif (Test-IsPrimaryMethod) {
         $findings += New-Finding farm policy warning 'Watchword is a primary method. Try whether AD FS still asks for the password.'
     } elseif (@(Get-SecondFactors) -contains $Provider) {
         $findings += New-Finding farm policy ok 'Watchword is an additional authentication method.'

@@ -112,7 +112,14 @@ if ("$(($adfs.Json | ConvertFrom-Json).proxies)" -ne '192.0.2.8 192.0.2.9') { th
 $adfs.Down = 'adfs2.example.org'
 Test-Run @{ Action = 'Check' } '' '(?s)failed +adfs2.example.org.*error: The check has failed'
 Test-Run @{ Action = 'Remove' } '' 'error: WinRM cannot reach'
-$adfs.Down, $adfs.Primary = '', @('Watchword')
+$adfs.Down, $adfs.Primary, $adfs.Second = '', @('Watchword'), @('Forms')
+Test-Run @{ Action = 'Install' } 'import, install adfs1, install adfs2' 'Done'
+Test-Run @{ Action = 'Check' } '' '(?s)^(?!.*(failed|error)).*warning +farm, policy'
+$adfs.Second = @('Forms', 'Watchword')
+Test-Run @{ Action = 'Check' } '' '(?s)failed +farm, policy: Watchword is both.*error: The check has failed'
+Test-Run @{ Action = 'Install' } '' '(?s)error: Watchword is both.*Nothing was changed'
+Test-Run @{ Action = 'Upgrade' } 'import, install adfs1, install adfs2' '(?s)Watchword is both.*Done'
+$adfs.Second = @('Forms')
 & $env:WATCHWORD client edit farm --after-password yes | Out-Null
 Test-Run @{ Action = 'Check' } '' '(?s)a name alone can be enough.*error: The check has failed'
 Test-Run @{ Action = 'Remove' } '' 'error: Watchword is a primary authentication method'
