@@ -10,7 +10,6 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::ops::{ControlFlow, Range};
-use std::path::Path;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -28,30 +27,6 @@ use crate::{Cluster, ReadError};
 
 /// Opens the private key of the cluster's authority, and derives the key for tombstones from it.
 pub type TombstoneKeySource = Arc<dyn Fn(&Authority) -> Option<TombstoneKey> + Send + Sync>;
-
-/// The folder of the archive in the data directory.
-const FOLDER: &str = "archive";
-
-/// Opens the archive in `data_dir`.
-pub(crate) fn open_in(data_dir: &Path) -> io::Result<Archive> {
-    let folder = data_dir.join(FOLDER);
-    std::fs::create_dir_all(&folder)?;
-    open(Files::Folder(folder)).map_err(io::Error::other)
-}
-
-/// Moves an archive out of the way that an earlier node has left in `data_dir`: a new store begins
-/// a history of its own.
-pub(crate) fn set_aside(data_dir: &Path) -> io::Result<()> {
-    let folder = data_dir.join(FOLDER);
-    if !folder.try_exists()? {
-        return Ok(());
-    }
-    let mut number = 1;
-    while data_dir.join(format!("{FOLDER}.{number}")).try_exists()? {
-        number += 1;
-    }
-    std::fs::rename(&folder, data_dir.join(format!("{FOLDER}.{number}")))
-}
 
 /// Opens the archive.
 pub(crate) fn open(files: Files) -> Result<Archive, Error> {

@@ -10,6 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::ops::{ControlFlow, Range};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver;
@@ -23,7 +24,7 @@ use watchword_core::state::State;
 use crate::blocking::off_thread;
 use crate::raft_types::{Instant, NodeId, TypeConfig};
 use crate::transfer::archive::HistoryAnswer;
-use crate::{Cluster, HistoryKey};
+use crate::{Cluster, HistoryKey, history_folder};
 
 /// Pause between two steps of work on the archive.
 const PAUSE: Duration = Duration::from_millis(30);
@@ -33,10 +34,11 @@ const LOOK: Duration = Duration::from_secs(2);
 const RETRIES: u32 = 60;
 
 /// Looks after the archive, as long as the replica runs. Gives records up that nobody has had for
-/// `grace`.
-pub(crate) async fn keep(cluster: Cluster, grace: Duration) {
+/// `grace`. A simulation has no `data_dir`.
+pub(crate) async fn keep(cluster: Cluster, data_dir: Option<PathBuf>, grace: Duration) {
     let (fetched, erasures) = Default::default();
-    let mut upkeep = Upkeep { cluster, fetched, grace, unanswered: None, erasures };
+    let mut upkeep =
+        Upkeep { cluster, data_dir, oldest: 0, fetched, grace, unanswered: None, erasures };
     let mut has_failed = false;
     while upkeep.cluster.inner.raft.metrics().borrow_watched().running_state.is_ok() {
         let step = upkeep.step().await;
@@ -50,6 +52,9 @@ pub(crate) async fn keep(cluster: Cluster, grace: Duration) {
 
 struct Upkeep {
     cluster: Cluster,
+    data_dir: Option<PathBuf>,
+    /// Where the archive began when that was last noted in `data_dir`.
+    oldest: u64,
     fetched: Fetched,
     grace: Duration,
     unanswered: Option<Unanswered>,
@@ -101,6 +106,14 @@ impl Upkeep {
     async fn step(&mut self) -> io::Result<bool> {
         let first = self.cluster.look(|state| state.history().first());
         self.blocking(move |cluster| cluster.remove_history_before(first)).await?;
+        let oldest = first.min(self.cluster.inner.archive.first());
+        if oldest > self.oldest
+            && let Some(dir) = self.data_dir.clone()
+        {
+            // No retry: an outdated note is harmless, and must not hold up erasures.
+            self.oldest = oldest;
+            off_thread(move || history_folder::note_oldest(&dir, oldest)).await??;
+        }
         Ok(self.fetch().await?
             || self.blocking(|cluster| cluster.inner.archive.tidy()).await?
             || self.erase().await?)

@@ -27,6 +27,7 @@ use watchword_core::State;
 mod blocking;
 mod cut_off;
 mod history;
+mod history_folder;
 mod history_signature;
 mod history_upkeep;
 mod log;

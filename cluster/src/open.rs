@@ -15,7 +15,7 @@ use openraft::entry::RaftEntry as _;
 use openraft::type_config::TypeConfigExt;
 use openraft::{BasicNode, RaftLogReader};
 use rustls::pki_types::CertificateDer;
-use watchword_archive::Archive;
+use watchword_archive::{Archive, Files, Memory};
 use watchword_base::accept_loop::Listener;
 use watchword_base::compiled_here;
 use watchword_proto::peer_server::PeerServer;
@@ -60,7 +60,8 @@ use crate::witness::kind::NodeKind;
 use crate::witness::store::SealedStore;
 use crate::witness::{HAS_NO_STATE, refresh};
 use crate::{
-    Cluster, Inner, history, history_signature, history_upkeep, options, storage, transfer,
+    Cluster, Inner, history, history_folder, history_signature, history_upkeep, options, storage,
+    transfer,
 };
 
 /// Entries that are replayed at once.
@@ -200,10 +201,7 @@ impl Cluster {
     pub async fn open(options: Options) -> Result<Self, OpenError> {
         let (disk, recovered) =
             open_store_as(&options.data_dir, options.node_id, options.read_only).await?;
-        let dir = options.data_dir.clone();
-        let archive = off_thread(move || history::open_in(&dir)).await.flatten();
-        let archive = archive.map_err(failed(&options.data_dir))?;
-        Self::start(options, disk, archive, recovered).await
+        Self::start(options, disk, None, recovered).await
     }
 
     /// Like [`Cluster::create`], on an empty disk in memory.
@@ -234,15 +232,16 @@ impl Cluster {
         }
         let (medium, recovered) = disk.open(options.node_id)?;
         let archive = disk.archive().map_err(failed(&options.data_dir))?;
-        Self::start(options, medium, archive, recovered).await
+        Self::start(options, medium, Some(archive), recovered).await
     }
 
-    /// Brings the state up to date, then starts the replication.
+    /// Brings the state up to date, then starts the replication. Without an `archive`, it opens the
+    /// one in the data directory.
     #[compiled_here]
     pub(crate) async fn start(
         options: Options,
         medium: Medium,
-        archive: Archive,
+        archive: Option<Archive>,
         recovered: RecoveredStore,
     ) -> Result<Self, OpenError> {
         let failed = failed(&options.data_dir);
@@ -272,6 +271,11 @@ impl Cluster {
         // A simulation has no files.
         let has_files = storage::exists(&options.data_dir).map_err(&failed)?;
         let spool = Spool::new(has_files.then_some(options.data_dir.as_path()));
+        // The folder can only be checked against the snapshot. Until that is loaded, which makes no
+        // records, an empty archive stands in.
+        let data_dir = archive.is_none().then(|| options.data_dir.clone());
+        let archive = archive.map_or_else(|| history::open(Files::Memory(Memory::default())), Ok);
+        let mut archive = archive.map_err(io::Error::other).map_err(&failed)?;
         let mut state_machine = StateMachine::new(
             snapshot_slot.clone(),
             archive.clone(),
@@ -286,7 +290,14 @@ impl Cluster {
                 (Some(store.map_err(&failed)?), REPLAYED_AT_ONCE_BY_WITNESS)
             }
         };
-        restore_state(&mut state_machine, &log, &medium, at_once).await.map_err(failed)?;
+        state_machine.restore().await.map_err(&failed)?;
+        if let Some(dir) = data_dir.clone() {
+            let snapshot = state_machine.view().look(|state| state.history().clone());
+            let opened = off_thread(move || history_folder::open(&dir, &snapshot)).await;
+            archive = opened.flatten().map_err(&failed)?;
+            state_machine.set_archive(archive.clone());
+        }
+        replay_log(&mut state_machine, &log, &medium, at_once).await.map_err(failed)?;
         let (view, left_behind) = (state_machine.view(), LeftBehind::new(state_machine.alive()));
         let apart = view.look(|state| RecoveryRecord::read(&options.data_dir, state));
         let apart =
@@ -373,7 +384,8 @@ impl Cluster {
         if options.is_witness {
             drop(TypeConfig::spawn(interim::keep(cluster.clone())));
         } else {
-            drop(TypeConfig::spawn(history_upkeep::keep(cluster.clone(), options.history_grace)));
+            let upkeep = history_upkeep::keep(cluster.clone(), data_dir, options.history_grace);
+            drop(TypeConfig::spawn(upkeep));
             drop(TypeConfig::spawn(history_signature::keep(cluster.clone(), options.checkpoint)));
             drop(TypeConfig::spawn(raft_membership::keep(cluster.clone(), pace)));
             if options.snapshot_after_entries.is_none() {
@@ -471,16 +483,15 @@ fn first_entry(node_id: NodeId, address: String) -> RaftEntry {
     RaftEntry::new(log_id(0, node_id, 0), Payload::Membership(membership))
 }
 
-/// Loads the snapshot and applies what is known to be committed after it.
+/// Applies what is known to be committed after the snapshot.
 ///
 /// openraft would do the same, in small steps and with a line in its log for each.
-async fn restore_state(
+async fn replay_log(
     state_machine: &mut StateMachine,
     log: &LogStore,
     medium: &Medium,
     at_once: u64,
 ) -> io::Result<()> {
-    state_machine.restore().await?;
     let end = medium.progress().committed().map_or(0, |committed| committed.index + 1);
     let mut from = state_machine.applied().map_or(0, |applied| applied.index + 1);
     // The store reads and decodes the next entries while these are applied.
@@ -516,7 +527,7 @@ pub(crate) async fn create_store(
     let dir = data_dir.to_owned();
     let create = move || {
         storage::create(&dir, node_id, first.as_ref())?;
-        history::set_aside(&dir).map_err(failed(&dir))
+        history_folder::set_aside(&dir).map_err(failed(&dir))
     };
     off_thread(create).await.map_err(failed(data_dir))?
 }

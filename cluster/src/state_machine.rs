@@ -160,6 +160,11 @@ impl StateMachine {
         Self { kind, ..self }
     }
 
+    /// Stores all further records in `archive`.
+    pub(crate) fn set_archive(&mut self, archive: Archive) {
+        self.archive = archive;
+    }
+
     /// Returns a channel that is closed when this is dropped. Nothing is applied after that.
     pub(crate) fn alive(&self) -> watch::Receiver<()> {
         self.alive.subscribe()

@@ -16,7 +16,7 @@ use crate::record::{Record, Records};
 use crate::scan::ScanFilter;
 use crate::state::ArchiveState;
 use crate::verify::{Verification, verify};
-use crate::{Error, index};
+use crate::{Error, Label, index};
 
 /// So few records are copied while `append` waits.
 const FEW_RECORDS: u64 = 500;
@@ -53,6 +53,8 @@ pub struct Archive(Arc<Shared>);
 
 struct Shared {
     files: Files,
+    /// The label that the folder had when it was opened.
+    label: Label,
     keys: Keys,
     state: Mutex<ArchiveState>,
     /// Held by whoever makes something durable, joins, or removes. Taken before `state`.
@@ -68,9 +70,11 @@ impl Archive {
     /// whole record. Only the last file is read, and those that were not synced.
     pub fn open(files: Files, keys: Keys) -> Result<Self, Error> {
         let lock = Mutex::new(Some(files.lock()?));
+        let label = files.label()?;
         let state = Mutex::new(ArchiveState::open(&files)?);
         let (maintenance, tidying) = (Mutex::default(), Mutex::default());
-        let archive = Self(Arc::new(Shared { files, keys, state, maintenance, tidying, lock }));
+        let archive =
+            Self(Arc::new(Shared { files, label, keys, state, maintenance, tidying, lock }));
         archive.join()?;
         Ok(archive)
     }
@@ -177,6 +181,12 @@ impl Archive {
             Some(gone) => Err(gone.error),
             None => Ok(read),
         }
+    }
+
+    /// No file begins before this number.
+    #[must_use]
+    pub fn first(&self) -> u64 {
+        self.state().main.first()
     }
 
     /// The number behind the last record.
@@ -390,6 +400,10 @@ impl Archive {
     fn changing(&self) -> Result<MutexGuard<'_, ArchiveState>, Error> {
         let mut state = self.state();
         self.check_open()?;
+        // A reload would take the files of another history for this one, and delete them.
+        if state.needs_reload && self.0.files.label()? != self.0.label {
+            return Err(Error::Replaced(self.0.files.path("")));
+        }
         state.settle(&self.0.files)?;
         Ok(state)
     }

@@ -39,6 +39,9 @@ pub enum Error {
          there", .0.display()
     )]
     InUse(PathBuf),
+    /// The folder has lost its label since the archive was opened.
+    #[error("the archive in {} was replaced while the node was running; restart the node", .0.display())]
+    Replaced(PathBuf),
     /// The caller lacks the key for the tombstones of records in format 2.
     #[error(
         "this node cannot open the key of the cluster's authority, which it needs for erased \

@@ -13,13 +13,14 @@
 //! * `archive`: what callers use
 //! * `state`: where a record belongs; `chain`: pieces without a gap, and their growing end
 //! * `recover`: from the files to an open archive; `sync_mark`: what it need not read for that
+//! * `foreign`: finds files of another history before that
 //! * `read_view`: what readers see while others append; `scan`: how they find records in it
 //! * `verify`: compares the archive with the digests; `erase`: puts tombstones in place of records
 //! * `piece`, `record`, `index`: how files look
 //! * `files`: a folder on a disk, or files in memory for simulations
 //!
 //! ```text
-//! lock                                held while the archive is open
+//! lock                                held while the archive is open; has the owner's label
 //! synced                              how far the archive was durable at the last sync
 //! 00000000000000000000.segment        the first records of a segment, and perhaps all of them
 //! 00000000000000150000.part           more records of the same segment
@@ -33,6 +34,7 @@ mod chain;
 mod erase;
 mod error;
 mod files;
+mod foreign;
 mod index;
 mod piece;
 mod read_view;
@@ -47,5 +49,6 @@ pub use archive::{Archive, Keys, Order, Segment};
 pub use erase::EraseOutcome;
 pub use error::Error;
 pub use files::{Files, Memory};
+pub use foreign::Label;
 pub use record::{LOST, RECORD_BYTES_MAX, Record};
 pub use verify::{Defect, DefectKind, Verification};

@@ -14,7 +14,7 @@ use watchword_core::format::Format;
 use watchword_core::time::Timestamp;
 use watchword_core::{Entry, State};
 
-use crate::history;
+use crate::history_folder;
 use crate::log::block::log_id;
 use crate::log::encoded_command::EncodedCommand;
 use crate::log::medium::{Medium, RecoveredStore, StoreRequest};
@@ -150,7 +150,7 @@ pub async fn create_from(
     let (disk, _) = open_store(&aside, node_id).await?;
     let written = begin_with(&disk, node_id, address, index, bytes).await;
     close(&aside, disk).await?;
-    let placed = written.and_then(|()| history::set_aside(data_dir));
+    let placed = written.and_then(|()| history_folder::set_aside(data_dir));
     placed.and_then(|()| storage::place(data_dir)).map_err(failed(data_dir))
 }
 

@@ -71,8 +71,7 @@ async fn open_probed(options: Options, probe: WriteHook) -> Result<Cluster, Open
     let (mut storage, recovered) = storage::open(&options.data_dir, Some(options.node_id))?;
     storage.set_probe(probe);
     let medium = group_commit::start(storage, &recovered).expect("a thread");
-    let archive = crate::history::open_in(&options.data_dir).expect("an archive");
-    Cluster::start(options, medium, archive, recovered).await
+    Cluster::start(options, medium, None, recovered).await
 }
 
 /// Copies a directory with its whole content, as a process that dies now would leave it.

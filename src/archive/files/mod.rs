@@ -16,7 +16,7 @@ mod memory;
 
 pub use memory::Memory;
 
-const LOCK: &str = "lock";
+pub(crate) const LOCK: &str = "lock";
 
 /// Where the archive keeps its files.
 #[derive(Clone, Debug)]

@@ -12,5 +12,6 @@ mod common;
 mod damage;
 mod disk;
 mod erase;
+mod foreign;
 mod model;
 mod search;

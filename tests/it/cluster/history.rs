@@ -1,5 +1,7 @@
 //! The archive's files after an erasure and a restore, and when a node fetches them from others.
 
+use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::fs;
 use std::path::PathBuf;
 use std::time::Instant;
@@ -118,6 +120,63 @@ fn after_a_restore_the_archive_begins_anew_and_former_users_can_be_erased() {
     node.cli(&["user", "data", "johanna"]).refused();
     let said = verified(&node).done();
     assert!(said.starts_with("all "), "{said}");
+}
+
+/// The content of each file in a folder, by name.
+type SavedFolder = BTreeMap<OsString, Vec<u8>>;
+
+fn save_archive(directory: &Directory) -> SavedFolder {
+    let files = fs::read_dir(directory.path("data/archive")).expect("an archive");
+    let files = files.map(|file| file.expect("a file"));
+    files.map(|file| (file.file_name(), fs::read(file.path()).expect("readable"))).collect()
+}
+
+/// Copies `saved` into the archive and starts the node, which must move the records to `aside`.
+fn put_back(directory: Directory, saved: &SavedFolder, aside: &str) -> Directory {
+    let (archive, aside_path) =
+        (directory.path("data/archive"), directory.path("data").join(aside));
+    fs::create_dir_all(&archive).expect("a folder");
+    for (name, bytes) in saved {
+        fs::write(archive.join(name), bytes).expect("written");
+    }
+    let node = directory.serve();
+    let said = verified(&node).done();
+    assert!(said.starts_with("all "), "{said}");
+    let (directory, log) = node.stop();
+    for (name, bytes) in saved {
+        if name.to_string_lossy().ends_with(".segment") {
+            let kept = fs::read(aside_path.join(name));
+            assert!(kept.is_ok_and(|kept| kept == *bytes), "{aside} lacks {name:?}\n{log}");
+        }
+    }
+    assert!(log.contains(aside), "{log}");
+    directory
+}
+
+#[test]
+fn an_archive_that_is_put_back_after_a_restore_is_set_aside() {
+    let (old, _) = node_to_back_up().stop();
+    let before_backup = save_archive(&old);
+    let node = old.serve();
+    node.add_client("mail", "127.0.0.3", &[]);
+    let (file, new) = (backup(&node), Directory::for_peers());
+    add_and_log_in(&node, "johanna");
+    let (old, _) = node.stop();
+    new.cli(&["restore", &file, "--passphrase-file", &passphrase(&new)]).done();
+
+    let node = put_back(new, &before_backup, "archive.1").serve();
+    add_and_log_in(&node, "kimberly");
+    let node = put_back(node.stop().0, &save_archive(&old), "archive.2").serve();
+    let audit = node.cli(&["audit"]).done();
+    assert!(!audit.contains("johanna"), "{audit}");
+    assert!(file_with(&node, "kimberly").is_some());
+    assert!(!node.directory().path("data/archive.3").exists(), "a plain restart moves nothing");
+}
+
+#[test]
+fn the_archive_of_another_cluster_is_set_aside() {
+    let saved = save_archive(&node_to_back_up().stop().0);
+    put_back(node_to_back_up().stop().0, &saved, "archive.1");
 }
 
 mod slow {
