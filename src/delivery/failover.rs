@@ -205,7 +205,9 @@ impl<'a> Candidates<'a> {
         if is_silent && (turn.tries > 0 || !turn.was_healthy) {
             return;
         }
-        let pause = after_ms.map_or_else(|| pause(turn.tries), Duration::from_millis);
+        // Zero, or a date in the past, would repeat the request as fast as the provider refuses it.
+        let wanted = after_ms.map(|ms| Duration::from_millis(ms).max(PAUSE));
+        let pause = wanted.unwrap_or_else(|| pause(turn.tries));
         let due = tokio::time::Instant::now().checked_add(pause);
         if let Some(due) = due.filter(|due| *due < self.until) {
             self.waiting.push(Candidate { due, tries: turn.tries + 1, ..turn });

@@ -99,6 +99,16 @@ async fn a_provider_that_says_not_now_is_asked_again() {
 }
 
 #[tokio::test]
+async fn retry_after_zero_does_not_flood_the_provider() {
+    let gateway = HttpGateway::new(1, &["429 Too Many Requests\r\nRetry-After: 0"]).await;
+    let (deliveries, _dir) = deliveries();
+    let carriers = [gateway.entry.clone()];
+    let sent = deliveries.send(&carriers, &message(), Duration::from_secs(2)).await;
+    sent.expect_err("it stays busy");
+    assert!(gateway.asked() <= 2, "{} requests", gateway.asked());
+}
+
+#[tokio::test]
 async fn a_provider_that_is_not_there_for_long_is_left_alone() {
     let gateway = HttpGateway::new(1, &["429 Too Many Requests\r\nRetry-After: 60"]).await;
     let (deliveries, _dir) = deliveries();
