@@ -45,8 +45,9 @@ impl Handler<api::ListChanges> for Admin {
             }
             let changed = self.stop.run_until_cancelled(changes.changed());
             match tokio::time::timeout_at(deadline, changed).await {
-                Ok(Some(Ok(()))) => {}
-                Ok(Some(Err(_)) | None) | Err(_) => return Ok(page),
+                // On a busy cluster a change is always ready, so the timeout never fires.
+                Ok(Some(Ok(()))) if tokio::time::Instant::now() < deadline => {}
+                Ok(_) | Err(_) => return Ok(page),
             }
         }
     }

@@ -312,7 +312,8 @@ impl Admin {
             }
             let changed = self.stop.run_until_cancelled(changes.changed());
             match tokio::time::timeout_at(until, changed).await {
-                Ok(Some(Ok(()))) => {}
+                // On a busy cluster a change is always ready, so the timeout never fires.
+                Ok(Some(Ok(()))) if tokio::time::Instant::now() < until => {}
                 _ => return Ok(seen(id, &enrolment, EnrolmentStep::Connect)),
             }
         };

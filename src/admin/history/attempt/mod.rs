@@ -50,9 +50,10 @@ impl Handler<api::ListAttempts> for Admin {
             }
             let changed = self.stop.run_until_cancelled(changes.changed());
             match tokio::time::timeout_at(deadline, changed).await {
-                Ok(Some(Ok(()))) => {}
+                // On a busy cluster a change is always ready, so the timeout never fires.
+                Ok(Some(Ok(()))) if tokio::time::Instant::now() < deadline => {}
                 // The time is over, or the node stops: the answer is an empty page.
-                Ok(Some(Err(_)) | None) | Err(_) => return Ok(page),
+                Ok(_) | Err(_) => return Ok(page),
             }
         }
     }
