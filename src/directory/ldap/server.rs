@@ -32,6 +32,8 @@ const ALIVE: Duration = Duration::from_secs(5);
 pub(super) const PAGE_ENTRIES: i32 = 500;
 /// The most entries that are listed. A faulty server might never stop.
 pub(super) const ENTRIES_MAX: usize = 500_000;
+/// The most pages of a list, because empty ones never reach [`ENTRIES_MAX`].
+const PAGES_MAX: usize = 10_000;
 /// How many time-outs a request for a list may take while the server answers others, and while it
 /// does not. A search of a large directory keeps a small server busy.
 const LIST_TIMEOUTS: (u32, u32) = (20, 3);
@@ -310,7 +312,7 @@ impl Server {
         // A connection of its own, so that logins do not wait for the list.
         let mut ldap = self.connect_as(account).await?;
         let (mut entries, mut cookie) = (Vec::new(), Vec::new());
-        loop {
+        for _ in 0..PAGES_MAX {
             ldap.with_controls(PagedResults { size: PAGE_ENTRIES, cookie });
             let page = ldap.search(base, Scope::Subtree, filter, attributes);
             let SearchResult(found, result) = self.answered(page).await?;
@@ -325,9 +327,10 @@ impl Server {
                 return Ok(entries);
             }
             if entries.len() > ENTRIES_MAX {
-                return Err(ServerError::Endless(self.to_string()));
+                break;
             }
         }
+        Err(ServerError::Endless(self.to_string()))
     }
 
     /// The error for an answer that does not help.
