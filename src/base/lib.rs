@@ -16,6 +16,7 @@ pub mod host;
 pub mod log_throttle;
 pub mod output;
 pub mod port_reservation;
+pub mod proc_stat;
 pub mod random;
 pub mod rate_limit;
 pub mod sender;

@@ -16,3 +16,4 @@ pub mod join;
 pub mod logging;
 pub mod metrics;
 pub mod node;
+mod watchdog;

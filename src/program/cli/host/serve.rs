@@ -16,6 +16,7 @@ use crate::logging;
 use crate::metrics;
 use crate::node::setup_stage::Stage;
 use crate::node::{Mode, NodeError, Running};
+use crate::watchdog;
 use watchword_base::error_chain::chain;
 use watchword_keys::identity::Identity;
 
@@ -83,6 +84,8 @@ pub(crate) fn run(config: &Config, file: &Path, mode: Mode, while_stdin_open: bo
         // reports that. Without a handler, the signal would end the process first.
         let _no_room = signal(SignalKind::from_raw(rustix::process::Signal::XFSZ.as_raw()))?;
         let Some(node) = start(config, &recorder, mode, &mut stop).await? else { return Ok(()) };
+        // Not earlier: replaying a long log may keep the runtime busy.
+        watchdog::start()?;
         node.announce();
         notify(&[sd_notify::NotifyState::Ready]);
         let mut stdin_closed = std::pin::pin!(async {
