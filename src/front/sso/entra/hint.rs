@@ -12,9 +12,11 @@ use watchword_core::web::EntraAccount;
 
 use crate::jwt::{TokenError, UnverifiedToken};
 
-/// How far `iat` may be from our clock, in seconds. A hint has expired when it is issued, so `exp` says
-/// nothing. Entra gives a sign-in up after this time.
-const AGE_SECONDS_MAX: u64 = 300;
+/// How old `iat` may be, in seconds: Entra backdates it by five minutes, and gives a sign-in up after
+/// five more. A hint has expired when it is issued, so `exp` says nothing.
+const AGE_SECONDS_MAX: u64 = 600;
+/// How far our clock may be from Microsoft's, in seconds.
+const SKEW_SECONDS_MAX: u64 = 60;
 
 /// What a verified hint says.
 #[derive(Serialize, Deserialize)]
@@ -120,9 +122,11 @@ impl Hint {
             return Err(HintError::Tenant(tenant));
         }
         let issued = claims.get("iat").and_then(Value::as_u64).ok_or(HintError::Lacks("iat"))?;
-        let age = clock::now().seconds().abs_diff(issued);
-        if age > AGE_SECONDS_MAX && !is_trusting {
-            return Err(HintError::Age(age));
+        let now = clock::now().seconds();
+        let accepted =
+            now.saturating_sub(AGE_SECONDS_MAX + SKEW_SECONDS_MAX)..=now + SKEW_SECONDS_MAX;
+        if !accepted.contains(&issued) && !is_trusting {
+            return Err(HintError::Age(now.abs_diff(issued)));
         }
         // The reference shows the first sign of a guest. Entra's other tokens have the other two.
         let is_guest = home != tenant

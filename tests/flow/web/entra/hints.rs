@@ -40,7 +40,7 @@ fn a_hint_counts_only_if_microsoft_has_just_signed_it_for_us() {
             (changed("aud", json!("ABCD")), "app registration"),
             (changed("iss", json!(format!("{CLOUD}.example.org/{TENANT}/v2.0"))), "issued by"),
             (personal.sign(&jo()), "issued by"),
-            (changed("iat", json!(now - 400)), "old request"),
+            (changed("iat", json!(now - 700)), "old request"),
             (changed("iat", json!(now + 400)), "clock"),
             (changed("iat", Value::Null), "valid iat"),
             (changed("oid", json!("jo")), "valid oid"),
@@ -63,8 +63,10 @@ fn a_hint_counts_only_if_microsoft_has_just_signed_it_for_us() {
             assert_noted(&at, &call, value).await;
         }
         assert_eq!(at.entries(), entries, "a stranger writes nothing to the log");
-        let late = entra.call(&with(jo(), "iat", now - 200));
-        arrive(&at, &entra, &late).await.assert_says("Verify your identity");
+        for age in [0, 301, 650] {
+            let late = entra.call(&with(jo(), "iat", now - age));
+            arrive(&at, &entra, &late).await.assert_says("Verify your identity");
+        }
     });
 }
 

@@ -3,7 +3,7 @@
 mod accounts;
 mod hints;
 mod sign_in;
-mod stand_in;
+pub(crate) mod stand_in;
 
 use serde_json::Value;
 use watchword_api::{ClientProtocol, EntraClientChange};
@@ -12,7 +12,7 @@ use crate::harness::{Scene, User, WebTab, text, texts};
 use stand_in::{APP_ID, CLIENT_ID, CLOUD, Call, Entra, TENANT};
 
 /// Starts the stand-in, and adds the client for it.
-async fn set_up(at: &Scene) -> Entra {
+pub(crate) async fn set_up(at: &Scene) -> Entra {
     let entra = Entra::start(at).await;
     let client = EntraClientChange {
         client_id: text(CLIENT_ID),
@@ -26,7 +26,7 @@ async fn set_up(at: &Scene) -> Entra {
 }
 
 /// Sends a new browser to the nodes.
-async fn arrive(at: &Scene, entra: &Entra, call: &Call) -> WebTab {
+pub(crate) async fn arrive(at: &Scene, entra: &Entra, call: &Call) -> WebTab {
     let mut tab = at.web_tab();
     entra.send(&mut tab, call).await;
     tab

@@ -30,7 +30,7 @@ const POSSESSION: [&str; 8] = ["fido", "hwk", "otp", "pop", "sc", "sms", "swk", 
 const INHERENCE: [&str; 5] = ["face", "fpt", "iris", "retina", "vbm"];
 
 /// Entra, with one external method.
-pub(super) struct Entra {
+pub(crate) struct Entra {
     at: Scene,
     pub(super) cloud: Rc<Cloud>,
     /// The certificate of the cloud, in PEM.
@@ -58,7 +58,7 @@ pub(super) struct Key {
 
 /// One redirection to the provider. A test may change it before it is sent.
 #[derive(Clone)]
-pub(super) struct Call {
+pub(crate) struct Call {
     pub(super) fields: BTreeMap<&'static str, String>,
     sub: Value,
 }
@@ -113,7 +113,7 @@ pub(super) fn object(number: u64) -> String {
 }
 
 /// The claims of a hint for a member, with the optional claim `upn`. It has expired when it is issued.
-pub(super) fn member(number: u64, upn: &str) -> Value {
+pub(crate) fn member(number: u64, upn: &str) -> Value {
     let now = clock::now().seconds();
     json!({
         "ver": "2.0",
@@ -121,8 +121,9 @@ pub(super) fn member(number: u64, upn: &str) -> Value {
         "sub": format!("mBfcvuhSHkDWVgV72x2ruIYdSsPSvcj2R0qfc6m{number:04}"),
         "aud": APP_ID,
         "exp": now - 1,
-        "iat": now,
-        "nbf": now,
+        // Entra backdates its tokens by five minutes.
+        "iat": now - 300,
+        "nbf": now - 300,
         "name": "Test User",
         "preferred_username": upn,
         "upn": upn,
@@ -168,7 +169,7 @@ impl Entra {
     }
 
     /// The request for somebody who has shown a password.
-    pub(super) fn call(&self, hint: &Value) -> Call {
+    pub(crate) fn call(&self, hint: &Value) -> Call {
         let number = self.requests.replace(self.requests.get() + 1);
         let claims = json!({"id_token": {
             "acr": {"essential": true, "values": ["possessionorinherence"]},
