@@ -28,5 +28,7 @@ mod people;
 mod portal;
 mod privacyidea;
 mod radius;
+mod slow_users;
 mod soap;
+mod spin;
 mod web;

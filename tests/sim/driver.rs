@@ -24,6 +24,7 @@ use crate::history::{Event, SharedHistory};
 use crate::invariant::{self, Invariant, Moment};
 use crate::observe::{NodeObservation, Observer};
 use crate::scenario::Scenario;
+use crate::spin::SpinGuard;
 use crate::{archive_check, panics};
 
 /// The hosts of a run, and what is known about them.
@@ -45,6 +46,7 @@ pub(crate) struct Driver<'a> {
     /// How many snapshots a full node has installed to catch up.
     pub(crate) installed: u64,
     tick: Duration,
+    spin_guard: SpinGuard,
     observer: Observer,
     /// The place of the first event that was not checked yet.
     news: usize,
@@ -112,6 +114,7 @@ impl Driver<'_> {
             terms: 0,
             installed: 0,
             tick,
+            spin_guard: SpinGuard::start()?,
             news: 0,
             generations: BTreeMap::new(),
             rekeyed: 0,
@@ -131,6 +134,7 @@ impl Driver<'_> {
         if let Some(panic) = panics::first() {
             bail!("something panicked: {panic}");
         }
+        self.spin_guard.tick();
         self.ticks += 1;
         self.now += self.tick;
         entropy::set_now(self.now);

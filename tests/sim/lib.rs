@@ -18,7 +18,7 @@
 //! * `fault`: causes faults
 //! * `history`: the logins and changes of a run; `observe`: the nodes as they are after a tick
 //! * `invariant`: what must be true; `progress`: what must happen
-//! * [`panics`]: remembers the panics of all tasks
+//! * [`panics`]: remembers the panics of all tasks; [`spin`]: notices a task that never waits
 //! * [`seeds`]: runs many seeds, each in a process of its own
 //!
 //! The modules with a link are public, because the tests in `tests/flow` use them, too.
@@ -39,5 +39,6 @@ mod progress;
 mod scenario;
 pub mod seeds;
 mod sites;
+pub mod spin;
 mod workload;
 mod world;

@@ -13,6 +13,7 @@ mod page;
 mod passkey_first;
 mod password_renewal;
 mod request;
+mod resume;
 mod status;
 mod ways;
 
@@ -151,6 +152,7 @@ impl Logins {
                     LoginHandle::parse(&open.name)
                 }
                 status @ Some(LoginStatus::Open(_)) if !is_empty => {
+                    let id = status.as_ref().and_then(LoginStatus::awaited_request).unwrap_or(id);
                     match self
                         .open_challenge_of(login.asker, id)
                         .map(|open| self.typed_answer_token(&open))
@@ -197,17 +199,15 @@ impl Logins {
             }
             None => return Ok(None),
         };
-        loop {
-            let status = self.find_login(asker, id).await?;
-            let waits = matches!(&status, Some(LoginStatus::Open(open)) if !open.action.is_typed());
-            if !waits {
-                return Ok(status);
-            }
-            let ended = tokio::time::timeout_at(until, self.waiting.end(&self.cluster, id)).await;
-            let Ok(ended) = ended else { return Ok(status) };
-            // The state says how.
-            let _ended = ended?;
-        }
+        let status = self.find_login(asker, id).await?;
+        let Some(awaited) = status.as_ref().and_then(LoginStatus::awaited_request) else {
+            return Ok(status);
+        };
+        // One wait, and no loop: what has ended this wait could end the next one at once.
+        let change = self.waiting.end(&self.cluster, awaited);
+        let Ok(changed) = tokio::time::timeout_at(until, change).await else { return Ok(status) };
+        changed?;
+        self.find_login(asker, id).await
     }
 
     /// Ends an open login, because the program does not need it any more. `None`: there is no such
@@ -224,7 +224,8 @@ impl Logins {
             None => return Ok(None),
         };
         self.catch_up().await?;
-        if let Some(open) = self.open_challenge_of(asker, id) {
+        let requests = [id, self.id_after_number(id)?];
+        if let Some(open) = requests.into_iter().find_map(|id| self.open_challenge_of(asker, id)) {
             let cancel = AnswerChallenge {
                 challenge: open.id,
                 answer: ChallengeReport::Cancelled,

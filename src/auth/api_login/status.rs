@@ -37,6 +37,16 @@ pub enum LoginStatus {
     Open(OpenLogin),
 }
 
+impl LoginStatus {
+    /// The request that waits for an answer on the user's phone, if there is one.
+    pub(super) fn awaited_request(&self) -> Option<RequestId> {
+        match self {
+            Self::Open(open) if !open.action.is_typed() => open.name.parse().ok(),
+            Self::Open(_) | Self::Accepted { .. } | Self::Refused { .. } => None,
+        }
+    }
+}
+
 /// What the user of an open login sees.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OpenLogin {
@@ -85,8 +95,22 @@ impl UserAction {
 }
 
 impl Logins {
-    /// The login as the state has it. Looks at a fresh state before it says that there is none.
+    /// What has become of the login that `id` has begun. One that shows a number goes on under another id.
     pub(super) async fn find_login(
+        &self,
+        asker: Asker,
+        id: RequestId,
+    ) -> Result<Option<LoginStatus>, Error> {
+        match self.find_request(asker, id).await? {
+            status @ Some(LoginStatus::Refused { reason: Reason::Superseded, .. }) => {
+                Ok(self.find_request(asker, self.id_after_number(id)?).await?.or(status))
+            }
+            status => Ok(status),
+        }
+    }
+
+    /// The request as the state has it. Looks at a fresh state before it says that there is none.
+    async fn find_request(
         &self,
         asker: Asker,
         id: RequestId,
@@ -94,6 +118,9 @@ impl Logins {
         for is_fresh in [false, true] {
             if is_fresh {
                 self.catch_up().await?;
+            }
+            if let Some(open) = self.open_challenge_of(asker, id) {
+                self.resume(&open).await?;
             }
             if let Some(decided) = self.decided_status(asker, id).await? {
                 return Ok(Some(decided));

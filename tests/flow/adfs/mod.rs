@@ -9,8 +9,8 @@ use watchword_api::{self as api, AdfsClientChange, ClientProtocol, KeySpec, Poli
 use crate::harness::{Call, Outcome as _, Reply, Scene, text};
 
 /// An AD FS farm with its key.
-struct Farm {
-    secret: String,
+pub(crate) struct Farm {
+    pub(crate) secret: String,
 }
 
 fn farm_spec(name: &str, after_password: bool, policy: PolicyChange) -> api::ClientSpec {
@@ -20,7 +20,7 @@ fn farm_spec(name: &str, after_password: bool, policy: PolicyChange) -> api::Cli
 }
 
 impl Farm {
-    async fn add(at: &Scene, name: &str, after_password: bool) -> Self {
+    pub(crate) async fn add(at: &Scene, name: &str, after_password: bool) -> Self {
         let body = farm_spec(name, after_password, PolicyChange::default());
         at.perform(api::AddApplication { body }).await.done();
         let key = api::AddKey { name: name.to_owned(), body: KeySpec::default() };
@@ -33,18 +33,29 @@ impl Farm {
         at.send(&Call { secret: self.secret.clone(), key, route: route.to_owned(), body }).await
     }
 
-    async fn login(&self, at: &Scene, username: &str, passcode: Option<String>) -> Value {
+    pub(crate) async fn login(
+        &self,
+        at: &Scene,
+        username: &str,
+        passcode: Option<String>,
+    ) -> Value {
         let body = json!({ "username": username, "passcode": passcode });
         self.send(at, "POST /authentications", body.to_string()).await.body
     }
 
     /// The status of the answer.
-    async fn redeem(&self, at: &Scene, login: &Value, username: &str, sign_in: &str) -> u16 {
+    pub(crate) async fn redeem(
+        &self,
+        at: &Scene,
+        login: &Value,
+        username: &str,
+        sign_in: &str,
+    ) -> u16 {
         let body = json!({ "attempt": login["attempt"], "username": username, "sign_in": sign_in });
         self.send(at, "POST /redemptions", body.to_string()).await.status
     }
 
-    async fn choices(&self, at: &Scene, username: &str, sign_in: &str) -> Value {
+    pub(crate) async fn choices(&self, at: &Scene, username: &str, sign_in: &str) -> Value {
         let route = format!("GET /choices?username={username}&sign_in={sign_in}");
         self.send(at, &route, String::new()).await.body
     }

@@ -12,6 +12,7 @@ use watchword_sim::cluster_setup::Placement;
 use watchword_sim::environment::entropy;
 use watchword_sim::environment::net::network;
 use watchword_sim::panics;
+use watchword_sim::spin::SpinGuard;
 
 use super::counters::Counters;
 use super::scene::{Scene, World};
@@ -34,7 +35,19 @@ pub(crate) fn flow(test: impl AsyncFnOnce(Scene) + Send + 'static) {
 
 /// Runs a test with one node twice: before an upgrade from feature level 2 is finished, and after it.
 pub(crate) fn flow_at_both_levels(test: impl AsyncFn(Scene) + Clone + Send + 'static) {
-    for level in [2, FEATURE_LEVEL] {
+    flow_at_levels([2, FEATURE_LEVEL], test);
+}
+
+/// Runs a test with one node at each feature level from `first` on.
+pub(crate) fn flow_from_level(first: u32, test: impl AsyncFn(Scene) + Clone + Send + 'static) {
+    flow_at_levels(first..=FEATURE_LEVEL, test);
+}
+
+fn flow_at_levels(
+    levels: impl IntoIterator<Item = u32>,
+    test: impl AsyncFn(Scene) + Clone + Send + 'static,
+) {
+    for level in levels {
         println!("feature level {level}");
         let test = test.clone();
         run(1, Vec::new(), level, Box::new(|scene| Box::pin(async move { test(scene).await })));
@@ -82,6 +95,7 @@ fn run(nodes: usize, placements: Vec<Placement>, level: u32, test: Test) {
 fn simulate(nodes: usize, placements: Vec<Placement>, level: u32, counters: &Counters, test: Test) {
     // This comes before the simulation: the name of the directory depends on other processes.
     let dir = tempfile::tempdir().expect("a directory");
+    let spin_guard = SpinGuard::start().expect("a guard");
     entropy::simulate(SEED);
     let mut sim = network(SEED, TICK, LATENCY).build();
     let mut world = World::new(nodes, dir.path(), counters.clone());
@@ -99,6 +113,7 @@ fn simulate(nodes: usize, placements: Vec<Placement>, level: u32, counters: &Cou
         }
         entropy::set_now(sim.elapsed() + world.leapt.get());
         let is_over = sim.step();
+        spin_guard.tick();
         assert!(panics::first().is_none(), "the test has failed, or a node: see above");
         if is_over.unwrap_or_else(|error| panic!("a host has failed: {error}")) {
             return;

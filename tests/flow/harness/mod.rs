@@ -27,13 +27,15 @@ pub(crate) use browser::html::Html;
 pub(crate) use browser::tab::{Tab, Visit};
 pub(crate) use browser::web::{Departure, ORIGIN, WebTab};
 pub(crate) use browser::{Browser, Loaded, Pages};
-pub(crate) use client::app::approval;
+pub(crate) use client::app::{App, approval};
 pub(crate) use client::ldap_application::{BindAnswer, LdapApplication};
 pub(crate) use client::ldap_connection::LdapConnection;
 pub(crate) use client::nas::Nas;
 pub(crate) use client::plug_in::{PlugIn, PlugInReply};
 pub(crate) use client::program::{Call, Reply};
-pub(crate) use drive::{days, flow, flow_at_both_levels, flow_of, flow_of_three, minutes};
+pub(crate) use drive::{
+    days, flow, flow_at_both_levels, flow_from_level, flow_of, flow_of_three, minutes,
+};
 pub(crate) use outcome::Outcome;
 pub(crate) use question::{Answer, Question, SECRET, Sent};
 pub(crate) use scene::Scene;

@@ -27,8 +27,13 @@ pub(crate) fn with_password() -> SignIn {
 pub(crate) async fn enrol(at: &Scene) {
     at.set("app.url", PAGE).await;
     at.user("jo").with_password(PASSWORD).await;
+    enrol_key(at, with_password()).await;
+}
+
+/// The same for an existing user, who enters the portal with `sign_in`.
+pub(crate) async fn enrol_key(at: &Scene, sign_in: SignIn) {
     let enrol = async |admin: Admin| {
-        let session = admin.call(api::CreateSession { body: with_password() }).await?;
+        let session = admin.call(api::CreateSession { body: sign_in }).await?;
         let actor = admin.holder(&session.secret.expect("a session")).await?.expect("its holder");
         let jo = admin.with_context(ActorContext::new(actor, "", None));
         let passkey = Some(created(&jo.call(api::ShowPasskeyOptions {}).await?.challenge));

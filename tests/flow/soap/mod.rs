@@ -2,5 +2,5 @@
 
 mod login;
 mod rights;
-mod script;
+pub(crate) mod script;
 mod user;

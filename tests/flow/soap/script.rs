@@ -20,14 +20,14 @@ use crate::harness::{Outcome as _, Scene, text, texts};
 pub(super) const ADDRESS: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 80);
 
 /// A script with a key of the client `scripts`.
-pub(super) struct Script {
+pub(crate) struct Script {
     at: Scene,
     key: String,
 }
 
 /// What a script gets.
 #[derive(Debug)]
-pub(super) struct SoapReply {
+pub(crate) struct SoapReply {
     operation: String,
     pub(super) status: u16,
     pub(super) body: String,
@@ -40,7 +40,7 @@ pub(super) fn xml(fields: &[(&str, &str)]) -> String {
 
 impl Script {
     /// A script whose key has these permissions for everybody.
-    pub(super) async fn new(at: &Scene, permissions: &[&str]) -> Self {
+    pub(crate) async fn new(at: &Scene, permissions: &[&str]) -> Self {
         Self::for_groups(at, permissions, &[]).await
     }
 
@@ -80,7 +80,7 @@ impl Script {
     }
 
     /// Calls an operation about a user, with further arguments.
-    pub(super) async fn about(
+    pub(crate) async fn about(
         &self,
         user: &str,
         operation: &str,
@@ -99,7 +99,7 @@ impl SoapReply {
     }
 
     #[track_caller]
-    pub(super) fn get(&self, name: &str) -> &str {
+    pub(crate) fn get(&self, name: &str) -> &str {
         let found = self.all(name);
         assert!(!found.is_empty(), "no {name} in {self:?}");
         found[0]

@@ -1,8 +1,8 @@
 //! Web applications: one session, and the protocols over it.
 
 mod administration;
-mod entra;
+pub(crate) mod entra;
 mod oidc;
-mod proxy;
-mod saml;
+pub(crate) mod proxy;
+pub(crate) mod saml;
 mod session;

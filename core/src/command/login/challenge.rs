@@ -136,10 +136,12 @@ pub(in crate::command) fn stands(state: &State, at: Moment, id: ChallengeId, use
 /// gives up after a while. Then the answer is for its next request.
 pub(super) fn is_awaited(state: &State, at: Moment, open: &OpenChallenge) -> bool {
     let has_given_up = match open.unanswered.asker {
-        // A program need not wait: it can ask for the result at any time.
+        // A program or a page need not wait: it can ask for the result at any time.
         Asker::Client(client) if state.rules().keeps_late_approvals => {
             state.client(client).is_some_and(|client| {
-                !client.kind.calls_api() && at.now.ms_since(open.received) >= client.pace.timeout_ms
+                let polls = client.kind.calls_api()
+                    || (client.web().is_some() && state.rules().awaits_web_approvals);
+                !polls && at.now.ms_since(open.received) >= client.pace.timeout_ms
             })
         }
         _ => false,

@@ -216,7 +216,7 @@ impl Logins {
         // A copy of the form may have been quicker, and have closed the question.
         if !is_look
             && matches!(status, None | Some(LoginStatus::Refused { .. }))
-            && let Some(copy) = self.request_status(login, login.id).await?
+            && let Some(copy) = self.find_login(login.asker, login.id).await?
         {
             (status, refused) = (Some(copy), Some(login.id));
         }
@@ -334,25 +334,10 @@ impl Logins {
     ) -> Result<Option<LoginStatus>, Error> {
         let Some(name) = name else { return Ok(None) };
         let status = match name.parse() {
-            Ok(request) => self.request_status(login, request).await?,
+            Ok(request) => self.find_login(login.asker, request).await?,
             Err(_) => self.login_status(login.asker, name, Duration::ZERO).await?,
         };
         Ok(status.filter(|status| !self.is_outdated(status)))
-    }
-
-    /// What has become of a request. One that shows a number goes on under another id.
-    async fn request_status(
-        &self,
-        login: &ApiLogin,
-        request: RequestId,
-    ) -> Result<Option<LoginStatus>, Error> {
-        let status = self.find_login(login.asker, request).await?;
-        match status {
-            Some(LoginStatus::Refused { reason: Reason::Superseded, .. }) => {
-                Ok(self.find_login(login.asker, self.id_after_number(request)?).await?.or(status))
-            }
-            status => Ok(status),
-        }
     }
 
     /// Whether `status` is from so long ago that it opens no session, or tells nothing about now.

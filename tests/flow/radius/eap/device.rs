@@ -89,7 +89,7 @@ impl Device {
 
     /// Takes the answer to a round. An accept must have the device's keys, and nothing else of
     /// Microsoft's.
-    pub(super) fn take(&mut self, answer: &Answer, sent: &Sent) {
+    pub(crate) fn take(&mut self, answer: &Answer, sent: &Sent) {
         let message = message(answer);
         if answer.code == Asked {
             self.state = answer.first(AttributeType::STATE).map(<[u8]>::to_vec);

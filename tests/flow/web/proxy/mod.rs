@@ -18,10 +18,11 @@ const PASSWORD: &str = "correct horse";
 const WIKI: &str = "https://wiki.example.com";
 const CANTEEN: &str = "https://canteen.example.net";
 const COOKIE: &str = "__Host-watchword-site";
-const NAVIGATION: [(&str, &str); 2] = [("accept", "text/html"), ("sec-fetch-mode", "navigate")];
+pub(crate) const NAVIGATION: [(&str, &str); 2] =
+    [("accept", "text/html"), ("sec-fetch-mode", "navigate")];
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Proxy {
+pub(crate) enum Proxy {
     Nginx,
     Haproxy,
     Caddy,
@@ -32,7 +33,7 @@ const PROXIES: [Proxy; 4] = [Proxy::Nginx, Proxy::Haproxy, Proxy::Caddy, Proxy::
 
 impl Proxy {
     /// What the nodes say about a request for `url`. The proxy's own headers replace those `typed`.
-    async fn ask(self, at: &Scene, url: &str, typed: &[(&str, &str)]) -> Loaded {
+    pub(crate) async fn ask(self, at: &Scene, url: &str, typed: &[(&str, &str)]) -> Loaded {
         let (scheme, rest) = url.split_once("://").expect("a scheme");
         let (host, target) = rest.split_at(rest.find('/').expect("a path"));
         let query = target.find('?').map_or("", |start| &target[start..]);
@@ -73,7 +74,7 @@ async fn call(at: &Scene, method: &str, path: &str, headers: &[(&str, &str)]) ->
 }
 
 #[track_caller]
-fn header<'a>(answer: &'a Loaded, name: &str) -> &'a str {
+pub(crate) fn header<'a>(answer: &'a Loaded, name: &str) -> &'a str {
     let value = answer.headers.get(name).unwrap_or_else(|| panic!("no {name}: {answer:?}"));
     value.to_str().expect("ASCII")
 }
@@ -182,7 +183,7 @@ fn host_of(url: &str) -> &str {
     url.split(['/', ':']).nth(3).expect("a host")
 }
 
-fn protocol(sites: &[&str]) -> ClientProtocol {
+pub(crate) fn protocol(sites: &[&str]) -> ClientProtocol {
     ClientProtocol::ForwardAuth(ForwardAuthChange { sites: texts(sites) })
 }
 

@@ -19,9 +19,9 @@ use crate::harness::{Outcome as _, Scene, User, WebTab, text, texts};
 const PASSWORD: &str = "correct horse";
 const SIGN_IN: &str = "https://mfa.example.org/sso/saml/sign-in";
 const OUR_ID: &str = "https://mfa.example.org/sso/saml/metadata";
-const WIKI_ID: &str = "https://wiki.example.org/metadata";
+pub(crate) const WIKI_ID: &str = "https://wiki.example.org/metadata";
 /// The wiki's default consumer, and the one with the index 7.
-const CONSUMER: &str = "https://wiki.example.org/acs?a=1&b=2";
+pub(crate) const CONSUMER: &str = "https://wiki.example.org/acs?a=1&b=2";
 const OTHER_CONSUMER: &str = "https://wiki.example.org/other";
 
 const MFA: &str = "https://refeds.org/profile/mfa";
@@ -55,7 +55,7 @@ async fn edit_wiki(at: &Scene, change: impl FnOnce(&mut SamlClientChange)) {
 }
 
 /// A request of the wiki, with these further attributes and children.
-fn request(attributes: &str, children: &str) -> String {
+pub(crate) fn request(attributes: &str, children: &str) -> String {
     format!(
         "<p:AuthnRequest xmlns:p='urn:oasis:names:tc:SAML:2.0:protocol' \
          xmlns='urn:oasis:names:tc:SAML:2.0:assertion' ID='_asked' Version='2.0' \
@@ -71,7 +71,7 @@ fn context(class: &str) -> String {
 }
 
 /// The address that carries `request` by the Redirect binding.
-fn link(request: &str) -> String {
+pub(crate) fn link(request: &str) -> String {
     let mut bytes = Vec::new();
     let mut encoder = DeflateEncoder::new(request.as_bytes(), Compression::default());
     encoder.read_to_end(&mut bytes).expect("memory");
