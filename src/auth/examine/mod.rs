@@ -10,6 +10,7 @@ mod expired_password;
 mod first_factor;
 pub(crate) mod linked_user;
 pub(crate) mod old_server;
+mod optional_code;
 mod refusal;
 mod second_factor;
 mod unknown_user;

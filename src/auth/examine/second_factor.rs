@@ -5,10 +5,10 @@ use watchword_core::client::SecondFactor;
 use watchword_core::command::{Finding, FirstProof, Proof};
 use watchword_core::login::attempt::Reason;
 use watchword_core::login::challenge::ChallengeRef;
-use watchword_core::state::State;
 
 use crate::challenge::{Expected, PendingLogin, PromptKind, new_challenge};
 use crate::examine::Examination;
+use crate::examine::optional_code::OptionalCode;
 use crate::factor::credential_split;
 use crate::factor::credential_split::MethodChoice;
 use crate::factor::method_order::Channel;
@@ -67,15 +67,19 @@ impl Logins {
             && !self.guards_new_password(context, first)
             && let Some(second) = self.second_factor_waiver(context, is_certain)
         {
-            // The user may type a second factor all the same. If it is right, it is used up, so
-            // that it cannot work again. Or this login has used it up already, and its client asks
-            // again.
-            return match self.optional_second_factor(context, answered, found, typed).await? {
-                Some((second, pin)) => {
+            let Some(found) = found else { return proven_by(second) };
+            return match Box::pin(self.check_optional_code(context, answered, found, typed)).await?
+            {
+                OptionalCode::Right { second, pin } => {
                     request.trace_step(format_args!("second factor: what was typed is right"));
                     Ok(conclude(Finding::Proven { first, second, pin }))
                 }
-                None => proven_by(second),
+                // A wrong code uses a bypass up, so it allows no second guess.
+                OptionalCode::Wrong(reason) if !matches!(second, Proof::Bypass { .. }) => {
+                    request.trace_step(format_args!("second factor: what was typed is wrong"));
+                    self.conclude_wrong(context, challenge, reason).await
+                }
+                OptionalCode::Wrong(_) | OptionalCode::NoGuess => proven_by(second),
             };
         }
         if let Some(reason) = context.lacks_device() {
@@ -146,43 +150,6 @@ impl Logins {
             state.activations().get(&code, context.now).map(|invitation| invitation.user)
         });
         Ok((invitation == Some(context.id)).then_some(Proof::Invited { code }))
-    }
-
-    /// The second factor that the user has typed although the login needs none, with the revision
-    /// of the PIN. `None` if it is not certainly right.
-    async fn optional_second_factor(
-        &self,
-        context: &LoginContext<'_>,
-        answered: Option<(ChallengeRef, PromptKind)>,
-        found: Option<(PasscodeMatch, TypedPin)>,
-        typed: &[u8],
-    ) -> Result<Option<(Proof, Option<u64>)>, Error> {
-        let Some((found, pin)) = found else { return Ok(None) };
-        let (second, pin) = match (found, answered, context.texted(typed)) {
-            (PasscodeMatch::Fresh { device, moving_factor }, ..) => {
-                (Proof::Passcode { device, moving_factor }, pin)
-            }
-            (_, Some((challenge, PromptKind::Text)), Some((passcode, pin))) => {
-                let (passcode, is_wrong) = self.compare_text(challenge.id, passcode.as_str())?;
-                let second = Proof::Texted { passcode };
-                let is_asked = |state: &State| state.open_challenges().get(challenge.id).is_some();
-                let is_known =
-                    context.previous_proof == Some(second) || self.cluster.look(is_asked);
-                if is_wrong || !is_known {
-                    return Ok(None);
-                }
-                (second, pin)
-            }
-            // A recovery code needs no PIN.
-            _ => return Ok(context.recovery(&self.keys, typed)?.map(|second| (second, None))),
-        };
-        Ok(match &context.user.pin {
-            None => Some((second, None)),
-            Some(held) if Box::pin(self.is_pin(context.id, held, pin)).await? => {
-                Some((second, Some(held.revision)))
-            }
-            Some(_) => None,
-        })
     }
 
     /// What replaces the second factor, if anything does. The bypass comes last, because it is used

@@ -64,19 +64,8 @@ impl LoginContext<'_> {
         keys: &Keyring,
         typed: &[u8],
     ) -> Result<(PasscodeMatch, TypedPin), Error> {
-        let Ok(typed) = std::str::from_utf8(typed) else { return Ok((PasscodeMatch::Wrong, None)) };
-        let splits: Vec<_> = match &self.user.pin {
-            None => Passcode::parse(typed).map(|passcode| (passcode, None)).into_iter().collect(),
-            Some(pin) if pin.is_imported() => {
-                let splits = |length| imported_pin::splits(typed, length);
-                lengths(devices).into_iter().flat_map(splits).collect()
-            }
-            Some(_) => {
-                lengths(devices).into_iter().filter_map(|length| with_pin(typed, length)).collect()
-            }
-        };
         let mut best = PasscodeMatch::Wrong;
-        for (passcode, pin) in splits {
+        for (passcode, pin) in self.readings(devices, typed) {
             let repeated = repeated_passcode(self.previous_proof, devices, keys, &passcode);
             if let Some(found) = repeated.map_err(|source| self.key_error(source))? {
                 return Ok((found, pin));
@@ -89,6 +78,53 @@ impl LoginContext<'_> {
             }
         }
         Ok((best, None))
+    }
+
+    /// The ways to read `typed` as a passcode of one of `devices`, with the user's PIN.
+    fn readings(
+        &self,
+        devices: &[(DeviceId, Arc<Device>)],
+        typed: &[u8],
+    ) -> Vec<(Passcode, TypedPin)> {
+        let Ok(typed) = std::str::from_utf8(typed) else { return Vec::new() };
+        match &self.user.pin {
+            None => Passcode::parse(typed).map(|passcode| (passcode, None)).into_iter().collect(),
+            Some(pin) if pin.is_imported() => {
+                let splits = |length| imported_pin::splits(typed, length);
+                lengths(devices).into_iter().flat_map(splits).collect()
+            }
+            Some(_) => {
+                lengths(devices).into_iter().filter_map(|length| with_pin(typed, length)).collect()
+            }
+        }
+    }
+
+    /// Whether `typed` has the form of one of the user's passcodes or recovery codes, so that
+    /// comparing it tests a guess.
+    pub(crate) fn could_be_code(&self, typed: &[u8]) -> bool {
+        let (devices, text) = (self.tokens(), String::from_utf8_lossy(typed));
+        devices.iter().any(|(_, device)| match device.kind {
+            Kind::Oath { .. } => !self.readings(&devices, typed).is_empty(),
+            Kind::ScratchCodes { .. } => Passcode::parse(&text).is_some(),
+            _ => device.codes().is_some() && RecoveryCode::parse(&text).is_some(),
+        })
+    }
+
+    /// Whether `typed` is a passcode of the moment `then` that is used up.
+    pub(crate) fn was_used_at(
+        &self,
+        keys: &Keyring,
+        typed: &[u8],
+        then: Timestamp,
+    ) -> Result<bool, Error> {
+        let tokens = self.tokens();
+        for (passcode, _) in self.readings(&tokens, typed) {
+            let found = match_devices(&self.settings, keys, &tokens, &passcode, then);
+            if found.map_err(|source| self.key_error(source))? == PasscodeMatch::Used {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// The devices and the tokens inside apps.

@@ -99,7 +99,12 @@ impl Logins {
         }
         let hash = self.keys.open(Owner::DeviceKey(answer.device), &question.answer);
         let hash = hash.map_err(|source| context.key_error(source))?;
-        answer.is_wrong |= !self.is_answer(context.request.credential.typed(), &hash).await?;
+        let is_wrong = !self.is_answer(typed, &hash).await?;
+        // A right code would have ended the login, so a guesser would never reach the last question.
+        if is_wrong && context.could_be_code(typed) {
+            return self.conclude_wrong(context, challenge, Reason::AnswerWrong).await;
+        }
+        answer.is_wrong |= is_wrong;
         let wanted = context.settings.questions_asked().min(all.len() as u64);
         if u64::from(answer.asked.count_ones()) < wanted {
             return self.next_question(context, login, answer);

@@ -5,6 +5,7 @@ mod client_policy;
 mod combined_features;
 mod lockout;
 mod old_server;
+mod optional_code;
 mod phone;
 mod pin;
 mod security_question;

@@ -45,10 +45,9 @@ fn what_lets_somebody_in_takes_nothing_that_was_not_needed() {
         assert_eq!(vpn.login("jo", &jo.both(0)).await, Accepted);
         assert_eq!(vpn.login("jo", PASSWORD).await, Accepted, "it was shown lately");
         assert!(at.view("jo").await.bypass_until.is_some(), "nobody needed it");
-        // Wrong passcodes do not count now, so they must not extend the time. A right one is used
-        // up.
+        // A passcode does not extend the time. A right one is used up.
         at.pass(Duration::from_secs(2)).await;
-        assert_eq!(vpn.login("jo", &format!("{PASSWORD},000000")).await, Accepted);
+        assert_eq!(vpn.login("jo", &format!("{PASSWORD},000000")).await, Rejected);
         assert_eq!(vpn.login("jo", &jo.both(1)).await, Accepted);
         at.pass(Duration::from_millis(2_500)).await;
         assert_eq!(vpn.login("jo", &jo.both(1)).await, Accepted, "by the bypass");

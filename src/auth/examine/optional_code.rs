@@ -1,0 +1,94 @@
+//! A code that the user types although the login needs none.
+//!
+//! A right one is used up, and gives more than the exemption does, such as a session that may add
+//! methods. So a wrong one must count like any other guess.
+
+use watchword_core::command::Proof;
+use watchword_core::login::attempt::Reason;
+use watchword_core::login::challenge::ChallengeRef;
+use watchword_core::time::Timestamp;
+
+use crate::challenge::PromptKind;
+use crate::factor::passcode::{PasscodeMatch, TypedPin};
+use crate::login_context::LoginContext;
+use crate::{Error, Logins};
+
+/// What the typed text has turned out to be.
+pub(super) enum OptionalCode {
+    /// A second factor, with the revision of the PIN that came with it.
+    Right { second: Proof, pin: Option<u64> },
+    /// A wrong guess.
+    Wrong(Reason),
+    /// A code that is used up, or text that could not have been right.
+    NoGuess,
+}
+
+impl Logins {
+    /// Checks `typed`. `found` is the result of comparing it with the user's tokens.
+    pub(super) async fn check_optional_code(
+        &self,
+        context: &LoginContext<'_>,
+        answered: Option<(ChallengeRef, PromptKind)>,
+        (found, pin): (PasscodeMatch, TypedPin),
+        typed: &[u8],
+    ) -> Result<OptionalCode, Error> {
+        if let PasscodeMatch::Fresh { device, moving_factor } = found {
+            return self
+                .check_pin_of(context, Proof::Passcode { device, moving_factor }, pin)
+                .await;
+        }
+        if let Some((challenge, PromptKind::Text)) = answered
+            && let Some((passcode, pin)) = context.texted(typed)
+        {
+            let (passcode, is_wrong) = self.compare_text(challenge.id, passcode.as_str())?;
+            let second = Proof::Texted { passcode };
+            let is_known = context.previous_proof == Some(second)
+                || self.open_challenge(challenge.id).is_some();
+            if is_wrong {
+                return Ok(OptionalCode::Wrong(Reason::PasscodeWrong));
+            } else if is_known {
+                return self.check_pin_of(context, second, pin).await;
+            }
+        }
+        if let Some(second) = context.recovery(&self.keys, typed)? {
+            return Ok(OptionalCode::Right { second, pin: None });
+        }
+        if found == PasscodeMatch::Used || !context.could_be_code(typed) {
+            return Ok(OptionalCode::NoGuess);
+        }
+        // Wi-Fi and VPN clients reconnect with what their user typed hours ago.
+        for since in self.remembered_since(context) {
+            if context.was_used_at(&self.keys, typed, since)? {
+                return Ok(OptionalCode::NoGuess);
+            }
+        }
+        Ok(OptionalCode::Wrong(Reason::PasscodeWrong))
+    }
+
+    async fn check_pin_of(
+        &self,
+        context: &LoginContext<'_>,
+        second: Proof,
+        typed: TypedPin,
+    ) -> Result<OptionalCode, Error> {
+        Ok(match &context.user.pin {
+            Some(pin) if !self.is_pin(context.id, pin, typed).await? => {
+                OptionalCode::Wrong(Reason::PinWrong)
+            }
+            pin => OptionalCode::Right { second, pin: pin.as_ref().map(|pin| pin.revision) },
+        })
+    }
+
+    /// The times of the logins by which the client remembers the user.
+    fn remembered_since(&self, context: &LoginContext<'_>) -> Vec<Timestamp> {
+        let LoginContext { request, id, now, .. } = context;
+        let rule = request.policy.remembering.zip(request.asker.client());
+        let Some(key) =
+            rule.and_then(|(rule, client)| rule.scope.key(*id, client, request.place()))
+        else {
+            return Vec::new();
+        };
+        self.cluster
+            .look(|state| state.recent_logins().get(&key, *now).map(|login| login.since).collect())
+    }
+}
