@@ -236,11 +236,13 @@ impl State {
 
     /// Returns the user with the presented `name`, by the rules of the current feature level.
     pub(crate) fn presented(&self, name: &str) -> Result<Option<UserId>, NameError> {
-        match self.rules().has_full_names {
-            true => self.find_user(name),
-            false => {
-                UserName::first_canonical(name).map(|name| self.user_names.get(&name).copied())
-            }
+        let rules = self.rules();
+        if rules.matches_whole_mail {
+            self.find_user(name)
+        } else if rules.has_full_names {
+            self.occupant(name)
+        } else {
+            UserName::first_canonical(name).map(|name| self.user_names.get(&name).copied())
         }
     }
 

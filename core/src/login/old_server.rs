@@ -71,7 +71,7 @@ impl State {
             // The old server may ignore the domain, which is all that tells namesakes apart.
             && self.holders(name.bare()).all(|holder| holder == id)
             // Or it may know a namesake in a domain that Watchword does not have.
-            && !self.is_from_elsewhere(id, &name)
+            && !self.lacks_domain(id, &name, |_| true)
             && !self.former_names.contains_key(&digest(name.bare()))
     }
 

@@ -5,6 +5,7 @@
 
 use crate::client::{CONSOLE, ClientPolicy, Exemptions, FirstFactor, PORTAL, WebProtocol};
 use crate::command::FirstProof;
+use crate::format::Rules;
 use crate::id::{ClientId, UserId};
 use crate::login::attempt::{Asker, Exemption, Reason};
 use crate::mutant::Mutant;
@@ -14,14 +15,19 @@ use crate::user::User;
 use crate::user::device::Device;
 
 /// Whether `user` may try to log in at all at `now`; `exempts_disabled` says whether disabled users
-/// may, here.
+/// may, here. A leaver never may.
 ///
 /// # Errors
 /// The reason for the refusal.
 pub fn admit(user: &User, now: Timestamp, exempts_disabled: bool) -> Result<(), Reason> {
-    if !user.enabled && !exempts_disabled {
-        Err(Reason::UserDisabled)
-    } else if user.block_at(now).is_some() {
+    if !user.enabled && (!exempts_disabled || user.is_leaver()) {
+        return Err(Reason::UserDisabled);
+    }
+    check_block_and_locks(user, now)
+}
+
+fn check_block_and_locks(user: &User, now: Timestamp) -> Result<(), Reason> {
+    if user.block_at(now).is_some() {
         Err(Reason::UserBlocked)
     } else if user.password_lockout.locked_until(now).is_some() {
         Err(Reason::PasswordLocked)
@@ -50,6 +56,20 @@ pub fn admit_for(
         Asker::HelpDesk if user.enabled => Ok(()),
         _ => admit(user, now, exempts_disabled),
     }
+}
+
+/// [`admit_for`] for `apply`, which must decide as every release of the feature level does.
+pub(crate) fn admit_in_log(
+    rules: Rules,
+    asker: Asker,
+    user: &User,
+    now: Timestamp,
+    exempts_disabled: bool,
+) -> Result<(), Reason> {
+    if exempts_disabled && !user.enabled && !rules.denies_leavers {
+        return check_block_and_locks(user, now);
+    }
+    admit_for(asker, user, now, exempts_disabled)
 }
 
 /// Whether the users of `asker` must show a second factor, which not even a bypass replaces.

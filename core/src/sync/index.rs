@@ -155,7 +155,7 @@ impl State {
         self.sources.indexes.get(&source).into_iter()
     }
 
-    pub(super) fn entry(&self, id: UserId) -> Option<UserEntry<'_>> {
+    pub(crate) fn entry(&self, id: UserId) -> Option<UserEntry<'_>> {
         Some((id, self.user(id)?))
     }
 }

@@ -101,6 +101,15 @@ impl State {
         self.user(id).and_then(|user| mail_alias(user)).is_some_and(|alias| alias == *name)
     }
 
+    /// Whether `name` leads to its holder only by resembling that email address.
+    pub(crate) fn only_resembles_mail(&self, (id, user): UserEntry<'_>, name: &FullName) -> bool {
+        if mail_alias(user).is_none_or(|mail| mail == *name || mail.user != name.user) {
+            return false;
+        }
+        let has_no_namesake = self.holders(&name.user).all(|holder| holder == id);
+        !given_names(user, &name.user).iter().any(|own| has_no_namesake || own.may_be(name))
+    }
+
     /// The user without a source whom a person with these names may take over.
     pub(super) fn user_to_link(
         &self,
@@ -287,6 +296,18 @@ impl State {
             }
             number = number.wrapping_add(1);
         }
+    }
+}
+
+impl User {
+    /// The account name that a source has given: `DOMAIN\name` if there is one, and else the user name.
+    /// The first part of a UPN or an email address may be the name of another account.
+    pub fn account_name(&self) -> Option<FullName> {
+        self.link.as_ref()?;
+        let mail = mail_alias(self);
+        let mut given = self.names.iter().filter(|name| Some(*name) != mail.as_ref());
+        let in_windows = given.find(|name| name.has_netbios_domain()).cloned();
+        in_windows.or_else(|| FullName::canonical(self.name.as_str()).ok())
     }
 }
 

@@ -3,7 +3,7 @@
 //! A person may have several names: `ann`, `ann@corp.example`, `CORP\ann`, `a.smith`. A name with a
 //! domain belongs to one person. A name without its domain means a person only while nobody else
 //! has the same; otherwise both people must type the domain. As long as one person alone has the
-//! bare name, the domain does not matter.
+//! bare name, the domain does not matter. An email address from a source matches only as a whole.
 //!
 //! A domain has two names, one for Windows and one for the Internet. Usually the one is the first
 //! part of the other, so `CORP\ann` is `ann@corp.example` unless somebody has that very name.
@@ -53,6 +53,11 @@ impl FullName {
     /// Whether it has a domain.
     pub fn has_domain(&self) -> bool {
         !self.domain.is_empty()
+    }
+
+    /// Whether it has the form `DOMAIN\name`.
+    pub fn has_netbios_domain(&self) -> bool {
+        self.has_domain() && !self.domain.contains('.')
     }
 
     /// The name without the domain.
@@ -155,13 +160,27 @@ impl State {
     /// # Errors
     /// When it can be no name, or several people have it and it lacks the domain.
     pub fn find_user(&self, presented: &str) -> Result<Option<UserId>, NameError> {
-        self.holder(&FullName::canonical(presented)?)
+        Ok(self.find_entry(presented)?.map(|(id, _)| id))
     }
 
     /// The user whom `presented` names, if one does.
     pub fn named(&self, presented: &str) -> Option<UserEntry<'_>> {
-        let id = self.find_user(presented).ok()??;
-        Some((id, self.user(id)?))
+        self.find_entry(presented).ok()?
+    }
+
+    fn find_entry(&self, presented: &str) -> Result<Option<UserEntry<'_>>, NameError> {
+        let name = FullName::canonical(presented)?;
+        let holder = self.holder(&name)?.and_then(|id| self.entry(id));
+        Ok(holder.filter(|&holder| !self.only_resembles_mail(holder, &name)))
+    }
+
+    /// The user who occupies `name`, perhaps only with a part of an email address. This says whether
+    /// a name is free, and never who signs in.
+    ///
+    /// # Errors
+    /// As [`State::find_user`].
+    pub fn occupant(&self, name: &str) -> Result<Option<UserId>, NameError> {
+        self.holder(&FullName::canonical(name)?)
     }
 
     /// Whether `presented` names this user.
@@ -170,7 +189,11 @@ impl State {
             match !name.has_domain() && name.user == user.name {
                 // That needs no search among all users.
                 true => self.names.like(&name.user).all(|(_, holder)| holder == id),
-                false => self.holder(&name) == Ok(Some(id)),
+                false => {
+                    self.holder(&name) == Ok(Some(id))
+                        && !(self.rules().matches_whole_mail
+                            && self.only_resembles_mail((id, user), &name))
+                }
             }
         })
     }
@@ -195,9 +218,21 @@ impl State {
     /// Whether `id` has this name, but is known to be from another domain. A domain may have one name
     /// for Windows and others for the Internet, so only names of the same kind tell it.
     pub fn is_from_elsewhere(&self, id: UserId, name: &FullName) -> bool {
+        self.lacks_domain(id, name, |own| own == name || !self.is_mail_alias(id, own))
+    }
+
+    /// The same, where only the names that pass `counts` can show that `id` has the domain.
+    pub(crate) fn lacks_domain(
+        &self,
+        id: UserId,
+        name: &FullName,
+        counts: impl Fn(&FullName) -> bool,
+    ) -> bool {
         let theirs = || self.names_of(id).filter(|one| one.user == name.user && one.has_domain());
         let is_alike = |one: &FullName| one.domain.contains('.') == name.domain.contains('.');
-        name.has_domain() && theirs().any(is_alike) && !theirs().any(|one| one.is_beside(name))
+        name.has_domain()
+            && theirs().any(is_alike)
+            && !theirs().any(|one| one.is_beside(name) && counts(one))
     }
 
     /// The name that means this user and nobody else. Others see it.

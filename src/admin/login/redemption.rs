@@ -10,8 +10,10 @@ use watchword_core::login::attempt::Asker;
 use watchword_core::login::policy;
 use watchword_core::login::redemption::Redemption;
 use watchword_core::sha256::Sha256;
+use watchword_core::sync::DirectoryPreset;
 use watchword_core::user::name_index::FullName;
 use watchword_core::{Command, Refusal, State};
+use watchword_directory::EntryRef;
 
 use crate::{Admin, AdminError, Handler, done};
 
@@ -36,7 +38,7 @@ impl Handler<api::ShowChoices> for Admin {
         Ok(ChoicesView {
             ways: ways.map(str::to_owned).collect(),
             has_pin: user.is_some_and(|(_, user)| user.pin.is_some()),
-            namesake: user.is_some_and(|(id, _)| is_namesake(&state, id, &username)),
+            namesake: user.is_some_and(|(id, _)| is_namesake(&state, client, id, &username)),
             redeemed: state.redemptions().has_sign_in(sign_in_id(client, &sign_in)),
             always_asks: policy::needs_second(&state, Asker::Client(client)),
             federation_service: farm.map(|farm| farm.host.to_string()).unwrap_or_default(),
@@ -59,7 +61,9 @@ impl Handler<api::RedeemAuthentication> for Admin {
             return Err(AdminError::Field { name: "sign_in", reason });
         }
         let user = state.named(&spec.username).map(|(id, _)| id);
-        if user.is_some_and(|id| is_namesake(&state, id, &spec.username)) {
+        // `apply` denies a leaver only under the rule `denies_leavers`.
+        let has_left = |id| state.user(id).is_some_and(|user| user.is_leaver());
+        if user.is_some_and(|id| has_left(id) || is_namesake(&state, client, id, &spec.username)) {
             return Err(Refusal::NotRedeemable.into());
         }
         let redemption = Redemption {
@@ -82,6 +86,12 @@ fn sign_in_id(client: ClientId, name: &str) -> RequestId {
 
 /// Whether `name` is somebody else's, in another domain. Nothing else would notice: the program has
 /// checked that person's password, or none.
-fn is_namesake(state: &State, user: UserId, name: &str) -> bool {
-    FullName::canonical(name).is_ok_and(|name| state.is_from_elsewhere(user, &name))
+fn is_namesake(state: &State, client: ClientId, user: UserId, name: &str) -> bool {
+    // Active Directory has given us the user's UPN, so a mere email address can only be another account's.
+    let entry = state.user(user).and_then(|user| EntryRef::of(state, user));
+    let has_upn = entry.is_some_and(|(_, entry)| entry.preset == DirectoryPreset::ActiveDirectory);
+    let is_upn = has_upn && state.client(client).is_some_and(|client| client.adfs().is_some());
+    FullName::canonical(name).is_ok_and(|name| {
+        state.is_from_elsewhere(user, &name) || (is_upn && state.is_mail_alias(user, &name))
+    })
 }

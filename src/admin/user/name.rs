@@ -49,7 +49,7 @@ pub(crate) fn new_names(
     if !state.rules().has_full_names || !name.has_domain() {
         return Ok(NewNames { shown: name.bare().clone(), others });
     }
-    let shown = match state.find_user(name.bare().as_str()) {
+    let shown = match state.occupant(name.bare().as_str()) {
         Ok(None) if !is_shared => name.bare().clone(),
         Ok(_) | Err(_) => name.to_user_name(),
     };
@@ -61,7 +61,7 @@ pub(crate) fn new_names(
 pub(crate) fn shown_name(state: &State, id: UserId, typed: &str) -> Result<UserName, AdminError> {
     let name = FullName::canonical(typed)?;
     let is_free =
-        state.find_user(name.bare().as_str()).is_ok_and(|one| one.is_none_or(|one| one == id));
+        state.occupant(name.bare().as_str()).is_ok_and(|one| one.is_none_or(|one| one == id));
     Ok(if is_free || !name.has_domain() { name.bare().clone() } else { name.to_user_name() })
 }
 

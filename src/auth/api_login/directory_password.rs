@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use data_encoding::BASE64URL_NOPAD;
+use smol_str::SmolStr;
 use watchword_core::command::FirstProof;
 use watchword_core::directory::Directory;
 use watchword_core::id::{DirectoryId, UserId};
@@ -16,7 +17,7 @@ use zeroize::Zeroizing;
 
 use crate::api_login::{ApiLogin, Ticket};
 use crate::challenge::Expected;
-use crate::examine::linked_user::Asking;
+use crate::examine::linked_user::{Asking, name_at};
 use crate::factor::new_password::check_form;
 use crate::login_handle::LoginHandle;
 use crate::{Error, Logins, Request};
@@ -28,6 +29,13 @@ pub(super) struct ExpiredPassword {
     /// The name with which it was typed.
     name: String,
     password: Zeroizing<String>,
+}
+
+/// A user's account in a directory.
+struct Account {
+    directory: Arc<Directory>,
+    entry: Option<EntryRef>,
+    name: SmolStr,
 }
 
 impl Logins {
@@ -79,8 +87,8 @@ impl Logins {
         if let Err(error) = differs.and_then(|()| check_form(new)) {
             return Ok(Err(error));
         }
-        let (directory, entry) = self.directory_of(request, old)?;
-        let change = PasswordReplacement { name: &old.name, entry, old: &old.password, new };
+        let Account { directory, entry, name } = self.directory_of(request, old)?;
+        let change = PasswordReplacement { name: &name, entry, old: &old.password, new };
         let changing =
             self.backends.directories.change_password(old.directory, &directory, &change);
         let changed = changing.await.map_err(|error| self.directory_failed(error))?;
@@ -97,9 +105,9 @@ impl Logins {
         old: &ExpiredPassword,
         new: &str,
     ) -> Result<bool, Error> {
-        let (directory, entry) = self.directory_of(request, old)?;
+        let Account { directory, entry, name } = self.directory_of(request, old)?;
         let question = Question {
-            name: &old.name,
+            name: &name,
             entry,
             password: Some(new.as_bytes()),
             relayed: &request.relayed,
@@ -111,19 +119,16 @@ impl Logins {
         Ok(reply.answer == Answer::Right && !reply.is_grace)
     }
 
-    /// The directory that has `old`, and the user's entry if it is asked by that.
-    fn directory_of(
-        &self,
-        request: &Request,
-        old: &ExpiredPassword,
-    ) -> Result<(Arc<Directory>, Option<EntryRef>), Error> {
+    /// The directory that has `old`, and how it finds the user.
+    fn directory_of(&self, request: &Request, old: &ExpiredPassword) -> Result<Account, Error> {
         let found = self.cluster.look(|state| {
             let (user, directory) = (state.user(old.user)?, state.directory(old.directory)?);
-            match Asking::of(state, request, user, old.directory, directory) {
-                Asking::ByEntry(entry) => Some((directory.clone(), Some(entry))),
-                Asking::ByName => Some((directory.clone(), None)),
-                Asking::Never => None,
-            }
+            let (entry, name) = match Asking::of(state, request, user, old.directory, directory) {
+                Asking::ByEntry(entry) => (Some(entry), old.name.as_str().into()),
+                Asking::ByName => (None, name_at(directory, user, &old.name)),
+                Asking::Never => return None,
+            };
+            Some(Account { directory: directory.clone(), entry, name })
         });
         found.ok_or(Error::StateChanging)
     }

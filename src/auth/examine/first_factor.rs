@@ -19,7 +19,7 @@ use zeroize::Zeroizing;
 
 use crate::challenge::DirectoryToken;
 use crate::examine::Examination;
-use crate::examine::linked_user::Asking;
+use crate::examine::linked_user::{Asking, name_at};
 use crate::examine::refusal::failed;
 use crate::factor::credential_split;
 use crate::factor::credential_split::{CredentialSplit, password_forms, splits};
@@ -136,9 +136,11 @@ impl Logins {
             (Credential::Typed(typed), Some(_)) => Some(CredentialSplit::password(typed)),
             (Credential::Typed(typed), None) => Some(self.split_for_directory(context, typed)?),
         };
+        // The directory certainly knows the name that the client has sent.
+        let typed = request.directory_answers.typed().unwrap_or(&request.username);
+        let name = if entry.is_some() { typed.into() } else { name_at(directory, user, typed) };
         let question = Question {
-            // The directory certainly knows the name that the client has sent.
-            name: request.directory_answers.typed().unwrap_or(&request.username),
+            name: &name,
             entry,
             password: split.as_ref().map(|split| split.password.as_slice()),
             relayed: &request.relayed,
@@ -191,8 +193,8 @@ impl Logins {
         id: DirectoryId,
         directory: &Directory,
     ) -> Result<bool, Error> {
-        let typed = &context.request.username;
-        let names = self.backends.directories.names(id, directory, typed).await?;
+        let name = name_at(directory, &context.user, &context.request.username);
+        let names = self.backends.directories.names(id, directory, &name).await?;
         let means =
             |state: &State| names.iter().any(|name| state.find_user(name) == Ok(Some(context.id)));
         Ok(self.cluster.look(means))

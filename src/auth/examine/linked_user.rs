@@ -3,12 +3,16 @@
 //! A name may belong to somebody else in another domain, or in the same domain after a rename. That
 //! person's password must not open this user's account.
 
+use smol_str::SmolStr;
 use watchword_core::client::Source;
-use watchword_core::directory::{Bind, Directory, DirectoryKind, Ldap};
+use watchword_core::directory::{Bind, Directory, DirectoryKind, Ldap, Winbind};
 use watchword_core::id::DirectoryId;
 use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
+use watchword_core::sync::DirectoryPreset;
 use watchword_core::user::User;
+use watchword_core::user::name::UserName;
+use watchword_core::user::name_index::FullName;
 use watchword_directory::EntryRef;
 
 use crate::{Credential, Request};
@@ -16,7 +20,7 @@ use crate::{Credential, Request};
 /// How a directory is asked about a user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Asking {
-    /// By the name that the user has typed.
+    /// By the name that [`name_at`] gives.
     ByName,
     /// By the id of the user's entry.
     ByEntry(EntryRef),
@@ -51,10 +55,43 @@ impl Asking {
                 Self::ByEntry(entry)
             }
             DirectoryKind::Ldap(_) | DirectoryKind::Winbind(_) if asks_own => Self::Never,
+            DirectoryKind::Winbind(winbind) if !may_have_account_in(state, user, winbind) => {
+                Self::Never
+            }
             // The administrator has chosen another keeper of passwords, which knows only names.
             DirectoryKind::Ldap(_) | DirectoryKind::Winbind(_) | DirectoryKind::Radius(_) => {
                 Self::ByName
             }
         }
     }
+}
+
+/// The name by which `directory` is asked about `user`, who has typed `typed`.
+///
+/// LDAP and winbind get a name without its domain. For a UPN or an email address, that could be the
+/// name of another account.
+pub(crate) fn name_at(directory: &Directory, user: &User, typed: &str) -> SmolStr {
+    let drops_domain = !matches!(directory.kind, DirectoryKind::Radius(_));
+    match user.account_name().filter(|_| drops_domain) {
+        Some(account) if UserName::canonical(typed).as_ref() != Ok(account.bare()) => {
+            account.bare().text()
+        }
+        // The typed spelling has the accents that ours has lost.
+        Some(_) | None => typed.into(),
+    }
+}
+
+/// Whether the account name of a linked user can mean that user in the domain of `winbind`.
+fn may_have_account_in(state: &State, user: &User, winbind: &Winbind) -> bool {
+    let source = user.link.as_ref().and_then(|link| state.source(link.source)?.directory());
+    let Some(source) = source.filter(|it| it.preset == DirectoryPreset::ActiveDirectory) else {
+        return true;
+    };
+    let has_account_names = source.attributes.name.eq_ignore_ascii_case("sAMAccountName");
+    let is_in_domain = |account: FullName| {
+        let asked = FullName::canonical(&format!("{}\\{}", winbind.domain, account.bare()));
+        asked.is_ok_and(|asked| asked.may_be(&account))
+    };
+    has_account_names
+        && user.account_name().filter(FullName::has_netbios_domain).is_none_or(is_in_domain)
 }

@@ -14,6 +14,7 @@ use watchword_core::login::attempt::Reason;
 use watchword_core::login::policy;
 use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
+use watchword_core::user::name_index::FullName;
 use watchword_directory::{Answer, Question, Reply};
 
 use crate::examine::Examination;
@@ -38,6 +39,8 @@ pub(crate) fn old_server_for(
         || request.first_shown.is_some();
     // The old server must check the very name that is checked here.
     let names_user = request.directory_answers.alias().is_none()
+        && FullName::canonical(&request.username)
+            .is_ok_and(|name| !state.is_from_elsewhere(id, &name))
         && (request.is_signed || request.policy.first_factor != FirstFactor::None)
         && (!request.relayed.may_name_another() || Mutant::PassAnyName.is_active());
     let goes_there = old.is_asked(now)

@@ -8,6 +8,7 @@ use watchword_core::id::{DirectoryId, UserId};
 use watchword_core::login::attempt::Reason;
 use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::mutant::Mutant;
+use watchword_core::state::State;
 use watchword_core::user::name::{NameError, UserName};
 use watchword_directory::{Answer, Question, Reply};
 
@@ -37,6 +38,11 @@ impl Logins {
             request.trace_step(format_args!("several users have this name"));
             self.delay_refusal(request).await?;
             return Ok(failed(None, Reason::NameShared));
+        }
+        if self.cluster.look(|state| is_mistaken_by_log(state, &request.username)) {
+            request.trace_step(format_args!("the name is only a part of a user's email address"));
+            self.delay_refusal(request).await?;
+            return Ok(failed(None, Reason::EntryMismatch));
         }
         request.trace_step(format_args!("the user is unknown"));
         if !request.policy.require_user_match && UserName::may_pass_unknown(&request.username) {
@@ -203,6 +209,11 @@ impl Logins {
             _ => None,
         }
     }
+}
+
+/// Whether `apply` would still find a user by `name`, and so would never agree that it is unknown.
+fn is_mistaken_by_log(state: &State, name: &str) -> bool {
+    !state.rules().matches_whole_mail && state.occupant(name) != state.find_user(name)
 }
 
 pub(super) fn proven(

@@ -257,6 +257,39 @@ fn change_of(old: &str, new: &str) -> ([u8; 516], [u8; 16]) {
     (password.try_into().expect("516 bytes"), hash.try_into().expect("16 bytes"))
 }
 
+/// The first part of one user's UPN is the account name of another.
+fn by_winbind_with_a_upn() {
+    const UPN: &str = "paul.berg@example.com";
+    let certificates = Certificates::new();
+    let samba = Samba::start(&certificates);
+    samba.add(&["reader", "pberg", "paul.berg"]);
+    let (member, node) = (samba.join(), Node::start());
+    // `user rename` takes only the domain's own suffix.
+    let edit = format!("#!/bin/sh\nsed -i s/pberg@lab.test/{UPN}/ \"$1\"\n");
+    let editor = node.directory().write_file("editor", &edit);
+    run(Command::new("chmod").arg("+x").arg(&editor), "").done();
+    samba.tool(&format!("user edit pberg --editor={}", editor.display()));
+    samba.tool("user rename pberg --mail-address=paul.berg@mail.example");
+    let search = by_search(&node.directory().path(""), &certificates.authority());
+    let ldap = ["directory", "add", "ldap", "corp", "--server", "ldaps://127.0.0.1"];
+    node.cli(&[&ldap[..], &search.each_ref().map(String::as_str)].concat()).done();
+    node.cli(&["sync", "add", "corp"]).done();
+    node.cli(&["sync", "rule", "add", "corp", "--filter", "(sAMAccountName=pberg)", "--yes"])
+        .done();
+    node.cli(&["sync", "run", "corp"]).done();
+    let winbind = ["directory", "add", "winbind", "domain", "--domain", "LAB", "--ntlm-auth"];
+    node.cli(&[&winbind[..], &[&member.ntlm_auth]].concat()).done();
+    node.add_client("wifi", "127.0.0.1", &["--first-factor", "domain", "--second-factor", "none"]);
+
+    let mut nas = Nas::new(&node);
+    for name in [UPN, "paul.berg@mail.example", "pberg"] {
+        let mut with_password_of =
+            |account| nas.ask(&question(name, &response(name, &Samba::password(account)))).code;
+        assert_eq!(with_password_of("paul.berg"), Code::AccessReject, "{name}");
+        assert_eq!(with_password_of("pberg"), Code::AccessAccept, "{name}");
+    }
+}
+
 /// Tests that need half a minute to make a domain.
 mod slow {
     use super::*;
@@ -269,5 +302,10 @@ mod slow {
     #[test]
     fn people_of_a_domain_log_in_by_ms_chap_and_change_expired_passwords() {
         in_namespaces(by_winbind);
+    }
+
+    #[test]
+    fn winbind_checks_the_account_of_a_synced_user_whichever_name_is_typed() {
+        in_namespaces(by_winbind_with_a_upn);
     }
 }

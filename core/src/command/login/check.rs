@@ -289,7 +289,8 @@ pub(super) fn examinable<'a>(state: &'a State, at: Moment, command: &LoginClaim)
         };
         let exempts_disabled =
             policy.as_ref().map_or_else(claims_exemption, |policy| policy.exemptions.disabled);
-        if let Err(reason) = policy::admit_for(command.asker, user, at.now, exempts_disabled)
+        if let Err(reason) =
+            policy::admit_in_log(state.rules(), command.asker, user, at.now, exempts_disabled)
             && !Mutant::AdmitAtNode.is_active()
         {
             return Examinable::Refused(reason);

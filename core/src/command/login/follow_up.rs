@@ -41,7 +41,9 @@ pub(super) fn await_follow_up(
         // The failure may have locked the user, who is then asked nothing.
         reason if reason.is_unreached() && claim.follow_up.passcode => {
             let user = claim.user.and_then(|user| state.user(user));
-            user.is_some_and(|user| policy::admit_for(claim.asker, user, at.now, true).is_ok())
+            user.is_some_and(|user| {
+                policy::admit_in_log(state.rules(), claim.asker, user, at.now, true).is_ok()
+            })
         }
         _ => false,
     };

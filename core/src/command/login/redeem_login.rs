@@ -50,8 +50,14 @@ impl RedeemLogin {
         let Some(client) = state.client(self.client) else { return false };
         let is_admitted = |id| {
             state.user(id).is_some_and(|user| {
-                policy::admit_for(attempt.asker, user, at.now, client.policy.exemptions.disabled)
-                    .is_ok()
+                policy::admit_in_log(
+                    state.rules(),
+                    attempt.asker,
+                    user,
+                    at.now,
+                    client.policy.exemptions.disabled,
+                )
+                .is_ok()
             })
         };
         let Verdict::Accepted(by) = attempt.verdict else { return false };

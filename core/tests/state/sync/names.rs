@@ -126,3 +126,19 @@ fn a_mere_mail_address_links_no_account_in_entra() {
         assert_eq!(replica.state.entra_match(&account, Some(upn)), expected, "{upn}");
     }
 }
+
+#[test]
+fn an_email_address_does_not_tell_namesakes_apart_under_another_spelling() {
+    let mut replica = with_people(vec![with_mail(person(1, "ann"), "ann@club.example")]);
+    replica.run_source(LAB, vec![person_of("lab", 2, "ann")]);
+    assert_eq!(replica.holder("ann@club.example"), Some(replica.linked(1).0));
+    assert_eq!(replica.holder("CLUB\\ann"), None);
+}
+
+#[test]
+fn neither_a_upn_nor_an_email_address_is_the_account_name() {
+    let mut paul = with_mail(person(1, "pberg"), "boss@corp");
+    paul.names[2] = FullName::canonical("paul.berg@example.com").expect("a name");
+    let account = with_people(vec![paul]).linked(1).1.account_name();
+    assert_eq!(account, FullName::canonical("CORP\\pberg").ok());
+}

@@ -5,6 +5,7 @@ mod first_request;
 mod invitation;
 mod leaver;
 mod run;
+mod sign_in;
 
 use std::time::Duration;
 

@@ -1,0 +1,62 @@
+//! Under which names, and for how long, synced users can sign in.
+
+use watchword_api::SourceEdit;
+use watchword_auth::AppAnswer;
+
+use super::{edit, run, with_people};
+use crate::adfs::Farm;
+use crate::harness::{Accepted, Outcome as _, Question, Rejected, flow_from_level, text};
+
+#[test]
+fn an_email_address_matches_only_as_a_whole() {
+    flow_from_level(3, async |at| {
+        with_people(&at, 1).await;
+        at.company().change(0, |it| it.mail = "administrator@club.example".to_owned());
+        run(&at).await;
+        let codes = at.add_codes("p0", 2).await;
+        let vpn = at.client_with("vpn", |it| it.first_factor = text("none")).await;
+        let windows = at.plug_in("windows", |_| {}).await;
+        for name in ["administrator", "CLUB\\administrator", "administrator@corp.example"] {
+            assert_eq!(vpn.login(name, &codes[0]).await, Rejected, "{name}");
+            assert_eq!(windows.check(name, &codes[0], "").await.result(), "REJECT", "{name}");
+        }
+        assert_eq!(vpn.login("Administrator@Club.example", &codes[0]).await, Accepted);
+
+        // Nor does it give the user a further domain.
+        at.company().change(0, |it| it.mail = "p0@lab.example".to_owned());
+        at.company().change(0, |it| it.names.push("CORP\\p0".to_owned()));
+        run(&at).await;
+        let farm = Farm::add(&at, "farm", false).await;
+        assert_eq!(farm.choices(&at, "LAB%5Cp0", "one").await["namesake"], true);
+        assert_eq!(vpn.login("p0", &codes[1]).await, Accepted);
+
+        // AD FS sends UPNs, and Active Directory has given the user another one.
+        edit(&at, SourceEdit { preset: text("active-directory"), ..SourceEdit::default() }).await;
+        assert_eq!(farm.choices(&at, "p0@lab.example", "one").await["namesake"], true);
+        assert_eq!(farm.choices(&at, "p0@corp.example", "one").await["namesake"], false);
+    });
+}
+
+#[test]
+fn a_leaver_is_denied_where_disabled_users_are_exempt() {
+    flow_from_level(3, async |at| {
+        with_people(&at, 3).await;
+        let (codes, app) = (at.add_codes("p0", 2).await, at.app("p0").await);
+        let vpn = at.client_with("vpn", |it| it.first_factor = text("none")).await;
+        let farm = Farm::add(&at, "farm", true).await;
+        for name in ["vpn", "farm"] {
+            at.edit_client(name, |it| it.exempt = text("disabled")).await.done();
+        }
+        // These two sign-ins are under way when the user leaves.
+        let unredeemed = farm.login(&at, "p0", text(&codes[0])).await;
+        let waiting = vpn.send(&Question::login("p0", "push"));
+        let push = app.wait_for(1).await.remove(0);
+        at.company().delete(0);
+        assert_eq!(run(&at).await.left, 1);
+
+        assert_eq!(vpn.login("p0", &codes[1]).await, Rejected);
+        assert_eq!(farm.redeem(&at, &unredeemed, "p0", "one").await, 409);
+        app.answer(push, AppAnswer::Approve.into()).await.refused();
+        assert_eq!(vpn.receive(&waiting).await.code, Rejected);
+    });
+}
