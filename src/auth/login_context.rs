@@ -4,7 +4,7 @@
 //! each finding.
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::{AtomicBool, AtomicUsize};
 
 use data_encoding::BASE64URL_NOPAD;
 use watchword_core::client::{FirstFactor, Source};
@@ -48,6 +48,8 @@ pub(crate) struct LoginContext<'a> {
     pub(crate) is_invited: bool,
     /// How many passwords, or responses made of one, were compared with the user's.
     pub(crate) compared: AtomicUsize,
+    /// Whether the end of a directory password was compared with the user's codes, and matched none.
+    pub(crate) has_missed_code: AtomicBool,
     /// The user's devices that the client allows.
     pub(crate) devices: Vec<(DeviceId, Arc<Device>)>,
     /// The tokens inside the user's apps that the client allows.
@@ -128,6 +130,7 @@ impl<'a> UserLookup<'a> {
             },
             is_invited: policy::is_invited(state, request.asker, id, now),
             compared: AtomicUsize::new(0),
+            has_missed_code: AtomicBool::new(false),
             provider_media: provider_media.collect(),
             lost: lost_texts(state, id),
             is_out_of_reach: has_phone && policy::is_out_of_reach(state, user, &request.policy),

@@ -2,6 +2,7 @@
 //!
 //! If it is right, the examination goes on with the second factor.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use watchword_core::client::{SecondFactor, Source};
@@ -214,10 +215,16 @@ impl Logins {
         }
         // Without a token, the digits at the end can only belong to the password.
         let appended = context.appended_passcode(&self.keys)?;
+        let wrong_digits = appended.filter(|one| !one.is_right).and_then(|one| typed.get(one.at..));
         let appended = appended.filter(|one| one.is_right || context.has_token());
         let (input, pin) = (request.policy.passcode_input, credential_split::PinForm::of(user));
         let likeliest = splits(input, typed, appended, pin).into_iter().next();
         let split = likeliest.unwrap_or_else(|| CredentialSplit::password(typed));
+        if split.passcode.is_none()
+            && wrong_digits.is_some_and(|digits| context.could_be_code(digits))
+        {
+            context.has_missed_code.store(true, Ordering::Relaxed);
+        }
         let demands_more = *request.policy.second_factor_for(user) != SecondFactor::None;
         let is_shown = |passcode: &[u8]| -> Result<bool, Error> {
             // The client takes no device, so the context lists none.
@@ -229,7 +236,11 @@ impl Logins {
             let (found, _) = context.match_passcode_of(&devices, &self.keys, passcode)?;
             let is_code =
                 std::str::from_utf8(passcode).is_ok_and(|text| RecoveryCode::parse(text).is_some());
-            Ok(found != PasscodeMatch::Wrong || is_code)
+            let is_shown = found != PasscodeMatch::Wrong || is_code;
+            if !is_shown && devices.iter().any(|(_, device)| device.oath().is_some()) {
+                context.has_missed_code.store(true, Ordering::Relaxed);
+            }
+            Ok(is_shown)
         };
         Ok(match &split.passcode {
             Some(passcode) if !demands_more && !is_shown(passcode)? => {

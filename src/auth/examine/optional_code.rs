@@ -3,11 +3,14 @@
 //! A right one is used up, and gives more than the exemption does, such as a session that may add
 //! methods. So a wrong one must count like any other guess.
 
-use watchword_core::command::Proof;
+use watchword_core::command::{Finding, LoginClaim, Proof};
+use watchword_core::factor::recovery::RecoveryCode;
+use watchword_core::id::RequestId;
 use watchword_core::login::attempt::Reason;
 use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::time::Timestamp;
 
+use crate::authenticate::conclusion_of;
 use crate::challenge::PromptKind;
 use crate::factor::passcode::{PasscodeMatch, TypedPin};
 use crate::login_context::LoginContext;
@@ -56,11 +59,14 @@ impl Logins {
         if found == PasscodeMatch::Used || !context.could_be_code(typed) {
             return Ok(OptionalCode::NoGuess);
         }
-        // Wi-Fi and VPN clients reconnect with what their user typed hours ago.
-        for since in self.remembered_since(context) {
-            if context.was_used_at(&self.keys, typed, since)? {
-                return Ok(OptionalCode::NoGuess);
-            }
+        // Wi-Fi and VPN clients reconnect with what their user typed hours ago. A used recovery code
+        // leaves no trace, but its 80 bits cannot be guessed either.
+        let since = self.remembered_since(context);
+        let is_recovery_code = RecoveryCode::parse(&String::from_utf8_lossy(typed)).is_some();
+        if (is_recovery_code && since.is_some())
+            || context.is_spent(&self.keys, typed, since.unwrap_or(context.now))?
+        {
+            return Ok(OptionalCode::NoGuess);
         }
         Ok(OptionalCode::Wrong(Reason::PasscodeWrong))
     }
@@ -79,16 +85,24 @@ impl Logins {
         })
     }
 
-    /// The times of the logins by which the client remembers the user.
-    fn remembered_since(&self, context: &LoginContext<'_>) -> Vec<Timestamp> {
+    /// The time of the earliest login by which the client remembers the user.
+    fn remembered_since(&self, context: &LoginContext<'_>) -> Option<Timestamp> {
         let LoginContext { request, id, now, .. } = context;
-        let rule = request.policy.remembering.zip(request.asker.client());
-        let Some(key) =
-            rule.and_then(|(rule, client)| rule.scope.key(*id, client, request.place()))
-        else {
-            return Vec::new();
-        };
+        let key =
+            request.policy.remembering?.scope.key(*id, request.asker.client()?, request.place())?;
         self.cluster
-            .look(|state| state.recent_logins().get(&key, *now).map(|login| login.since).collect())
+            .look(|state| state.recent_logins().get(&key, *now).map(|login| login.since).min())
+    }
+
+    /// Counts digits that matched no token, and went to a directory as part of a wrong password. The
+    /// password's failure is not enough: a login that needs no second factor clears it.
+    pub(super) async fn count_missed_code(&self, context: &LoginContext<'_>) -> Result<(), Error> {
+        let id = self.keys.short_digest("missed code", &[&context.request.id.0]);
+        let request = RequestId(id.map_err(Error::Challenge)?);
+        let finding = Finding::Failed(Reason::PasscodeWrong);
+        let claim = conclusion_of(context.request, Some(context.id), None, finding, None);
+        // If this is stale, so is the password's failure, and the request is examined again.
+        self.propose_refusal(LoginClaim { request, ..claim }).await?;
+        Ok(())
     }
 }

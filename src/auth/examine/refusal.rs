@@ -36,6 +36,9 @@ impl Logins {
         if !self.cluster.look(|state| context.is_current(state)) {
             return Ok(Examination::Stale);
         }
+        if reason == Reason::PasswordWrong && context.has_missed_code.load(Ordering::Relaxed) {
+            Box::pin(self.count_missed_code(context)).await?;
+        }
         let finding = Finding::Failed(reason);
         Ok(Examination::Conclude {
             user: Some(context.id),

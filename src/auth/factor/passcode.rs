@@ -110,17 +110,26 @@ impl LoginContext<'_> {
         })
     }
 
-    /// Whether `typed` is a passcode of the moment `then` that is used up.
-    pub(crate) fn was_used_at(
+    /// Whether `typed` is the last passcode that a TOTP token has used, or an earlier one from `since` on.
+    pub(crate) fn is_spent(
         &self,
         keys: &Keyring,
         typed: &[u8],
-        then: Timestamp,
+        since: Timestamp,
     ) -> Result<bool, Error> {
         let tokens = self.tokens();
-        for (passcode, _) in self.readings(&tokens, typed) {
-            let found = match_devices(&self.settings, keys, &tokens, &passcode, then);
-            if found.map_err(|source| self.key_error(source))? == PasscodeMatch::Used {
+        let readings = self.readings(&tokens, typed);
+        for (id, device) in tokens.iter() {
+            let Kind::Oath { key, oath: oath @ Oath::Totp(token) } = &device.kind else { continue };
+            let Some(last) = token.last_step else { continue };
+            let generator =
+                generator(keys, *id, key, oath).map_err(|source| self.key_error(source))?;
+            let then =
+                totp::step(since, token.period_seconds).saturating_add_signed(token.drift.into());
+            let first = then.saturating_sub(self.settings.totp_window_steps()).min(last);
+            if (first..=last)
+                .any(|step| readings.iter().any(|(code, _)| generator.matches(code, step)))
+            {
                 return Ok(true);
             }
         }

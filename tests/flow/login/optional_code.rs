@@ -58,14 +58,18 @@ fn wrong_codes_and_pins_count_in_a_trusted_network_and_the_password_alone_clears
 }
 
 #[test]
-fn a_remembered_device_may_reconnect_with_its_first_code_but_may_not_guess() {
+fn a_remembered_device_may_reconnect_with_an_accepted_code_but_may_not_guess() {
     flow(async |at| {
         let vpn = at.client_with("vpn", |it| it.remember_seconds = Some(8 * 3_600)).await;
         let jo = at.user("jo").with_password(PASSWORD).with_totp().await;
-        let stored = from_office(&jo.both(clock::now().seconds() / 30));
-        assert_eq!(vpn.ask(&stored).await.code, Accepted);
-        at.pass(minutes(120)).await;
-        assert_eq!(vpn.ask(&stored).await.code, Accepted);
+        let mut stored = vec![format!("{PASSWORD},{}", at.add_codes("jo", 2).await[0])];
+        for _ in 0..3 {
+            stored.push(jo.both(clock::now().seconds() / 30));
+            for typed in &stored {
+                assert_eq!(vpn.ask(&from_office(typed)).await.code, Accepted, "{typed}");
+            }
+            at.pass(minutes(60)).await;
+        }
         assert_eq!(vpn.ask(&from_office(&jo.both(0))).await.code, Rejected);
         assert_eq!(at.view("jo").await.passcode_failures, 1);
     });
@@ -100,5 +104,23 @@ fn a_wrong_code_in_answer_to_a_security_question_counts() {
         let first = vpn.ask(&Question::login("jo", "?").answering(&asked)).await;
         vpn.ask(&Question::login("jo", &jo.wrong_passcode(0)).answering(&first)).await;
         assert_eq!(at.view("jo").await.passcode_failures, 1);
+    });
+}
+
+#[test]
+fn a_wrong_code_at_the_end_of_a_directory_password_stays_counted() {
+    flow(async |at| {
+        at.directory(|_, typed| (typed == PASSWORD).then(Vec::new)).await;
+        let vpn = at.client_with("vpn", |it| it.first_factor = text("corp")).await;
+        let wiki = at
+            .client_with("wiki", |it| {
+                (it.first_factor, it.second_factor) = (text("corp"), text("none"))
+            })
+            .await;
+        let wrong = at.user("jo").with_hotp().await.wrong_passcode(0);
+        assert_eq!(vpn.login("jo", &format!("{PASSWORD}{wrong}")).await, Rejected);
+        assert_eq!(wiki.login("jo", &format!("{PASSWORD},{wrong}")).await, Rejected);
+        assert_eq!(wiki.login("jo", PASSWORD).await, Accepted);
+        assert_eq!(at.view("jo").await.passcode_failures, 2);
     });
 }

@@ -259,8 +259,7 @@ fn remember(state: &mut State, at: Moment, command: &LoginClaim, user: UserId, d
     let Asker::Client(client) = command.asker else { return };
     let Some(policy) = state.client(client).map(|client| &client.policy) else { return };
     let Some(rule) = policy.remembering else { return };
-    // While a login is remembered, wrong passcodes do not count. So a right one must not make that
-    // time longer.
+    // The period starts with a login that needed its second factor, and is never extended.
     if state.rules().remembers_by_device
         && remembers(state, at.now, policy, user, client, command.place())
     {
