@@ -12,6 +12,8 @@
 
 use std::sync::Arc;
 
+use unicode_normalization::UnicodeNormalization;
+
 use super::plan::field_change;
 use super::{Linking, ListedProblem, PersonProblem, SourcePerson, Standing, SyncSource};
 use crate::history::record::FieldChange;
@@ -101,9 +103,20 @@ impl State {
         self.user(id).and_then(|user| mail_alias(user)).is_some_and(|alias| alias == *name)
     }
 
-    /// Whether `name` leads to its holder only by resembling that email address.
-    pub(crate) fn only_resembles_mail(&self, (id, user): UserEntry<'_>, name: &FullName) -> bool {
-        if mail_alias(user).is_none_or(|mail| mail == *name || mail.user != name.user) {
+    /// Whether `name`, typed as `presented`, leads to its holder only by resembling that email address.
+    pub(crate) fn only_resembles_mail(
+        &self,
+        (id, user): UserEntry<'_>,
+        name: &FullName,
+        presented: &str,
+    ) -> bool {
+        let Some(mail) = mail_alias(user).filter(|mail| mail.user == name.user) else {
+            return false;
+        };
+        // `CORP\ann` names an account, although it has the same canonical form as `ann@corp`.
+        let is_address =
+            !name.has_netbios_domain() && !presented.nfkc().any(|letter| letter == '\\');
+        if is_address && mail == *name {
             return false;
         }
         let has_no_namesake = self.holders(&name.user).all(|holder| holder == id);

@@ -171,7 +171,7 @@ impl State {
     fn find_entry(&self, presented: &str) -> Result<Option<UserEntry<'_>>, NameError> {
         let name = FullName::canonical(presented)?;
         let holder = self.holder(&name)?.and_then(|id| self.entry(id));
-        Ok(holder.filter(|&holder| !self.only_resembles_mail(holder, &name)))
+        Ok(holder.filter(|&holder| !self.only_resembles_mail(holder, &name, presented)))
     }
 
     /// The user who occupies `name`, perhaps only with a part of an email address. This says whether
@@ -192,7 +192,7 @@ impl State {
                 false => {
                     self.holder(&name) == Ok(Some(id))
                         && !(self.rules().matches_whole_mail
-                            && self.only_resembles_mail((id, user), &name))
+                            && self.only_resembles_mail((id, user), &name, presented))
                 }
             }
         })
@@ -218,7 +218,9 @@ impl State {
     /// Whether `id` has this name, but is known to be from another domain. A domain may have one name
     /// for Windows and others for the Internet, so only names of the same kind tell it.
     pub fn is_from_elsewhere(&self, id: UserId, name: &FullName) -> bool {
-        self.lacks_domain(id, name, |own| own == name || !self.is_mail_alias(id, own))
+        self.lacks_domain(id, name, |own| {
+            (own == name && !own.has_netbios_domain()) || !self.is_mail_alias(id, own)
+        })
     }
 
     /// The same, where only the names that pass `counts` can show that `id` has the domain.

@@ -5,7 +5,7 @@
 
 use smol_str::SmolStr;
 use watchword_core::client::Source;
-use watchword_core::directory::{Bind, Directory, DirectoryKind, Ldap, Winbind};
+use watchword_core::directory::{Bind, Directory, DirectoryKind, Ldap, Search, USER, Winbind};
 use watchword_core::id::DirectoryId;
 use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
@@ -71,7 +71,11 @@ impl Asking {
 /// LDAP and winbind get a name without its domain. For a UPN or an email address, that could be the
 /// name of another account.
 pub(crate) fn name_at(directory: &Directory, user: &User, typed: &str) -> SmolStr {
-    let drops_domain = !matches!(directory.kind, DirectoryKind::Radius(_));
+    let drops_domain = match &directory.kind {
+        DirectoryKind::Ldap(ldap) => !restores_domain(ldap, user, typed),
+        DirectoryKind::Winbind(_) => true,
+        DirectoryKind::Radius(_) => false,
+    };
     match user.account_name().filter(|_| drops_domain) {
         Some(account) if UserName::canonical(typed).as_ref() != Ok(account.bare()) => {
             account.bare().text()
@@ -79,6 +83,15 @@ pub(crate) fn name_at(directory: &Directory, user: &User, typed: &str) -> SmolSt
         // The typed spelling has the accents that ours has lost.
         Some(_) | None => typed.into(),
     }
+}
+
+/// Whether a pattern such as `{user}@example.org` makes one of the user's whole names of `typed`.
+fn restores_domain(ldap: &Ldap, user: &User, typed: &str) -> bool {
+    let (Bind::Template(pattern) | Bind::Search(Search { filter: pattern, .. })) = &ldap.bind;
+    let Ok(bare) = UserName::canonical(typed) else { return false };
+    let asked = pattern.to_lowercase().replace(USER, bare.as_str());
+    let mut own = user.aliases().filter(|name| name.has_domain() && !name.has_netbios_domain());
+    own.any(|name| asked.split(['=', ',', ')']).any(|value| value == name.to_string()))
 }
 
 /// Whether the account name of a linked user can mean that user in the domain of `winbind`.

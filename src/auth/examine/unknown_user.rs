@@ -39,7 +39,7 @@ impl Logins {
             self.delay_refusal(request).await?;
             return Ok(failed(None, Reason::NameShared));
         }
-        if self.cluster.look(|state| is_mistaken_by_log(state, &request.username)) {
+        if self.cluster.look(|state| is_denied_part_of_mail(state, request)) {
             request.trace_step(format_args!("the name is only a part of a user's email address"));
             self.delay_refusal(request).await?;
             return Ok(failed(None, Reason::EntryMismatch));
@@ -211,9 +211,14 @@ impl Logins {
     }
 }
 
-/// Whether `apply` would still find a user by `name`, and so would never agree that it is unknown.
-fn is_mistaken_by_log(state: &State, name: &str) -> bool {
-    !state.rules().matches_whole_mail && state.occupant(name) != state.find_user(name)
+/// Whether the name resembles a user's email address, and cannot be treated as unknown.
+fn is_denied_part_of_mail(state: &State, request: &Request) -> bool {
+    let Request { username, policy, .. } = request;
+    // The client may have checked that user's password and stripped the domain.
+    let would_pass = !policy.require_user_match && policy.first_factor == FirstFactor::None;
+    // Without the rule, `apply` finds the user, and never agrees that the name is unknown.
+    (would_pass || !state.rules().matches_whole_mail)
+        && state.occupant(username) != state.find_user(username)
 }
 
 pub(super) fn proven(

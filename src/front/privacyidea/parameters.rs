@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use axum::http::header::CONTENT_TYPE;
 use axum::http::request::Parts;
 use serde_json::{Map, Value};
+use watchword_core::State;
 use zeroize::Zeroizing;
 
 use crate::answer::Failure;
@@ -31,13 +32,25 @@ impl Parameters {
     }
 
     /// The user's name. A realm counts as its domain, unless it has one.
-    pub(crate) fn username(&self) -> Result<String, Failure> {
+    fn username(&self) -> Result<String, Failure> {
         let user = self.given("user").ok_or(Failure::Missing("user"))?;
         Ok(match self.given("realm").filter(|_| !user.contains(['@', '\\'])) {
             Some(realm) if realm.contains('.') => format!("{user}@{realm}"),
             Some(realm) => format!("{realm}\\{user}"),
             None => user.to_owned(),
         })
+    }
+
+    /// The same, but a name and a realm mean an account, and never the email address that they spell.
+    pub(crate) fn username_in(&self, state: &State) -> Result<String, Failure> {
+        let name = self.username()?;
+        let Some((user, realm)) =
+            self.given("user").filter(|user| *user != name).zip(self.given("realm"))
+        else {
+            return Ok(name);
+        };
+        let account = format!("{realm}\\{user}");
+        Ok(if state.find_user(&account) == state.find_user(&name) { name } else { account })
     }
 
     /// What the user has typed. A new login must have it, even if it is empty: that makes a phone ring.

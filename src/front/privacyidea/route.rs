@@ -101,7 +101,8 @@ impl Front {
         address: IpAddr,
         parameters: &Parameters,
     ) -> Result<Answer, Failure> {
-        let (username, typed) = (parameters.username()?.into(), parameters.typed()?);
+        let username = self.logins.look(|state| parameters.username_in(state))?.into();
+        let typed = parameters.typed()?;
         let transaction = parameters.transaction().map(str::to_owned);
         match self.logins.check(Check { client, address, username, typed, transaction }).await {
             Ok(outcome) => Ok(Answer::Checked(outcome)),

@@ -288,6 +288,13 @@ fn by_winbind_with_a_upn() {
         assert_eq!(with_password_of("paul.berg"), Code::AccessReject, "{name}");
         assert_eq!(with_password_of("pberg"), Code::AccessAccept, "{name}");
     }
+
+    // This directory puts the domain back, so it needs the first part of the UPN.
+    let by_upn = ["directory", "add", "ldap", "upn", "--server", "ldaps://127.0.0.1"];
+    let template = ["--template", "{user}@example.com", "--ca-file", &certificates.authority()];
+    node.cli(&[&by_upn[..], &template].concat()).done();
+    node.cli(&["client", "edit", "wifi", "--first-factor", "upn"]).done();
+    assert_eq!(nas.login(UPN, &Samba::password("pberg")), Code::AccessAccept);
 }
 
 /// Tests that need half a minute to make a domain.

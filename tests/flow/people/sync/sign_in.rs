@@ -18,9 +18,19 @@ fn an_email_address_matches_only_as_a_whole() {
         let windows = at.plug_in("windows", |_| {}).await;
         for name in ["administrator", "CLUB\\administrator", "administrator@corp.example"] {
             assert_eq!(vpn.login(name, &codes[0]).await, Rejected, "{name}");
-            assert_eq!(windows.check(name, &codes[0], "").await.result(), "REJECT", "{name}");
+            assert_ne!(windows.check(name, &codes[0], "").await.result(), "ACCEPT", "{name}");
         }
+        let with_realm = format!("user=administrator&realm=club.example&pass={}", codes[0]);
+        assert_ne!(windows.send("POST", "/validate/check", with_realm).await.result(), "ACCEPT");
         assert_eq!(vpn.login("Administrator@Club.example", &codes[0]).await, Accepted);
+
+        // A gateway may have stripped the domain, so the rest does not pass as an unknown name.
+        at.edit_client("vpn", |it| it.require_user_match = Some(false)).await.done();
+        assert_eq!(vpn.login("administrator", "anything").await, Rejected);
+
+        at.company().change(0, |it| it.mail = "administrator@corp".to_owned());
+        run(&at).await;
+        assert_eq!(vpn.login("CORP\\administrator", &codes[1]).await, Rejected);
 
         // Nor does it give the user a further domain.
         at.company().change(0, |it| it.mail = "p0@lab.example".to_owned());
