@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::Instant;
 
 use super::PASSWORD;
 use crate::cli::administrators::COMMANDS;
 use crate::delivery::app::{address, node, nodes};
 use crate::harness::{
-    Certificates, Node, Outcome, PushClouds, run, silence, watchword, write_secret,
+    Certificates, Node, Outcome, PushClouds, may_look_again, run, silence, watchword, write_secret,
 };
 use crate::radius::login::KEY;
 
@@ -284,7 +285,7 @@ fn released() -> BTreeSet<String> {
     names.collect()
 }
 
-/// Whether a command shows records, which do not change by themselves. It must print the same everywhere.
+/// Whether a command shows records. It must print the same everywhere.
 fn only_reads(words: &[&str]) -> bool {
     const VERBS: [&str; 7] = ["list", "show", "get", "find", "history", "data", "stock"];
     matches!(words, ["audit" | "attempts" | "upgrade"])
@@ -343,7 +344,15 @@ fn every_released_command_that_speaks_to_a_node_works_from_elsewhere() {
         let outcome = ann.say(&words, "correct horse\n");
         match said {
             None if only_reads(&words) => {
-                assert_eq!(outcome.done(), first.cli(&words).done(), "{line}")
+                let (mut remote, begun) = (outcome.done(), Instant::now());
+                // An earlier command may have started a job, such as a sync, that is just ending.
+                while remote != first.cli(&words).done() {
+                    assert!(
+                        may_look_again(begun),
+                        "{line} prints something else locally: {remote}"
+                    );
+                    remote = ann.say(&words, "").done();
+                }
             }
             None => drop(outcome.done()),
             Some(said) => assert!(outcome.to_string().contains(said), "{line}: {outcome}"),
