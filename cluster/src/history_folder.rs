@@ -55,7 +55,13 @@ pub(crate) fn open(data_dir: &Path, snapshot: &History) -> io::Result<Archive> {
 pub(crate) fn set_aside(data_dir: &Path) -> io::Result<()> {
     let folder = data_dir.join(FOLDER);
     if folder.try_exists()? {
-        fs::rename(&folder, unused_folder(data_dir)?)?;
+        let aside = unused_folder(data_dir)?;
+        fs::rename(&folder, &aside)?;
+        tracing::warn!(
+            to = %aside.display(),
+            "moved the existing archive aside, because a new node starts its own; its records are \
+             not part of the audit log and never expire"
+        );
     }
     Owner::generate()?.write(data_dir)
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs;
+use std::os::unix::fs::DirBuilderExt as _;
 use std::path::PathBuf;
 use std::time::Instant;
 
@@ -171,6 +172,18 @@ fn an_archive_that_is_put_back_after_a_restore_is_set_aside() {
     assert!(!audit.contains("johanna"), "{audit}");
     assert!(file_with(&node, "kimberly").is_some());
     assert!(!node.directory().path("data/archive.3").exists(), "a plain restart moves nothing");
+}
+
+#[test]
+fn restore_says_where_it_moves_an_archive_that_is_there_already() {
+    let (node, new) = (node_to_back_up(), Directory::for_peers());
+    let mut private = fs::DirBuilder::new();
+    private.recursive(true).mode(0o700).create(new.path("data/archive")).expect("a folder");
+    new.write_file("data/archive/00000000000000000000.segment", "saved");
+    let restored = new.cli(&["restore", &backup(&node), "--passphrase-file", &passphrase(&new)]);
+    assert!(restored.stderr.contains("archive.1"), "{}", restored.stderr);
+    restored.done();
+    assert!(new.path("data/archive.1/00000000000000000000.segment").exists());
 }
 
 #[test]
