@@ -48,7 +48,7 @@ pub(crate) struct LoginContext<'a> {
     pub(crate) is_invited: bool,
     /// How many passwords, or responses made of one, were compared with the user's.
     pub(crate) compared: AtomicUsize,
-    /// Whether the end of a directory password was compared with the user's codes, and matched none.
+    /// Whether digits that count as part of the password were compared with the user's codes, and matched none.
     pub(crate) has_missed_code: AtomicBool,
     /// The user's devices that the client allows.
     pub(crate) devices: Vec<(DeviceId, Arc<Device>)>,

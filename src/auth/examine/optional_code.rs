@@ -94,7 +94,7 @@ impl Logins {
             .look(|state| state.recent_logins().get(&key, *now).map(|login| login.since).min())
     }
 
-    /// Counts digits that matched no token, and went to a directory as part of a wrong password. The
+    /// Counts digits that matched no token, and were checked as part of a wrong password. The
     /// password's failure is not enough: a login that needs no second factor clears it.
     pub(super) async fn count_missed_code(&self, context: &LoginContext<'_>) -> Result<(), Error> {
         let id = self.keys.short_digest("missed code", &[&context.request.id.0]);

@@ -5,6 +5,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use watchword_base::clock;
 use watchword_core::client::PasscodeInput;
@@ -205,7 +206,7 @@ impl LoginContext<'_> {
         };
         // A user without a token that the client allows may type a passcode all the same.
         let shortest = credential_split::appended(typed, usize::from(DIGITS_MIN));
-        let mut candidate = None;
+        let mut missed = Vec::new();
         let passcodes = lengths(&self.tokens()).into_iter().rev();
         for length in passcodes.flat_map(|length| pins.clone().map(move |pin| length + pin)) {
             let length = usize::from(length);
@@ -215,16 +216,23 @@ impl LoginContext<'_> {
             if found != PasscodeMatch::Wrong {
                 return Ok(Some(AppendedPasscode { at, is_right: true }));
             }
-            candidate = candidate.or(Some(AppendedPasscode { at, is_right: false }));
+            missed.push(at);
         }
-        for length in DIGITS_MIN..=DIGITS_MAX {
-            if let Some(at) = credential_split::appended(typed, usize::from(length))
-                && self.recovery(keys, typed.get(at..).unwrap_or_default())?.is_some()
-            {
+        let candidate = missed.first().copied().or(shortest);
+        let has_scratch_codes =
+            self.devices.iter().any(|(_, device)| matches!(device.kind, Kind::ScratchCodes { .. }));
+        for length in (DIGITS_MIN..=DIGITS_MAX).filter(|_| has_scratch_codes) {
+            let Some(at) = credential_split::appended(typed, usize::from(length)) else { continue };
+            if self.recovery(keys, typed.get(at..).unwrap_or_default())?.is_some() {
                 return Ok(Some(AppendedPasscode { at, is_right: true }));
             }
+            missed.push(at);
         }
-        Ok(candidate.or(shortest.map(|at| AppendedPasscode { at, is_right: false })))
+        // The password is checked with one split only. A guess of another length looks like a wrong password.
+        if missed.iter().any(|at| Some(*at) != candidate) {
+            self.has_missed_code.store(true, Ordering::Relaxed);
+        }
+        Ok(candidate.map(|at| AppendedPasscode { at, is_right: false }))
     }
 }
 

@@ -1,6 +1,6 @@
 //! A code that is checked is counted, also where the sign-in has not asked for one.
 
-use watchword_api::{self as api, LoginState, NoFields, SignIn, UserState};
+use watchword_api::{self as api, DeviceKind, DeviceSpec, LoginState, NoFields, SignIn, UserState};
 use watchword_base::clock;
 use watchword_radius::attribute::AttributeType;
 
@@ -122,5 +122,17 @@ fn a_wrong_code_at_the_end_of_a_directory_password_stays_counted() {
         assert_eq!(wiki.login("jo", &format!("{PASSWORD},{wrong}")).await, Rejected);
         assert_eq!(wiki.login("jo", PASSWORD).await, Accepted);
         assert_eq!(at.view("jo").await.passcode_failures, 2);
+    });
+}
+
+#[test]
+fn a_wrong_code_counts_whichever_of_the_users_code_lengths_it_has() {
+    flow(async |at| {
+        let (vpn, password) = (at.client("vpn").await, "Summer-26");
+        let wrong = at.user("jo").with_password(password).with_hotp().await.wrong_passcode(0);
+        let body = DeviceSpec { digits: 8, ..DeviceSpec::new(DeviceKind::Hotp) };
+        at.perform(api::AddToken { user: "jo".to_owned(), body }).await.done();
+        assert_eq!(vpn.login("jo", &format!("{password}{wrong}")).await, Rejected);
+        assert_eq!(at.view("jo").await.passcode_failures, 1);
     });
 }
