@@ -103,6 +103,12 @@ impl State {
         self.user(id).and_then(|user| mail_alias(user)).is_some_and(|alias| alias == *name)
     }
 
+    /// Whether `name` could not mean `id` without that email address.
+    pub fn is_only_mail_alias(&self, id: UserId, name: &FullName) -> bool {
+        let is_given = |user| given_names(user, &name.user).iter().any(|own| own.may_be(name));
+        self.is_mail_alias(id, name) && !self.user(id).is_some_and(|user| is_given(user))
+    }
+
     /// Whether `name`, typed as `presented`, leads to its holder only by resembling that email address.
     pub(crate) fn only_resembles_mail(
         &self,
@@ -110,9 +116,8 @@ impl State {
         name: &FullName,
         presented: &str,
     ) -> bool {
-        let Some(mail) = mail_alias(user).filter(|mail| mail.user == name.user) else {
-            return false;
-        };
+        let mail = mail_alias(user).or_else(|| self.unlinked_mail_alias(user));
+        let Some(mail) = mail.filter(|mail| mail.user == name.user) else { return false };
         // `CORP\ann` names an account, although it has the same canonical form as `ann@corp`.
         let is_address =
             !name.has_netbios_domain() && !presented.nfkc().any(|letter| letter == '\\');
@@ -120,7 +125,17 @@ impl State {
             return false;
         }
         let has_no_namesake = self.holders(&name.user).all(|holder| holder == id);
-        !given_names(user, &name.user).iter().any(|own| has_no_namesake || own.may_be(name))
+        let given = names_besides(user, &name.user, Some(&mail));
+        !given.iter().any(|own| has_no_namesake || own.may_be(name))
+    }
+
+    /// The alias of a local user that is the user's email address. A source may have left it behind.
+    fn unlinked_mail_alias(&self, user: &User) -> Option<FullName> {
+        if user.link.is_some() || user.names.is_empty() || !self.rules().has_sources {
+            return None;
+        }
+        let own = UserName::canonical(user.name.as_str()).ok()?;
+        mail_name(&user.profile.mail).filter(|mail| mail.user != own && user.names.contains(mail))
     }
 
     /// The user without a source whom a person with these names may take over.
@@ -313,14 +328,25 @@ impl State {
 }
 
 impl User {
-    /// The account name that a source has given: `DOMAIN\name` if there is one, and else the user name.
-    /// The first part of a UPN or an email address may be the name of another account.
+    /// The account name: `DOMAIN\name` if there is one, and else the user name. The first part of a
+    /// UPN or an email address may be the name of another account.
     pub fn account_name(&self) -> Option<FullName> {
-        self.link.as_ref()?;
         let mail = mail_alias(self);
         let mut given = self.names.iter().filter(|name| Some(*name) != mail.as_ref());
         let in_windows = given.find(|name| name.has_netbios_domain()).cloned();
         in_windows.or_else(|| FullName::canonical(self.name.as_str()).ok())
+    }
+
+    /// Whether a directory could take `name`, by which this user has signed in, for another account.
+    pub fn may_be_other_account(&self, name: &UserName) -> bool {
+        if self.link.is_some() {
+            return self.account_name().is_none_or(|account| account.user != *name);
+        }
+        // A source gives one account name, but an administrator may give several.
+        let alike = || self.names.iter().filter(|alias| alias.user == *name);
+        alike().next().is_some()
+            && alike().all(|alias| alias.has_domain() && !alias.has_netbios_domain())
+            && UserName::canonical(self.name.as_str()).as_ref() != Ok(name)
     }
 }
 
@@ -381,8 +407,12 @@ fn wanted_names(person: &SourcePerson) -> Vec<FullName> {
 /// The names of `user` that are `bare` without their domain, apart from a mere mail address. The bare
 /// name itself is among them only if none has a domain.
 fn given_names(user: &User, bare: &UserName) -> Vec<FullName> {
-    let alias = mail_alias(user);
-    let alike = || user.names.iter().filter(|it| it.user == *bare && Some(*it) != alias.as_ref());
+    names_besides(user, bare, mail_alias(user).as_ref())
+}
+
+/// The same, apart from `mail`.
+fn names_besides(user: &User, bare: &UserName, mail: Option<&FullName>) -> Vec<FullName> {
+    let alike = || user.names.iter().filter(|it| it.user == *bare && Some(*it) != mail);
     let mut names: Vec<_> = alike().filter(|name| name.has_domain()).cloned().collect();
     if names.is_empty() && (user.name == *bare || alike().next().is_some()) {
         names.push(FullName { user: bare.clone(), domain: Default::default() });

@@ -10,10 +10,8 @@ use watchword_core::login::attempt::Asker;
 use watchword_core::login::policy;
 use watchword_core::login::redemption::Redemption;
 use watchword_core::sha256::Sha256;
-use watchword_core::sync::DirectoryPreset;
 use watchword_core::user::name_index::FullName;
 use watchword_core::{Command, Refusal, State};
-use watchword_directory::EntryRef;
 
 use crate::{Admin, AdminError, Handler, done};
 
@@ -87,11 +85,9 @@ fn sign_in_id(client: ClientId, name: &str) -> RequestId {
 /// Whether `name` is somebody else's, in another domain. Nothing else would notice: the program has
 /// checked that person's password, or none.
 fn is_namesake(state: &State, client: ClientId, user: UserId, name: &str) -> bool {
-    // Active Directory has given us the user's UPN, so a mere email address can only be another account's.
-    let entry = state.user(user).and_then(|user| EntryRef::of(state, user));
-    let has_upn = entry.is_some_and(|(_, entry)| entry.preset == DirectoryPreset::ActiveDirectory);
-    let is_upn = has_upn && state.client(client).is_some_and(|client| client.adfs().is_some());
+    // AD FS sends UPNs. A user may have chosen another account's as an email address.
+    let is_upn = state.client(client).is_some_and(|client| client.adfs().is_some());
     FullName::canonical(name).is_ok_and(|name| {
-        state.is_from_elsewhere(user, &name) || (is_upn && state.is_mail_alias(user, &name))
+        state.is_from_elsewhere(user, &name) || (is_upn && state.is_only_mail_alias(user, &name))
     })
 }

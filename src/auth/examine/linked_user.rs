@@ -71,27 +71,30 @@ impl Asking {
 /// LDAP and winbind get a name without its domain. For a UPN or an email address, that could be the
 /// name of another account.
 pub(crate) fn name_at(directory: &Directory, user: &User, typed: &str) -> SmolStr {
+    // The typed spelling is preferred, because it has the accents that ours has lost.
+    let Some(bare) = UserName::canonical(typed).ok().filter(|bare| user.may_be_other_account(bare))
+    else {
+        return typed.into();
+    };
     let drops_domain = match &directory.kind {
-        DirectoryKind::Ldap(ldap) => !restores_domain(ldap, user, typed),
+        DirectoryKind::Ldap(ldap) => !restores_domain(ldap, user, &bare),
         DirectoryKind::Winbind(_) => true,
         DirectoryKind::Radius(_) => false,
     };
-    match user.account_name().filter(|_| drops_domain) {
-        Some(account) if UserName::canonical(typed).as_ref() != Ok(account.bare()) => {
-            account.bare().text()
-        }
-        // The typed spelling has the accents that ours has lost.
-        Some(_) | None => typed.into(),
-    }
+    let account = user.account_name().filter(|_| drops_domain);
+    account.map_or_else(|| typed.into(), |account| account.bare().text())
 }
 
-/// Whether a pattern such as `{user}@example.org` makes one of the user's whole names of `typed`.
-fn restores_domain(ldap: &Ldap, user: &User, typed: &str) -> bool {
+/// Whether a pattern such as `{user}@example.org` makes one of the user's whole names of `bare`,
+/// wherever it uses that. Any other clause of a filter could find another account.
+fn restores_domain(ldap: &Ldap, user: &User, bare: &UserName) -> bool {
     let (Bind::Template(pattern) | Bind::Search(Search { filter: pattern, .. })) = &ldap.bind;
-    let Ok(bare) = UserName::canonical(typed) else { return false };
-    let asked = pattern.to_lowercase().replace(USER, bare.as_str());
-    let mut own = user.aliases().filter(|name| name.has_domain() && !name.has_netbios_domain());
-    own.any(|name| asked.split(['=', ',', ')']).any(|value| value == name.to_string()))
+    let pattern = pattern.to_lowercase();
+    let mut values = pattern.split(['=', ',', ')']).filter(|value| value.contains(USER));
+    values.all(|value| {
+        let asked = value.replace(USER, bare.as_str());
+        user.aliases().any(|own| own.has_domain() && own.to_string() == asked)
+    })
 }
 
 /// Whether the account name of a linked user can mean that user in the domain of `winbind`.

@@ -214,8 +214,8 @@ impl Logins {
 /// Whether the name resembles a user's email address, and cannot be treated as unknown.
 fn is_denied_part_of_mail(state: &State, request: &Request) -> bool {
     let Request { username, policy, .. } = request;
-    // The client may have checked that user's password and stripped the domain.
-    let would_pass = !policy.require_user_match && policy.first_factor == FirstFactor::None;
+    // The client or its directory may know that user by this name, who would need no second factor.
+    let would_pass = !policy.require_user_match;
     // Without the rule, `apply` finds the user, and never agrees that the name is unknown.
     (would_pass || !state.rules().matches_whole_mail)
         && state.occupant(username) != state.find_user(username)

@@ -78,6 +78,25 @@ fn a_password_is_what_the_directory_takes_and_the_passcode_is_asked_for_as_ever(
 }
 
 #[test]
+fn the_first_part_of_an_alias_is_not_asked_for_as_an_account_name() {
+    let certificates = Certificates::new();
+    let slapd = Slapd::start(&certificates, &["lberg", "lisa.berg", "lisa"]);
+    let node = node(&["lberg"]);
+    node.cli(&["user", "alias", "add", "lberg", "lisa.berg@example.org", "lisa"]).done();
+    ask_by_search(&node, &["--server", &slapd.ldap], &certificates);
+    let mut nas = Nas::new(&node);
+    let mut answer =
+        |name, account| nas.ask(&Question::login(name, &Slapd::password(account))).code;
+    for filter in ["(uid={user})", "(|(uid={user})(mail={user}@example.org))"] {
+        node.cli(&["directory", "edit", "ldap", "corp", "--filter", filter]).done();
+        assert_eq!(answer("lisa.berg@example.org", "lisa.berg"), Code::AccessReject, "{filter}");
+        assert_eq!(answer("lisa.berg@example.org", "lberg"), Code::AccessChallenge, "{filter}");
+        // An alias without a domain is an account name.
+        assert_eq!(answer("lisa", "lisa"), Code::AccessChallenge, "{filter}");
+    }
+}
+
+#[test]
 fn users_may_bind_by_a_template_and_servers_be_known_by_their_fingerprint() {
     let certificates = Certificates::new();
     let slapd = Slapd::start(&certificates, &["alice"]);

@@ -1,9 +1,9 @@
 //! Under which names, and for how long, synced users can sign in.
 
-use watchword_api::SourceEdit;
+use watchword_api as api;
 use watchword_auth::AppAnswer;
 
-use super::{edit, run, with_people};
+use super::{add_source, run, with_people};
 use crate::adfs::Farm;
 use crate::harness::{Accepted, Outcome as _, Question, Rejected, flow_from_level, text};
 
@@ -40,10 +40,53 @@ fn an_email_address_matches_only_as_a_whole() {
         assert_eq!(farm.choices(&at, "LAB%5Cp0", "one").await["namesake"], true);
         assert_eq!(vpn.login("p0", &codes[1]).await, Accepted);
 
-        // AD FS sends UPNs, and Active Directory has given the user another one.
-        edit(&at, SourceEdit { preset: text("active-directory"), ..SourceEdit::default() }).await;
+        // AD FS sends UPNs, and the source has given the user another one.
         assert_eq!(farm.choices(&at, "p0@lab.example", "one").await["namesake"], true);
         assert_eq!(farm.choices(&at, "p0@corp.example", "one").await["namesake"], false);
+    });
+}
+
+#[test]
+fn part_of_an_email_address_does_not_skip_the_second_factor_as_an_unknown_name() {
+    flow_from_level(3, async |at| {
+        at.directory(|_, typed| (typed == "horse").then(Vec::new)).await;
+        let vpn = at
+            .client_with("vpn", |it| {
+                (it.first_factor, it.require_user_match) = (text("corp"), Some(false));
+            })
+            .await;
+        at.company().put(0, "p0@staff");
+        at.company().change(0, |it| it.mail = "john.smith@corp.example".to_owned());
+        add_source(&at, "staff", api::RuleSpec::default()).await;
+        at.perform(api::RunSource { name: "staff".to_owned(), body: Default::default() })
+            .await
+            .done();
+        assert_eq!(at.view("p0").await.mail, "john.smith@corp.example");
+        assert_eq!(vpn.login("stranger", "horse").await, Accepted);
+        assert_eq!(vpn.login("john.smith", "horse").await, Rejected);
+    });
+}
+
+#[test]
+fn an_email_address_still_matches_only_as_a_whole_after_its_user_is_unlinked() {
+    flow_from_level(3, async |at| {
+        with_people(&at, 2).await;
+        at.company().change(0, |it| it.mail = "root@club.example".to_owned());
+        run(&at).await;
+        at.perform(api::RemoveSource { name: "corp".to_owned() }).await.done();
+        let codes = at.add_codes("p0", 2).await;
+        let vpn = at.client_with("vpn", |it| it.first_factor = text("none")).await;
+        for name in ["root", "CLUB\\root", "root@corp.example"] {
+            assert_eq!(vpn.login(name, &codes[0]).await, Rejected, "{name}");
+        }
+        assert_eq!(vpn.login("root@club.example", &codes[0]).await, Accepted);
+
+        // This user's address is also the user name, which namesakes must type with a domain.
+        at.user("p1@lab.example").await;
+        assert_eq!(
+            vpn.login("CORP\\p1", &at.add_codes("p1@corp.example", 2).await[0]).await,
+            Accepted
+        );
     });
 }
 
