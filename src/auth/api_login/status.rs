@@ -95,7 +95,7 @@ impl UserAction {
 }
 
 impl Logins {
-    /// What has become of the login that `id` has begun. One that shows a number goes on under another id.
+    /// The status of the sign-in that began with request `id`. Number matching continues under another id.
     pub(super) async fn find_login(
         &self,
         asker: Asker,
