@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 use watchword_core::command::NoteAlerts;
-use watchword_core::mutant::Mutant;
 
 /// Pause before another try to send an alert.
 const RETRY: Duration = Duration::from_secs(60);
@@ -40,7 +39,7 @@ impl Outbox {
     /// `recorded` is what the log has as sent, if this node leads. A new leader takes that over.
     pub(super) fn begin_look(&mut self, recorded: Option<&[u64]>, now: Instant) {
         let led = std::mem::replace(&mut self.leads, recorded.is_some());
-        if !led && !Mutant::AlertAgain.is_active() {
+        if !led {
             let sent = |digest: &u64| (*digest, PendingAlert { seen: now, due: None });
             self.alerts.extend(recorded.into_iter().flatten().map(sent));
         }

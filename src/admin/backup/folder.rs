@@ -8,7 +8,6 @@ use std::io::{self, Read};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
-use watchword_core::mutant::Mutant;
 use watchword_core::node::NodeId;
 use watchword_keys::{KeyError, create_private};
 
@@ -65,7 +64,7 @@ impl BackupFolder {
             let Some(header) = header_of(&file).filter(|_| file != latest) else { continue };
             let is_own =
                 Some(&header.cluster) == cluster.as_ref() && self.file_for(&header) == file;
-            if is_own || Mutant::DeleteAnyBackup.is_active() {
+            if is_own {
                 older.push((header.created, file));
             }
         }

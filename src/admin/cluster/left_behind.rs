@@ -3,7 +3,6 @@
 use watchword_api::{self as api, Declaration, Operation};
 use watchword_cluster::LeftBehindError;
 use watchword_core::access::actor::Actor;
-use watchword_core::mutant::Mutant;
 
 use crate::{Admin, AdminError};
 
@@ -12,7 +11,7 @@ impl Admin {
     /// does: anybody else's rights may have ended since, and this node would not know.
     pub(crate) fn reads_last_state(&self) -> bool {
         let is_root = matches!(self.context.actor, Actor::Local { .. });
-        self.cluster.is_left_behind() && (is_root || Mutant::ShowLastState.is_active())
+        self.cluster.is_left_behind() && is_root
     }
 
     /// Refuses a change at once. Its handler might find nothing to do in the last state, and report

@@ -18,7 +18,6 @@ use watchword_core::command::{
     AdmitNode, CreateToken, EditNode, Found, NodeChange, RemoveNode, RevokeToken,
 };
 use watchword_core::id::TokenId;
-use watchword_core::mutant::Mutant;
 use watchword_core::node::{Authority, FOUNDER, Node, NodeId, VotePolicy};
 use watchword_core::time::Timestamp;
 use watchword_core::{Applied, Command, Refusal};
@@ -412,7 +411,7 @@ impl Admin {
                 authority.1.certify(&node_name(cluster, node), &public_key, self.cluster.time()?)?
             }
         };
-        let data_keys = match is_witness && !Mutant::GiveWitnessKeys.is_active() {
+        let data_keys = match is_witness {
             true => Vec::new().into(),
             false => self.keys.export(state.data_keys())?,
         };

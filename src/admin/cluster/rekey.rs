@@ -8,7 +8,6 @@ use watchword_api::{self as api, RekeyView};
 use watchword_cluster::{KeyDistributionError, KeyStillNeeded};
 use watchword_core::command::{Reseal, ResealedSecret, RetireKeys, UseKey};
 use watchword_core::data_key::Secret;
-use watchword_core::mutant::Mutant;
 use watchword_core::sealed::Sealed;
 use watchword_core::{Command, Refusal, State};
 
@@ -67,9 +66,6 @@ impl Admin {
     /// Returns why the earlier keys must stay a little longer. A witness may have to bring a site
     /// entries that are sealed under them.
     async fn wait_for_witnesses(&self) -> Result<Option<String>, AdminError> {
-        if Mutant::RetireWitnessKey.is_active() {
-            return Ok(None);
-        }
         match self.cluster.check_earlier_keys_unneeded().await {
             Ok(()) => Ok(None),
             // A snapshot may take long on a slow link.

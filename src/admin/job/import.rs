@@ -9,7 +9,6 @@ use watchword_api::{self as api, ImportFile, ImportRow, JobField, JobOutcome, Jo
 use watchword_base::text::CodePages;
 use watchword_core::State;
 use watchword_core::id::UserId;
-use watchword_core::mutant::Mutant;
 use watchword_core::user::name::UserName;
 use watchword_core::user::name_index::FullName;
 use watchword_import::{Reading, read_rows};
@@ -150,9 +149,7 @@ impl Admin {
         let Some(id) = state.namesake(&name) else {
             return self.preview_addition(rehearsal, (line, &name), row).await;
         };
-        if state.find_user(&row.user.username).ok().flatten() != Some(id)
-            && !Mutant::UpdateAnyNamesake.is_active()
-        {
+        if state.find_user(&row.user.username).ok().flatten() != Some(id) {
             let all = state.called_alike(&name).join(" and ");
             return Err(left(&format!("this name may mean {all}; write it with its domain")));
         }

@@ -30,7 +30,6 @@ use serde::{Deserialize, Serialize};
 use watchword_api::{self as api, JobList, JobRowFilter, JobState, JobView};
 use watchword_core::State;
 use watchword_core::access::permission::Permission;
-use watchword_core::mutant::Mutant;
 use watchword_core::node::NodeId;
 
 use crate::{Admin, AdminError, Handler, Repetition};
@@ -185,7 +184,7 @@ impl Admin {
 
     /// People see their own jobs, and those that they could have started for anybody.
     fn may_see(&self, state: &State, requester: &Requester, job: &Job) -> bool {
-        let is_own = job.owner == requester.owner() || Mutant::ShowAnyJob.is_active();
+        let is_own = job.owner == requester.owner();
         job.work.check(state, &self.context.actor).is_ok()
             && (is_own || self.is_permitted(state, job.work.needs(), None))
     }

@@ -5,7 +5,6 @@ use watchword_core::Refusal;
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
 use watchword_core::id::{AccessId, ClientId, UserId};
-use watchword_core::mutant::Mutant;
 use watchword_core::node::NodeId;
 
 use crate::{ActorContext, Admin, AdminError, Freshness};
@@ -29,9 +28,6 @@ impl Requester {
             Actor::Local { node, ref name } => Self::Local { node, name: name.to_string() },
             Actor::Administrator { user, ref through } => {
                 Self::Administrator { user, through: through.to_string() }
-            }
-            Actor::Session { user, .. } if Mutant::OutliveSession.is_active() => {
-                Self::Administrator { user, through: String::new() }
             }
             Actor::Session { user, session } => Self::Session { user, session },
             Actor::Application { client, key } => Self::Application { client, key },

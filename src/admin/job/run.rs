@@ -7,7 +7,6 @@ use watchword_api::{BulkAction, JobOutcome, JobState};
 use watchword_base::clock;
 use watchword_base::error_chain::chain;
 use watchword_core::access::actor::Actor;
-use watchword_core::mutant::Mutant;
 use watchword_core::user::activation::CodeDigest;
 use watchword_core::{Refusal, State};
 
@@ -162,9 +161,6 @@ impl Admin {
             return self.propose(plan.command).await.map(|()| true);
         };
         // The new code ends the earlier one, so it is stored only when its mail has gone out.
-        if Mutant::InviteBeforeMail.is_active() {
-            self.propose(plan.command.clone()).await?;
-        }
         if tries.mailed != Some(invitation.digest) {
             let signed = self.context.sign(&self.cluster, plan.command.clone())?;
             self.mail_ahead(&state, signed, &invitation).await?;

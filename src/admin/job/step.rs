@@ -14,7 +14,6 @@ use watchword_core::command::{
     RecordVersion, RevokeDevice, UnblockUser, WithdrawInvitation,
 };
 use watchword_core::id::{DeviceId, UserId};
-use watchword_core::mutant::Mutant;
 use watchword_core::provider::Medium;
 use watchword_core::user::UserEntry;
 use watchword_core::user::activation::CodeDigest;
@@ -158,7 +157,7 @@ impl Admin {
         let invitation = state.activations().of_user(user, now).map(|open| open.digest);
         Ok(match step {
             UserStep::Delete(account) => {
-                if self.account_of(state, user)? != **account && !Mutant::UndoOthers.is_active() {
+                if self.account_of(state, user)? != **account {
                     return Err(left("this user was changed, invited or has used a token since"));
                 }
                 Some(Plan::of(if_unchanged(DeleteUser { user }.into()), []))

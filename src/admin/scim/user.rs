@@ -6,7 +6,6 @@ use watchword_api::{self as api, Page, ScimReference, ScimUserQuery, ScimUserVie
 use watchword_base::clock::rfc3339;
 use watchword_core::Refusal;
 use watchword_core::id::ObjectId;
-use watchword_core::mutant::Mutant;
 use watchword_core::sync::{ScimRecord, SourcePerson};
 use watchword_core::user::name_index::FullName;
 
@@ -153,7 +152,7 @@ impl<'a> ScimSource<'a> {
 
     /// The leaver whom the client adds again.
     fn returning(self, sent: &UserAttributes) -> Option<ScimUser<'a>> {
-        if !sent.is_identified() && !Mutant::TrustScimName.is_active() {
+        if !sent.is_identified() {
             return None;
         }
         let same = self.state.users_by_external_id(self.id, &sent.external_id).into_iter();
@@ -201,7 +200,7 @@ impl<'a> ScimSource<'a> {
 
 /// Whether `old` is a leaver, and `new` is another person.
 fn is_replaced(old: &UserAttributes, new: &UserAttributes) -> bool {
-    !old.is_active() && old.is_other_than(new) && !Mutant::TrustScimName.is_active()
+    !old.is_active() && old.is_other_than(new)
 }
 
 /// The record with these attributes. A user who exists stays in the groups.

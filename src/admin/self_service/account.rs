@@ -24,7 +24,6 @@ use watchword_core::history::event::BY_USER;
 use watchword_core::id::{AccessId, ClientId, DeviceId, RequestId, UserId};
 use watchword_core::limits::PIN_DIGITS;
 use watchword_core::login::attempt::{Asker, Verdict};
-use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::device::{Contact, Device, Kind, PhoneOrigin};
@@ -379,7 +378,7 @@ impl Admin {
             return Err(Refusal::AccessUnknown.into());
         };
         let is_open = state.user(user).is_some_and(|user| state.settings().is_portal_open(user));
-        if !is_open && !Mutant::OpenClosedPortal.is_active() {
+        if !is_open {
             return Err(Refusal::PortalClosed.into());
         }
         self.context.note_subject(user);

@@ -14,7 +14,6 @@ use watchword_base::error_chain::chain;
 use watchword_base::{clock, log_throttle, random};
 use watchword_core::command::{InvitePeople, NoteInvited};
 use watchword_core::id::{SourceId, UserId};
-use watchword_core::mutant::Mutant;
 use watchword_core::provider::Medium;
 use watchword_core::state::State;
 use watchword_core::sync::InvitationState;
@@ -122,10 +121,8 @@ impl Outbox<'_> {
             metrics::count_invitation(&name, sent.is_ok());
             let Some(letter) = self.letters.get_mut(user) else { continue };
             match sent {
-                Err(error) if !Mutant::ForgetUnsent.is_active() => {
-                    is_server_failing |= letter.fail(&error);
-                }
-                Ok(_) | Err(_) => letter.due = None,
+                Ok(_) => letter.due = None,
+                Err(error) => is_server_failing |= letter.fail(&error),
             }
         }
         self.record_sent().await?;

@@ -16,7 +16,6 @@ use watchword_core::Refusal;
 use watchword_core::command::{BatchFence, EndRun};
 use watchword_core::id::{ObjectId, SourceId};
 use watchword_core::limits::SOURCE_PROBLEMS_MAX;
-use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_core::sync::{
     PersonOutcome, PersonProblem, Presence, RunReport, RunTicket, SourcePerson, SyncEffect,
@@ -181,7 +180,7 @@ impl<'a> Run<'a> {
             if let Some((_, effect)) = self.contested.remove(&object) {
                 self.report.counts.add(effect);
             }
-            match one.forecast.leaves && !Mutant::DismissEarly.is_active() {
+            match one.forecast.leaves {
                 true => {
                     let report = (!is_missing(&one.person)).then(|| Box::new(one.person));
                     self.leavers.insert(object, report);
@@ -343,7 +342,7 @@ pub(super) fn present_count(state: &State, id: SourceId) -> usize {
 /// Whether all `present` users of a directory are `missing` at once. That looks like an accident,
 /// even if they are too few for the brake.
 pub(super) fn is_everybody(missing: usize, present: usize) -> bool {
-    missing > 1 && missing >= present && !Mutant::TrustEmptyDirectory.is_active()
+    missing > 1 && missing >= present
 }
 
 /// Whether the error says nothing about the source. Another run then takes over, perhaps at another

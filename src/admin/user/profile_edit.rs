@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use watchword_core::command::UserChange;
 use watchword_core::history::record::FieldChange;
-use watchword_core::mutant::Mutant;
 use watchword_core::user::User;
 
 use super::{checked_mail, parse_language};
@@ -33,7 +32,6 @@ impl ProfileEdit {
     /// overtaken: a text that is neither the old nor the new one, or something that the `later` changes
     /// have done already, and that was then taken back.
     pub(crate) fn left_for(&self, user: &User, later: &[FieldChange]) -> (Self, Vec<&'static str>) {
-        let later = if Mutant::UndoOthers.is_active() { &[][..] } else { later };
         let mut overtaken = Vec::new();
         let mut enabled = self.enabled.filter(|enabled| *enabled != user.enabled);
         if enabled.take_if(|enabled| has_switched(later, *enabled)).is_some() {
@@ -52,7 +50,7 @@ impl ProfileEdit {
         }
         let mut text = |what: &'static str, replacement: &Replacement, now: &str| {
             let (before, after) = replacement.clone().filter(|(_, after)| after != now)?;
-            if before != now && !Mutant::UndoOthers.is_active() {
+            if before != now {
                 overtaken.push(what);
                 return None;
             }

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use watchword_api::{Country, DirectoryEntryKind, EntryName, RuleSpec, SourceEdit};
 use watchword_base::error_chain::chain;
 use watchword_core::id::ObjectId;
-use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_core::sync::{
     DirectoryPreset, DirectorySource, Linking, SourceKind, SourceObject, SyncRule, SyncSource,
@@ -46,7 +45,7 @@ impl Admin {
     /// Whom `source` links if the caller asks for it. A directory links for one run, whose preview
     /// names the users. A SCIM client may send any name at any time, so it gets no administrator.
     pub(super) fn linking_on_request(&self, state: &State, source: &SyncSource) -> Linking {
-        match source.directory().is_some() || Mutant::ScimLinksAdministrators.is_active() {
+        match source.directory().is_some() {
             true => Linking::widest(state, &self.context.actor),
             false => Linking::Users,
         }

@@ -11,7 +11,6 @@ use watchword_api::{
 use watchword_core::Refusal;
 use watchword_core::command::{ApproveLeavers, PutSource, RequestRun};
 use watchword_core::id::SourceId;
-use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_core::user::UserEntry;
 
@@ -29,7 +28,7 @@ impl Handler<api::PreviewSource> for Admin {
     async fn handle(&self, op: api::PreviewSource) -> Result<PreviewView, AdminError> {
         let PreviewSpec { change, link } = op.body;
         let (state, id) = self.source_with_names(&op.name).await?;
-        if change != SourceEdit::default() && !Mutant::PreviewAnyDraft.is_active() {
+        if change != SourceEdit::default() {
             // A draft can show any attribute that the directory's account may read.
             state.check_some(&self.context.actor, Permission::EditDirectories)?;
         }

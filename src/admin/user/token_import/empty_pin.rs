@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 
 use watchword_api::{EntryOutcome, EntryReport};
 use watchword_auth::{check_hash, is_hash_of_nothing};
-use watchword_core::mutant::Mutant;
 use watchword_import::token_file::{Pin, TokenFile};
 
 use crate::AdminError;
@@ -31,7 +30,7 @@ pub(super) fn among<'a>(hashes: &[&'a str]) -> Result<BTreeSet<&'a str>, AdminEr
     let try_all = |share: &[&'a str]| {
         let mut empty = Vec::new();
         for &hash in share {
-            if is_hash_of_nothing(hash)? && !Mutant::DemandEmptyPin.is_active() {
+            if is_hash_of_nothing(hash)? {
                 empty.push(hash);
             }
         }

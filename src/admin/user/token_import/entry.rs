@@ -13,7 +13,6 @@ use watchword_core::command::{AdvanceDevice, BarImport, ImportDevice, NewDevice,
 use watchword_core::factor::Passcode;
 use watchword_core::factor::recovery::{RecoveryDigest, scratch_digest};
 use watchword_core::id::{DeviceId, UserId};
-use watchword_core::mutant::Mutant;
 use watchword_core::sealed::Sealed;
 use watchword_core::user::device::{Contact, Device, Kind, Oath};
 use watchword_core::user::import::{Fingerprint, ImportMark, UsedUp};
@@ -207,8 +206,7 @@ impl<'a> Planner<'a> {
 
     /// Refuses a counter-based token whose counter the file lacks: it would begin at zero again.
     fn check_counter(&self, spec: &DeviceSpec) -> Result<(), AdminError> {
-        let is_lost = spec.kind == DeviceKind::Hotp && self.file.source == Source::PrivacyIdeaCsv;
-        if is_lost && !Mutant::ImportWithoutCounter.is_active() {
+        if spec.kind == DeviceKind::Hotp && self.file.source == Source::PrivacyIdeaCsv {
             let reason = "the file has no counter, so used passcodes would count again";
             return Err(AdminError::Invalid(reason.to_owned()));
         }
@@ -366,11 +364,11 @@ impl<'a> Planner<'a> {
             }
             Pin::Argon2(hash) => match check_hash(hash) {
                 // Without it the token would be weaker than it was, so the administrator decides.
-                Err(error) if !Mutant::TakeAnyPinHash.is_active() => {
+                Err(error) => {
                     let why = error.to_string().replace("the password hash", "the hash of its PIN");
                     return Err(AdminError::Invalid(format!("{why}; import it without PINs")));
                 }
-                Ok(()) | Err(_) => hash.clone(),
+                Ok(()) => hash.clone(),
             },
             Pin::Clear(pin) if self.hashing.is_done => hash_password(pin.as_bytes())?,
             Pin::Clear(_) => {

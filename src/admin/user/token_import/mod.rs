@@ -23,7 +23,6 @@ use watchword_api::{
 };
 use watchword_base::clock;
 use watchword_base::text::CodePages;
-use watchword_core::mutant::Mutant;
 use watchword_core::{Command, State};
 use watchword_import::token_file::{
     NamedFile, TokenFile, TokenFileError, TokenFileOptions, read_token_files,
@@ -72,7 +71,7 @@ impl Admin {
         let plan = |hashing| Planner::new(self, state, &file, import, hashing)?.plan();
         let mut planned = plan(PinHashing::default())?;
         let bad = planned.entries.iter().filter(|entry| entry.outcome == EntryOutcome::Bad).count();
-        let takes_part = is_makers || import.skip_bad || Mutant::ImportHalf.is_active();
+        let takes_part = is_makers || import.skip_bad;
         let may_revive = file.source.hides_state() && !import.assume_active;
         let refusal = match bad {
             _ if may_revive => Some(

@@ -6,7 +6,6 @@ use watchword_api::{
     self as api, Country, DeviceKind, DeviceSpec, EntryOutcome, EntryReport, TokenImport, TokenRow,
 };
 use watchword_core::id::{DeviceId, UserId};
-use watchword_core::mutant::Mutant;
 use watchword_core::user::import::Fingerprint;
 use watchword_core::{Command, Refusal, State};
 use watchword_import::token_file::{Entry, Item, Omission, Owner, Source, TokenFile, TokenState};
@@ -203,7 +202,6 @@ impl<'a> Planner<'a> {
         let Some(Owner { name, .. }) = &entry.owner else { return Ok(None) };
         if let Some(realms) = self.realms.get(&name.to_lowercase()).filter(|it| it.len() > 1)
             && self.import.realm.is_none()
-            && !Mutant::MixRealms.is_active()
         {
             let realms = api::listed(realms, "and");
             return Err(AdminError::Invalid(format!(
@@ -217,7 +215,6 @@ impl<'a> Planner<'a> {
         if let Some(all) = self.names.get(&id).filter(|all| all.len() > 1)
             && user.name.as_str() != spelt
             && user.aliases().all(|alias| alias.to_string() != spelt)
-            && !Mutant::MixRealms.is_active()
         {
             return Err(AdminError::Invalid(format!(
                 "{} all mean the user {}; if they are one person, add {spelt:?} as an alias",
@@ -254,7 +251,7 @@ fn spelling(file: &TokenFile, name: &str) -> String {
 }
 
 pub(super) fn is_off(entry: &Entry) -> bool {
-    entry.state != TokenState::Active && !Mutant::ImportDisabled.is_active()
+    entry.state != TokenState::Active
 }
 
 pub(super) fn switched_off(entry: &Entry) -> String {

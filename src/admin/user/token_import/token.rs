@@ -7,7 +7,6 @@ use watchword_base::clock;
 use watchword_core::command::{AddDevice, Entry, ImportDevice, NewDevice, RecordVersion};
 use watchword_core::factor::{KEY_BYTES_MIN, is_same_key};
 use watchword_core::id::{DeviceId, UserId};
-use watchword_core::mutant::Mutant;
 use watchword_core::user::device::{Device, Kind, Oath};
 use watchword_core::user::import::{Fingerprint, ImportMark};
 use watchword_core::{Applied, Command, Refusal, State};
@@ -28,7 +27,7 @@ pub(super) struct FileToken {
 
 impl FileToken {
     pub(super) fn check_length(&self, allows_short_keys: bool) -> Result<(), AdminError> {
-        if !self.mark.has_short_key || allows_short_keys || Mutant::TakeShortKeys.is_active() {
+        if !self.mark.has_short_key || allows_short_keys {
             return Ok(());
         }
         let bits = self.key.len() * 8;
