@@ -12,7 +12,6 @@ use watchword_api::{self as api, ConsoleCode};
 use watchword_auth::in_groups;
 use watchword_base::{clock, random};
 use watchword_core::access::actor::Actor;
-use watchword_core::mutant::Mutant;
 use watchword_core::time::Timestamp;
 
 use crate::access::{SESSION_MS, digest};
@@ -67,10 +66,8 @@ impl Admin {
     /// state, and such a request only reads.
     pub(crate) fn holder_of_console_code(&self, code: &str) -> Option<Actor> {
         let outage = self.cluster.cut_off_since().filter(|_| self.freshness.state_age.is_some());
-        let is_valid = |code: &IssuedCode| {
-            let is_in_time = outage == Some(code.cut_off_since) && clock::now() < code.expires;
-            is_in_time || Mutant::TrustConsoleCode.is_active()
-        };
+        let is_valid =
+            |code: &IssuedCode| outage == Some(code.cut_off_since) && clock::now() < code.expires;
         let (codes, shown) = (self.console_codes.lock(), digest(code));
         codes.iter().find(|code| code.digest == shown && is_valid(code)).map(|it| it.actor.clone())
     }

@@ -16,7 +16,6 @@ use watchword_cluster::ReadError;
 use watchword_core::access::actor::Actor;
 use watchword_core::access::permission::Permission;
 use watchword_core::id::RequestId;
-use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
@@ -55,7 +54,6 @@ impl Admin {
         if accepts_last_state && !only_reads && self.cluster.cut_off_since().is_some() {
             return Err(ReadError::NoQuorum.into());
         }
-        let accepts_last_state = accepts_last_state || Mutant::AnswerOldStateUnasked.is_active();
         Ok(Freshness {
             page: page.map(|page| self.pages.reads_of(page)),
             state_age: (accepts_last_state && only_reads).then(Arc::default),

@@ -15,7 +15,6 @@ use watchword_api::StatusView;
 use watchword_cluster::ReadError;
 use watchword_core::access::actor::Actor;
 use watchword_core::id::{AccessId, RequestId};
-use watchword_core::mutant::Mutant;
 
 use crate::Admin;
 
@@ -50,7 +49,7 @@ struct Pages {
 
 impl PageReads {
     fn is_current(&self) -> bool {
-        tokio::time::Instant::now() < self.until || Mutant::ShareReadForEver.is_active()
+        tokio::time::Instant::now() < self.until
     }
 }
 
