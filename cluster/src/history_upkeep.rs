@@ -18,7 +18,6 @@ use openraft::type_config::TypeConfigExt;
 use watchword_archive::{EraseOutcome, Error, LOST, Order, Record};
 use watchword_core::history::proof::{Mark, SegmentProof};
 use watchword_core::id::UserId;
-use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 
 use crate::blocking::off_thread;
@@ -193,7 +192,7 @@ impl Upkeep {
         let checked = self
             .blocking(move |cluster| Ok((cluster.completes_segment(&state, from, &runs)?, runs)));
         let (is_right, runs) = checked.await?;
-        if !is_right && !self.fetched.is_beyond_repair && !Mutant::TrustFetched.is_active() {
+        if !is_right && !self.fetched.is_beyond_repair {
             let senders = std::mem::take(&mut self.fetched.senders);
             tracing::warn!(
                 ?senders,

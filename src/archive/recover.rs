@@ -7,8 +7,6 @@
 
 use std::sync::Arc;
 
-use watchword_core::mutant::Mutant;
-
 use crate::chain::{Chain, Tail};
 use crate::erase::is_unfinished;
 use crate::files::Files;
@@ -130,9 +128,7 @@ fn cut_off(files: &Files, piece: &Piece) -> Result<Option<Tail>, Error> {
     }
     places.retain(|place| place.records < end.records);
     let file = files.open(&piece.name())?;
-    if Mutant::KeepTorn.is_active() {
-        end.bytes = length;
-    } else if end.bytes < length {
+    if end.bytes < length {
         file.cut(u64::from(end.bytes))?;
         file.sync()?;
     }

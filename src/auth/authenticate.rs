@@ -13,7 +13,6 @@ use watchword_core::id::UserId;
 use watchword_core::limits::{TEXT_BYTES_MAX, USER_NAME_BYTES_MAX};
 use watchword_core::login::attempt::{Acceptance, Reason, Verdict};
 use watchword_core::login::challenge::ChallengeRef;
-use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_core::user::name::UserName;
 use watchword_core::{Applied, Command};
@@ -49,7 +48,7 @@ impl Logins {
         let decided = timeout_at(until, &mut deciding).await;
         // The examination goes on without the client. A wrong password must count, even if an
         // attacker makes the examination slow.
-        if decided.is_err() && !Mutant::ForgetLateGuesses.is_active() {
+        if decided.is_err() {
             tokio::spawn(deciding);
         }
         let waits = |state: &State| state.open_challenges().of_request(id).is_some();

@@ -12,7 +12,6 @@ use tokio::time::{Instant, timeout_at};
 use watchword_base::clock;
 use watchword_base::rate_limit::RateLimiter;
 use watchword_core::id::ClientId;
-use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_core::user::name_index::FullName;
 
@@ -47,8 +46,7 @@ impl Default for Newcomers {
 impl Newcomers {
     /// Counts a lookup. The name comes first, so that one name cannot use up the limit of its client.
     fn admits(&self, name: FullName, client: Option<ClientId>, now: Duration) -> bool {
-        (self.by_name.admits(name, now) && self.by_client.admits(client, now))
-            || Mutant::FetchEveryName.is_active()
+        self.by_name.admits(name, now) && self.by_client.admits(client, now)
     }
 }
 

@@ -10,7 +10,6 @@ use std::net::{IpAddr, Ipv6Addr};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tokio::sync::Notify;
-use watchword_core::mutant::Mutant;
 
 /// The connections under way, by subscriber.
 #[derive(Debug)]
@@ -110,8 +109,7 @@ impl Connections {
 
     /// Ends the connection from `source` that has been idle longest.
     fn evict(&mut self, source: IpAddr) -> Option<()> {
-        let connections =
-            self.by_source.get(&source).filter(|_| !Mutant::TurnAwayLatest.is_active())?;
+        let connections = self.by_source.get(&source)?;
         let idle =
             connections.iter().filter_map(|(number, slot)| Some((slot.idle_since()?, *number)));
         let (_, number) = idle.min()?;

@@ -8,8 +8,6 @@ use std::hash::Hash;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use watchword_core::mutant::Mutant;
-
 /// How many callers are remembered before the first search for those that can be forgotten.
 const KNOWN_MIN: usize = 1_024;
 
@@ -48,7 +46,7 @@ impl<K: Eq + Hash> RateLimiter<K> {
         }
         let due = known.due.entry(one).or_default();
         let next = (*due).max(now) + pace;
-        let is_admitted = next <= now + pace * at_once || Mutant::HeedNoPace.is_active();
+        let is_admitted = next <= now + pace * at_once;
         if is_admitted {
             *due = next;
         }

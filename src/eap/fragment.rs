@@ -4,8 +4,6 @@
 
 use std::mem;
 
-use watchword_core::mutant::Mutant;
-
 use crate::Cause;
 use crate::packet::HEADER_BYTES;
 
@@ -66,7 +64,7 @@ impl Fragments {
         };
         let joined = self.incoming.len() + part.len();
         let is_too_long = total > self.incoming_max || joined + usize::from(has_more) > total;
-        if is_too_long && !Mutant::JoinAnyFragments.is_active() {
+        if is_too_long {
             return Err(Cause::TooLong);
         }
         if has_more && part.is_empty() {

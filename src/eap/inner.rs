@@ -3,7 +3,6 @@
 //! It reads and writes bodies. PEAP sends them as they are, and EAP-TTLS adds the header.
 
 use watchword_base::text::sent;
-use watchword_core::mutant::Mutant;
 use zeroize::Zeroizing;
 
 use crate::mschapv2::Mschapv2;
@@ -57,9 +56,7 @@ impl Inner {
             return Ok(Turn::Decide { name, credential, inner_method: InnerMethod::Gtc });
         };
         let mut turn = mschapv2.receive(data, context)?;
-        if let Turn::Decide { name, .. } = &mut turn
-            && !Mutant::ChangeInnerName.is_active()
-        {
+        if let Turn::Decide { name, .. } = &mut turn {
             *name = same_user(&self.name, name).ok_or(Cause::NameChanged)?;
         }
         Ok(turn)

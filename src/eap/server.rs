@@ -3,7 +3,6 @@
 //! This keeps the order of the packets, and is the only place that makes a [`Step::Success`].
 
 use watchword_base::text::sent;
-use watchword_core::mutant::Mutant;
 use watchword_radius::mschap::CHALLENGE_BYTES;
 
 use crate::inner::same_user;
@@ -56,10 +55,7 @@ enum Phase {
 impl Server {
     /// A server that waits for the first packet: the device's identity, or an empty EAP-Start (RFC
     /// 3579 section 2.1). `random` must be new for each conversation.
-    pub fn new(mut offer: Offer, random: [u8; RANDOM_BYTES]) -> Self {
-        if Mutant::TakeAnyEapMethod.is_active() {
-            offer.methods.extend(Offer::ALL_METHODS);
-        }
+    pub fn new(offer: Offer, random: [u8; RANDOM_BYTES]) -> Self {
         let challenge = random.first_chunk().copied().unwrap_or_default();
         let nonce = random.last_chunk().copied().unwrap_or_default();
         Self {
@@ -107,7 +103,7 @@ impl Server {
     }
 
     fn answer(&mut self, packet: &[u8]) -> Result<Step, Cause> {
-        if self.rounds > ROUNDS_MAX && !Mutant::TalkForEver.is_active() {
+        if self.rounds > ROUNDS_MAX {
             return Err(Cause::TooManyRounds);
         }
         if packet.is_empty() && self.answered.is_none() {
@@ -164,11 +160,8 @@ impl Server {
             {
                 let method = running.method();
                 let identity = self.outer_name.as_deref().unwrap_or_default().as_bytes();
-                if Mutant::TrustOuterName.is_active() {
-                    name = identity.to_vec();
-                }
                 // Without a tunnel, gateways such as strongSwan take the identity for the user.
-                if method == Method::Mschapv2 && !Mutant::ChangeInnerName.is_active() {
+                if method == Method::Mschapv2 {
                     name = same_user(identity, &name).ok_or(Cause::NameChanged)?;
                 }
                 let inner_method = (method != Method::Mschapv2).then_some(inner_method);
@@ -176,9 +169,7 @@ impl Server {
                 let (name, sent_name) = (sent(&name).into_owned(), name);
                 Ok(Step::Decide(Claim { name, sent_name, credential, method, inner_method }))
             }
-            (Turn::Done(keys), _)
-                if self.phase == Phase::Accepted || Mutant::TrustEapResult.is_active() =>
-            {
+            (Turn::Done(keys), _) if self.phase == Phase::Accepted => {
                 self.end();
                 let packet = packet::write(SUCCESS, self.answered.unwrap_or_default(), &[]);
                 Ok(Step::Success { packet, keys })

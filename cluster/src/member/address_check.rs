@@ -13,7 +13,6 @@ use openraft::type_config::TypeConfigExt;
 use tonic::Code;
 use watchword_base::compiled_here;
 use watchword_base::connect::is_address;
-use watchword_core::mutant::Mutant;
 
 use crate::Cluster;
 use crate::member::health_poll::HealthReport;
@@ -71,9 +70,6 @@ impl Cluster {
     pub async fn try_address(&self, node: NodeId, address: &str) -> Result<(), AddressError> {
         if !is_address(address) {
             return Err(AddressError::Malformed(address.to_owned()));
-        }
-        if Mutant::TrustAnyAddress.is_active() {
-            return Ok(());
         }
         // This node may not have asked the learners for a long time.
         self.ask_members().await;

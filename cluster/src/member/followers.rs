@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use openraft::type_config::TypeConfigExt;
 use openraft::{Instant as _, RaftMetrics};
-use watchword_core::mutant::Mutant;
 
 use crate::raft_types::{Instant, NodeId, TypeConfig};
 use crate::status::Status;
@@ -57,8 +56,7 @@ impl Followers {
     /// Whether `id` has kept up for long enough, and is not skipped.
     pub(super) fn is_ready(&self, id: NodeId) -> bool {
         let has_kept_up = |since: &Instant| *since + self.settle <= TypeConfig::now();
-        !self.is_backed_off(id)
-            && (self.kept_up.get(&id).is_some_and(has_kept_up) || Mutant::PromoteAtOnce.is_active())
+        !self.is_backed_off(id) && self.kept_up.get(&id).is_some_and(has_kept_up)
     }
 
     /// How long this leader has seen `id` down.

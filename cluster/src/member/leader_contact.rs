@@ -15,7 +15,6 @@ use std::time::Duration;
 use openraft::Instant as _;
 use openraft::type_config::TypeConfigExt;
 use tokio::sync::Notify;
-use watchword_core::mutant::Mutant;
 
 use crate::peer::heartbeat::HEARTBEAT_GAP_MAX;
 use crate::raft_types::{Instant, NodeId, TypeConfig};
@@ -237,7 +236,7 @@ impl LeaderContact {
         let rest = rest.as_mut().filter(|rest| rest.leader == leader)?;
         let since = begun.max(rest.heard_at);
         let is_long = since.elapsed() >= self.usual_wait(leader);
-        if is_long && !rest.is_urgent && !Mutant::RestWhileWaiting.is_active() {
+        if is_long && !rest.is_urgent {
             rest.awaited_since = Some(rest.awaited_since.map_or(since, |it| it.min(since)));
             rest.is_urgent = true;
             self.check.notify_one();

@@ -16,7 +16,6 @@ use openraft::{BasicNode, ChangeMembers, RaftMetrics};
 
 use watchword_core::State;
 use watchword_core::command::Checkpoint;
-use watchword_core::mutant::Mutant;
 use watchword_core::node::VotePolicy;
 
 use crate::Cluster;
@@ -196,9 +195,7 @@ impl Planner {
             return Some(MembershipStep::HandOver(successor.id));
         }
         let voters: BTreeSet<_> = membership.voter_ids().collect();
-        let must_wait = !wanted.is_superset(&voters)
-            && spare(&wanted, &status.up).is_none()
-            && !Mutant::DemoteWithoutQuorum.is_active();
+        let must_wait = !wanted.is_superset(&voters) && spare(&wanted, &status.up).is_none();
         if must_wait && !self.is_waiting {
             let nodes: Vec<_> = voters.difference(&wanted).collect();
             tracing::warn!(?nodes, "these nodes keep their votes for now: the quorum needs them");
@@ -269,17 +266,14 @@ impl Planner {
         let voters: BTreeSet<_> = cluster.status().voters.iter().map(|voter| voter.id).collect();
         for &id in wanted.difference(&voters) {
             // If half of the voters had a wrong clock, nobody would know the time.
-            if !Mutant::PromoteAtOnce.is_active() && !cluster.would_lead(id).await {
+            if !cluster.would_lead(id).await {
                 self.followers.back_off(id, PROMOTION_PAUSE);
                 return Err(format!("node {id} is not ready to vote; `members` shows why"));
             }
         }
         // One of them may have died a moment ago. Then this change could never be finished, and
         // nothing else decided.
-        if !wanted.is_superset(&voters)
-            && !Mutant::DemoteWithoutQuorum.is_active()
-            && !cluster.answers_as_quorum(&wanted).await
-        {
+        if !wanted.is_superset(&voters) && !cluster.answers_as_quorum(&wanted).await {
             return Err("too few of the voters that would stay answer".to_owned());
         }
         let stays = |state: &State, id: NodeId| !state.nodes().is_removed(id);

@@ -28,7 +28,6 @@ use tonic::Code;
 use watchword_base::compiled_here;
 use watchword_core::State;
 use watchword_core::format::codec;
-use watchword_core::mutant::Mutant;
 use watchword_core::time::Timestamp;
 
 use crate::Cluster;
@@ -195,7 +194,7 @@ impl Cluster {
         let (Some(apart), Some(transport)) = (&self.inner.apart, &self.inner.transport) else {
             return;
         };
-        if Mutant::GoOnApart.is_active() || self.inner.network.is_fenced() {
+        if self.inner.network.is_fenced() {
             return;
         }
         let searched = self.inner.searched.load_full();

@@ -13,7 +13,6 @@ use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, Error, SignatureScheme};
-use watchword_core::mutant::Mutant;
 
 /// Verifies a certificate at `now`. If only its dates are wrong, verifies it on the nearest day on
 /// which they are right.
@@ -25,7 +24,6 @@ pub fn verify_ignoring_dates<T>(
     verify: impl Fn(UnixTime) -> Result<T, Error>,
 ) -> Result<T, Error> {
     match verify(now) {
-        verified if Mutant::TrustDates.is_active() => verified,
         Err(Error::InvalidCertificate(CertificateError::NotValidYetContext {
             not_before, ..
         })) => verify(not_before),

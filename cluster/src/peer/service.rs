@@ -81,7 +81,7 @@ impl PeerService {
     /// of a stranger. A witness has no record that would tell it who was removed.
     fn check_epoch(&self, node: NodeId, kind: NodeKind, theirs: u64) -> Result<(), Status> {
         let network = &self.0.inner.network;
-        if theirs <= network.epoch() || Mutant::ObeyWitness.is_active() {
+        if theirs <= network.epoch() {
             return Ok(());
         }
         if kind == NodeKind::Full && (!self.0.runs_as_witness() || self.0.is_member(node)) {

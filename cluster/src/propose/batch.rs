@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use openraft::type_config::TypeConfigExt;
 use tokio::sync::mpsc;
-use watchword_core::mutant::Mutant;
 use watchword_core::time::Timestamp;
 
 use super::batching::UnderWay;
@@ -59,7 +58,7 @@ impl ProposalBatch {
         let stamped = |logged: &EncodedCommand| {
             let time = logged.entry().time;
             let is_fresh = time.ms_since(now).max(now.ms_since(time)) <= STAMP_AGE_MS_MAX;
-            if is_fresh || Mutant::StampAtArrival.is_active() {
+            if is_fresh {
                 return Ok(logged.clone());
             }
             checked(logged.clone().restamped(now))

@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use openraft::Instant as _;
 use openraft::type_config::TypeConfigExt;
-use watchword_core::mutant::Mutant;
 use watchword_core::node::VotePolicy;
 
 use super::NodeFacts;
@@ -64,7 +63,7 @@ impl LeaderPlacement {
         self.moves.retain(|at| at.elapsed() < MEMORY);
         let longer = |wait: Duration, _| (wait * 2).clamp(WAIT_AGAIN_MIN, WAIT_MAX);
         let wait = self.moves.iter().fold(reason.wait(), longer);
-        if self.reason.note(reason) < wait && !Mutant::LeadAtOnce.is_active() {
+        if self.reason.note(reason) < wait {
             return None;
         }
         self.reset();

@@ -123,7 +123,7 @@ impl Wal {
     /// database came before it.
     pub(super) fn end_round(&mut self) -> u64 {
         self.used = 0;
-        self.round += u64::from(!Mutant::ReplayEndedRound.is_active());
+        self.round += 1;
         self.round
     }
 }
@@ -138,9 +138,8 @@ fn create(folder: &Folder, length: usize) -> io::Result<PlainFile> {
 /// Finds the pages of `round`. Only the last group may lack some: a crash has cut its write off.
 fn read(bytes: &[u8], round: u64) -> Result<WalContent, OpenError> {
     let mut content = WalContent::default();
-    let copies = if Mutant::ForgetDamagedPage.is_active() { 1 } else { 2 };
     for (number, slot) in bytes.chunks(SLOT_BYTES).enumerate() {
-        let pages = slot.chunks(PAGE_BYTES).take(copies).filter_map(WalPage::decode);
+        let pages = slot.chunks(PAGE_BYTES).filter_map(WalPage::decode);
         let Some(page) = pages.max_by_key(|page| page.round) else { continue };
         if page.round > round {
             if Mutant::AcceptRolledBack.is_active() {

@@ -16,7 +16,6 @@ use tonic::codegen::http::{Request, Response};
 use tonic::service::Routes;
 use tonic::transport::Channel;
 use tower_service::Service;
-use watchword_core::mutant::Mutant;
 
 use super::kind::{NodeKind, ProvedKinds};
 use crate::peer::transport::Caller;
@@ -35,7 +34,7 @@ fn check(path: &str, from: NodeKind, to: NodeKind) -> Result<(), Status> {
         Some("GoesOn") => from == NodeKind::Full,
         _ => from == NodeKind::Full && to == NodeKind::Full,
     };
-    if is_allowed || Mutant::AllowWitnessCalls.is_active() {
+    if is_allowed {
         return Ok(());
     }
     Err(Status::permission_denied(format!("a witness only stores and votes; {path} is refused")))

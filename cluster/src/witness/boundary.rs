@@ -121,7 +121,7 @@ impl Boundary {
                 (Payload::Sealed(_) | Payload::Blank, NodeKind::Witness) => {}
                 // A blank entry under the log id of a full node would pass for that node's entry.
                 (Payload::Blank, NodeKind::Full) if self.is_witness(id.leader_id.node_id) => {}
-                _ if Mutant::TrustUnsealed.is_active() || Mutant::SendUnsealed.is_active() => {}
+                _ if Mutant::SendUnsealed.is_active() => {}
                 _ => return Err(self.refusal(leader, "an entry is not encrypted", id)),
             }
         }
@@ -144,7 +144,7 @@ impl Boundary {
         plain: &[u8],
     ) -> Result<Vec<u8>, Status> {
         let keys = self.view.look(|state| *state.data_keys());
-        (self.seal)(&keys, self.name(place)?, plain)
+        (self.seal)(&keys, name(self.cluster, self.epoch, place)?, plain)
             .map_err(|reason| self.refusal(peer, "cannot encrypt data for a witness", reason))
     }
 
@@ -155,7 +155,7 @@ impl Boundary {
         place: Place<'_>,
         sealed: &[u8],
     ) -> Result<Vec<u8>, Status> {
-        (self.open)(self.name(place)?, sealed)
+        (self.open)(name(self.cluster, self.epoch, place)?, sealed)
             .map_err(|reason| self.refusal(peer, "cannot decrypt data from a witness", reason))
     }
 
@@ -174,17 +174,32 @@ impl Boundary {
         Status::failed_precondition(format!("{problem}: {detail}"))
     }
 
-    /// Returns the 16 bytes that stand for `place`.
-    fn name(&self, place: Place<'_>) -> Result<[u8; 16], Status> {
-        let place = Some(place).filter(|_| !Mutant::SealForAnyPlace.is_active());
-        let encoded = codec::encode(&(self.cluster.map(|cluster| cluster.0), self.epoch, place));
-        let digest = sha256(encoded.map_err(|error| Status::internal(error.to_string()))?);
-        let mut name = [0; 16];
-        name.iter_mut().zip(digest).for_each(|(to, from)| *to = from);
-        Ok(name)
-    }
-
     fn is_witness(&self, node: NodeId) -> bool {
         self.kinds.is_witness(node) || self.view.look(|state| state.nodes().is_witness(node))
+    }
+}
+
+/// Returns the 16 bytes that stand for `place` in this `cluster` and `epoch`.
+fn name(cluster: Option<ClusterId>, epoch: u64, place: Place<'_>) -> Result<[u8; 16], Status> {
+    // Released seals have the byte of this `Some` in their names, and would not open without it.
+    let encoded = codec::encode(&(cluster.map(|cluster| cluster.0), epoch, Some(place)));
+    let digest = sha256(encoded.map_err(|error| Status::internal(error.to_string()))?);
+    let mut name = [0; 16];
+    name.iter_mut().zip(digest).for_each(|(to, from)| *to = from);
+    Ok(name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::log::block::log_id;
+
+    #[test]
+    fn a_place_keeps_the_name_that_released_seals_have() {
+        let place = Place::Entry { id: log_id(5, 3, 9), previous: Some(log_id(4, 1, 8)) };
+        let name = name(Some(ClusterId([7; 16])), 2, place).expect("encodes");
+        // The first half of the SHA-256 of these bytes:
+        // 01 | 01, 16 times 07 | 02 | 01 00 | 05 03 09 | 01 04 01 08.
+        assert_eq!(u128::from_be_bytes(name), 0x594b_e1ee_f05b_1ec4_9847_b64a_c117_b90e);
     }
 }

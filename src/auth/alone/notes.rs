@@ -75,7 +75,7 @@ impl Notes {
     fn give(&self, token: DeviceId, step: u64) -> NoteAnswer {
         let mut book = self.book();
         let Some(holder) = book.holder else { return NoteAnswer::Unavailable };
-        if book.used.get(&token) >= Some(&step) && !Mutant::NoteUsedStep.is_active() {
+        if book.used.get(&token) >= Some(&step) {
             return NoteAnswer::Used;
         }
         book.noted.insert((token, step));

@@ -4,7 +4,6 @@ use watchword_base::clock;
 use watchword_core::id::{ClientId, UserId};
 use watchword_core::login::attempt::Reason;
 use watchword_core::login::policy;
-use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 
 use crate::Logins;
@@ -24,9 +23,7 @@ impl Logins {
     /// Whether the user of `bound` was blocked, disabled or deleted after the bind at `client`. A
     /// lock does not count, because anybody can cause one with wrong passwords.
     pub fn is_shut_out(&self, client: ClientId, bound: &Bound) -> bool {
-        let Some(id) = bound.user.filter(|_| !Mutant::OutliveBlock.is_active()) else {
-            return false;
-        };
+        let Some(id) = bound.user else { return false };
         let is_shut_out = |state: &State| {
             let Some(user) = state.user(id) else { return true };
             let exempts_disabled = !bound.is_lookup_account

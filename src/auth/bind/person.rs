@@ -7,7 +7,6 @@
 use smol_str::SmolStr;
 use watchword_core::client::Source;
 use watchword_core::id::UserId;
-use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_core::user::name::NameError;
 use watchword_core::user::name_index::FullName;
@@ -71,7 +70,7 @@ fn identity(state: &State, request: &Request, bind: &DirectoryBind) -> Identity 
         let (user, record) = state.user_of_any_source(id.object)?;
         EntryRef::of(state, record).filter(|(_, entry)| entry == id).map(|_| user)
     });
-    if let Some(user) = linked.filter(|_| !Mutant::TrustBindName.is_active()) {
+    if let Some(user) = linked {
         return Identity::User(user);
     }
     let mut named = own_names.iter().filter_map(|name| user_named(state, name, all_names));
@@ -84,9 +83,7 @@ fn identity(state: &State, request: &Request, bind: &DirectoryBind) -> Identity 
         state.user(user).zip(state.directory(bind.directory)).is_some_and(|(user, directory)| {
             Asking::of(state, request, user, bind.directory, directory) == Asking::ByName
         });
-    match named.all(|other| other == user)
-        && (is_known_by_name || Mutant::TrustBindName.is_active())
-    {
+    match named.all(|other| other == user) && is_known_by_name {
         true => Identity::User(user),
         false => Identity::Unclear,
     }

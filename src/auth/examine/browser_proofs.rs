@@ -6,7 +6,6 @@ use watchword_core::command::{Finding, FirstProof, Proof};
 use watchword_core::id::{DeviceId, DirectoryId};
 use watchword_core::login::attempt::{Asker, Reason};
 use watchword_core::login::challenge::ChallengeRef;
-use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_directory::{AccountQuestion, AccountStatus};
 
@@ -38,8 +37,7 @@ impl Logins {
             return Ok(conclude(Finding::Failed(Reason::ChallengeAnswered)));
         }
         let policy = &context.request.policy;
-        let is_verified = shown.is_verified || Mutant::SignInUnverified.is_active();
-        if !(policy.passkey_alone && is_verified && context.user.enabled) {
+        if !(policy.passkey_alone && shown.is_verified && context.user.enabled) {
             return Err(Error::PasswordNeeded);
         }
         // The first source that knows the user decides, as it would about a password.
@@ -55,10 +53,10 @@ impl Logins {
             match status {
                 AccountStatus::Absent => {}
                 AccountStatus::Unclear => break,
-                AccountStatus::Disabled if !Mutant::SignInDisabledAccount.is_active() => {
+                AccountStatus::Disabled => {
                     return Ok(conclude(Finding::Failed(Reason::DirectoryDisabled)));
                 }
-                AccountStatus::Usable | AccountStatus::Disabled => {
+                AccountStatus::Usable => {
                     let second = Proof::Passkey { device, counter: shown.counter };
                     let first = FirstProof::Passkey { source, revision };
                     return Ok(conclude(Finding::proven(first, second)));
@@ -109,7 +107,6 @@ impl Logins {
 
     fn is_answered(&self, challenge: ChallengeRef) -> bool {
         self.cluster.look(|state| state.answered_challenges().contains(challenge))
-            && !Mutant::AcceptAnsweredChallenge.is_active()
     }
 
     /// What a directory says about the owner of `passkey`, and the directory's revision. `None`: the

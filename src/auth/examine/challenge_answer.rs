@@ -62,11 +62,7 @@ impl Logins {
         // This same login may have answered the challenge: it was accepted, but its client has not
         // got the reply.
         let is_again = context.previous_proof.is_some();
-        if guesses
-            && !is_again
-            && self.cluster.look(is_answered)
-            && !Mutant::AcceptAnsweredChallenge.is_active()
-        {
+        if guesses && !is_again && self.cluster.look(is_answered) {
             return Ok(failed(Some(context.id), Reason::ChallengeAnswered));
         }
         let (first, prompted) = match expected {
@@ -125,7 +121,7 @@ impl Logins {
         let site = self.passkey_site(&context.settings).unwrap_or_default();
         let held = context.passkey(&signature.credential);
         let shown = held.map(|(id, held)| (id, passkey::verify(held, signature, (&asked, &site))));
-        let needs_pin = context.user.pin.is_some() && !Mutant::TrustAnyTouch.is_active();
+        let needs_pin = context.user.pin.is_some();
         let (question, challenge) = (challenge, Some(challenge));
         match shown {
             // Somebody who has found the key could use it. The PIN answers the same challenge, so

@@ -7,7 +7,6 @@ use smol_str::SmolStr;
 use watchword_core::client::Source;
 use watchword_core::directory::{Bind, Directory, DirectoryKind, Ldap, Search, USER, Winbind};
 use watchword_core::id::DirectoryId;
-use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_core::sync::DirectoryPreset;
 use watchword_core::user::User;
@@ -37,10 +36,7 @@ impl Asking {
         id: DirectoryId,
         directory: &Directory,
     ) -> Self {
-        let link = EntryRef::of(state, user);
-        let Some((own, entry)) = link.filter(|_| !Mutant::BindByName.is_active()) else {
-            return Self::ByName;
-        };
+        let Some((own, entry)) = EntryRef::of(state, user) else { return Self::ByName };
         // LDAP can check nothing but a password, or whether there is an account.
         let asks_own = (matches!(request.credential, Credential::Typed(_))
             || request.passkey_alone().is_some())

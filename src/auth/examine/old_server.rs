@@ -12,7 +12,6 @@ use watchword_core::directory::Directory;
 use watchword_core::id::DirectoryId;
 use watchword_core::login::attempt::Reason;
 use watchword_core::login::policy;
-use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_core::user::name_index::FullName;
 use watchword_directory::{Answer, Question, Reply};
@@ -42,7 +41,7 @@ pub(crate) fn old_server_for(
         && FullName::canonical(&request.username)
             .is_ok_and(|name| !state.is_from_elsewhere(id, &name))
         && (request.is_signed || request.policy.first_factor != FirstFactor::None)
-        && (!request.relayed.may_name_another() || Mutant::PassAnyName.is_active());
+        && !request.relayed.may_name_another();
     let goes_there = old.is_asked(now)
         && state.may_use_old_server(user, &request.username)
         && names_user

@@ -169,7 +169,7 @@ impl Logins {
                 let found = objects.iter().find_map(|&object| state.user_of_any_source(object));
                 found.map(|(_, user)| user.name.clone())
             });
-            if linked.is_some() && !Mutant::ForgetLeavers.is_active() {
+            if linked.is_some() {
                 return Ok(linked);
             }
         }

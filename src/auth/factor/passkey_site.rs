@@ -6,7 +6,6 @@
 
 use std::net::IpAddr;
 
-use watchword_core::mutant::Mutant;
 use watchword_core::settings::Settings;
 
 use crate::Logins;
@@ -60,7 +59,7 @@ impl PasskeySite {
 
     /// Whether `origin` is that of one of our pages.
     pub(super) fn serves(&self, origin: &str) -> bool {
-        self.origins.iter().any(|ours| ours == origin) || Mutant::TrustAnyOrigin.is_active()
+        self.origins.iter().any(|ours| ours == origin)
     }
 }
 

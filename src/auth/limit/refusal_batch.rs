@@ -21,7 +21,6 @@ use watchword_cluster::ProposeError;
 use watchword_core::Applied;
 use watchword_core::command::{ConcludeAll, LoginClaim};
 use watchword_core::id::UserId;
-use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 
 use crate::Logins;
@@ -59,7 +58,7 @@ impl Logins {
             user.password_lockout.would_lock(elsewhere, now, settings.password_limits())
                 || user.passcode_lockout.would_lock(elsewhere, now, settings.passcode_limits())
         };
-        if self.cluster.look(may_lock) && !Mutant::OvertakeGuesses.is_active() {
+        if self.cluster.look(may_lock) {
             next_batch().await;
             // The refusals of a distant node are still on their way to the leader.
             tokio::time::sleep(self.cluster.timeout(Duration::ZERO, 1) / 2).await;

@@ -9,7 +9,6 @@ use std::hash::{BuildHasher, Hash, RandomState};
 
 use tokio::sync::{Mutex, MutexGuard};
 use tokio::time::{Instant, timeout_at};
-use watchword_core::mutant::Mutant;
 use watchword_core::user::name::UserName;
 
 use crate::{Credential, Error, Request};
@@ -62,7 +61,7 @@ impl UserLocks {
             Credential::Response { .. } | Credential::Passkey(_) => false,
             Credential::Nothing => true,
         };
-        if shows_nothing || Mutant::CrowdDirectory.is_active() {
+        if shows_nothing {
             return None;
         }
         self.queue_of(&UserName::canonical(&request.username).ok()?)

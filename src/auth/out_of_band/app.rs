@@ -18,7 +18,6 @@ use watchword_core::factor::digits;
 use watchword_core::id::{ChallengeId, DeviceId, UserId};
 use watchword_core::login::attempt::{Reason, Verdict};
 use watchword_core::login::open_challenge::{Approval, ChallengeMethod, OpenChallenge};
-use watchword_core::mutant::Mutant;
 use watchword_core::provider::{Medium, ProviderEntry};
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
@@ -503,7 +502,7 @@ impl Logins {
         }
         let key = UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, key.as_bytes());
         let is_signed = key.verify(text.as_bytes(), signature).is_ok();
-        if is_signed || Mutant::TrustAnyApp.is_active() { Ok(user) } else { Err(AppError::Unknown) }
+        if is_signed { Ok(user) } else { Err(AppError::Unknown) }
     }
 }
 

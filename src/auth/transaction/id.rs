@@ -7,7 +7,6 @@ use watchword_core::id::{ClientId, RequestId};
 use watchword_core::login::attempt::{Reason, Verdict};
 use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::login::open_challenge::OpenChallenge;
-use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_keys::{KeyError, Keyring, Owner};
@@ -92,7 +91,7 @@ impl Transaction {
         let is_unanswered = reason.is_some_and(|reason| {
             reason.is_unreached() || matches!(reason, Reason::Unanswered | Reason::TextLost)
         });
-        match is_unanswered || Mutant::ReuseTransaction.is_active() {
+        match is_unanswered {
             true => Progress::Unanswered(ChallengeRef {
                 id: ChallengeRef::going_on_from(request),
                 expires: until,

@@ -23,7 +23,6 @@ use watchword_core::id::{ClientId, RequestId};
 use watchword_core::login::attempt::{Asker, Reason};
 use watchword_core::login::challenge::ChallengeRef;
 use watchword_core::login::open_challenge::OpenChallenge;
-use watchword_core::mutant::Mutant;
 use watchword_core::settings::Settings;
 use watchword_core::state::State;
 use zeroize::Zeroizing;
@@ -272,7 +271,7 @@ fn continuation(
 ) -> Continuation {
     // A name that no user has may be an alias, which a directory has resolved when the login began.
     let is_theirs = transaction.is_of(state, &check.username).unwrap_or(is_same_name);
-    if !is_theirs && !Mutant::LendTransaction.is_active() {
+    if !is_theirs {
         return Continuation::Refuse(Reason::ChallengeUnknown, None);
     }
     let Some(login) = transaction.login() else {

@@ -75,7 +75,7 @@ impl DatagramSessions {
                 false => Datagram::From(peer, datagram),
             });
         }
-        if !self.balancers.believes(peer.ip()) {
+        if !self.balancers.contains(peer.ip()) {
             return Err(HeaderFault::Unlisted);
         }
         let Header::Whole { bytes, source } = header::read(datagram)? else {

@@ -16,7 +16,6 @@ use std::sync::Arc;
 
 use ipnet::IpNet;
 use serde::{Deserialize, Deserializer, de};
-use watchword_core::mutant::Mutant;
 
 use crate::{log_throttle, sender};
 
@@ -65,11 +64,6 @@ impl Balancers {
     /// Whether `peer` is one of them.
     fn contains(&self, peer: IpAddr) -> bool {
         self.ranges.0.iter().any(|range| range.contains(&peer.to_canonical()))
-    }
-
-    /// Whether a datagram from `peer` that begins with a header is believed.
-    fn believes(&self, peer: IpAddr) -> bool {
-        self.contains(peer) || Mutant::TrustAnyBalancer.is_active()
     }
 
     /// Tells the administrator why something from `peer` is not served.

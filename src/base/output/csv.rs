@@ -3,7 +3,6 @@
 use std::borrow::Cow;
 
 use ::csv::{Terminator, WriterBuilder};
-use watchword_core::mutant::Mutant;
 
 use super::plain;
 
@@ -110,7 +109,7 @@ impl Cell {
 
 /// Writes `text` so that it stays text. `user import` reads both disguises.
 fn as_text(text: Cow<'_, str>, dialect: Dialect) -> String {
-    if text.trim_start().starts_with(['=', '+', '-', '@']) && !Mutant::PassFormulas.is_active() {
+    if text.trim_start().starts_with(['=', '+', '-', '@']) {
         format!("'{text}")
     } else if dialect == Dialect::Excel && excel_converts(&text) {
         format!("=\"{text}\"")

@@ -21,8 +21,6 @@ pub mod csv;
 
 use std::borrow::Cow;
 
-use watchword_core::mutant::Mutant;
-
 /// One line, with each control character written as an escape: `\n`, `\u{1b}`, `\u{202e}`.
 pub fn escaped(text: &str) -> Cow<'_, str> {
     replace(text, is_control, |letter, line| line.extend(letter.escape_default()))
@@ -113,7 +111,7 @@ fn replace(
     is_unwanted: impl Fn(char) -> bool,
     write: impl Fn(char, &mut String),
 ) -> Cow<'_, str> {
-    if !text.contains(&is_unwanted) || Mutant::PassControls.is_active() {
+    if !text.contains(&is_unwanted) {
         return text.into();
     }
     let mut written = String::with_capacity(text.len());

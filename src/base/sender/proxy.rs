@@ -9,7 +9,6 @@ use http::header::{FORWARDED, HeaderName, ORIGIN, REFERER};
 use http::{HeaderMap, HeaderValue};
 use ipnet::IpNet;
 use serde::Deserialize;
-use watchword_core::mutant::Mutant;
 
 use super::Sender;
 use super::address::address;
@@ -49,14 +48,10 @@ impl Proxies {
             (counts && headers.contains_key(header.name()))
                 .then(|| self.follow(peer, header, headers))
         };
-        let sender = match (named(ProxyHeader::ForwardedFor), named(ProxyHeader::Forwarded)) {
+        match (named(ProxyHeader::ForwardedFor), named(ProxyHeader::Forwarded)) {
             // A proxy passes on the header that it does not write. Nobody knows which one that is.
             (Some(one), Some(other)) if one != other => Sender::Behind(peer),
             (one, other) => one.or(other).unwrap_or(Sender::Behind(peer)),
-        };
-        match sender {
-            Sender::Behind(proxy) if Mutant::TakeProxyForSender.is_active() => Sender::At(proxy),
-            sender => sender,
         }
     }
 

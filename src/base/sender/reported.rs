@@ -13,8 +13,6 @@
 
 use std::net::IpAddr;
 
-use watchword_core::mutant::Mutant;
-
 use super::address::address;
 
 /// Digits of a MAC address.
@@ -36,8 +34,7 @@ pub fn is_place(text: &str) -> bool {
     }
     let is_number = text.bytes().all(|byte| byte.is_ascii_digit() || b"+-() ".contains(&byte));
     let is_zero = !text.bytes().any(|byte| byte.is_ascii_alphanumeric() && byte != b'0');
-    ((is_number || mac(text).is_some() || is_host_name(text)) && !is_zero)
-        || Mutant::RememberNowhere.is_active()
+    (is_number || mac(text).is_some() || is_host_name(text)) && !is_zero
 }
 
 fn is_host_name(text: &str) -> bool {

@@ -13,7 +13,6 @@ use rustls::ClientConfig;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpStream, UnixStream};
 use watchword_core::directory::{LdapServer, Security};
-use watchword_core::mutant::Mutant;
 
 use super::message::{self, MESSAGE_BYTES_MAX, MessageError};
 use crate::failover::{Fault, HasFault};
@@ -173,10 +172,7 @@ async fn forward_valid(
 ) -> Result<(), ConnectError> {
     let mut bytes = bytes::BytesMut::with_capacity(CHUNK);
     loop {
-        let checked = match Mutant::RelayUnchecked.is_active() {
-            true => bytes.len(),
-            false => checked(&bytes, limit)?,
-        };
+        let checked = checked(&bytes, limit)?;
         to.write_all(&bytes.split_to(checked)).await?;
         // At most one incomplete message stays in the buffer.
         bytes.reserve(CHUNK);

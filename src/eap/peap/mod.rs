@@ -6,8 +6,6 @@
 pub(crate) mod binding;
 pub(crate) mod tlv;
 
-use watchword_core::mutant::Mutant;
-
 pub(crate) use binding::NONCE_BYTES;
 use binding::{Binding, Direction};
 use tlv::Outcome;
@@ -49,10 +47,6 @@ impl Peap {
                 self.follow(turn, tunnel, context)
             }
             Self::SentSuccess(binding) => confirm(clear, binding, tunnel).map(Turn::Done),
-            Self::SentFailure if Mutant::TrustEapResult.is_active() => {
-                let binding = Binding::new(&tunnel.key_material()?[..], &Keys::from_msk(&[]));
-                confirm(clear, &binding, tunnel).map(Turn::Done)
-            }
             Self::SentFailure => Err(Cause::Refused),
         }
     }
@@ -100,7 +94,6 @@ fn confirm(clear: &[u8], binding: &Binding, tunnel: &Tunnel) -> Result<Keys, Cau
     }
     match outcome.binding {
         None => Ok(Keys::from_material(&tunnel.key_material()?[..])),
-        Some(_) if Mutant::SkipCryptoBinding.is_active() => Ok(binding.keys()),
         Some(response) if binding.is_valid(Direction::Response, &response) => Ok(binding.keys()),
         Some(_) => Err(Cause::WrongBinding),
     }

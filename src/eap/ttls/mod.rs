@@ -5,7 +5,6 @@
 
 pub(crate) mod avp;
 
-use watchword_core::mutant::Mutant;
 use watchword_radius::mschap::{CHALLENGE_BYTES, Login};
 use zeroize::Zeroizing;
 
@@ -65,7 +64,7 @@ impl Ttls {
             }
             Self::Pap { name } => {
                 let is_same = avps.get(avp::USER_NAME).is_none_or(|new| new == name.as_slice());
-                if !is_same && !Mutant::ChangeInnerName.is_active() {
+                if !is_same {
                     return Err(Cause::NameChanged);
                 }
                 pap(name, &avps)

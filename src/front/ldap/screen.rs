@@ -5,7 +5,6 @@
 //! So the front refuses these requests, and the application fails where somebody notices it.
 
 use watchword_base::ber::{BerReader, tag};
-use watchword_core::mutant::Mutant;
 
 use crate::Refusal;
 use crate::message::{Control, Filter, Operation, Request, oid};
@@ -44,9 +43,6 @@ const REFUSED_OPERATIONS: [&str; 5] =
 /// # Errors
 /// When it could.
 pub fn check(request: &Request<'_>) -> Result<(), Refusal> {
-    if Mutant::PassEveryRequest.is_active() {
-        return Ok(());
-    }
     request.controls().try_for_each(check_control)?;
     match request.operation {
         Operation::Search(search) => check_filter(search.filter),

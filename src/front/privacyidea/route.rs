@@ -14,7 +14,6 @@ use watchword_base::error_chain::chain;
 use watchword_base::log_throttle;
 use watchword_base::sender::Sender;
 use watchword_core::id::ClientId;
-use watchword_core::mutant::Mutant;
 
 use crate::answer::{Answer, Failure};
 use crate::parameters::Parameters;
@@ -85,7 +84,7 @@ impl Front {
             let plug_in = state.client(client).and_then(|client| client.privacyidea());
             plug_in.is_some_and(|plug_in| plug_in.covers(address))
         });
-        if !is_covered && !Mutant::TrustAnyComputer.is_active() {
+        if !is_covered {
             self.logins.recent_errors.record(RecentError::MisplacedPlugIn(address));
             log_throttle::once_a_second("plug_in_address", |suppressed| {
                 tracing::warn!(%address, %client, suppressed, "a plug-in is not at an address of its client");

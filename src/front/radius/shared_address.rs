@@ -11,7 +11,6 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use watchword_base::{clock, text};
-use watchword_core::mutant::Mutant;
 use watchword_radius::attribute::AttributeType;
 use watchword_radius::authenticator::MessageAuthenticator;
 use watchword_radius::packet::{Code, Packet};
@@ -56,10 +55,7 @@ pub(super) fn choose(
     let (name, now) = (nas_identifier(packet), clock::now());
     let rank = |Candidate { client, prefix_len }: &Candidate| {
         let shown = client.secrets(now).map(|secret| Evidence::of(packet, secret)).max();
-        let evidence = match shown {
-            Some(evidence) if !Mutant::TrustNasIdentifier.is_active() => evidence,
-            _ => Evidence::Weak,
-        };
+        let evidence = shown.unwrap_or(Evidence::Weak);
         // The smaller range wins only among clients that certainly have the same secret.
         let prefix_len = (evidence == Evidence::Strong).then_some(*prefix_len);
         (evidence, NameFit::of(&name, client), prefix_len)
@@ -72,9 +68,7 @@ pub(super) fn choose(
         [((Evidence::Against, ..), client), ..] => Ok(Arc::clone(client)),
         [(_, client), ..] if packet.code == Code::StatusServer => Ok(Arc::clone(client)),
         [((_, NameFit::Other, _), _), ..] => Err(DropCause::UnknownNasIdentifier),
-        [(best, _), (next, _), ..] if best == next && !Mutant::GuessGateway.is_active() => {
-            Err(DropCause::AmbiguousClient)
-        }
+        [(best, _), (next, _), ..] if best == next => Err(DropCause::AmbiguousClient),
         [(_, client), ..] => Ok(Arc::clone(client)),
     }
 }

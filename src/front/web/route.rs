@@ -22,7 +22,6 @@ use futures::future::BoxFuture;
 use http_body_util::BodyExt;
 use watchword_api::IDEMPOTENCY_KEY;
 use watchword_core::history::Digest;
-use watchword_core::mutant::Mutant;
 
 use super::error::ApiError;
 use super::request::{AnyInput, Json, Path, ProviderForm, is_json, query};
@@ -141,8 +140,7 @@ pub(super) fn check(request: &Request, reads: Inputs) -> Result<(), ApiError> {
         let origin = headers.get(ORIGIN).map(|origin| origin.to_str().unwrap_or_default());
         let origins = request.extensions().get::<Origins>();
         let is_own = |origin: &str| origins.is_some_and(|origins| origins.admit(origin, request));
-        let is_foreign = |origin: &&str| !is_own(origin) && !Mutant::TrustAnyPage.is_active();
-        if let Some(origin) = origin.filter(is_foreign) {
+        if let Some(origin) = origin.filter(|origin| !is_own(origin)) {
             return Err(ApiError::foreign(origin));
         }
         if method == Method::POST && !reads.foreign && !is_json(headers) {

@@ -3,7 +3,6 @@
 use aws_lc_rs::cipher::{AES_128, DecryptionContext, PaddedBlockDecryptingKey, UnboundCipherKey};
 use aws_lc_rs::hmac;
 use data_encoding::BASE64URL;
-use watchword_core::mutant::Mutant;
 use zeroize::Zeroizing;
 
 use super::{TokenFileError, unusable};
@@ -33,7 +32,7 @@ pub(super) fn open(token: &str, key: Option<&str>) -> Result<Zeroizing<Vec<u8>>,
     let (signing, encrypting) =
         key.split_at_checked(HALF_KEY_BYTES).ok_or(TokenFileError::WrongKey)?;
     let is_signed = hmac::verify(&hmac::Key::new(hmac::HMAC_SHA256, signing), signed, tag).is_ok();
-    if !is_signed && !Mutant::ReadForgedExport.is_active() {
+    if !is_signed {
         return Err(TokenFileError::WrongKey);
     }
     let cipher = UnboundCipherKey::new(&AES_128, encrypting)

@@ -4,7 +4,6 @@
 //! digits. Only the file's path names the user.
 
 use watchword_api::DeviceKind;
-use watchword_core::mutant::Mutant;
 use zeroize::Zeroizing;
 
 use super::input::{Input, cut_short, numbered};
@@ -36,7 +35,7 @@ pub(super) fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenF
     // Scripts often leave out the last line's end. These two kinds of lines show that they are whole.
     let last = text.lines().next_back().unwrap_or_default();
     let is_whole = last == "\" TOTP_AUTH" || is_scratch_code(last);
-    if input.is_open_ended && !is_whole && !Mutant::ReadCutFile.is_active() {
+    if input.is_open_ended && !is_whole {
         return Err(cut_short());
     }
     let mut lines = numbered(text);

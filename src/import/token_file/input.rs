@@ -1,7 +1,6 @@
 //! One file of an export, decoded to text.
 
 use watchword_base::text::Lines;
-use watchword_core::mutant::Mutant;
 use zeroize::Zeroizing;
 
 use super::{NamedFile, Source, TokenFileError, TokenFileOptions, unusable};
@@ -45,7 +44,7 @@ impl<'a> Input<'a> {
 
     /// The undamaged text of a format in which every line has an end.
     pub(super) fn whole(&self) -> Result<&str, TokenFileError> {
-        if self.is_open_ended && !Mutant::ReadCutFile.is_active() {
+        if self.is_open_ended {
             return Err(unusable(
                 "it seems to be cut short, as its last line has no end; copy it again, or end that line if it is complete",
             ));

@@ -1,7 +1,6 @@
 //! Reads LDIF (RFC 2849) as `ldapsearch` prints it, with or without `-L`.
 
 use data_encoding::BASE64;
-use watchword_core::mutant::Mutant;
 use zeroize::Zeroizing;
 
 use super::input::cut_short;
@@ -70,9 +69,6 @@ pub(super) fn for_each(
             // A paged search has a result for each page.
             has_result &= !line.starts_with("dn:");
         }
-    }
-    if Mutant::ReadCutFile.is_active() {
-        return visit(&record);
     }
     // The missing rest of an entry might have said that it is disabled.
     match (text.starts_with(EXTENDED), has_result) {

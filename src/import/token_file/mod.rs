@@ -25,7 +25,6 @@ mod yaml;
 use std::collections::BTreeMap;
 
 use watchword_base::text::CodePages;
-use watchword_core::mutant::Mutant;
 
 use input::Input;
 use value::shown;
@@ -166,7 +165,6 @@ pub fn read_token_files(
     }
     for entry in &mut file.entries {
         entry.owner.take_if(|_| options.into_stock);
-        break_for_controls(entry);
     }
     if let Some(warning) = namesakes(&file.entries) {
         file.warn(&warning);
@@ -229,15 +227,4 @@ fn namesakes(entries: &[Entry]) -> Option<String> {
             format!("{name:?} is in the realms {first:?} and {realm:?}; these may be two people")
         })
     })
-}
-
-fn break_for_controls(entry: &mut Entry) {
-    if Mutant::ReadAsActive.is_active() {
-        entry.state = TokenState::Active;
-    }
-    if let Ok(Item::Token(device)) = &mut entry.item
-        && Mutant::ReadAsUnused.is_active()
-    {
-        (device.counter, device.last_step) = (0, None);
-    }
 }

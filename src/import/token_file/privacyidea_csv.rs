@@ -4,7 +4,6 @@
 //! `privacyidea-token-janitor` writes `None`, and eduMFA nothing.
 
 use watchword_api::DeviceKind;
-use watchword_core::mutant::Mutant;
 
 use super::input::{Input, cut_short, numbered};
 use super::privacyidea::{key, owner};
@@ -31,7 +30,7 @@ pub(super) fn read(input: &Input<'_>, file: &mut TokenFile) -> Result<(), TokenF
         [_, _, _, _, _, step] => step == "None" || (step.len() > 1 && step.parse::<u32>().is_ok()),
         _ => false,
     };
-    if input.is_open_ended && !is_whole && !Mutant::ReadCutFile.is_active() {
+    if input.is_open_ended && !is_whole {
         return Err(cut_short());
     }
     file.warn(LACKS);

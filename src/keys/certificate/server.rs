@@ -14,7 +14,6 @@ use rustls::pki_types::CertificateDer;
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 use tokio_util::sync::CancellationToken;
-use watchword_core::mutant::Mutant;
 use watchword_core::time::Timestamp;
 
 use super::file::{CertificateError, CertificateFiles, own_groups};
@@ -108,9 +107,7 @@ impl ServerCertificate {
     fn shown(&self) -> (CertificateOrigin, Arc<CertifiedKey>) {
         let current = self.current.load();
         match self.shared.load_full() {
-            Some(shared) if current.is_fallback || Mutant::OverrideOwnFiles.is_active() => {
-                (CertificateOrigin::Cluster, shared)
-            }
+            Some(shared) if current.is_fallback => (CertificateOrigin::Cluster, shared),
             _ if current.is_fallback => (CertificateOrigin::SelfSigned, current.certified.clone()),
             _ => (CertificateOrigin::Files, current.certified.clone()),
         }

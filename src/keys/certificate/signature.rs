@@ -7,7 +7,6 @@ use rustls::client::danger::HandshakeSignatureValid;
 use rustls::crypto::{CryptoProvider, verify_tls13_signature_with_raw_key};
 use rustls::pki_types::CertificateDer;
 use rustls::{CertificateError, DigitallySignedStruct, Error};
-use watchword_core::mutant::Mutant;
 use webpki::RawPublicKeyEntity;
 
 use super::public_key;
@@ -30,7 +29,7 @@ pub fn verify_tls12_signature(
         .filter(|(scheme, _)| *scheme == signed.scheme)
         .flat_map(|(_, algorithms)| algorithms.iter())
         .any(|algorithm| key.verify_signature(*algorithm, message, signed.signature()).is_ok());
-    match is_valid || Mutant::TrustCopiedCertificate.is_active() {
+    match is_valid {
         true => Ok(HandshakeSignatureValid::assertion()),
         false => Err(CertificateError::BadSignature.into()),
     }

@@ -4,7 +4,6 @@
 use rustls::SignatureScheme;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
-use watchword_core::mutant::Mutant;
 use watchword_core::time::Timestamp;
 use zeroize::Zeroizing;
 
@@ -88,7 +87,6 @@ impl UploadedCertificate {
         let CertifiedKey { cert: chain, key: signer, .. } = certified_key(certificates, &key)?;
         let flaw = chain.first().and_then(|own| validity::flaw(own, now));
         match flaw {
-            _ if Mutant::ServeUnusableCertificate.is_active() => Ok(Self { chain, key }),
             Some(defect) => Err(UploadError::Defect(defect)),
             None if end(&chain).is_some_and(|end| end < now) => Err(UploadError::ChainExpired),
             None if signer.choose_scheme(&BROWSER_SCHEMES).is_none() => {

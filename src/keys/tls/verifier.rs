@@ -11,7 +11,6 @@ use rustls::server::ParsedCertificate;
 use rustls::{CertificateError, Error, OtherError, RootCertStore};
 use watchword_base::clock;
 use watchword_core::directory::Trust;
-use watchword_core::mutant::Mutant;
 
 use super::{CertificateProblem, TrustError};
 use crate::certificate::{is_one_of, proofs_of_possession, provider};
@@ -86,7 +85,6 @@ impl ServerCertVerifier for ServerVerifier {
             verify_server_name(&parsed, name)
         };
         let verified = match &self.trust {
-            _ if Mutant::TrustAnyServer.is_active() => Ok(()),
             Trust::System => issued_by(self.roots()).or_else(|_| issued_by(self.system_roots())),
             // The server has the key of an authority, so it could issue itself any certificate.
             Trust::Authorities(all) if all.iter().any(|one| **one == **certificate) => Ok(()),

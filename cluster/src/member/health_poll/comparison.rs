@@ -5,8 +5,6 @@
 use std::sync::PoisonError;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use watchword_core::mutant::Mutant;
-
 use super::checkpoints::Digest;
 use super::{HealthPoll, ReceivedReport};
 use crate::raft_types::NodeId;
@@ -28,8 +26,7 @@ impl HealthPoll {
         if (fresh.len() + usize::from(votes)) * 2 <= voters {
             return false;
         }
-        let counts =
-            |id: &NodeId| !self.kinds.is_witness(*id) || Mutant::TrustWitnessClock.is_active();
+        let counts = |id: &NodeId| !self.kinds.is_witness(*id);
         fresh.retain(|(id, _)| counts(id));
         let votes = votes && self.own_kind == NodeKind::Full;
         let voters = others.iter().filter(|id| counts(id)).count() + usize::from(votes);

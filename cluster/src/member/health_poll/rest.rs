@@ -11,7 +11,6 @@ use std::time::Duration;
 
 use openraft::Instant as _;
 use openraft::type_config::TypeConfigExt;
-use watchword_core::mutant::Mutant;
 use watchword_proto::Roster;
 
 use super::HealthPoll;
@@ -92,7 +91,7 @@ impl CheckIns {
         let Some(view) = view else { return false };
         contact.note_answer(leader);
         let recorded = cluster.look(RecordedTime::of);
-        if !survey.is_confirmed(leader, view, recorded) && !Mutant::RestInDoubt.is_active() {
+        if !survey.is_confirmed(leader, view, recorded) {
             return false;
         }
         survey.watch(BTreeSet::from([leader]));

@@ -24,7 +24,6 @@ use tonic::service::interceptor::InterceptedService;
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Code, Request, Status};
 use watchword_core::format::codec;
-use watchword_core::mutant::Mutant;
 use watchword_proto::Frame;
 use watchword_proto::management_client::ManagementClient;
 use watchword_proto::peer_client::PeerClient;
@@ -225,7 +224,7 @@ impl Network {
     /// Whether `node` may end this node for good, by saying that it was removed, was left behind or
     /// has forgotten a promise. A witness may not.
     pub(crate) fn obeys(&self, node: NodeId) -> bool {
-        !self.kinds.is_witness(node) || Mutant::ObeyWitness.is_active()
+        !self.kinds.is_witness(node)
     }
 
     /// Refuses a `vote` from a witness whose term is implausibly far ahead. A node never forgets a

@@ -12,7 +12,6 @@ use std::time::Duration;
 use openraft::Instant as _;
 use openraft::type_config::TypeConfigExt;
 use tokio::sync::{Notify, oneshot};
-use watchword_core::mutant::Mutant;
 
 use super::link::{Link, Signal, timed_out};
 use super::offer::{PING_PERIOD, RETRY_ADDRESS};
@@ -126,7 +125,7 @@ pub(super) async fn hold(
         return Err(io::Error::other("this node does not know it as a member"));
     }
     let parked = cluster.inner.network.parked();
-    if !parked.knows(node, instance) && !Mutant::TrustAnyOffer.is_active() {
+    if !parked.knows(node, instance) {
         let objection = async {
             match try_address(cluster, transport, node, instance).await {
                 None => find_rival(cluster, node, instance).await,

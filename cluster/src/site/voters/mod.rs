@@ -15,7 +15,6 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use watchword_core::limits::VOTERS_MAX;
-use watchword_core::mutant::Mutant;
 use watchword_core::node::VotePolicy;
 
 use super::distance::to_majority;
@@ -172,14 +171,12 @@ impl<'a> Election<'a> {
         let missing =
             |is_due: fn(&NodeFacts) -> bool| count(&self.ranked, is_due) - count(set, is_due);
         let dropped = if self.tenure == Tenure::Fixed { missing(|node| node.is_voter) } else { 0 };
-        let sees_sites = !Mutant::IgnoreSites.is_active();
-        let plans_ahead = sees_sites && !Mutant::StepInAnywhere.is_active();
         Weakness {
             missing_seats: (missing(|node| node.vote == VotePolicy::Always), dropped),
             missing_copies: VOTERS_MIN.saturating_sub(set.len()),
             lacks_quorum: count(set, |node| node.is_up) < quorum(set),
-            vital_sites: if plans_ahead { vital_sites(set, |_| true) } else { 0 },
-            vital_sites_now: if sees_sites { vital_sites(set, |node| node.is_up) } else { 0 },
+            vital_sites: vital_sites(set, |_| true),
+            vital_sites_now: vital_sites(set, |node| node.is_up),
             preferred_site_is_minority: count(set, |node| node.is_preferred) < quorum(set),
         }
     }

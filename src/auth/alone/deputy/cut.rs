@@ -28,7 +28,6 @@ impl Deputy {
         };
         let held_for = match &self.renewed {
             Some((at, _)) if lease.holder == Some(self.holder) => at.elapsed(),
-            _ if Mutant::AloneAfterRestart.is_active() => Duration::ZERO,
             _ => return Err("it has not reached the cluster since it started".to_owned()),
         };
         if Mutant::OutliveLease.is_active() {

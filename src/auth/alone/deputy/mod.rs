@@ -16,7 +16,6 @@ use watchword_cluster::{Cluster, ProposeError, off_thread};
 use watchword_core::alone::{Lease, Terms, TokenChanges};
 use watchword_core::command::{HandIn, RenewLease, ReturnLease};
 use watchword_core::id::DeviceId;
-use watchword_core::mutant::Mutant;
 use watchword_core::state::State;
 use watchword_core::{Applied, Command, Refusal};
 
@@ -208,7 +207,7 @@ impl Deputy {
             self.journal.forget_through(self.lease().ok_or(Refusal::LeaseChanged)?.handed_in);
             self.show_waiting_logins();
             let mut entries = self.journal.next_batch();
-            if entries.is_empty() || Mutant::GiveBackEarly.is_active() {
+            if entries.is_empty() {
                 return Ok(());
             }
             self.cluster.look(|state| state.leave_out_erased(&mut entries));
@@ -276,9 +275,7 @@ impl Deputy {
     }
 
     fn has_given_up(&self, lease: &Lease) -> bool {
-        self.given_up.revision == lease.revision
-            && self.given_up.is_whole_lease
-            && !Mutant::ForgetReturn.is_active()
+        self.given_up.revision == lease.revision && self.given_up.is_whole_lease
     }
 
     async fn propose(&self, command: Command) -> Result<(), Setback> {

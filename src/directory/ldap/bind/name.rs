@@ -14,7 +14,6 @@ use ldap3::{SearchEntry, ldap_escape};
 use smol_str::SmolStr;
 use watchword_core::client::LookupAccount;
 use watchword_core::directory::{Bind, Search, USER};
-use watchword_core::mutant::Mutant;
 use watchword_core::sync::DirectoryPreset;
 use watchword_core::user::name_index::FullName;
 
@@ -155,7 +154,7 @@ impl LdapDirectory {
                 return Ok(only(found, None));
             }
         }
-        if user.is_empty() || !(is_ours || Mutant::TrustBindName.is_active()) {
+        if user.is_empty() || !is_ours {
             return Ok(None);
         }
         if !domain.is_windows || given.is_none() {
@@ -212,7 +211,7 @@ impl LdapDirectory {
                 is_found |= is_among;
                 is_among && found.len() == 1
             };
-            if is_alone || Mutant::TrustBindName.is_active() {
+            if is_alone {
                 own_names.push(name.clone());
             }
         }
@@ -302,10 +301,7 @@ fn only(mut found: Vec<SearchEntry>, by: Option<SmolStr>) -> Option<FoundEntry> 
 /// administrator has given, so a name that only looks the same gains nothing.
 fn lookup_by_name(accounts: &[LookupAccount], name: &str) -> Option<BindAccount> {
     accounts.iter().find_map(|account| match account {
-        LookupAccount::Entry { dn, object }
-            if (object.is_none() || Mutant::TrustLookupName.is_active())
-                && is_same_name(dn, name) =>
-        {
+        LookupAccount::Entry { dn, object } if object.is_none() && is_same_name(dn, name) => {
             Some(BindAccount::Lookup { account: account.clone(), dn: dn.to_string() })
         }
         LookupAccount::Entry { .. } | LookupAccount::User(_) => None,

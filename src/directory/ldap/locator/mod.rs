@@ -19,7 +19,6 @@ use tokio::time::Instant;
 use watchword_base::error_chain::chain;
 use watchword_core::directory::{Ldap, LdapServer, Security, Trust};
 use watchword_core::limits::DIRECTORY_SERVERS_MAX;
-use watchword_core::mutant::Mutant;
 use watchword_keys::tls::{self, TrustError};
 
 use super::server::Server;
@@ -192,9 +191,7 @@ impl Location {
     /// their own, with a valid certificate for its name (RFC 9525 section 6.1.1).
     fn may_ask(&self, host: &str) -> bool {
         let inner = host.strip_suffix(&*self.domain);
-        inner.is_some_and(|inner| inner.is_empty() || inner.ends_with('.'))
-            || self.names(host)
-            || Mutant::FollowAnyDnsRecord.is_active()
+        inner.is_some_and(|inner| inner.is_empty() || inner.ends_with('.')) || self.names(host)
     }
 
     fn names(&self, host: &str) -> bool {

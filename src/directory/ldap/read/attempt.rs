@@ -10,7 +10,6 @@ use std::collections::{BTreeSet, HashMap};
 use ldap3::SearchEntry;
 use tokio::sync::mpsc;
 use watchword_core::id::ObjectId;
-use watchword_core::mutant::Mutant;
 
 use super::changes::{self, ChangeSet};
 use super::cursor::{Cursor, ServerPosition};
@@ -190,9 +189,6 @@ impl<'a> ReadAttempt<'a> {
             let mut people = self.look_up(&mut matcher, ids, &mut gone).await?;
             self.unmatched.extend(people.extract_if(.., |it| it.rule.is_none()).map(|it| it.id));
             self.send_people(people).await;
-        }
-        if Mutant::TrustAbsence.is_active() {
-            gone.extend(std::mem::take(&mut self.absent));
         }
         let doubtful: Vec<_> = self.unmatched.union(&self.absent).copied().collect();
         if !doubtful.is_empty() {

@@ -9,7 +9,6 @@ use watchword_auth::{BindOutcome, BindRequest, DirectoryConnection};
 use watchword_base::error_chain::chain;
 use watchword_base::log_throttle;
 use watchword_core::login::attempt::Reason;
-use watchword_core::mutant::Mutant;
 use zeroize::Zeroizing;
 
 use super::{Failure, Identity, Session, UNBOUND_REQUEST_BYTES_MAX};
@@ -30,12 +29,9 @@ impl Session {
         request: &Request<'_>,
         bind: Bind<'_>,
     ) -> Result<(), Failure> {
-        let mut connection = None;
-        if !Mutant::KeepRefusedBind.is_active() {
-            self.identity = Identity::Anonymous;
-            let quiet = self.relay.detach().await?.zip(self.server.take());
-            connection = quiet.map(|(wire, server)| DirectoryConnection { wire, server });
-        }
+        self.identity = Identity::Anonymous;
+        let quiet = self.relay.detach().await?.zip(self.server.take());
+        let connection = quiet.map(|(wire, server)| DirectoryConnection { wire, server });
         screen::check(request)?;
         let (name, password) = match Credentials::of(bind)? {
             Credentials::Password { name, password } => (name, password),

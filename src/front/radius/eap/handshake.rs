@@ -8,7 +8,6 @@ use std::time::Duration;
 use watchword_auth::{Logins, Outcome, RelayedReply, Request};
 use watchword_base::{clock, random};
 use watchword_core::id::RequestId;
-use watchword_core::mutant::Mutant;
 use watchword_eap::{Cause, Claim, MTU_DEFAULT, Server, Step, Verdict};
 use watchword_radius::attribute::AttributeType;
 use watchword_radius::packet::Packet;
@@ -111,7 +110,7 @@ impl Handshake {
         }
         let conversation = match &mut self.phase {
             Phase::Running(conversation) => conversation,
-            Phase::Ended(reply) if is_copy && !Mutant::RepeatRound.is_active() => {
+            Phase::Ended(reply) if is_copy => {
                 return Ok(Next::Reply(reply.clone()));
             }
             Phase::Ended(_) => return Ok(Next::Reply(Failure::Unknown.reject(logins, round))),

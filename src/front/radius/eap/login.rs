@@ -8,7 +8,6 @@ use watchword_auth::{Credential, Grant, Relayed, Request, Session};
 use watchword_base::sender;
 use watchword_core::client::PasscodeInput;
 use watchword_core::id::RequestId;
-use watchword_core::mutant::Mutant;
 use watchword_core::sha256::{Sha256, sha256};
 use watchword_eap::{Claim, Keys};
 use watchword_radius::attribute::{ATTRIBUTE_HEADER_BYTES, Attribute, AttributeType};
@@ -60,9 +59,7 @@ pub(super) fn request(
             Credential::Response { takes_challenge: false }
         }
     };
-    if !Mutant::LogInOuterName.is_active() {
-        request.username = claim.name.as_str().into();
-    }
+    request.username = claim.name.as_str().into();
     request.id = id;
     request.relayed = Relayed::of_radius(relayed);
     request.session = session(&round.packet, &request);
@@ -79,7 +76,7 @@ pub(super) fn granted(grant: &Grant, name: &[u8]) -> Zeroizing<Vec<u8>> {
     let is_for_gateway = |attribute: &Attribute<'_>| {
         let mut microsoft = vendor::microsoft_in(std::iter::once(*attribute));
         let is_inner = microsoft.any(|sub| OF_INNER_METHOD.contains(&sub.kind));
-        !NOT_IN_ACCEPT.contains(&attribute.kind) && (!is_inner || Mutant::LeakInnerKeys.is_active())
+        !NOT_IN_ACCEPT.contains(&attribute.kind) && !is_inner
     };
     let others = relay::only(&accept_attributes::attributes(grant), is_for_gateway);
     Zeroizing::new([&user_name(name).unwrap_or_default()[..], &others[..]].concat())

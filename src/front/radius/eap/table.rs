@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
 
 use watchword_core::id::ClientId;
-use watchword_core::mutant::Mutant;
 
 /// The most handshakes that wait for a round, and the most that have ended.
 const HANDSHAKES_MAX: usize = 8_192;
@@ -28,7 +27,6 @@ pub(super) struct Key {
 
 impl Key {
     pub(super) fn new(client: ClientId, token: Token) -> Self {
-        let client = if Mutant::ShareHandshake.is_active() { ClientId([0; 16]) } else { client };
         Self { client, token }
     }
 }
@@ -99,7 +97,7 @@ impl<T: Clone> Table<T> {
                 }
                 let longest = self.open.values().max_by_key(|queue| queue.len())?;
                 let (oldest, _) = *longest.values().next()?;
-                self.remove(if Mutant::RefuseNewHandshakes.is_active() { &key } else { &oldest })
+                self.remove(&oldest)
             }
             Stage::Ended => {
                 self.ended.insert(self.turns, (key, now));

@@ -5,7 +5,6 @@ use axum::http::StatusCode;
 use watchword_api::{
     self as api, LoginAnswer, LoginSpec, LoginState, LoginStep, LoginView, WAIT_SECONDS_MAX, Wait,
 };
-use watchword_core::mutant::Mutant;
 use watchword_core::user::Method;
 use watchword_core::user::device::Contact;
 
@@ -90,7 +89,7 @@ fn spec(login: Login) -> LoginSpec {
         passcode: None,
         remote: login.initiating_ip_address,
         text: login.application_name,
-        require_user_match: login.require_user_match && !Mutant::IgnoreUserMatch.is_active(),
+        require_user_match: login.require_user_match,
     }
 }
 
@@ -150,7 +149,6 @@ async fn decide(caller: &SoapCaller, spec: LoginSpec, facts: &mut LoginFacts) ->
                 let body = LoginAnswer { answer: way.to_owned() };
                 caller.call(api::AnswerAuthentication { id, body }).await?
             }
-            Err(_) if Mutant::AcceptOpenLogin.is_active() => return Ok(()),
             Err(failure) => {
                 // If this fails, the login expires by itself. The script needs the first reason.
                 let cancelled = caller.call(api::CancelAuthentication { id }).await;

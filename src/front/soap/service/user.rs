@@ -2,7 +2,6 @@
 
 use axum::http::StatusCode;
 use watchword_api::{self as api, DeviceType, DeviceView, UserEdit, UserState};
-use watchword_core::mutant::Mutant;
 use watchword_core::user::Method;
 
 use super::{
@@ -20,7 +19,6 @@ pub(crate) async fn exists(caller: &SoapCaller, query: UserQuery) -> SoapResult<
     match show_user(caller, &query.username).await {
         Ok(_) => Ok(Exists(true)),
         Err(failure) if failure.code == StatusCode::NOT_FOUND.as_u16() => Ok(Exists(false)),
-        Err(_) if Mutant::TakeErrorForAbsence.is_active() => Ok(Exists(false)),
         Err(failure) => Err(failure),
     }
 }

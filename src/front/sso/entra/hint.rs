@@ -7,7 +7,6 @@ use watchword_auth::web::MicrosoftKeyError;
 use watchword_base::clock;
 use watchword_core::client::{EntraClient, is_guid};
 use watchword_core::id::ClientId;
-use watchword_core::mutant::Mutant;
 use watchword_core::web::EntraAccount;
 
 use crate::jwt::{TokenError, UnverifiedToken};
@@ -114,25 +113,24 @@ impl Hint {
             |home: &&str| key_issuer.is_none_or(|only| only.replace("{tenantid}", home) == issuer);
         let home = tenant_in(issuer, &entra.authority).filter(may_sign);
         let home = home.ok_or_else(|| HintError::Issuer(issuer.to_owned()))?;
-        let is_trusting = Mutant::TrustAnyHint.is_active();
-        if !audience.eq_ignore_ascii_case(&entra.app_id) && !is_trusting {
+        if !audience.eq_ignore_ascii_case(&entra.app_id) {
             return Err(HintError::Audience(audience.to_owned()));
         }
-        if !entra.tenants.iter().any(|it| **it == *tenant) && !Mutant::TrustAnyTenant.is_active() {
+        if !entra.tenants.iter().any(|it| **it == *tenant) {
             return Err(HintError::Tenant(tenant));
         }
         let issued = claims.get("iat").and_then(Value::as_u64).ok_or(HintError::Lacks("iat"))?;
         let now = clock::now().seconds();
         let accepted =
             now.saturating_sub(AGE_SECONDS_MAX + SKEW_SECONDS_MAX)..=now + SKEW_SECONDS_MAX;
-        if !accepted.contains(&issued) && !is_trusting {
+        if !accepted.contains(&issued) {
             return Err(HintError::Age(now.abs_diff(issued)));
         }
         // The reference shows the first sign of a guest. Entra's other tokens have the other two.
         let is_guest = home != tenant
             || optional("idp").is_some_and(|idp| !idp.contains(&tenant))
             || optional("upn").is_some_and(|upn| upn.contains("#EXT#"));
-        let upn = optional("upn").filter(|_| !is_guest || Mutant::TrustGuestName.is_active());
+        let upn = optional("upn").filter(|_| !is_guest);
         Ok(Self {
             sub: text("sub")?.to_owned(),
             object: guid("oid")?,

@@ -9,7 +9,6 @@ use percent_encoding::percent_decode_str;
 use watchword_base::clock;
 use watchword_core::client::{Client, OidcClient, WebProtocol};
 use watchword_core::id::ClientId;
-use watchword_core::mutant::Mutant;
 use watchword_core::sha256::sha256;
 
 use super::refusal::{Refusal, check_single};
@@ -56,10 +55,7 @@ impl RelyingParty {
     pub(super) fn check_secret(&self, shown: Option<&str>) -> Result<(), Refusal> {
         let detail = match (&self.oidc.secret, shown) {
             (None, None) => return Ok(()),
-            (Some(secret), Some(shown))
-                if secret.takes(&sha256(shown), clock::now())
-                    || Mutant::SkipClientSecret.is_active() =>
-            {
+            (Some(secret), Some(shown)) if secret.takes(&sha256(shown), clock::now()) => {
                 return Ok(());
             }
             (Some(_), Some(_)) => "The client secret is wrong, or has been replaced.",
@@ -125,7 +121,7 @@ fn check_address(
     registered: &[Arc<str>],
     address: &str,
 ) -> Result<(), Refusal> {
-    if registered.iter().any(|one| is_same(one, address)) || Mutant::TrustAnyRedirect.is_active() {
+    if registered.iter().any(|one| is_same(one, address)) {
         return Ok(());
     }
     let shared =

@@ -3,7 +3,6 @@
 use serde_json::Value;
 use watchword_base::clock;
 use watchword_core::id::{AccessId, UserId};
-use watchword_core::mutant::Mutant;
 use watchword_core::web::{ClientSession, KeyPurpose};
 
 use super::assurance::{Level, methods};
@@ -91,6 +90,6 @@ impl Hint {
 
     /// Whether the token was issued in the session with this `sid`.
     pub(super) fn is_of_session(&self, sid: AccessId) -> bool {
-        self.sid == sid || Mutant::SignOutUnasked.is_active()
+        self.sid == sid
     }
 }

@@ -13,7 +13,6 @@ use serde_json::{Value, json};
 use watchword_auth::web::{GrantError, IssuedTokens, TokenRequest};
 use watchword_base::clock;
 use watchword_core::id::ClientId;
-use watchword_core::mutant::Mutant;
 use watchword_core::sha256::sha256;
 use watchword_sign_in::Visitor;
 
@@ -115,7 +114,7 @@ async fn redeem(sso: &Sso, party: &RelyingParty, sent: &Parameters) -> Result<Va
     let code = code.ok_or_else(|| {
         Refusal::invalid_grant("code", "The code is not one of ours, or is older than a minute.")
     })?;
-    if code.admission.client != party.id && !Mutant::RedeemForAnyClient.is_active() {
+    if code.admission.client != party.id {
         return Err(Refusal::invalid_grant("code_client", "The code is for another application."));
     }
     let CodeContent { redirect_uri, grant, level } = &code.request;
@@ -149,7 +148,6 @@ async fn redeem(sso: &Sso, party: &RelyingParty, sent: &Parameters) -> Result<Va
 /// on its way (RFC 9700 section 4.8).
 fn check_verifier(challenge: Option<[u8; 32]>, verifier: Option<&str>) -> Result<(), Refusal> {
     let detail = match (challenge, verifier) {
-        _ if Mutant::SkipVerifier.is_active() => return Ok(()),
         (None, None) => return Ok(()),
         (None, Some(_)) => {
             "The request has a code_verifier, but the sign-in had no code_challenge."

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use axum::http::header::SET_COOKIE;
 use axum::http::{HeaderMap, HeaderValue};
 use axum::response::Response;
-use watchword_core::mutant::Mutant;
 use watchword_core::web::ClientSession;
 use watchword_sign_in::{PageError, PageResult, cookie, cookies};
 
@@ -64,8 +63,5 @@ pub(super) async fn session(
     let Some(token) = cookies(headers, &name).next() else { return Ok(None) };
     let session = sso.logins.session_of_access_token(token).await.map_err(PageError::internal)?;
     // Each site sees its visitors' cookies, and must not be able to use them elsewhere.
-    Ok(session.filter(|session| {
-        (*session.scope == *origin && guards(sso, session.client, origin))
-            || Mutant::OpenAnySite.is_active()
-    }))
+    Ok(session.filter(|session| *session.scope == *origin && guards(sso, session.client, origin)))
 }

@@ -9,7 +9,6 @@ use watchword_auth::web::{Code, TokenRequest};
 use watchword_base::{clock, random};
 use watchword_core::id::ClientId;
 use watchword_core::limits::SESSION_MS_MAX;
-use watchword_core::mutant::Mutant;
 use watchword_core::sha256::sha256;
 use watchword_core::web::Assurance;
 use watchword_sign_in::{PageError, PageResult};
@@ -138,7 +137,6 @@ impl<'a> SiteVisit<'a> {
     /// Whether this is the browser that has made `request`.
     fn has_begun(&self, request: &Request) -> bool {
         self.browser().is_some_and(|browser| digest(&browser) == request.browser)
-            || Mutant::TakeForeignTicket.is_active()
     }
 
     /// A site has no session of its own, so its cookie ends when the second factor is too old.

@@ -6,7 +6,6 @@
 
 use serde::{Deserialize, Serialize};
 use watchword_core::factor::Factor;
-use watchword_core::mutant::Mutant;
 use watchword_core::web::Assurance;
 
 /// A class that we know.
@@ -46,7 +45,7 @@ impl ContextClass {
     }
 
     fn is_true(self, shown: &Assurance, is_https: bool) -> bool {
-        let is_true = match self {
+        match self {
             // Answers to questions are knowledge, as a password is.
             Self::RefedsMfa | Self::MicrosoftMfa => {
                 shown.factor.is_some_and(|factor| factor != Factor::Questions)
@@ -54,8 +53,7 @@ impl ContextClass {
             Self::ProtectedPassword => shown.has_password && is_https,
             Self::Password => shown.has_password,
             Self::Unspecified => true,
-        };
-        is_true || Mutant::ClaimAnyContext.is_active()
+        }
     }
 }
 

@@ -6,7 +6,6 @@ use std::io::Read;
 use data_encoding::BASE64_NOPAD;
 use flate2::read::DeflateDecoder;
 use watchword_base::xml::{Element, XmlError};
-use watchword_core::mutant::Mutant;
 
 use super::xml::{Namespace, SAML, SAMLP, can_hold};
 
@@ -115,11 +114,10 @@ fn expanded(message: &[u8]) -> Result<Cow<'_, str>, ReadError> {
     if let Some(xml) = std::str::from_utf8(message).ok().filter(is_xml) {
         return Ok(xml.into());
     }
-    let bytes_max = if Mutant::InflateAnySize.is_active() { 1 << 30 } else { XML_BYTES_MAX };
     let mut xml = Vec::new();
-    let mut inflater = DeflateDecoder::new(message).take(bytes_max as u64 + 1);
+    let mut inflater = DeflateDecoder::new(message).take(XML_BYTES_MAX as u64 + 1);
     inflater.read_to_end(&mut xml).map_err(|_| ReadError::Encoding)?;
-    if xml.len() > bytes_max {
+    if xml.len() > XML_BYTES_MAX {
         return Err(ReadError::TooLong);
     }
     String::from_utf8(xml).map(Cow::Owned).map_err(|_| ReadError::Encoding)

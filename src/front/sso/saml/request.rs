@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 use watchword_auth::web::{Admission, GrantError, WebRefusal};
 use watchword_core::client::{Client, SamlClient, WebProtocol};
 use watchword_core::id::ClientId;
-use watchword_core::mutant::Mutant;
 use watchword_sign_in::PageError;
 
 use super::authn_context::WantedContext;
@@ -125,5 +124,4 @@ pub(super) fn saml_of(client: &Client) -> Option<&SamlClient> {
 /// Whether a response may go to `url`.
 pub(super) fn is_registered(client: &SamlClient, url: &str) -> bool {
     client.consumers.iter().any(|consumer| &*consumer.url == url)
-        || Mutant::AnswerAnyConsumer.is_active()
 }

@@ -4,8 +4,6 @@
 
 use std::collections::BTreeMap;
 
-use watchword_core::mutant::Mutant;
-
 /// A namespace, with the prefix that we give it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct Namespace {
@@ -110,7 +108,6 @@ fn is_allowed(character: char) -> bool {
 fn escape(text: &str, is_attribute: bool, out: &mut String) {
     for character in text.chars() {
         match (character, is_attribute) {
-            _ if Mutant::WriteSamlMarkup.is_active() => out.push(character),
             ('&', _) => out.push_str("&amp;"),
             ('<', _) => out.push_str("&lt;"),
             ('\r', _) => out.push_str("&#xD;"),

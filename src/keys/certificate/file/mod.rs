@@ -16,7 +16,6 @@ pub use format::{FormatError, certificates_in};
 use rustls::pki_types::CertificateDer;
 use rustls::sign::CertifiedKey;
 use watchword_base::text::certain;
-use watchword_core::mutant::Mutant;
 use zeroize::Zeroizing;
 
 use super::fields::Fields;
@@ -147,7 +146,7 @@ fn check_mode(path: &Path, groups: &[u32]) -> Result<(), CertificateError> {
     let found = found.map_err(|error| CertificateError::Read(path.to_owned(), error))?;
     let (mode, group) = (found.mode() & 0o777, found.gid());
     let is_ours = group == ROOT_GROUP || groups.contains(&group);
-    if mode & 0o027 != 0 && !Mutant::TakeExposedKey.is_active() {
+    if mode & 0o027 != 0 {
         return Err(CertificateError::Exposed(path.to_owned(), mode));
     }
     if mode & 0o040 != 0 && !is_ours {

@@ -1,7 +1,6 @@
 //! `recover`: lets a node continue alone when the majority of its cluster is lost for good.
 
 use clap::Args;
-use watchword_core::mutant::Mutant;
 
 use crate::cli::host::service::how_to_run;
 use crate::cli::terminal::confirm::{ask, can_ask};
@@ -91,10 +90,10 @@ fn silence_warning(silent: &[u64]) -> Option<String> {
 /// Refuses unless the operator has named each of the `silent` nodes as `lost`.
 fn check_named(silent: &[u64], lost: &[u64]) -> Done {
     match silent.iter().find(|node| !lost.contains(node)) {
-        Some(node) if !Mutant::RecoverUnasked.is_active() => Err(Failure::new(format!(
+        Some(node) => Err(Failure::new(format!(
             "node {node} does not answer, and you have not named it as lost; nothing was changed"
         ))),
-        _ => Ok(()),
+        None => Ok(()),
     }
 }
 

@@ -8,7 +8,6 @@ use std::collections::BTreeSet;
 
 use ldap3::{Scope, SearchEntry};
 use watchword_core::id::ObjectId;
-use watchword_core::mutant::Mutant;
 use watchword_core::sync::DirectoryPreset;
 
 use super::{CHANGES_MAX, ChangeSet};
@@ -147,8 +146,7 @@ async fn by_usn(
             seen.extend(usns.into_iter().flatten().filter(|usn| (old + 1..=new).contains(usn)));
         }
     }
-    let is_all_seen = u64::try_from(seen.len()) == Ok(new - old);
-    changes.may_hide_deletions = !is_all_seen && !Mutant::MissHiddenDeletion.is_active();
+    changes.may_hide_deletions = u64::try_from(seen.len()) != Ok(new - old);
     Ok(())
 }
 
