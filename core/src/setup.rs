@@ -3,7 +3,6 @@
 
 use crate::access::owner::is_owner;
 use crate::command::Refusal;
-use crate::mutant::Mutant;
 use crate::state::State;
 use crate::time::{DAY_MS, Timestamp};
 use crate::time_correction::Shift;
@@ -57,9 +56,6 @@ impl State {
     /// # Errors
     /// Says why it cannot.
     pub fn check_owner_link(&self, digest: &[u8; 32], now: Timestamp) -> Result<(), Refusal> {
-        if Mutant::TrustOwnerLink.is_active() {
-            return Ok(());
-        }
         if self.has_owner() {
             return Err(Refusal::OwnerExists);
         }

@@ -21,7 +21,6 @@ use crate::login::recent_accepts::{AcceptedLogin, AcceptedLogins};
 use crate::login::remembered::RecentLogins;
 use crate::login::sms_dedup::{SeenSms, SmsDedup};
 use crate::login::unfinished::UnfinishedLogins;
-use crate::mutant::Mutant;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -218,9 +217,6 @@ impl State {
         *answered_challenges = AnsweredChallenges::from_records(answered.collect());
         let held = held_replies.iter().filter(|one| !shift.outlives(one.expires)).cloned();
         *held_replies = HeldReplies::from_records(held.collect());
-        if Mutant::KeepWhatWasAhead.is_active() {
-            return;
-        }
         let open = open_challenges.iter().filter(|open| !shift.is_ahead(open.opened)).cloned();
         *open_challenges = OpenChallenges::from_records(open.collect());
         let recent = recent_logins.iter().filter(|login| !shift.is_ahead(login.since)).cloned();
@@ -321,8 +317,7 @@ fn correct_user(user: &mut User, shift: Shift) {
         *since = shift.moment(*since);
     }
     // Nobody knows when the bypass was granted.
-    let lapses =
-        |bypass: &Bypass| shift.is_ahead(bypass.until) && !Mutant::KeepWhatWasAhead.is_active();
+    let lapses = |bypass: &Bypass| shift.is_ahead(bypass.until);
     user.bypass = user.bypass.take().filter(|bypass| !lapses(bypass));
     user.password_lockout.correct_time(shift);
     user.passcode_lockout.correct_time(shift);

@@ -19,12 +19,11 @@ use crate::access::permission::Permission;
 use crate::id::{AccessId, ClientId, UserId};
 use crate::limits::{DECISION_MS, SESSIONS_MAX, WEB_SESSIONS_MAX};
 use crate::login::browser::Browser;
-use crate::mutant::Mutant;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::time_correction::Shift;
-use crate::web::{ClientSession, ClientSessions, WebSession};
+use crate::web::{ClientSessions, WebSession};
 
 /// A key or a session.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -159,15 +158,9 @@ impl Accesses {
     pub(crate) fn end(&mut self, id: AccessId, now: Timestamp) -> bool {
         let open = self.get(id).filter(|access| access.is_open(now));
         if let Some((user, sid)) = open.and_then(|it| Some((it.person()?, it.web.as_ref()?.sid))) {
-            self.end_at_clients(user, |one| one.assurance.sid == sid && !one.is_offline);
+            self.at_clients.end_of(user, |one| one.assurance.sid == sid && !one.is_offline);
         }
         self.end_secret(id, now)
-    }
-
-    fn end_at_clients(&mut self, user: UserId, is_meant: impl Fn(&ClientSession) -> bool) {
-        if !Mutant::KeepClientSessions.is_active() {
-            self.at_clients.end_of(user, is_meant);
-        }
     }
 
     /// Ends only the key or session itself. An ended session stays for as long as its login could open
@@ -207,7 +200,7 @@ impl Accesses {
         for id in others {
             self.end_secret(id, now);
         }
-        self.end_at_clients(user, |_| true);
+        self.at_clients.end_of(user, |_| true);
     }
 
     /// Signs `user` out of all web applications.
@@ -216,7 +209,7 @@ impl Accesses {
         for id in self.sessions_of(user).filter(is_web).collect::<Vec<_>>() {
             self.end_secret(id, now);
         }
-        self.end_at_clients(user, |_| true);
+        self.at_clients.end_of(user, |_| true);
     }
 
     /// Ends the sessions of everybody.

@@ -33,7 +33,6 @@ use crate::id::{AccessId, UserId};
 use crate::login::burst::BurstAnswers;
 use crate::login::remembered::RecentLogins;
 use crate::login::remembered_browser::RememberedBrowsers;
-use crate::mutant::Mutant;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -83,7 +82,7 @@ impl State {
 
     /// Revokes all temporary ways in of a user who was blocked, disabled or deleted.
     pub(crate) fn revoke_all_of(&mut self, id: UserId) {
-        if !self.rules().revokes_early || Mutant::OutliveBlock.is_active() {
+        if !self.rules().revokes_early {
             return;
         }
         self.accesses.end_all_of(id, self.time);
@@ -215,7 +214,6 @@ impl State {
         about: Option<UserId>,
     ) -> bool {
         let actor = match issuer {
-            _ if Mutant::OutliveRight.is_active() => return true,
             Issuer::Host => return true,
             Issuer::User => return false,
             Issuer::Administrator(user) => Actor::Administrator { user, through: "".into() },

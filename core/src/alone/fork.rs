@@ -58,7 +58,7 @@ impl State {
         if !Mutant::ForgetNotes.is_active() {
             noted.into_iter().for_each(|(token, step)| self.use_up_step(token, step));
         }
-        for token in released.iter().filter(|_| !Mutant::ForgetRelease.is_active()) {
+        for token in &released {
             self.leases.tokens.remove(token);
         }
         let handed_in = self.leases.of(deputy).map(|lease| lease.handed_in).unwrap_or_default();
@@ -78,10 +78,8 @@ impl State {
         ];
         // Zero never locks.
         for (key, failures) in limits.into_iter().filter(|(_, failures)| *failures != 0) {
-            if !Mutant::GuessFreelyAlone.is_active() {
-                let share = Value::Integer(failures.min(ALONE_FAILURES_MAX));
-                self.settings.values.insert(key.into(), share);
-            }
+            let share = Value::Integer(failures.min(ALONE_FAILURES_MAX));
+            self.settings.values.insert(key.into(), share);
         }
     }
 
@@ -94,8 +92,8 @@ impl State {
     /// this fork.
     pub fn decider_id(&self) -> ClusterId {
         match &self.fork {
-            Some(fork) if !Mutant::ShareChallenges.is_active() => fork.id,
-            Some(_) | None => self.nodes.cluster(),
+            Some(fork) => fork.id,
+            None => self.nodes.cluster(),
         }
     }
 
@@ -112,7 +110,6 @@ impl State {
                 }
         };
         self.leases.of(fork.deputy).and_then(|lease| lease.terms.as_ref()).is_some_and(covers)
-            || Mutant::AloneForAnybody.is_active()
     }
 
     /// Notes something for the journal, if this is a fork.

@@ -167,11 +167,9 @@ impl Leases {
             if Some(deputy) == survivor {
                 continue;
             }
-            if !Mutant::ForgetLostLeases.is_active() {
-                self.lost_until = self.lost_until.max(lease.end());
-                let full_ms = |terms: &Terms| terms.length_ms() + spread_ms;
-                self.lost_ms = self.lost_ms.max(lease.terms.as_ref().map_or(0, full_ms));
-            }
+            self.lost_until = self.lost_until.max(lease.end());
+            let full_ms = |terms: &Terms| terms.length_ms() + spread_ms;
+            self.lost_ms = self.lost_ms.max(lease.terms.as_ref().map_or(0, full_ms));
             self.forget(deputy);
         }
     }
@@ -185,9 +183,7 @@ impl Leases {
 
     /// Notes that tokens have left a lease whose steps before `end` may have been accepted.
     pub(crate) fn note_lapse(&mut self, end: Timestamp) {
-        if !Mutant::ForgetLapsedLeases.is_active() {
-            self.lapsed_until = self.lapsed_until.max(end);
-        }
+        self.lapsed_until = self.lapsed_until.max(end);
     }
 
     /// Removes a lease with its tokens.
@@ -256,8 +252,7 @@ impl State {
         if self.nodes.is_removed(deputy) {
             return Err(Refusal::NodeRemoved(deputy));
         }
-        let is_current =
-            |lease: &&Lease| lease.revision == revision || Mutant::TrustOldRenewal.is_active();
+        let is_current = |lease: &&Lease| lease.revision == revision;
         self.leases.of(deputy).filter(is_current).ok_or(Refusal::LeaseChanged)
     }
 

@@ -55,7 +55,7 @@ impl State {
                 if deputy == fork.deputy
                     && (begins < lease.until || Mutant::OutliveLease.is_active())
                     // The next process doubts no steps beyond this.
-                    && (begins < now.plus_ms(lease.lead_ms) || Mutant::LeadFreely.is_active()) =>
+                    && begins < now.plus_ms(lease.lead_ms) =>
             {
                 Turn::Ours
             }

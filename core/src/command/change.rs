@@ -64,7 +64,7 @@ impl Apply<Applied> for Change {
         if applied != Applied::Done {
             return Ok(applied);
         }
-        let keeps_owner = state.rules().keeps_owner && !Mutant::ShutOwnersOut.is_active();
+        let keeps_owner = state.rules().keeps_owner;
         if let Some(earlier) = earlier.take_if(|it| keeps_owner && state.has_shut_owners_out(it)) {
             *state = earlier;
             return Err(Refusal::OwnersShutOut);

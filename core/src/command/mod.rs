@@ -212,7 +212,6 @@ pub use user::credentials::{NewPassword, NewPin};
 pub(crate) use user::validation::checked_profile;
 
 use crate::access::revocation::Issuer;
-use crate::mutant::Mutant;
 use crate::sealed::Sealed;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -470,7 +469,7 @@ impl Command {
         }
         let is_current =
             self.secrets(state).iter().all(|secret| state.data_keys.is_current(secret));
-        match is_current || Mutant::AdmitOtherKeys.is_active() {
+        match is_current {
             true => Ok(()),
             false => Err(Refusal::DataKeyReplaced),
         }

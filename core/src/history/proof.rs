@@ -12,7 +12,6 @@ use crate::history::Digest;
 use crate::history::record::{Record, SignedDigest, person_in};
 use crate::history::tombstone::{Tombstone, TombstoneKey};
 use crate::id::UserId;
-use crate::mutant::Mutant;
 use crate::node::Authority;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
@@ -90,7 +89,7 @@ impl<'a> SegmentProof<'a> {
     /// Compares the records with the `end` of the segment. `is_genuine` checks signatures. `None`:
     /// a record was changed, added or removed.
     pub fn finish(self, end: Mark, is_genuine: &dyn Fn(&SignedDigest) -> bool) -> Option<Proved> {
-        if self.reached != end || (self.is_forged && !Mutant::TrustTombstones.is_active()) {
+        if self.reached != end || self.is_forged {
             return None;
         }
         let (mut from, mut unproved) = (self.first, Vec::new());

@@ -4,7 +4,6 @@
 //! and each node removes from its archive the segments that the state has forgotten.
 
 use super::History;
-use crate::mutant::Mutant;
 use crate::state::State;
 use crate::time::{DAY_MS, Timestamp};
 
@@ -23,7 +22,7 @@ impl State {
 
     /// Forgets the logins and changes before [`State::history_since`].
     pub(crate) fn forget_expired(&mut self) {
-        if self.rules().expires_all_copies && !Mutant::KeepExpired.is_active() {
+        if self.rules().expires_all_copies {
             self.history.forget_days_before(self.history_since(), self.time);
             self.forget_expired_copies();
         }

@@ -2,7 +2,6 @@
 
 use std::borrow::Cow;
 
-use crate::mutant::Mutant;
 use crate::settings::Setting;
 
 /// Stands for a secret wherever people would read it.
@@ -10,7 +9,7 @@ pub const HIDDEN: &str = "(secret)";
 
 /// The value of a setting, or of a field in the history, as anybody may read it.
 pub fn without_secret<'a>(field: &str, value: &'a str) -> Cow<'a, str> {
-    if value.is_empty() || Mutant::ShowSecretUrl.is_active() {
+    if value.is_empty() {
         return value.into();
     }
     let is_url = Setting::is_secret_url(field);

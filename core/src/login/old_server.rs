@@ -13,7 +13,6 @@ use crate::client::{Client, PORTAL};
 use crate::directory::DirectoryKind;
 use crate::id::{DirectoryId, UserId};
 use crate::login::attempt::{Acceptance, Verdict};
-use crate::mutant::Mutant;
 use crate::persistent_map::OrdMap;
 use crate::sha256::sha256;
 use crate::state::State;
@@ -51,12 +50,7 @@ impl State {
 
     /// Whether an old server may let in `user`, who has typed the name `presented`.
     pub fn may_use_old_server(&self, user: &User, presented: &str) -> bool {
-        let has_moved = match Mutant::ReturnToOldServer.is_active() {
-            true => !user.devices.is_empty(),
-            false => user.has_enrolled,
-        };
-        let is_own = Mutant::PassAnyName.is_active() || self.is_own_name(user, presented);
-        user.enabled && !has_moved && is_own
+        user.enabled && !user.has_enrolled && self.is_own_name(user, presented)
     }
 
     /// Whether no reading of `presented` leads to somebody else than `user`.
@@ -93,7 +87,7 @@ impl State {
             });
         still_would
             && old_server.is_some_and(|old| old.is_asked(self.time))
-            && (self.grants(user).is_empty() || Mutant::EnrolAdministratorByOldServer.is_active())
+            && self.grants(user).is_empty()
     }
 
     /// Notes that `user` gives up a name. If somebody else gets it, or the user is deleted and added
@@ -101,7 +95,6 @@ impl State {
     pub(crate) fn note_former_name(&mut self, user: UserId, name: &UserName) {
         if self.user(user).is_some_and(|user| user.has_enrolled)
             && self.may_have_old_server()
-            && !Mutant::ForgetFormerNames.is_active()
             && let Ok(bare) = UserName::canonical(name.as_str())
         {
             self.former_names.insert(digest(&bare), ());
@@ -110,9 +103,6 @@ impl State {
 
     /// Stops asking old servers, because a lost entry may have given somebody the first device.
     pub(crate) fn stop_old_servers(&mut self) {
-        if Mutant::KeepOldServer.is_active() {
-            return;
-        }
         let clients = self.clients.iter().filter(|(_, it)| it.policy.old_server.is_some());
         for id in clients.map(|(id, _)| *id).collect::<Vec<_>>() {
             let client = self.clients.get_mut(&id).map(Arc::make_mut);

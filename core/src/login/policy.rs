@@ -8,7 +8,6 @@ use crate::command::FirstProof;
 use crate::format::Rules;
 use crate::id::{ClientId, UserId};
 use crate::login::attempt::{Asker, Exemption, Reason};
-use crate::mutant::Mutant;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::user::User;
@@ -79,7 +78,7 @@ pub fn needs_second(state: &State, asker: Asker) -> bool {
     // Entra takes each accept for a second factor.
     let web = asker.client().and_then(|client| state.client(client)?.web());
     let is_entra = web.is_some_and(|web| matches!(web.protocol, WebProtocol::Entra(_)));
-    asker.needs_second() || is_entra || (may_come_first && !Mutant::BypassFirstFactor.is_active())
+    asker.needs_second() || is_entra || may_come_first
 }
 
 /// Whether `policy` accepts the first factor that was `shown`. `present` is the current revision of

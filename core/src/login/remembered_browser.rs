@@ -11,7 +11,6 @@ use crate::factor::Factor;
 use crate::id::{BrowserId, ClientId, UserId};
 use crate::limits::USER_BROWSERS_MAX;
 use crate::login::browser::Browser;
-use crate::mutant::Mutant;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -90,16 +89,12 @@ impl RememberedBrowsers {
 
     /// Ends all browsers of `user`.
     pub(crate) fn end_all_of(&mut self, user: UserId) {
-        if !Mutant::KeepBrowsers.is_active() {
-            self.forget_of(user, |_| true);
-        }
+        self.forget_of(user, |_| true);
     }
 
     /// Ends all browsers that count at `client`.
     pub(crate) fn end_all_at(&mut self, client: ClientId) {
-        if !Mutant::KeepBrowsers.is_active() {
-            self.retain(|browser| browser.client != client);
-        }
+        self.retain(|browser| browser.client != client);
     }
 
     /// Removes those browsers of `user` that `is_meant` picks.

@@ -10,7 +10,6 @@ use super::index::FIRST_USER;
 use super::{SourceLink, SyncSource};
 use crate::id::{SourceId, UserId};
 use crate::limits::LEAVER_WINDOW_MS;
-use crate::mutant::Mutant;
 use crate::state::State;
 use crate::time::{DAY_MS, Timestamp};
 use crate::user::UserEntry;
@@ -26,10 +25,7 @@ impl State {
     ) -> bool {
         let first = (Timestamp(now.0.saturating_sub(LEAVER_WINDOW_MS)), FIRST_USER);
         let recent = self.link_index(id).flat_map(|it| it.counted.range_from(Included(&first)));
-        let earlier = match Mutant::CountLeaversByBatch.is_active() {
-            true => 0,
-            false => recent.count() + self.waiting_count(id),
-        };
+        let earlier = recent.count() + self.waiting_count(id);
         u32::try_from(earlier.saturating_add(leavers)).unwrap_or(u32::MAX) > source.leaver_limit
     }
 
@@ -66,7 +62,6 @@ impl State {
     /// Whether some client lets unknown users pass. A leaver who was forgotten would be one of them.
     pub(super) fn must_remember_leavers(&self) -> bool {
         self.clients().any(|(_, client)| !client.policy.require_user_match)
-            && !Mutant::ForgetLeavers.is_active()
     }
 
     /// Whether [`SweepLeavers`](crate::command::SweepLeavers) has anything to do at `now`.
@@ -90,9 +85,7 @@ impl State {
     ) -> impl Iterator<Item = UserId> {
         let known_until = self.sources.records.get(&id).and_then(|record| match &record.source {
             source if source.is_paused => None,
-            source if source.directory().is_none() || Mutant::DeleteUnchecked.is_active() => {
-                Some(now)
-            }
+            source if source.directory().is_none() => Some(now),
             _ => record.status.succeeded,
         });
         let is_over = move |user: &UserId| {

@@ -19,7 +19,6 @@ use super::{Linking, ListedProblem, PersonProblem, SourcePerson, Standing, SyncS
 use crate::history::record::FieldChange;
 use crate::id::{SourceId, UserId};
 use crate::limits::USER_NAMES_MAX;
-use crate::mutant::Mutant;
 use crate::state::State;
 use crate::user::name::UserName;
 use crate::user::name_index::FullName;
@@ -150,7 +149,7 @@ impl State {
             user.link.is_none()
                 && scim_status.is_none_or(|status| user.created <= status.linking_since)
                 && match source.linking {
-                    Linking::Off => Mutant::LinkAnyTime.is_active(),
+                    Linking::Off => false,
                     Linking::Users => self.grants(id).is_empty(),
                     Linking::Everybody => true,
                 }

@@ -7,7 +7,6 @@ use std::sync::Arc;
 
 use crate::id::{DeviceId, UserId};
 use crate::limits::{SOURCE_PHONES_MAX, USER_DEVICES_MAX};
-use crate::mutant::Mutant;
 use crate::state::State;
 use crate::user::User;
 use crate::user::device::{Contact, Phone, PhoneOrigin};
@@ -63,14 +62,8 @@ impl State {
         wanted: &[Phone],
     ) -> PhonePlan {
         let devices = user.into_iter().flat_map(|user| self.devices_of(user));
-        let held = devices.filter_map(|(id, device)| {
-            let origin = match Mutant::OverwriteProved.is_active() {
-                true => Some(PhoneOrigin::Source),
-                false => device.origin,
-            };
-            Some((id, device.phone()?, origin))
-        });
-        let held: Vec<_> = held.collect();
+        let held: Vec<_> =
+            devices.filter_map(|(id, device)| Some((id, device.phone()?, device.origin))).collect();
         let mut plan = PhonePlan::default();
         for &(id, phone, origin) in &held {
             match (origin, wanted.contains(phone)) {

@@ -14,7 +14,6 @@ use crate::command::{Countable, check_count, checked_profile};
 use crate::history::record::FieldChange;
 use crate::id::{SourceId, UserId};
 use crate::limits::{SCIM_ATTRIBUTES_BYTES_MAX, TEXT_BYTES_MAX, USER_SCIM_GROUPS_MAX, USERS_MAX};
-use crate::mutant::Mutant;
 use crate::state::State;
 use crate::user::device::PhoneOrigin;
 use crate::user::{Method, Profile, User, UserEntry};
@@ -149,7 +148,7 @@ impl State {
         let is_directory = |source: &SyncSource| source.directory().is_some();
         let has_moved = is_directory(source)
             && self.source(link.source).is_some_and(|old| is_directory(old))
-            && (link.standing != Standing::Present || Mutant::TrustClaimedId.is_active());
+            && link.standing != Standing::Present;
         if link.source != id && !has_moved {
             return Err(PersonProblem::OtherSource(self.source_name(link.source)));
         }
@@ -271,9 +270,7 @@ impl State {
 
     /// Whether this user is the last owner, whom no source disables.
     pub(crate) fn must_stay(&self, id: UserId) -> bool {
-        !self.grants(id).is_empty()
-            && self.is_last_owner(id)
-            && !Mutant::DismissLastOwner.is_active()
+        !self.grants(id).is_empty() && self.is_last_owner(id)
     }
 }
 

@@ -4,7 +4,6 @@
 use std::sync::Arc;
 
 use crate::id::{DeviceId, UserId};
-use crate::mutant::Mutant;
 use crate::provider::Medium;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -106,9 +105,8 @@ impl State {
 
     /// Tells a person what somebody else has changed since the account was as `before`.
     pub(crate) fn announce_change(&mut self, number: u64, before: &Account, author: NoticeAuthor) {
-        let is_wanted = self.rules().announces_all_changes
-            && self.settings.notify_changes_by_others() == 1
-            && !Mutant::TellNobody.is_active();
+        let is_wanted =
+            self.rules().announces_all_changes && self.settings.notify_changes_by_others() == 1;
         let Some(notice) = self.notice_since(before).filter(|_| is_wanted) else { return };
         // An objection to an earlier notice also removes the methods of all later ones.
         if self.can_deliver(&notice) || self.notices.of_user(before.id).next().is_some() {

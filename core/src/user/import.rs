@@ -5,7 +5,6 @@
 
 use crate::factor::totp;
 use crate::id::UserId;
-use crate::mutant::Mutant;
 use crate::sha256::Sha256;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -76,9 +75,7 @@ impl Totp {
         // Servers learn a drift from one passcode. If that was typed late, the clock seems to be behind.
         let drift = if self.drift < 0 { self.drift + 1 } else { self.drift };
         let shown = totp::step(now, self.period_seconds).saturating_add_signed(drift.into());
-        if !Mutant::TrustExportedStep.is_active() {
-            self.last_step = self.last_step.max(Some(shown));
-        }
+        self.last_step = self.last_step.max(Some(shown));
     }
 }
 
@@ -114,7 +111,7 @@ impl Oath {
 
     /// Uses these passcodes up, too. It never moves back.
     pub(crate) fn use_up(&mut self, used: UsedUp) {
-        let used = if Mutant::RewindOnImport.is_active() { used } else { used.and(self.used_up()) };
+        let used = used.and(self.used_up());
         match self {
             Self::Hotp(hotp) => hotp.next_counter = used.counter,
             Self::Totp(totp) => {
@@ -139,9 +136,7 @@ impl State {
 
     /// Remembers a device that was removed, if it has come from a file.
     pub(crate) fn bar_removed(&mut self, device: &Device) {
-        if let Some(mark) = &device.imported
-            && !Mutant::ForgetDeletedImports.is_active()
-        {
+        if let Some(mark) = &device.imported {
             self.bar_import(mark.fingerprint, device.oath().map(Oath::used_up).unwrap_or_default());
         }
     }

@@ -12,7 +12,6 @@ use crate::factor::Factor;
 use crate::id::{AccessId, DeviceId, UserId};
 use crate::limits::{NOTICE_MS, NOTICES_MAX, USER_NOTICES_MAX};
 use crate::login::browser::Browser;
-use crate::mutant::Mutant;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -245,10 +244,7 @@ impl State {
     pub fn link_binding(&self, number: u64) -> Option<Vec<u8>> {
         let notice = self.notices.get(number)?;
         let (number, time) = (number.to_be_bytes(), notice.time.0.to_be_bytes());
-        Some(match Mutant::BindLinkToIndex.is_active() {
-            true => number.to_vec(),
-            false => [&self.nodes.cluster().0[..], &notice.user.0, &number, &time].concat(),
-        })
+        Some([&self.nodes.cluster().0[..], &notice.user.0, &number, &time].concat())
     }
 
     /// The notice with this number, if its person can still object at `now`.
@@ -295,9 +291,9 @@ impl State {
             self.notices.next = number.saturating_add(1);
         }
         let displaced = match self.rules().limits_notices_by_user {
-            true if !Mutant::DropOldNotices.is_active() => self.displaced_notice(notice.user),
-            _ if self.notices.by_number.len() < NOTICES_MAX => None,
-            _ => self.notices.by_number.first().map(|(oldest, _)| *oldest),
+            true => self.displaced_notice(notice.user),
+            false if self.notices.by_number.len() < NOTICES_MAX => None,
+            false => self.notices.by_number.first().map(|(oldest, _)| *oldest),
         };
         if let Some(displaced) = displaced {
             self.notices.remove(displaced);

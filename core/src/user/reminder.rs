@@ -9,7 +9,6 @@ use crate::client::{SecondFactor, built_in};
 use crate::command::InviteApp;
 use crate::history::Digest;
 use crate::id::UserId;
-use crate::mutant::Mutant;
 use crate::state::State;
 use crate::sync::Standing;
 use crate::time::{DAY_MS, Timestamp};
@@ -100,9 +99,10 @@ impl State {
         let is_there = user.link.as_ref().is_none_or(|link| link.standing == Standing::Present);
         self.settings.reminder_days() > 0
             && !user.profile.mail.is_empty()
-            && (reminder.mailbox == mailbox_of(user) || Mutant::RemindAnyAddress.is_active())
+            && reminder.mailbox == mailbox_of(user)
             && self.may_remind(id, reminder)
-            && (is_there && self.is_admitted(id) || Mutant::RemindLeavers.is_active())
+            && is_there
+            && self.is_admitted(id)
     }
 
     /// Ends all invitations, because a new data key cannot check their codes. They would keep their
@@ -128,7 +128,7 @@ impl State {
     /// lost the right. If they only paused, a phone that is lost years later would have a new code mailed.
     pub(crate) fn revoke_reminders_of(&mut self, id: UserId) {
         let Some(&reminder) = self.reminder(id) else { return };
-        if self.may_remind(id, &reminder) || Mutant::KeepReminders.is_active() {
+        if self.may_remind(id, &reminder) {
             return;
         }
         self.activations.end_reminders(id);

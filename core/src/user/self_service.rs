@@ -11,7 +11,6 @@ use crate::id::{AccessId, DeviceId, UserId};
 use crate::limits::{ENROLMENT_MS, SECOND_FACTOR_MS, USER_DEVICES_MAX};
 use crate::login::attempt::Acceptance;
 use crate::login::policy;
-use crate::mutant::Mutant;
 use crate::state::State;
 use crate::user::User;
 use crate::user::device::{Device, Kind};
@@ -134,7 +133,7 @@ impl SelfService {
             Needs::Second => state.has_shown(access),
             Needs::SecondIfEnrolled => state.may_change_methods(user, session),
         };
-        if !is_enough && !Mutant::TrustSession.is_active() {
+        if !is_enough {
             return Err(Refusal::SecondFactorNeeded);
         }
         self.refusal.map_or(Ok(self.news), Err)
@@ -197,9 +196,7 @@ impl State {
         match accepted {
             Acceptance::Invited => true,
             // These are for a quick sign-in. Somebody who wants to change a method is asked again.
-            Acceptance::Browser | Acceptance::PasskeyAlone(_) => {
-                Mutant::ChangeWithoutFactor.is_active()
-            }
+            Acceptance::Browser | Acceptance::PasskeyAlone(_) => false,
             Acceptance::NewPin => self.grants(user).is_empty(),
             _ => self.shown_by(accepted).is_some_and(|device| {
                 let console = self.client(CONSOLE).zip(self.user(user));

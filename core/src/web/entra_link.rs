@@ -9,7 +9,6 @@ use std::sync::Arc;
 
 use crate::client::is_guid;
 use crate::id::UserId;
-use crate::mutant::Mutant;
 use crate::persistent_map::OrdMap;
 use crate::state::State;
 use crate::user::name_index::FullName;
@@ -119,9 +118,7 @@ impl State {
         };
         match (imported.as_slice(), upn.and_then(|upn| self.user_with_upn(upn))) {
             ([(id, _)], _) => EntraMatch::ById(*id),
-            ([], Some(id)) if has_account(id) && !Mutant::RelinkByName.is_active() => {
-                EntraMatch::NameTaken(id)
-            }
+            ([], Some(id)) if has_account(id) => EntraMatch::NameTaken(id),
             ([], Some(id)) => EntraMatch::ByName(id),
             _ => EntraMatch::Unknown,
         }
@@ -139,6 +136,6 @@ impl State {
         let id = self.holder(&name).ok()?.filter(|id| !self.is_mail_alias(*id, &name))?;
         let is_exact =
             name.to_string().eq_ignore_ascii_case(upn) && self.user(id)?.names.contains(&name);
-        (is_exact || Mutant::LinkAnyNamesake.is_active()).then_some(id)
+        is_exact.then_some(id)
     }
 }

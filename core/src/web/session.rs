@@ -10,7 +10,6 @@ use crate::factor::Factor;
 use crate::id::{AccessId, ClientId, UserId};
 use crate::limits::WEB_LIST_MAX;
 use crate::login::attempt::{Acceptance, Asker, Attempt, Verdict};
-use crate::mutant::Mutant;
 use crate::state::State;
 use crate::time::Timestamp;
 
@@ -124,8 +123,7 @@ impl WebSession {
             policy.first_factor.sources().starts_with(&shown.sources)
                 && (policy.passkey_alone || !shown.is_passkey)
         };
-        client.web().is_some()
-            && (self.password.as_ref().is_some_and(counts) || Mutant::TrustAnySession.is_active())
+        client.web().is_some() && self.password.as_ref().is_some_and(counts)
     }
 
     /// The latest second factor that counts for `user` at `client`, at `now`. That of the attempt
@@ -150,8 +148,7 @@ impl WebSession {
                 && matches!(shown.by, Acceptance::Approved(_))
                 && !shown.has_matched_number;
             let is_held = state.shown_by(shown.by).is_some_and(|device| device.user == Some(user));
-            (is_recent && is_held && demanded.allows(shown.factor) && !lacks_number)
-                || Mutant::TrustAnySession.is_active()
+            is_recent && is_held && demanded.allows(shown.factor) && !lacks_number
         })
     }
 

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use super::{check_list, check_origin, invalid};
 use crate::command::Refusal;
-use crate::mutant::Mutant;
 
 /// One or more sites with the same policy.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,11 +25,11 @@ impl ProxyClient {
     pub(super) fn check_distinct(&self, other: &Self, name: &str) -> Result<(), Refusal> {
         let is_taken = |host: &&str| other.origins.iter().any(|it| Self::host_of(it) == *host);
         match self.origins.iter().map(|origin| Self::host_of(origin)).find(is_taken) {
-            Some(host) if !Mutant::ShareSiteHost.is_active() => invalid(&format!(
+            Some(host) => invalid(&format!(
                 "the host {host} belongs to {name} already; all sites on one host must be in the \
                  same application"
             )),
-            Some(_) | None => Ok(()),
+            None => Ok(()),
         }
     }
 

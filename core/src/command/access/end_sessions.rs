@@ -5,7 +5,6 @@ use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject};
 use crate::command::{Apply, Moment, Refusal};
 use crate::id::{AccessId, UserId};
-use crate::mutant::Mutant;
 use crate::state::State;
 use crate::user::self_service::SelfService;
 
@@ -60,7 +59,5 @@ pub(in crate::command) fn end_other_sessions(
     by: Option<AccessId>,
 ) {
     state.browsers.end_all_of(user);
-    if !Mutant::KeepSessions.is_active() {
-        state.accesses.end_others_of(user, by, at.now);
-    }
+    state.accesses.end_others_of(user, by, at.now);
 }

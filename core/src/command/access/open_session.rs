@@ -8,7 +8,6 @@ use crate::command::{Apply, Moment, Refusal};
 use crate::id::{AccessId, ClientId, UserId};
 use crate::limits::{DECISION_MS, SESSION_MS_MAX, USER_WEB_SESSIONS_MAX};
 use crate::login::attempt::{Acceptance, Asker, Verdict};
-use crate::mutant::Mutant;
 use crate::state::State;
 use crate::time::Timestamp;
 use crate::web::WebSession;
@@ -56,8 +55,7 @@ impl Apply for OpenSession {
             .filter(|(_, session)| session.holder == holder)
             .map(|(id, session)| (id, session.is_open(at.now)))
             .collect();
-        let has_ended =
-            earlier.iter().any(|(_, is_open)| !is_open) && !Mutant::ReopenSession.is_active();
+        let has_ended = earlier.iter().any(|(_, is_open)| !is_open);
         let Some((by, time)) =
             accepted.filter(|_| !has_ended && state.check_admitted(self.user).is_ok())
         else {

@@ -8,7 +8,6 @@ use crate::command::{Apply, Moment, Refusal};
 use crate::id::{AccessId, BrowserId, UserId};
 use crate::login::attempt::Asker;
 use crate::login::remembered_browser::{BrowserDigest, RememberedBrowser};
-use crate::mutant::Mutant;
 use crate::state::State;
 use crate::user::self_service::SelfService;
 
@@ -39,8 +38,6 @@ impl Apply for RememberBrowser {
         let shown = accepted(state, at, attempt, (user, Asker::Client(client)))
             .and_then(|(by, _)| state.shown_by(by))
             .filter(|device| device.user == Some(user) && device.is_everyday());
-        let any = || state.devices_of(state.user(user)?).next().map(|(_, device)| device);
-        let shown = shown.or_else(|| any().filter(|_| Mutant::RememberUnproven.is_active()));
         let device = shown.filter(|_| for_ms > 0).ok_or(Refusal::BrowserNotRemembered)?;
         let browser = RememberedBrowser {
             id,

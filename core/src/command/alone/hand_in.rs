@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::alone::{DecidedAlone, Guess, JournalEntry, JournalItem};
+use crate::alone::{DecidedAlone, JournalEntry, JournalItem};
 use crate::command::login::alone::objection;
 use crate::command::login::challenge::block_for_fraud;
 use crate::command::login::consequence::count_guess;
@@ -95,13 +95,6 @@ pub(crate) fn apply_effect(state: &mut State, at: Moment, item: &JournalItem) {
             let limits = state.settings.passcode_limits();
             if at.now.ms_since(time) < limits.reset_ms.max(limits.lock_ms) {
                 count_guess(state, at, user, guess);
-            }
-        }
-        JournalItem::Success { user, guess } if Mutant::ClearLockOnHandIn.is_active() => {
-            match (state.user_mut(user), guess) {
-                (Some(user), Guess::Password) => user.password_lockout.clear(),
-                (Some(user), Guess::Passcode) => user.passcode_lockout.clear(),
-                (None, _) => {}
             }
         }
         JournalItem::Fraud(user) => block_for_fraud(state, at, user),

@@ -12,7 +12,6 @@ use crate::command::{Applied, Apply, Countable, Moment, Refusal, Text};
 use crate::history::record::{Event, Record};
 use crate::id::TokenId;
 use crate::limits::NODES_MAX;
-use crate::mutant::Mutant;
 use crate::node::{FOUNDER, JoinToken, Node, NodeId, VotePolicy};
 use crate::state::State;
 
@@ -77,7 +76,7 @@ impl Apply<Applied> for AdmitNode {
         if token.expires <= at.now {
             return Err(Refusal::TokenExpired);
         }
-        if token.for_witness && !self.is_witness && !Mutant::AdmitWitnessAsFull.is_active() {
+        if token.for_witness && !self.is_witness {
             let reason = "the token admits only a witness; add --witness, or make a token for a full \
                           node with: watchword token create";
             return Err(Refusal::NodeInvalid(reason.into()));

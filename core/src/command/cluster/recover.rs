@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use crate::command::{Apply, Moment, Refusal};
-use crate::mutant::Mutant;
 use crate::node::{NodeId, VotePolicy};
 use crate::state::State;
 
@@ -34,7 +33,7 @@ impl Apply for Recover {
         state.nodes.epoch += 1;
         let spread_ms = state.clock_spread_ms();
         state.leases.lose_all_but(Some(id), spread_ms);
-        if state.rules().revokes_early && !Mutant::OutliveRecover.is_active() {
+        if state.rules().revokes_early {
             state.revoke_all();
             // That has stopped them, and the fronts must read these clients again.
             if state.old_servers().next().is_some() {

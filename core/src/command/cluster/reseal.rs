@@ -6,7 +6,6 @@ use crate::command::refusal::check_count;
 use crate::command::{Apply, Countable, Moment, Refusal};
 use crate::data_key::Secret;
 use crate::limits::{RESEALED_MAX, SEALED_BYTES_MAX, SEALED_HTTPS_KEY_BYTES_MAX};
-use crate::mutant::Mutant;
 use crate::sealed::Sealed;
 use crate::state::State;
 use crate::user::device::Kind;
@@ -31,7 +30,7 @@ impl Apply for Reseal {
             return Err(Refusal::KeyMalformed);
         }
         for ResealedSecret { secret, old, new } in items {
-            if (state.secret(*secret) == Some(old) || Mutant::ResealWhatChanged.is_active())
+            if state.secret(*secret) == Some(old)
                 && let Some(held) = secret_mut(state, *secret)
             {
                 *held = new.clone();

@@ -50,7 +50,7 @@ impl Apply for UseKey {
         let present: BTreeSet<NodeId> = state.nodes.full().map(|(id, _)| id).collect();
         let holders = holders.iter().copied().collect();
         let mut differing = present.symmetric_difference(&holders);
-        if let Some(&node) = differing.next().filter(|_| !Mutant::UseUnheldKey.is_active()) {
+        if let Some(&node) = differing.next() {
             return Err(Refusal::NodesChanged(node));
         }
         // Nobody seals these again. Their users begin anew.

@@ -8,7 +8,6 @@ use crate::command::audit::{Audited, Subject};
 use crate::command::{Apply, Moment, Refusal};
 use crate::factor::recovery::RecoveryDigest;
 use crate::id::DeviceId;
-use crate::mutant::Mutant;
 use crate::state::State;
 use crate::user::device::{Kind, Oath};
 use crate::user::import::{ImportMark, UsedUp};
@@ -45,9 +44,6 @@ impl Apply for AdvanceDevice {
                 if let (Oath::Totp(token), Some(drift), true) = (oath, self.drift, is_later) {
                     token.drift = drift;
                 }
-            }
-            Kind::ScratchCodes { codes, .. } if Mutant::ReviveScratchCodes.is_active() => {
-                *codes = self.codes.clone();
             }
             Kind::ScratchCodes { codes, .. } => {
                 *codes = codes.iter().copied().filter(|code| self.codes.contains(code)).collect();

@@ -8,7 +8,6 @@ use crate::command::audit::{Audited, Subject, Target};
 use crate::command::refusal::check_text;
 use crate::command::{Apply, Moment, Refusal, Text};
 use crate::id::UserId;
-use crate::mutant::Mutant;
 use crate::state::State;
 use crate::user::import::{Fingerprint, UsedUp};
 
@@ -34,9 +33,7 @@ impl BarImport {
 impl Apply for BarImport {
     fn apply(&self, state: &mut State, _: Moment) -> Result<(), Refusal> {
         check_text(&self.serial, false, Text::Serial)?;
-        if !Mutant::ForgetDisabledImports.is_active() {
-            state.bar_import(self.fingerprint, self.used);
-        }
+        state.bar_import(self.fingerprint, self.used);
         Ok(())
     }
 }

@@ -3,13 +3,11 @@
 use std::sync::Arc;
 
 use super::new_device::{check_device, check_distinct, enrolled};
-use super::trial::complete_trial;
 use crate::access::actor::Actor;
 use crate::command::audit::{Audited, Subject};
 use crate::command::{Apply, Moment, NewDevice, Refusal};
 use crate::id::{AccessId, DeviceId, EnrolmentId, UserId};
 use crate::limits::ENROLMENT_MS;
-use crate::mutant::Mutant;
 use crate::sealed::Sealed;
 use crate::state::State;
 use crate::user::activation::CodeDigest;
@@ -73,9 +71,6 @@ impl Apply for BeginEnrolment {
             until,
         };
         state.enrolments.begin(self.id(), enrolment, at.now);
-        if Mutant::CountUntried.is_active() {
-            complete_trial(state, at, self.id());
-        }
         Ok(())
     }
 

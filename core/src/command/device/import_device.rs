@@ -9,7 +9,6 @@ use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject, Target};
 use crate::command::{Apply, Moment, NewDevice, Refusal};
 use crate::id::UserId;
-use crate::mutant::Mutant;
 use crate::sealed::Sealed;
 use crate::state::State;
 use crate::user::Pin;
@@ -70,7 +69,6 @@ impl Apply for ImportDevice {
         if let Some(hash) = &self.pin
             && let Some(owner) = user.and_then(|user| state.user_mut(user))
             && owner.pin.is_none()
-            && !Mutant::DropImportedPin.is_active()
         {
             owner.pin = Some(Box::new(Pin::imported(hash.clone(), at.index, at.now)));
         }
@@ -84,10 +82,7 @@ impl Apply for ImportDevice {
 
 impl Audited for ImportDevice {
     fn authorize(&self, state: &State, actor: &Actor) -> Result<(), Refusal> {
-        match Mutant::ImportForAnybody.is_active() {
-            true => state.check_some(actor, Self::PERMISSION),
-            false => state.check_permission(actor, Self::PERMISSION, self.user),
-        }
+        state.check_permission(actor, Self::PERMISSION, self.user)
     }
 
     fn action(&self) -> &'static str {

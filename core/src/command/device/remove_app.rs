@@ -5,7 +5,6 @@ use crate::command::access::end_sessions::end_other_sessions;
 use crate::command::audit::{Subject, record_own_change};
 use crate::command::{Apply, Moment, Refusal};
 use crate::id::DeviceId;
-use crate::mutant::Mutant;
 use crate::state::State;
 use crate::user::device::Kind;
 use crate::user::notice::{NoticeAuthor, NoticeKind};
@@ -36,7 +35,7 @@ impl Apply for RemoveApp {
         revoke(&mut after, device)?;
         // Other owners do not count here: no node has asked whether their directories know them.
         let owns = |it: &State| it.owners_who_can_sign_in(state).contains(&user);
-        if owns(state) && !owns(&after) && !Mutant::ShutOwnersOut.is_active() {
+        if owns(state) && !owns(&after) {
             return Err(Refusal::OwnersShutOut);
         }
         if !even_if_last && state.user(user).is_some_and(|user| state.is_last(user, device)) {

@@ -8,7 +8,6 @@ use crate::command::audit::{Subject, Target};
 use crate::command::{Apply, Moment, Refusal};
 use crate::history::record::{Event, Record};
 use crate::https::{HttpsCertificate, OpenOrder, OrderFailure, OrderProgress};
-use crate::mutant::Mutant;
 use crate::node::NodeId;
 use crate::state::State;
 use crate::time::Timestamp;
@@ -51,8 +50,7 @@ pub enum OrderStep {
 
 impl Apply for AdvanceOrder {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
-        let is_current =
-            state.https.revision == self.revision || Mutant::TakeLateOrderStep.is_active();
+        let is_current = state.https.revision == self.revision;
         let acme = state.https.acme.as_ref().filter(|_| is_current);
         let key = acme.ok_or(Refusal::OrderSuperseded)?.certificate_key.clone();
         match &self.step {

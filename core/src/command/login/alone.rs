@@ -22,9 +22,7 @@ pub(super) fn has_turn(
         Turn::Ours => Ok(true),
         Turn::NotOurs => Ok(false),
         Turn::NeedsNote { note, .. } => {
-            let is_noted = claim.note == Some(note)
-                || Mutant::SkipNote.is_active()
-                || (claim.note.is_some() && Mutant::TrustOldNote.is_active());
+            let is_noted = claim.note == Some(note) || Mutant::SkipNote.is_active();
             // The node did not know of the lease, or the deputy has restarted since.
             if is_noted { Ok(true) } else { Err(Stale) }
         }
@@ -33,7 +31,7 @@ pub(super) fn has_turn(
 
 /// Whether this state is a fork, and must leave `second` to the cluster.
 pub(super) fn needs_cluster(state: &State, second: Proof) -> bool {
-    if !state.is_fork() || Mutant::AcceptAnyFactorAlone.is_active() {
+    if !state.is_fork() {
         return false;
     }
     match second {

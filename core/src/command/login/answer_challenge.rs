@@ -10,7 +10,6 @@ use crate::id::{ChallengeId, DeviceId};
 use crate::limits::{CHALLENGE_MS_MAX, DECISION_MS};
 use crate::login::attempt::Reason;
 use crate::login::open_challenge::{Approval, ChallengeMethod, OpenChallenge, SmsDigest};
-use crate::mutant::Mutant;
 use crate::state::State;
 
 /// Decides a login that waits.
@@ -28,7 +27,7 @@ pub struct AnswerChallenge {
 impl Apply<Applied> for AnswerChallenge {
     fn apply(&self, state: &mut State, at: Moment) -> Result<Applied, Refusal> {
         let is_new = self.sms.is_none_or(|sms| state.sms_dedup.note(sms, at.now));
-        Ok(match is_new || Mutant::HearAgain.is_active() {
+        Ok(match is_new {
             true => answer(state, at, self.challenge, self.answer),
             false => Applied::Done,
         })

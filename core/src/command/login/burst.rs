@@ -12,7 +12,6 @@ use crate::limits::BURST_BINDS_MAX;
 use crate::login::attempt::{Asker, Reason, Verdict};
 use crate::login::burst::{BurstAnswer, Follower};
 use crate::login::open_challenge::OpenChallenge;
-use crate::mutant::Mutant;
 use crate::state::State;
 
 /// The burst that a bind may be part of.
@@ -39,7 +38,7 @@ impl Burst {
         bind: &StartChallenge,
     ) -> Option<Arc<OpenChallenge>> {
         let is_its = |open: &&Arc<OpenChallenge>| {
-            (open.unanswered.asker == bind.unanswered.asker || Mutant::ShareAnyAnswer.is_active())
+            open.unanswered.asker == bind.unanswered.asker
                 && open.expires > at.now
                 && open.lost_text().is_none()
                 && discriminant(&open.asked_first) == discriminant(&bind.asked)
@@ -57,8 +56,7 @@ impl Burst {
         let answer = *state.burst_answers.get(self.user, self.client)?;
         let is_recent = at.now.ms_since(answer.since) < self.window_ms;
         let counts = state.client(self.client)?.accepts_revision(answer.client_revision);
-        (counts && (is_recent || Mutant::ShareOldAnswer.is_active()))
-            .then(|| share(state, at, &follower(bind), answer.finding))
+        (counts && is_recent).then(|| share(state, at, &follower(bind), answer.finding))
     }
 }
 

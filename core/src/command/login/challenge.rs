@@ -94,7 +94,7 @@ fn decide_by_answer(
         ChallengeReport::Cancelled => Reason::Cancelled,
         // Otherwise somebody who knows the password could have one text or push after another sent.
         ChallengeReport::Left => {
-            if let Some(user) = command.user.filter(|_| !Mutant::LeaveForFree.is_active()) {
+            if let Some(user) = command.user {
                 count_failure(state, at, user);
             }
             Reason::Superseded
@@ -165,7 +165,6 @@ pub(super) fn end_given_up(state: &mut State, at: Moment, accepted: &LoginClaim)
         (asker, remote) == (&accepted.asker, &accepted.remote)
             && open.is_waited_for()
             && !is_awaited(state, at, open)
-            && !Mutant::KeepGivenUp.is_active()
     };
     let given_up: Vec<_> =
         state.open_challenges.of_user(user).filter(is_given_up).cloned().collect();
@@ -189,9 +188,7 @@ pub(in crate::command) fn block_for_fraud(state: &mut State, at: Moment, id: Use
     // An administrator's block that lasts longer stays.
     let lasts_longer = |block: &Block| block.until.is_none() || block.until > until;
     // Nobody could unblock the last owner.
-    let is_spared = |state: &State| {
-        state.rules().keeps_owner && state.is_last_owner(id) && !Mutant::ShutOwnersOut.is_active()
-    };
+    let is_spared = |state: &State| state.rules().keeps_owner && state.is_last_owner(id);
     if let Some(user) = state.user(id)
         && days > 0
         && !is_spared(state)

@@ -184,8 +184,7 @@ fn check_renewed(
                 && owned(state, command, policy, state.shown_by(second)).is_ok()
         })
     };
-    let counts =
-        !state.rules().links_attempts || Mutant::TrustRenewed.is_active() || still_counts();
+    let counts = !state.rules().links_attempts || still_counts();
     match state.attempts.get(attempt).filter(is_its) {
         Some(_) if is_new && counts => Verdict::Accepted(Acceptance::NewPin),
         _ => Verdict::Refused(Reason::ChallengeExpired),
@@ -230,7 +229,7 @@ fn check_name(
         || policy.is_none()
         || is_signed
         || second.is_shown();
-    if trusts || Mutant::TrustAnyName.is_active() { Ok(()) } else { Err(Stale) }
+    if trusts { Ok(()) } else { Err(Stale) }
 }
 
 fn pin_of<'a>(state: &'a State, command: &LoginClaim) -> Option<&'a Pin> {
@@ -267,10 +266,7 @@ pub(super) fn examinable<'a>(state: &'a State, at: Moment, command: &LoginClaim)
         Asker::AdminTest => None,
         asker => match asker.client().and_then(|id| state.client(id)) {
             None => return Examinable::Refused(Reason::ClientRemoved),
-            Some(client)
-                if !client.accepts_revision(command.client_revision)
-                    && !Mutant::TrustOldClient.is_active() =>
-            {
+            Some(client) if !client.accepts_revision(command.client_revision) => {
                 return Examinable::Stale;
             }
             Some(client) => Some(client.policy_for(command.asker)),
@@ -304,12 +300,11 @@ pub(super) fn examinable<'a>(state: &'a State, at: Moment, command: &LoginClaim)
 
 /// Returns the reason why a challenge can no longer be answered, if there is one.
 fn over(state: &State, at: Moment, challenge: ChallengeRef) -> Option<Reason> {
-    let is_answered = || state.answered_challenges.contains(challenge);
     if let Some(LoginProgress::Over(reason)) = progress(state, challenge) {
         Some(reason)
     } else if has_ended(state, at, challenge) && !Mutant::AcceptExpiredChallenge.is_active() {
         Some(Reason::ChallengeExpired)
-    } else if is_answered() && !Mutant::AcceptAnsweredChallenge.is_active() {
+    } else if state.answered_challenges.contains(challenge) {
         Some(Reason::ChallengeAnswered)
     } else {
         None
@@ -330,9 +325,7 @@ pub(super) fn progress(state: &State, challenge: ChallengeRef) -> Option<LoginPr
 
 /// Whether the name that was presented is still the user's.
 fn is_called(state: &State, command: &LoginClaim, user: UserEntry<'_>) -> bool {
-    !state.rules().rechecks_names
-        || Mutant::TrustOldName.is_active()
-        || state.is_called(user, &command.username)
+    !state.rules().rechecks_names || state.is_called(user, &command.username)
 }
 
 /// Whether the problem that the node has found is solved by now. A node that is behind must not
@@ -435,19 +428,19 @@ pub(super) fn check_first(
     if let Some(sid) = first.session() {
         return check_password(state, command, sid);
     }
-    let (present, is_trusted) = match first.source() {
-        None => (None, false),
+    let present = match first.source() {
+        None => None,
         Some((Source::Directory(directory), _)) => {
             let directory = state.directory(directory).ok_or(Stale)?;
-            (Some(directory.revision), Mutant::TrustOldDirectory.is_active())
+            Some(directory.revision)
         }
         Some((Source::Local, _)) => {
             let user = command.user.and_then(|user| state.user(user)).ok_or(Stale)?;
             let password = user.password.as_ref().ok_or(Stale)?;
-            (Some(password.revision), Mutant::TrustOldPassword.is_active())
+            Some(password.revision)
         }
     };
-    if policy::takes_first(policy, first, present) || is_trusted { Ok(()) } else { Err(Stale) }
+    if policy::takes_first(policy, first, present) { Ok(()) } else { Err(Stale) }
 }
 
 /// Checks that a user who has a PIN has shown the current one with the second factor.
@@ -479,7 +472,7 @@ fn check_pin(
     };
     let wants_pin = wants_pin && command.asker.takes_pin();
     match pin_of(state, command).filter(|_| wants_pin) {
-        Some(pin) if shown != Some(pin.revision) && !Mutant::SkipPin.is_active() => Err(Stale),
+        Some(pin) if shown != Some(pin.revision) => Err(Stale),
         _ => Ok(()),
     }
 }
@@ -531,7 +524,7 @@ fn check_second(
         }
         Proof::TrustedNetwork => {
             let trusts = policy.is_some_and(|policy| policy.trusts(command.place()));
-            match command.user.is_some() && (trusts || Mutant::TrustAnyNetwork.is_active()) {
+            match command.user.is_some() && trusts {
                 true => Ok(Verdict::Accepted(Acceptance::TrustedNetwork)),
                 false => Err(Stale),
             }
@@ -553,7 +546,7 @@ fn check_second(
             let is_exempt = policy.is_none_or(|policy| {
                 policy.exemptions.undelivered && policy::is_out_of_reach(state, user, policy)
             });
-            match is_exempt || Mutant::ExemptAnybody.is_active() {
+            match is_exempt {
                 true => Ok(Verdict::Accepted(Acceptance::Exempt(Exemption::Undelivered))),
                 false => Err(Stale),
             }
@@ -564,8 +557,7 @@ fn check_second(
             else {
                 return Err(Stale);
             };
-            let knows = policy::remembers(state, at.now, policy, user, client, command.place());
-            match knows || Mutant::RememberAnybody.is_active() {
+            match policy::remembers(state, at.now, policy, user, client, command.place()) {
                 true => Ok(Verdict::Accepted(Acceptance::Remembered)),
                 false => Err(Stale),
             }
@@ -574,8 +566,7 @@ fn check_second(
             let (Some(user), Asker::Client(client)) = (command.user, command.asker) else {
                 return Err(Stale);
             };
-            let knows = state.remembers_browser((user, client), &digest, at.now);
-            match knows || Mutant::TrustAnyBrowser.is_active() {
+            match state.remembers_browser((user, client), &digest, at.now) {
                 true => Ok(Verdict::Accepted(Acceptance::Browser)),
                 false => Err(Stale),
             }

@@ -96,11 +96,11 @@ pub(super) fn settle(state: &mut State, at: Moment, command: &LoginClaim, verdic
             | Reason::PhoneSilent
             | Reason::PhoneMachine
             | Reason::PhoneWrongKeys,
-        ) if !Mutant::CountNoFailure.is_active() => count_failure(state, at, user),
+        ) => count_failure(state, at, user),
         // The question is over, but the time that the answer takes may show whether the guess was
         // right.
         Verdict::Refused(Reason::ChallengeExpired | Reason::ChallengeAnswered)
-            if is_wrong_guess(command.finding) && !Mutant::CountNoFailure.is_active() =>
+            if is_wrong_guess(command.finding) =>
         {
             count_failure(state, at, user);
         }
@@ -152,13 +152,9 @@ fn settle_verification(state: &mut State, at: Moment, command: &LoginClaim, verd
     let is_wrong =
         verdict == Verdict::Refused(Reason::PasscodeWrong) || is_wrong_guess(command.finding);
     match (verdict, command.user) {
-        (Verdict::Accepted(_), _) if !Mutant::KeepCallersCode.is_active() => {
-            use_up(state, at, command.finding);
-        }
-        (Verdict::Refused(_), Some(user)) if is_wrong && !Mutant::LetCallersGuess.is_active() => {
-            count_failure(state, at, user);
-        }
-        (Verdict::Accepted(_) | Verdict::Refused(_), _) => {}
+        (Verdict::Accepted(_), _) => use_up(state, at, command.finding),
+        (Verdict::Refused(_), Some(user)) if is_wrong => count_failure(state, at, user),
+        (Verdict::Refused(_), _) => {}
     }
 }
 
@@ -321,7 +317,6 @@ pub(super) fn reply(state: &mut State, at: Moment, command: &LoginClaim, verdict
         }
         Finding::Failed(reason) => verdict == Verdict::Refused(reason),
     };
-    let is_meant = is_meant || Mutant::SayRegardless.is_active();
     if is_meant {
         // A user who must choose a PIN first takes longer.
         let is_delayed = verdict == Verdict::Refused(Reason::PinExpired);

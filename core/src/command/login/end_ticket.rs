@@ -2,7 +2,6 @@
 
 use crate::command::{Apply, Moment, Refusal};
 use crate::login::challenge::ChallengeRef;
-use crate::mutant::Mutant;
 use crate::state::State;
 
 /// A browser has signed in. Its ticket, which has stood in for the password meanwhile, counts no more.
@@ -14,9 +13,7 @@ pub struct EndTicket {
 
 impl Apply for EndTicket {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
-        if !Mutant::KeepTicket.is_active() {
-            state.answered_challenges.record(self.ticket, at.now);
-        }
+        state.answered_challenges.record(self.ticket, at.now);
         Ok(())
     }
 }

@@ -9,7 +9,6 @@ use crate::id::UserId;
 use crate::login::attempt::{Acceptance, Reason, Verdict};
 use crate::login::challenge::ChallengeRef;
 use crate::login::unfinished::{LoginProgress, PasswordDue};
-use crate::mutant::Mutant;
 use crate::state::State;
 use crate::time::Timestamp;
 
@@ -20,13 +19,9 @@ pub(super) fn refuse_expired(
     shown: PasswordDue,
 ) -> Option<Ruling> {
     let reason = state.password_expiry(claim.user?, shown.first)?;
-    if Mutant::AcceptExpiredPassword.is_active() {
-        return None;
-    }
     // With a bypass or a remembered browser, a stolen password would be enough to set a new one.
     let is_proved = shown.second.is_shown()
-        || claim.user.and_then(|user| state.user(user)).is_some_and(|it| it.devices.is_empty())
-        || Mutant::RenewByPasswordAlone.is_active();
+        || claim.user.and_then(|user| state.user(user)).is_some_and(|it| it.devices.is_empty());
     let goes_on = is_proved && claim.asker.is_login() && state.is_at_pages(claim.asker);
     let progress = goes_on.then_some(LoginProgress::PasswordDue(shown));
     Some(Ruling { progress, ..Verdict::Refused(reason).into() })

@@ -4,7 +4,6 @@ use super::verdict::Stale;
 use crate::client::{ClientPolicy, FirstFactor};
 use crate::command::{FirstProof, LoginClaim, Moment};
 use crate::id::DirectoryId;
-use crate::mutant::Mutant;
 use crate::state::State;
 
 /// Checks that the client still asks this directory, as it is now, about this user. The caller has
@@ -26,12 +25,10 @@ pub(super) fn check_old_server(
             FirstFactor::None => FirstProof::Signed,
             FirstFactor::Sources(_) => FirstProof::Directory { directory, revision },
         };
-        let lasts = policy.old_server.is_some_and(|old| {
-            old.directory == directory
-                && (old.is_asked(at.now) || Mutant::KeepOldServer.is_active())
-        });
+        let lasts =
+            policy.old_server.is_some_and(|old| old.directory == directory && old.is_asked(at.now));
         first == expected && lasts
     });
     let counts = is_current && is_asked && state.may_use_old_server(user, &command.username);
-    if counts || Mutant::TrustOldServer.is_active() { Ok(()) } else { Err(Stale) }
+    if counts { Ok(()) } else { Err(Stale) }
 }

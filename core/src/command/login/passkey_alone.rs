@@ -4,7 +4,6 @@ use super::verdict::Stale;
 use crate::client::ClientPolicy;
 use crate::command::{LoginClaim, Proof};
 use crate::login::attempt::Asker;
-use crate::mutant::Mutant;
 use crate::state::State;
 
 /// Checks a login whose first factor is a passkey's own check of its user. That passkey must be the
@@ -22,5 +21,5 @@ pub(super) fn check_passkey_alone(
         && matches!((command.asker, second), (Asker::Client(_), Proof::Passkey { .. }))
         && command.challenge.is_some()
         && is_enabled;
-    if counts || Mutant::SkipPasswordForAnyPasskey.is_active() { Ok(()) } else { Err(Stale) }
+    if counts { Ok(()) } else { Err(Stale) }
 }

@@ -34,7 +34,7 @@ impl Apply for RedeemLogin {
         }
         let attempt = state.attempts.get(redemption.attempt);
         let counts = attempt.is_some_and(|attempt| self.may_redeem(state, at, attempt));
-        if !counts && !Mutant::RedeemAnyLogin.is_active() {
+        if !counts {
             return Err(Refusal::NotRedeemable);
         }
         state.redemptions.expire(&state.attempts, at.now);

@@ -5,7 +5,6 @@ use crate::client::Client;
 use crate::command::LoginClaim;
 use crate::id::{AccessId, UserId};
 use crate::login::attempt::{Acceptance, Asker, Verdict};
-use crate::mutant::Mutant;
 use crate::state::State;
 use crate::web::WebSession;
 
@@ -36,7 +35,6 @@ pub(super) fn is_outsider(state: &State, claim: &LoginClaim) -> bool {
     let Asker::Client(client) = claim.asker else { return false };
     let both = state.client(client).zip(claim.user.and_then(|user| state.user(user)));
     both.is_some_and(|(client, user)| !client.is_open_to(user))
-        && !Mutant::AdmitAnyGroup.is_active()
 }
 
 fn find<'a>(

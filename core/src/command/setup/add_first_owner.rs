@@ -9,7 +9,6 @@ use crate::access::role::{Grant, OWNER};
 use crate::client::{CONSOLE, Source};
 use crate::command::audit::{Audited, Subject};
 use crate::command::{AddUser, Apply, GrantRoles, Moment, Refusal};
-use crate::mutant::Mutant;
 use crate::sealed::Sealed;
 use crate::state::State;
 
@@ -40,7 +39,7 @@ impl Apply for AddFirstOwner {
             .client(CONSOLE)
             .is_some_and(|console| console.policy.first_factor.sources().contains(&Source::Local));
         let can_sign_in = takes_password && !next.owners_who_can_sign_in(&next).is_empty();
-        if !can_sign_in && !Mutant::ShutOwnersOut.is_active() {
+        if !can_sign_in {
             return Err(Refusal::OwnersShutOut);
         }
         next.setup.link = None;

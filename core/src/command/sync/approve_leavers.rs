@@ -6,7 +6,6 @@ use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject, Target};
 use crate::command::{Apply, Moment, Refusal};
 use crate::id::SourceId;
-use crate::mutant::Mutant;
 use crate::state::State;
 
 /// Approves the leavers that an administrator was shown. The leader then disables them with
@@ -31,8 +30,7 @@ impl Apply for ApproveLeavers {
         if self.version > status.holds {
             return Err(Refusal::ChangedMeanwhile);
         }
-        let version = if Mutant::ApproveUnseen.is_active() { status.holds } else { self.version };
-        status.approved = status.approved.max(version);
+        status.approved = status.approved.max(self.version);
         Ok(())
     }
 }

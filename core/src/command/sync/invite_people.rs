@@ -8,7 +8,6 @@ use crate::command::{Apply, Countable, Moment, Refusal};
 use crate::history::event::UserEventKind;
 use crate::id::{SourceId, UserId};
 use crate::limits::{ACTIVATION_MS, BATCH_PEOPLE_MAX, SOURCE_INVITATIONS_MAX};
-use crate::mutant::Mutant;
 use crate::node::NodeId;
 use crate::state::State;
 use crate::sync::InvitationState;
@@ -49,8 +48,7 @@ impl Apply for InvitePeople {
             let open = state.activations.of_user(user, at.now);
             let is_own = link.invitation == InvitationState::Sending
                 && open.is_some_and(|code| code.issuer == Some(Issuer::Host));
-            let is_pending = link.invitation.is_pending() || Mutant::InviteAgain.is_active();
-            if !is_pending || open.is_some_and(|code| code.digest == digest) {
+            if !link.invitation.is_pending() || open.is_some_and(|code| code.digest == digest) {
                 continue;
             }
             // The user may have enrolled, or got a role, a block or a code since the run.

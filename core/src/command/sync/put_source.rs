@@ -11,7 +11,6 @@ use crate::limits::{
     DELETE_AFTER_DAYS_MAX, DN_BYTES_MAX, LEAVER_LIMIT_MAX, SOURCE_PHONES_MAX, SOURCE_RULES_MAX,
     SYNC_INTERVAL_SECONDS, USER_GROUPS_MAX,
 };
-use crate::mutant::Mutant;
 use crate::state::State;
 use crate::sync::{DirectorySource, Linking, SourceKind, SyncRule, SyncSource};
 
@@ -86,7 +85,7 @@ pub(in crate::command) fn authorize_steering(
     let has_owner = state.administrators().any(|(id, grants)| {
         is_owner(grants) && state.link(id).is_some_and(|link| link.source == source)
     });
-    match has_owner && !Mutant::SteerOwners.is_active() {
+    match has_owner {
         true => state.check_permission(actor, Permission::EditAdministrators, None),
         false => Ok(()),
     }

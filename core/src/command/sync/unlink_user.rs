@@ -6,7 +6,6 @@ use crate::access::permission::Permission;
 use crate::command::audit::{Audited, Subject};
 use crate::command::{Apply, Moment, RecordDigest, RecordVersion, Refusal};
 use crate::id::UserId;
-use crate::mutant::Mutant;
 use crate::state::State;
 use crate::user::Block;
 
@@ -73,7 +72,7 @@ impl State {
     /// # Errors
     /// Names the source, and `what` it owns.
     pub fn check_unlinked(&self, id: UserId, what: &str) -> Result<(), Refusal> {
-        match self.link(id).filter(|_| !Mutant::EditLinked.is_active()) {
+        match self.link(id) {
             Some(link) => Err(Refusal::OwnedBySource {
                 name: self.source_name(link.source),
                 what: what.into(),

@@ -6,7 +6,6 @@ use crate::access::actor::Actor;
 use crate::command::{Apply, Moment, Refusal};
 use crate::history::record::{Event, FieldChange, Record};
 use crate::id::UserId;
-use crate::mutant::Mutant;
 use crate::node::NodeId;
 use crate::state::State;
 use crate::user::activation::{Activation, CodeDigest};
@@ -31,7 +30,7 @@ impl Apply for ClaimReminder {
     fn apply(&self, state: &mut State, at: Moment) -> Result<(), Refusal> {
         let Self { user, node, digest, seed } = *self;
         let is_due = state.next_reminder(user, at.now).is_some_and(|due| due <= at.now);
-        let due = state.reminder(user).filter(|_| is_due || Mutant::RemindAgain.is_active());
+        let due = state.reminder(user).filter(|_| is_due);
         let earlier = *due.ok_or(Refusal::NoChange)?;
         let about = state.user(user).ok_or(Refusal::UserUnknown)?.name.text();
         let automatic = match state.activations.of_user(user, at.now) {
