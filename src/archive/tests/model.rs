@@ -290,7 +290,6 @@ proptest! {
     }
 }
 
-/// The control `keep_torn` breaks this.
 #[test]
 fn what_a_crash_leaves_behind_the_last_whole_record_is_cut_off() {
     let written = || {
