@@ -3,6 +3,9 @@
 //! Only this crate and [`watchword_auth`] propose. A handler looks names up in a fresh state, makes what
 //! a command must carry (ids, sealed secrets, hashes), proposes the command and reports what `apply`
 //! answered.
+//!
+//! Sync, jobs, the cluster's certificate and the history are components. Each owns its state and its
+//! background work, and holds no [`Admin`]. A handler checks the caller, and then calls the component.
 
 mod access;
 mod alert;
@@ -11,6 +14,7 @@ pub mod backup_file;
 mod certificate;
 mod client;
 mod cluster;
+mod component;
 mod directory;
 mod entry_size;
 mod freshness;
@@ -24,6 +28,7 @@ mod read_modify_write;
 mod record_version;
 mod recording;
 mod repetition;
+mod replica;
 mod scim;
 mod search;
 mod self_service;
@@ -50,6 +55,7 @@ pub use freshness::Freshness;
 pub use https::HttpsServed;
 pub use record_version::Precondition;
 pub use repetition::Repetition;
+use replica::Replica;
 use search::SearchIndex;
 pub use setting::check_settings;
 pub use sync::{PeopleReader, PeopleStream, metrics, restore_alerts};
@@ -73,9 +79,6 @@ use watchword_auth::{Backends, HashError, Logins};
 use watchword_base::random::{self, RandomError};
 use watchword_keys::certificate::ServerCertificate;
 use watchword_keys::{KeyError, Keyring};
-
-/// How often a change is proposed whose fate is unknown.
-const PROPOSALS_MAX: usize = 4;
 
 /// Everything that somebody may do, on this node's replica.
 #[derive(Clone)]
@@ -101,16 +104,18 @@ pub struct AdminParts {
     cluster: Cluster,
     keys: Arc<Keyring>,
     reach: Backends,
-    /// Reads the people of directories.
-    people_reader: Arc<dyn PeopleReader>,
     logins: Logins,
     stop: CancellationToken,
+    /// For what this node reads and proposes in its own name.
+    replica: Replica,
+    sync: Arc<sync::Synchroniser>,
+    jobs: job::Jobs,
+    certificates: https::Certificates,
+    history: history::NodeHistory,
     /// The certificates that the node shows, by the sections of its file that name them.
     shown: Arc<[(&'static str, Arc<ServerCertificate>)]>,
     /// Where the node answers RADIUS logins.
     radius_addresses: Vec<SocketAddr>,
-    /// How far the node has followed the cluster's certificate.
-    https_served: Arc<Mutex<HttpsServed>>,
     /// Where the node answers LDAP.
     ldap_ports: LdapPorts,
     /// The name of its host with the domain, if its record has only the short one.
@@ -124,12 +129,8 @@ pub struct AdminParts {
     account_rate: Arc<repetition::AccountRate>,
     pages: Arc<freshness::RecentPages>,
     console_codes: Arc<freshness::ConsoleCodes>,
-    jobs: job::Jobs,
     /// By what users are found.
     index: SearchIndex,
-    /// What the archive says, in numbers.
-    shared_statistics: Arc<history::statistics::SharedStatistics>,
-    syslog: Arc<history::syslog::Syslog>,
     /// Where the node keeps its data, if it has a disk.
     data_dir: Option<PathBuf>,
 }
@@ -263,11 +264,19 @@ impl Admin {
         stop: CancellationToken,
     ) -> Self {
         let context = ActorContext::node(cluster.node_id());
-        let (shown, uses, index, shared_statistics, syslog, data_dir) = Default::default();
+        let (shown, uses, index, data_dir) = Default::default();
+        let replica =
+            Replica { cluster: cluster.clone(), keys: keys.clone(), logins: logins.clone() };
+        let Backends { directories, deliveries } = reach.clone();
+        let sync = sync::Synchroniser::new(replica.clone(), directories, deliveries.clone());
         let parts = AdminParts {
+            sync: Arc::new(sync),
+            jobs: job::Jobs::new(replica.clone(), deliveries.clone(), stop.clone()),
+            certificates: https::Certificates::new(replica.clone(), deliveries.clone()),
+            history: history::NodeHistory::new(replica.clone(), deliveries, stop.clone()),
+            replica,
             cluster,
             keys,
-            people_reader: reach.directories.clone(),
             reach,
             logins,
             stop,
@@ -277,15 +286,11 @@ impl Admin {
             full_host_name: None,
             api_address: None,
             is_console_apart: false,
-            https_served: Arc::default(),
             uses,
             account_rate: Arc::default(),
             pages: Arc::default(),
             console_codes: Arc::default(),
-            jobs: job::Jobs::default(),
             index,
-            shared_statistics,
-            syslog,
             data_dir,
         };
         Self { parts: Arc::new(parts), context, freshness: Freshness::default(), fork: None }
@@ -354,7 +359,8 @@ impl Admin {
     /// Has sources read their people from `reader`, in place of their directories.
     #[must_use]
     pub fn with_people_reader(mut self, reader: Arc<dyn PeopleReader>) -> Self {
-        Arc::make_mut(&mut self.parts).people_reader = reader;
+        let parts = Arc::make_mut(&mut self.parts);
+        Arc::make_mut(&mut parts.sync).people_reader = reader;
         self
     }
 
@@ -397,12 +403,6 @@ impl Admin {
         self.with_context(ActorContext::node(self.node()))
     }
 
-    /// Whether this node does what only one must do.
-    fn leads(&self) -> bool {
-        let status = self.cluster.status();
-        status.leader == Some(status.node_id)
-    }
-
     /// Makes a change. If nobody knows whether it was made, it is proposed again under the same
     /// request, and happens once.
     async fn propose(&self, command: Command) -> Result<(), AdminError> {
@@ -426,29 +426,13 @@ impl Admin {
         }
     }
 
-    /// Proposes, and proposes again while the outcome is unknown. That is safe only for signed
-    /// changes, which the state makes once.
+    /// See [`Replica::until_known`].
     async fn until_known<T, F: Future<Output = Result<T, ProposeError>>>(
         &self,
         is_signed: bool,
         propose: impl Fn() -> F,
     ) -> Result<T, AdminError> {
-        if self.lacks_cluster() {
-            return Err(ProposeError::NoLeader.into());
-        }
-        let mut proposals = 0;
-        loop {
-            proposals += 1;
-            match propose().await {
-                Err(ProposeError::OutcomeUnknown) if is_signed && proposals < PROPOSALS_MAX => {}
-                proposed => return proposed.map_err(|error| self.unless_removed(error)),
-            }
-        }
-    }
-
-    /// Makes a change that nobody asks for, or whose permission needs no check.
-    async fn propose_alone(&self, command: Command) -> Result<(), AdminError> {
-        done(self.until_known(false, || self.cluster.propose(command.clone())).await?)
+        self.replica.until_known(is_signed, propose).await
     }
 
     /// Draws an id or a secret. A request that is sent again under its key gets the same, at any
@@ -518,17 +502,9 @@ impl Admin {
     async fn state(&self) -> Result<State, AdminError> {
         let state = match self.reads_last_state() {
             true => self.cluster.last_state().await?,
-            false => self.read().await.map_err(|error| self.unless_removed(error))?,
+            false => self.read().await.map_err(|error| self.replica.unless_removed(error))?,
         };
-        // The state machine would refuse a secret that is sealed under an earlier key.
-        self.keys.follow(state.data_keys())?;
-        Ok(state)
-    }
-
-    /// Returns why something has failed. If this node was removed, that is the reason: nothing that
-    /// the other nodes do could help.
-    fn unless_removed(&self, error: impl Into<AdminError>) -> AdminError {
-        if self.cluster.is_removed() { self.removed() } else { error.into() }
+        self.replica.with_data_key(state)
     }
 }
 

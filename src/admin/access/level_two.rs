@@ -39,7 +39,7 @@ impl Admin {
                 return;
             }
             // Only a fresh state will do: entries that are replayed after a start are no news.
-            let now = match rules.has_sessions && self.leads() {
+            let now = match rules.has_sessions && self.replica.leads() {
                 true => self.cluster.read().await.ok(),
                 false => None,
             };
@@ -65,7 +65,7 @@ impl Admin {
         commands.extend(changed.into_iter().flat_map(|user| change.after_block(user)));
         for command in commands {
             let signed = ActorContext::node(self.node()).sign(&self.cluster, command)?;
-            match self.propose_alone(signed).await {
+            match self.replica.propose_alone(signed).await {
                 Ok(()) | Err(AdminError::Refused(Refusal::UserUnknown)) => {}
                 Err(error) => return Err(error),
             }

@@ -248,7 +248,7 @@ impl Handler<api::SignOut> for Admin {
             return Err(AdminError::Invalid("only somebody who has signed in can sign out".into()));
         };
         // The node's own word is enough: the session may end in any case.
-        self.propose_alone(EndAccess { access: session }.into()).await
+        self.replica.propose_alone(EndAccess { access: session }.into()).await
     }
 
     /// No copy gets this far: the session has ended.
@@ -380,7 +380,7 @@ impl Admin {
         }
         let one = self.clone();
         tokio::spawn(async move {
-            if let Err(error) = one.propose_alone(NoteUse { access: id }.into()).await {
+            if let Err(error) = one.replica.propose_alone(NoteUse { access: id }.into()).await {
                 tracing::debug!(%error, "the use of a key was not recorded");
             }
             one.uses.end(id);

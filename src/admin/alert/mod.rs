@@ -68,7 +68,7 @@ impl Admin {
         if sees_nodes || state.check_some(&self.context.actor, api::ShowBackups::NEEDS).is_ok() {
             alerts.extend(alerts_of_backups(&state, now));
         }
-        let of_logins = self.with_statistics(move |statistics| {
+        let of_logins = self.history.with_statistics(move |statistics| {
             let Some(statistics) = statistics else { return Ok(Vec::new()) };
             let recent = statistics
                 .frauds
@@ -150,7 +150,8 @@ impl Admin {
         });
         // A follower posts only while it is cut off, which mostly fails. No later post would end that alert.
         let mut providers = state.providers();
-        providers.retain(|(_, it)| it.fields.gateway.medium() != Medium::Alert || self.leads());
+        providers
+            .retain(|(_, it)| it.fields.gateway.medium() != Medium::Alert || self.replica.leads());
         let providers = providers.into_iter().filter_map(|provider| {
             let (name, why) =
                 (&provider.1.fields.name, self.reach.deliveries.failure_of(&provider)?);
@@ -159,7 +160,7 @@ impl Admin {
             );
             Some(AlertKind::Provider.about(name, text))
         });
-        let syslog = self.syslog.failure().map(|why| {
+        let syslog = self.history.syslog_failure().map(|why| {
             let server = state.settings().syslog_server();
             AlertKind::Syslog
                 .about(&server, format!("The syslog server {server} does not take records: {why}."))

@@ -173,7 +173,7 @@ impl Admin {
         let sent = outbox.end_look(now);
         if recorded.is_some_and(|recorded| recorded != sent)
             && self.cluster.look(|state| state.rules().remembers_alerts)
-            && let Err(error) = self.propose_alone(NoteAlerts { sent }.into()).await
+            && let Err(error) = self.replica.propose_alone(NoteAlerts { sent }.into()).await
         {
             tracing::debug!(error = chain(&error), "cannot record the sent alerts; will retry");
         }
@@ -190,7 +190,7 @@ impl Admin {
             return Ok(AlertsToSend::default());
         }
         match self.state().await {
-            Ok(state) if self.leads() => {
+            Ok(state) if self.replica.leads() => {
                 let statuses = self.statuses_with_alerts(&state, learners).await;
                 let recorded = Some(state.sent_alerts());
                 Ok(AlertsToSend { alerts: self.alerts(state, statuses).await?, recorded })

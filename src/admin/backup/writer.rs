@@ -72,7 +72,7 @@ impl Admin {
             tracing::error!(error, "a scheduled backup has failed");
         }
         let (revision, failure) = (schedule.revision, failure.map(Into::into));
-        self.propose_alone(NoteBackup { node, revision, file, failure }.into()).await
+        self.replica.propose_alone(NoteBackup { node, revision, file, failure }.into()).await
     }
 }
 

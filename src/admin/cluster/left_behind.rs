@@ -4,21 +4,28 @@ use watchword_api::{self as api, Declaration, Operation};
 use watchword_cluster::LeftBehindError;
 use watchword_core::access::actor::Actor;
 
+use crate::replica::Replica;
 use crate::{Admin, AdminError};
 
 impl Admin {
-    /// Whether the caller gets the last state of a node that was left behind. Only root on its host
-    /// does: anybody else's rights may have ended since, and this node would not know.
+    /// Whether the caller gets the last state of a node that was left behind.
     pub(crate) fn reads_last_state(&self) -> bool {
-        let is_root = matches!(self.context.actor, Actor::Local { .. });
-        self.cluster.is_left_behind() && is_root
+        self.replica.shows_last_state_to(&self.context.actor)
     }
 
     /// Refuses a change at once. Its handler might find nothing to do in the last state, and report
     /// success.
     pub(crate) fn check_only_reads(&self, operation: &Declaration) -> Result<(), AdminError> {
         let only_reads = operation.is_safe() || operation.name == api::TakeBackup::DECLARATION.name;
-        if only_reads { Ok(()) } else { Err(self.removed()) }
+        if only_reads { Ok(()) } else { Err(self.replica.removed()) }
+    }
+}
+
+impl Replica {
+    /// Whether `actor` gets the last state of a node that was left behind. Only root on its host
+    /// does: anybody else's rights may have ended since, and this node would not know.
+    pub(crate) fn shows_last_state_to(&self, actor: &Actor) -> bool {
+        self.cluster.is_left_behind() && matches!(actor, Actor::Local { .. })
     }
 
     /// The error for a node that was removed. If it can still be read, the error says how.

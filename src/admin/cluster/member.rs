@@ -79,7 +79,7 @@ impl Handler<api::ListMembers> for Admin {
     async fn handle(&self, op: api::ListMembers) -> Result<Vec<MemberView>, AdminError> {
         // A node that was removed knows nothing about the others any more.
         if self.cluster.is_removed() {
-            return Err(self.removed());
+            return Err(self.replica.removed());
         }
         let state = match op.query.known {
             false => self.state_for(api::ListMembers::NEEDS).await?,
@@ -264,7 +264,7 @@ impl Admin {
             site: site.map(Into::into),
             ..NodeChange::default()
         };
-        self.propose_alone(EditNode { node: FOUNDER, change }.into()).await
+        self.replica.propose_alone(EditNode { node: FOUNDER, change }.into()).await
     }
 
     /// Waits until the removed node has left, and says what it was. The list of members does not say

@@ -274,7 +274,9 @@ impl Admin {
             }
             NodeTask::Sightings { client } => Ok(serde_json::to_value(self.own_sightings(&client))),
             NodeTask::Speed => Ok(serde_json::to_value(self.own_speed().await)),
-            NodeTask::Jobs(request) => self.serve_jobs(request).await.map(serde_json::to_value),
+            NodeTask::Jobs(request) => {
+                self.jobs.serve(self, request).await.map(serde_json::to_value)
+            }
             NodeTask::Drain { drained } => {
                 log(if drained { "drain" } else { "end of a drain" });
                 self.call(api::DrainThisNode { body: drained }).await.map(serde_json::to_value)

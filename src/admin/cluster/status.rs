@@ -35,7 +35,7 @@ impl Admin {
             radius: self.radius_listeners(&state),
             ldap: self.ldap_listeners(&state),
             api: self.api_listener(&state),
-            https: self.own_https(&state),
+            https: self.certificates.own_https(&state, &self.shown),
             alone: self.leases(&state),
             ..replica_status(&self.cluster, self.data_dir.as_deref())
         };

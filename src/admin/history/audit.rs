@@ -16,6 +16,7 @@ use watchword_core::history::secret::without_secret;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
+use crate::history::NodeHistory;
 use crate::history::statistics::ChangeFilter;
 use crate::history::user_records::RecordOwner;
 use crate::login::timeout;
@@ -60,11 +61,15 @@ impl Admin {
         query: &AuditQuery,
     ) -> Result<Records<AuditView>, AdminError> {
         self.check_record_owner(state, api::ListChanges::NEEDS, query.user.as_deref())?;
-        self.audit_page(state.clone(), query.clone()).await
+        self.history.audit_page(self.context.actor.clone(), state.clone(), query.clone()).await
     }
+}
 
+impl NodeHistory {
+    /// One page of the changes that `actor` may see.
     async fn audit_page(
         &self,
+        actor: Actor,
         state: State,
         query: AuditQuery,
     ) -> Result<Records<AuditView>, AdminError> {
@@ -75,7 +80,7 @@ impl Admin {
         let limit = page_size(query.limit);
         let mut since = first_since(state.history(), query.since);
         if query.lost == Some(true) {
-            since = since.max(self.cluster.first_lost_record().await?);
+            since = since.max(self.replica.cluster.first_lost_record().await?);
         }
         let first = query.from.map_or(since, |from| from.max(since));
         let last = last.max(first.min(end));
@@ -92,7 +97,7 @@ impl Admin {
                     && query.action.as_deref().is_none_or(|action| event.action.starts_with(action))
                     && query.since.is_none_or(|since| event.time.0 >= since)
                     && query.until.is_none_or(|until| event.time.0 < until)
-                    && one.is_permitted(&state, api::ListChanges::NEEDS, event.user)
+                    && state.check_permission(&actor, api::ListChanges::NEEDS, event.user).is_ok()
             };
             let see = |number, record| {
                 if let Record::Event(event) = record
@@ -108,8 +113,7 @@ impl Admin {
             let key = owner.as_ref().and_then(RecordOwner::key);
             // The archive's own index finds the few records of one user sooner.
             let is_plain = key.is_none()
-                && state.reach(&one.context.actor, api::ListChanges::NEEDS)
-                    == Ok(UserScope::Everybody);
+                && state.reach(&actor, api::ListChanges::NEEDS) == Ok(UserScope::Everybody);
             let statistics = is_plain.then(|| one.shared_statistics.current()).flatten();
             let sought = ChangeFilter {
                 action: query.action.as_deref().unwrap_or_default(),
@@ -120,7 +124,7 @@ impl Admin {
             let known = statistics
                 .map(|statistics| statistics.changes(sought, &(first..last), order, 2 * limit));
             let places = places(first..last, order, known, 2 * limit);
-            visit_places(&one.cluster, places, order, key, |_login| false, see)?;
+            visit_places(&one.replica.cluster, places, order, key, |_login| false, see)?;
             if order == Order::NewestFirst {
                 found.reverse();
             }
@@ -130,7 +134,7 @@ impl Admin {
         // A full page that was read from the front ends in the middle.
         let full = changes.last().filter(|_| changes.len() == limit && order == Order::OldestFirst);
         let next = full.map(|last| last.number + 1);
-        let (end, missing) = (next.unwrap_or(end), self.cluster.missing_history());
+        let (end, missing) = (next.unwrap_or(end), self.replica.cluster.missing_history());
         Ok(Records { items: changes, next, end, missing })
     }
 }

@@ -9,10 +9,12 @@ use async_trait::async_trait;
 use watchword_api::{self as api, EventQuery, EventView};
 use watchword_base::clock::rfc3339;
 use watchword_cluster::Order;
+use watchword_core::access::actor::Actor;
 use watchword_core::history::event::{UserEvent, UserEventKind};
 use watchword_core::history::record::Record;
 use watchword_core::state::State;
 
+use crate::history::NodeHistory;
 use crate::history::audit::{self, first_since};
 use crate::history::user_records::RecordOwner;
 use crate::{Admin, AdminError, Handler};
@@ -21,22 +23,29 @@ use crate::{Admin, AdminError, Handler};
 impl Handler<api::ListUserEvents> for Admin {
     async fn handle(&self, op: api::ListUserEvents) -> Result<Vec<EventView>, AdminError> {
         let query = op.query;
-        let (one, state) = (self.clone(), self.state_for(api::ListUserEvents::NEEDS).await?);
+        let state = self.state_for(api::ListUserEvents::NEEDS).await?;
         self.check_record_owner(&state, api::ListUserEvents::NEEDS, query.user.as_deref())?;
-        let reading = watchword_cluster::off_thread(move || one.read_events(&state, &query));
+        let (history, actor) = (self.history.clone(), self.context.actor.clone());
+        let reading =
+            watchword_cluster::off_thread(move || history.read_events(&actor, &state, &query));
         reading.await.map_err(|_| AdminError::UnexpectedResult)?
     }
 }
 
-impl Admin {
-    /// Reads the events. Blocks.
-    fn read_events(&self, state: &State, query: &EventQuery) -> Result<Vec<EventView>, AdminError> {
+impl NodeHistory {
+    /// Reads the events that `actor` may see. Blocks.
+    fn read_events(
+        &self,
+        actor: &Actor,
+        state: &State,
+        query: &EventQuery,
+    ) -> Result<Vec<EventView>, AdminError> {
         let owner = query.user.as_ref().map(|name| RecordOwner::called(state, name)).transpose()?;
         let history = state.history();
         let begun = history.segments().next().map(|(_, segment)| segment.since);
         let is_wanted = |user, username: &str| {
             owner.as_ref().is_none_or(|owner| owner.is(state, Some(user), username))
-                && self.is_permitted(state, api::ListUserEvents::NEEDS, Some(user))
+                && state.check_permission(actor, api::ListUserEvents::NEEDS, Some(user)).is_ok()
         };
         let earlier = state.events().iter().filter(|event| {
             event.time >= state.history_since()
@@ -58,7 +67,7 @@ impl Admin {
         };
         let records = first..history.next();
         let (order, key) = (Order::OldestFirst, key.flatten());
-        self.cluster.visit_some_history(records, order, key, |_login| false, see)?;
+        self.replica.cluster.visit_some_history(records, order, key, |_login| false, see)?;
         if let Some(owner) = &owner {
             owner.check(|| !events.is_empty())?;
         }

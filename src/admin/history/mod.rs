@@ -9,3 +9,36 @@ pub(crate) mod syslog;
 pub(crate) mod usage_report;
 pub(crate) mod user_records;
 mod verification;
+
+use std::sync::Arc;
+
+use tokio_util::sync::CancellationToken;
+use watchword_delivery::Deliveries;
+
+use crate::replica::Replica;
+use statistics::SharedStatistics;
+use syslog::Syslog;
+
+/// Searches this node's archive, counts what it says, and sends it to syslog. Clones share everything.
+#[derive(Clone)]
+pub(crate) struct NodeHistory {
+    replica: Replica,
+    /// They make the connections to the syslog server.
+    deliveries: Arc<Deliveries>,
+    stop: CancellationToken,
+    /// What the archive says, in numbers.
+    shared_statistics: Arc<SharedStatistics>,
+    syslog: Arc<Syslog>,
+}
+
+impl NodeHistory {
+    /// Its background work ends when `stop` does.
+    pub(crate) fn new(
+        replica: Replica,
+        deliveries: Arc<Deliveries>,
+        stop: CancellationToken,
+    ) -> Self {
+        let (shared_statistics, syslog) = Default::default();
+        Self { replica, deliveries, stop, shared_statistics, syslog }
+    }
+}

@@ -27,7 +27,7 @@ impl Handler<api::ShowMove> for Admin {
             Ok(()) => applications(&state),
             Err(_) => Vec::new(),
         };
-        self.with_statistics(move |statistics| {
+        let counted = self.history.with_statistics(move |statistics| {
             let is_complete = statistics.is_some();
             let mut report = MoveReport { applications, is_complete, ..MoveReport::default() };
             let mut listed = Vec::new();
@@ -61,8 +61,8 @@ impl Handler<api::ShowMove> for Admin {
                 });
             }
             Ok(report)
-        })
-        .await
+        });
+        counted.await
     }
 }
 

@@ -16,7 +16,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use watchword_api::AttemptView;
 use watchword_base::clock::rfc3339;
 use watchword_base::error_chain::chain;
-use watchword_base::{compiled_here, output};
+use watchword_base::output;
 use watchword_cluster::{Cluster, HistoryError, Order, off_thread};
 use watchword_core::command::NoteForwarded;
 use watchword_core::directory::Trust;
@@ -26,8 +26,8 @@ use watchword_core::state::State;
 use watchword_keys::tls;
 
 use crate::certificate::parse_digests;
-use crate::history::{attempt, audit};
-use crate::{Admin, AdminError, host_and_port};
+use crate::history::{NodeHistory, attempt, audit};
+use crate::{AdminError, host_and_port};
 
 /// The usual ports with TLS, and without.
 pub(crate) const SYSLOG_PORT: u16 = 6514;
@@ -46,10 +46,10 @@ const INFO: u8 = 10 * 8 + 6;
 
 /// Why the server has not taken the last batch of this node.
 #[derive(Default)]
-pub(crate) struct Syslog(Mutex<Option<String>>);
+pub(super) struct Syslog(Mutex<Option<String>>);
 
 impl Syslog {
-    pub(crate) fn failure(&self) -> Option<String> {
+    fn failure(&self) -> Option<String> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
@@ -62,10 +62,9 @@ impl Syslog {
     }
 }
 
-impl Admin {
+impl NodeHistory {
     /// Sends records until the node stops.
-    #[compiled_here]
-    pub async fn send_to_syslog(self) {
+    pub(crate) async fn send_to_syslog(&self) {
         let sending = async {
             loop {
                 match self.forward().await {
@@ -84,19 +83,26 @@ impl Admin {
         self.stop.run_until_cancelled(sending).await;
     }
 
+    /// Why the server has not taken the last batch of this node.
+    pub(crate) fn syslog_failure(&self) -> Option<String> {
+        self.syslog.failure()
+    }
+
     /// Sends one batch. Returns whether there is more to send now.
     async fn forward(&self) -> Result<bool, AdminError> {
-        let (next, end) = self.cluster.look(|state| (state.forwarded(), state.history().next()));
-        let Some(next) = next.filter(|_| self.leads()) else {
+        let (next, end) =
+            self.replica.cluster.look(|state| (state.forwarded(), state.history().next()));
+        let Some(next) = next.filter(|_| self.replica.leads()) else {
             self.syslog.note(None);
             return Ok(false);
         };
-        let settings = self.cluster.look(|state| state.settings().clone());
+        let settings = self.replica.cluster.look(|state| state.settings().clone());
         let records = next..end.min(next + BATCH);
-        if records.is_empty() || self.cluster.lacks_history(&records) {
+        if records.is_empty() || self.replica.cluster.lacks_history(&records) {
             return Ok(false);
         }
-        let (cluster, node, batch) = (self.cluster.clone(), self.node(), records.clone());
+        let (cluster, node, batch) =
+            (self.replica.cluster.clone(), self.replica.node(), records.clone());
         let is_counted = settings.syslog_is_counted();
         let frames = off_thread(move || frames(&cluster, node, batch, is_counted)).await;
         let sent = match frames.map_err(|_| AdminError::UnexpectedResult)? {
@@ -111,7 +117,7 @@ impl Admin {
         };
         self.syslog.note(sent.clone().err());
         if sent.is_ok() {
-            self.propose_alone(NoteForwarded { next: records.end }.into()).await?;
+            self.replica.propose_alone(NoteForwarded { next: records.end }.into()).await?;
         }
         Ok(sent.is_ok() && records.end < end)
     }
@@ -129,7 +135,7 @@ impl Admin {
         let advice = "run: watchword settings set syslog.fingerprint FINGERPRINT";
         let tls = settings.syslog_has_tls().then(|| tls::client(&trust, None, advice));
         let tls = tls.transpose().map_err(io::Error::other)?;
-        let mut wire = self.reach.deliveries.open(host, port, tls).await?;
+        let mut wire = self.deliveries.open(host, port, tls).await?;
         wire.write_all(frames).await?;
         wire.flush().await?;
         // An end that comes before ours is no answer: the server is full, or stops.

@@ -3,15 +3,17 @@
 use std::ops::Range;
 
 use async_trait::async_trait;
-use watchword_api::{self as api, PeriodCount, UsageReport};
+use watchword_api::{self as api, PeriodCount, UsageQuery, UsageReport};
 use watchword_base::clock;
 use watchword_base::clock::rfc3339;
 use watchword_core::access::role::UserScope;
 use watchword_core::login::attempt::Reason;
+use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
+use crate::history::NodeHistory;
 use crate::history::statistics::{HOUR_MS, HourlyCounts};
-use crate::search::covered;
+use crate::search::{SearchIndex, covered};
 use crate::user::calling_code::country_of;
 use crate::{Admin, AdminError, Handler};
 
@@ -21,9 +23,21 @@ const PERIODS_MAX: u32 = 3_660;
 #[async_trait]
 impl Handler<api::CountLogins> for Admin {
     async fn handle(&self, op: api::CountLogins) -> Result<UsageReport, AdminError> {
-        let query = op.query;
         let state = self.state_for(api::CountLogins::NEEDS).await?;
         let reach = state.reach(&self.context.actor, api::CountLogins::NEEDS)?;
+        self.history.count_logins(state, reach, &self.index, op.query).await
+    }
+}
+
+impl NodeHistory {
+    /// Counts the logins of the users within `reach`.
+    async fn count_logins(
+        &self,
+        state: State,
+        reach: UserScope,
+        index: &SearchIndex,
+        query: UsageQuery,
+    ) -> Result<UsageReport, AdminError> {
         let step = if query.daily { 24 } else { 1 };
         let end = (clock::now().max(state.time()).0 / HOUR_MS / step + 1) * step;
         let periods = u64::from(query.periods.unwrap_or(24).clamp(1, PERIODS_MAX));
@@ -38,12 +52,13 @@ impl Handler<api::CountLogins> for Admin {
             });
             return counted.await;
         }
-        let (one, index) = (self.clone(), self.index.of(&state));
+        let (one, index) = (self.clone(), index.of(&state));
         let counted = watchword_cluster::off_thread(move || {
             let (users, since) = (covered(&state, index.as_deref(), &reach), hours.start * HOUR_MS);
             let sum_up = |counted: &HourlyCounts| report(counted, hours, step, kept);
             let groups = &one.shared_statistics.of_groups;
-            let report = groups.look((&one.cluster, &state), (&reach, &users), since, sum_up)?;
+            let report =
+                groups.look((&one.replica.cluster, &state), (&reach, &users), since, sum_up)?;
             Ok(report.unwrap_or_default())
         });
         counted.await.map_err(|_| AdminError::UnexpectedResult)?

@@ -8,30 +8,38 @@ use watchword_api::{self as api, IntegrityView};
 use watchword_cluster::{
     Cluster, Defect, DefectKind, HistoryError, Order, Verification, off_thread, statement,
 };
+use watchword_core::access::actor::Actor;
 use watchword_core::history::record::{Record, SignedDigest};
 use watchword_core::node::NodeId;
 use watchword_core::state::State;
 use watchword_keys::pki::verify;
 
+use crate::history::NodeHistory;
 use crate::{Admin, AdminError, Handler};
 
 #[async_trait]
 impl Handler<api::VerifyHistory> for Admin {
     async fn handle(&self, _: api::VerifyHistory) -> Result<IntegrityView, AdminError> {
         self.state_for(api::VerifyHistory::NEEDS).await?;
+        self.history.verify(&self.context.actor).await
+    }
+}
+
+impl NodeHistory {
+    async fn verify(&self, actor: &Actor) -> Result<IntegrityView, AdminError> {
         let gone =
             |state: &State| (state.history().first(), state.history().erased().collect::<Vec<_>>());
         loop {
-            let state = match self.reads_last_state() {
-                true => self.cluster.last_state().await?,
-                false => self.cluster.read_archived().await?,
+            let state = match self.replica.shows_last_state_to(actor) {
+                true => self.replica.cluster.last_state().await?,
+                false => self.replica.cluster.read_archived().await?,
             };
-            let cluster = self.cluster.clone();
+            let cluster = self.replica.cluster.clone();
             let gone_before = gone(&state);
             let found = off_thread(move || integrity(&cluster, &state)).await;
             let found = found.map_err(|_| AdminError::UnexpectedResult)??;
             // What the node has erased or removed while it was reading is no flaw.
-            if found.flaws.is_empty() || self.cluster.look(gone) == gone_before {
+            if found.flaws.is_empty() || self.replica.cluster.look(gone) == gone_before {
                 return Ok(found);
             }
         }

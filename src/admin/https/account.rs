@@ -26,7 +26,7 @@ use watchword_keys::{KeyError, Owner};
 use zeroize::Zeroizing;
 
 use super::acme::{AcmeError, AcmeSession, header_of};
-use super::{mistake, public_host, view};
+use super::{Certificates, mistake, public_host, view};
 use crate::{Admin, AdminError, Handler, changed_trust};
 
 #[async_trait]
@@ -59,11 +59,8 @@ impl Handler<api::OrderCertificate> for Admin {
         let (_, certificate_key) =
             self.key_or_new(Owner::HttpsKey, before.map(|it| &it.certificate_key))?;
         let binding = binding(key_id, spec.hmac_key.as_deref(), known.is_some())?;
-        let registered = async {
-            let mut session = AcmeSession::open(self, &directory, &trust, key).await?;
-            register(&mut session, &contact, binding.as_ref().map(|it| (key_id, it.as_slice())))
-                .await
-        };
+        let secret = binding.as_ref().map(|it| (key_id, it.as_slice()));
+        let registered = self.certificates.register(&directory, &trust, key, &contact, secret);
         let account = registered.await.map_err(|error| beside_field(&error, binding.is_some()))?;
         let fitting = ChallengeKind::fitting(&state.settings().app_url());
         let acme = Acme {
@@ -106,30 +103,36 @@ impl Admin {
     }
 }
 
-/// Makes the account, or finds it by its key (RFC 8555 section 7.3). Returns its URL.
-async fn register(
-    session: &mut AcmeSession,
-    contact: &str,
-    binding: Option<(&str, &[u8])>,
-) -> Result<String, AcmeError> {
-    let contact = Vec::from_iter((!contact.is_empty()).then(|| format!("mailto:{contact}")));
-    let payload = match binding {
-        None => json!({ "termsOfServiceAgreed": true, "contact": contact }),
-        Some((key_id, secret)) => json!({
-            "termsOfServiceAgreed": true,
-            "contact": contact,
-            "externalAccountBinding": session.binding(key_id, secret)?,
-        }),
-    };
-    let url = session.directory.new_account.clone();
-    let answer = session.post(&url, Some(payload)).await?;
-    let account = header_of(&answer, "location")?;
-    // For an account that it has already, the authority ignores the request's fields.
-    if answer.status != StatusCode::CREATED {
-        session.account = Some(account.clone());
-        session.post(&account, Some(json!({ "contact": contact }))).await?;
+impl Certificates {
+    /// Makes the account, or finds it by its key (RFC 8555 section 7.3). Returns its URL.
+    async fn register(
+        &self,
+        directory: &str,
+        trust: &Trust,
+        key: AcmeKey,
+        contact: &str,
+        binding: Option<(&str, &[u8])>,
+    ) -> Result<String, AcmeError> {
+        let mut session = AcmeSession::open(&self.deliveries, directory, trust, key).await?;
+        let contact = Vec::from_iter((!contact.is_empty()).then(|| format!("mailto:{contact}")));
+        let payload = match binding {
+            None => json!({ "termsOfServiceAgreed": true, "contact": contact }),
+            Some((key_id, secret)) => json!({
+                "termsOfServiceAgreed": true,
+                "contact": contact,
+                "externalAccountBinding": session.binding(key_id, secret)?,
+            }),
+        };
+        let url = session.directory.new_account.clone();
+        let answer = session.post(&url, Some(payload)).await?;
+        let account = header_of(&answer, "location")?;
+        // For an account that it has already, the authority ignores the request's fields.
+        if answer.status != StatusCode::CREATED {
+            session.account = Some(account.clone());
+            session.post(&account, Some(json!({ "contact": contact }))).await?;
+        }
+        Ok(account)
     }
-    Ok(account)
 }
 
 fn beside_field(error: &AcmeError, has_binding: bool) -> AdminError {

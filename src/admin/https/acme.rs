@@ -12,12 +12,10 @@ use serde_json::{Value, json};
 use watchword_base::error_chain::chain;
 use watchword_core::directory::Trust;
 use watchword_core::sha256::sha256;
-use watchword_delivery::{HttpClient, HttpResponse, ProviderError};
+use watchword_delivery::{Deliveries, HttpClient, HttpResponse, ProviderError};
 use watchword_keys::certificate::AcmeKey;
 use watchword_keys::pki::PkiError;
 use watchword_keys::tls::CertificateProblem;
-
-use crate::Admin;
 
 /// How often a request is sent whose nonce the authority refuses. It may refuse any.
 const SENDS_MAX: usize = 8;
@@ -74,12 +72,12 @@ pub(super) struct AcmeSession {
 impl AcmeSession {
     /// Reads the directory at `url`.
     pub(super) async fn open(
-        admin: &Admin,
+        deliveries: &Deliveries,
         url: &str,
         trust: &Trust,
         key: AcmeKey,
     ) -> Result<Self, AcmeError> {
-        let http = admin.reach.deliveries.http_client(trust, "add its root certificate")?;
+        let http = deliveries.http_client(trust, "add its root certificate")?;
         let directory = parse(&checked(send(&http, Method::GET, url, Vec::new()).await?)?)?;
         Ok(Self { http, directory, key, account: None, nonce: None })
     }

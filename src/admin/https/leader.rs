@@ -2,13 +2,13 @@
 //!
 //! The state says what is due and how far the order is, so a new leader simply goes on.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
-use watchword_base::compiled_here;
+use watchword_api::StatusView;
 use watchword_base::error_chain::chain;
 use watchword_core::Refusal;
 use watchword_core::command::{AdvanceOrder, OrderStep};
@@ -22,8 +22,8 @@ use watchword_keys::certificate::{
 };
 
 use super::acme::{AcmeError, AcmeSession};
-use super::order;
-use crate::{Admin, AdminError};
+use super::{Certificates, order};
+use crate::AdminError;
 
 /// Pause between two looks for work.
 const LOOK: Duration = Duration::from_millis(250);
@@ -38,20 +38,24 @@ const MINUTE_MS: u64 = 60_000;
 const PAUSE_MS_MAX: u64 = 6 * 60 * MINUTE_MS;
 const ASKED_PAUSE_MS_MAX: u64 = 7 * 24 * 60 * MINUTE_MS;
 
-impl Admin {
+/// Asks the full nodes for their status. Those that do not answer are left out.
+pub(crate) type AskNodes = dyn Fn() -> BoxFuture<'static, Vec<StatusView>> + Sync;
+
+impl Certificates {
     /// Until `stop`, orders the cluster's certificate whenever this node leads and one is due.
-    #[compiled_here]
-    pub async fn renew_certificate(self, stop: CancellationToken) {
+    pub(crate) async fn renew(&self, ask_nodes: &AskNodes, stop: CancellationToken) {
         let work = async {
             loop {
                 sleep(LOOK).await;
-                let https = self.cluster.look(|state| state.https().clone());
-                let Some(acme) = https.acme.as_ref().filter(|_| self.leads()) else { continue };
+                let https = self.replica.cluster.look(|state| state.https().clone());
+                let Some(acme) = https.acme.as_ref().filter(|_| self.replica.leads()) else {
+                    continue;
+                };
                 // A leader with a wrong clock would use up what the authority allows.
-                let Ok(now) = self.cluster.time() else { continue };
+                let Ok(now) = self.replica.cluster.time() else { continue };
                 if https.order.due.is_none_or(|due| due <= now) {
                     tokio::select! {
-                        () = self.make_step(https.revision, acme) => {}
+                        () = self.make_step(ask_nodes, https.revision, acme) => {}
                         () = self.superseded(https.revision) => {}
                     }
                 }
@@ -62,13 +66,15 @@ impl Admin {
 
     /// Returns when this node no longer leads, or the order has changed.
     async fn superseded(&self, revision: u64) {
-        while self.leads() && self.cluster.look(|state| state.https().revision) == revision {
+        while self.replica.leads()
+            && self.replica.cluster.look(|state| state.https().revision) == revision
+        {
             sleep(LOOK).await;
         }
     }
 
-    async fn make_step(&self, revision: u64, acme: &Acme) {
-        match self.record_step(revision, acme).await {
+    async fn make_step(&self, ask_nodes: &AskNodes, revision: u64, acme: &Acme) {
+        match self.record_step(ask_nodes, revision, acme).await {
             Ok(()) | Err(AdminError::Refused(Refusal::OrderSuperseded)) => {}
             Err(error) => {
                 tracing::warn!(
@@ -80,37 +86,50 @@ impl Admin {
         }
     }
 
-    async fn record_step(&self, revision: u64, acme: &Acme) -> Result<(), AdminError> {
+    async fn record_step(
+        &self,
+        ask_nodes: &AskNodes,
+        revision: u64,
+        acme: &Acme,
+    ) -> Result<(), AdminError> {
         // A new leader may not have applied the last step of the old one yet.
-        let https = self.state().await?.https().clone();
+        let https = self.replica.state().await?.https().clone();
         if https.revision != revision {
             return Ok(());
         }
-        let step = match self.step(&https, acme).await {
+        let step = match self.step(ask_nodes, &https, acme).await {
             Ok(step) => step,
             Err(error) => {
                 tracing::warn!(%error, "the order of the certificate has failed");
-                failed(&https, &error, self.cluster.time()?)
+                failed(&https, &error, self.replica.cluster.time()?)
             }
         };
-        self.propose_alone(AdvanceOrder { node: self.node(), revision, step }.into()).await
+        let advance = AdvanceOrder { node: self.replica.node(), revision, step };
+        self.replica.propose_alone(advance.into()).await
     }
 
-    async fn step(&self, https: &Https, acme: &Acme) -> Result<OrderStep, AcmeError> {
+    async fn step(
+        &self,
+        ask_nodes: &AskNodes,
+        https: &Https,
+        acme: &Acme,
+    ) -> Result<OrderStep, AcmeError> {
         let key = self.open_key(Owner::AcmeAccountKey, &acme.account_key)?;
-        let mut session = AcmeSession::open(self, &acme.directory, &acme.trust, key).await?;
+        let mut session =
+            AcmeSession::open(&self.deliveries, &acme.directory, &acme.trust, key).await?;
         session.account = Some(acme.account.to_string());
         let Some(open) = &https.order.open else {
             return order::open(&mut session, acme).await.map(OrderStep::Opened);
         };
         let problem = match open.answers.is_empty() {
             true => None,
-            false => self.wait_for_nodes(https.revision).await?,
+            false => self.wait_for_nodes(ask_nodes, https.revision).await?,
         };
         let key = self.open_key(Owner::HttpsKey, &acme.certificate_key)?;
         match (order::finish(&mut session, acme, &open.url, &key).await, problem) {
             (Ok(file), _) => {
-                let now = self.cluster.time().map_err(|error| AcmeError::Ours(chain(&error)))?;
+                let now =
+                    self.replica.cluster.time().map_err(|error| AcmeError::Ours(chain(&error)))?;
                 issued(&file, &key, acme, now)
             }
             (Err(AcmeError::Lost(why)), Some(problem)) => {
@@ -122,10 +141,14 @@ impl Admin {
 
     /// Waits until each node that is up can answer the authority. Returns the problem of one that
     /// cannot. If none can, the authority is not asked: it counts failed checks.
-    async fn wait_for_nodes(&self, revision: u64) -> Result<Option<String>, AcmeError> {
+    async fn wait_for_nodes(
+        &self,
+        ask_nodes: &AskNodes,
+        revision: u64,
+    ) -> Result<Option<String>, AcmeError> {
         let end = tokio::time::Instant::now() + NODES_WAIT;
         let nodes = loop {
-            let statuses = self.ask_statuses(&self.cluster.state(), &BTreeSet::new()).await;
+            let statuses = ask_nodes().await;
             let nodes: Vec<_> = statuses.into_iter().filter_map(|status| status.https).collect();
             if nodes.iter().all(|node| node.revision >= revision)
                 || tokio::time::Instant::now() >= end
@@ -144,7 +167,8 @@ impl Admin {
     }
 
     fn open_key(&self, owner: Owner, sealed: &Sealed) -> Result<AcmeKey, AcmeError> {
-        let der = self.keys.open(owner, sealed).map_err(|error| AcmeError::Ours(chain(&error)))?;
+        let der = self.replica.keys.open(owner, sealed);
+        let der = der.map_err(|error| AcmeError::Ours(chain(&error)))?;
         Ok(AcmeKey::from_der(&der)?)
     }
 }

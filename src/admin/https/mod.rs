@@ -9,17 +9,30 @@ mod order;
 mod upload;
 mod view;
 
-use std::sync::PoisonError;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use async_trait::async_trait;
 use watchword_api::{self as api, HttpsView, NodeHttpsView};
 use watchword_base::clock::{self, rfc3339};
 use watchword_core::command::{RenewCertificate, SetAcme};
 use watchword_core::state::State;
+use watchword_delivery::Deliveries;
+use watchword_keys::certificate::ServerCertificate;
 
 pub(crate) use view::renewal_alert;
 
+use crate::replica::Replica;
 use crate::{Admin, AdminError, Handler};
+
+/// Orders the cluster's certificate, and knows how far this node has followed it. Clones share
+/// everything.
+#[derive(Clone)]
+pub(crate) struct Certificates {
+    replica: Replica,
+    /// They make the connections to the authority.
+    deliveries: Arc<Deliveries>,
+    served: Arc<Mutex<HttpsServed>>,
+}
 
 /// How far a node has followed the cluster's certificate and its order.
 #[derive(Clone, Debug, Default)]
@@ -68,20 +81,29 @@ impl Handler<api::StopRenewal> for Admin {
     }
 }
 
-impl Admin {
-    /// Records how far this node has followed the cluster's certificate, for its status.
-    pub fn note_https(&self, served: HttpsServed) {
-        *self.https_served.lock().unwrap_or_else(PoisonError::into_inner) = served;
+impl Certificates {
+    pub(crate) fn new(replica: Replica, deliveries: Arc<Deliveries>) -> Self {
+        Self { replica, deliveries, served: Arc::default() }
     }
 
-    /// What this node shows for HTTPS, if it serves that.
-    pub(crate) fn own_https(&self, state: &State) -> Option<NodeHttpsView> {
+    /// Records how far this node has followed the cluster's certificate, for its status.
+    pub(crate) fn note_served(&self, served: HttpsServed) {
+        *self.served.lock().unwrap_or_else(PoisonError::into_inner) = served;
+    }
+
+    /// What this node shows for HTTPS, if it serves that. `shown` are all its certificates, by section.
+    pub(crate) fn own_https(
+        &self,
+        state: &State,
+        shown: &[(&str, Arc<ServerCertificate>)],
+    ) -> Option<NodeHttpsView> {
         let HttpsServed { revision, problem } =
-            self.https_served.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let (_, shown) = self.shown.iter().find(|(section, _)| *section == "https")?;
+            self.served.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let (_, shown) = shown.iter().find(|(section, _)| *section == "https")?;
+        let node = self.replica.node();
         Some(NodeHttpsView {
-            node: self.node(),
-            name: state.nodes().get(self.node()).and_then(|it| it.name.as_deref()).map(Into::into),
+            node,
+            name: state.nodes().get(node).and_then(|it| it.name.as_deref()).map(Into::into),
             source: view::source(shown.origin()),
             certificate: view::certificate(shown.chain().first()?)?,
             revision,

@@ -14,7 +14,8 @@ use watchword_core::user::device::Oath;
 use watchword_core::{Refusal, State};
 use watchword_keys::Owner;
 
-use crate::{Admin, AdminError};
+use super::Jobs;
+use crate::AdminError;
 
 /// All that somebody could have changed about a user, without anything that is sealed.
 #[derive(Clone, PartialEq)]
@@ -28,12 +29,12 @@ pub(super) struct Account {
     is_invited: bool,
 }
 
-impl Admin {
+impl Jobs {
     pub(super) fn account_of(&self, state: &State, id: UserId) -> Result<Account, AdminError> {
         let user = state.user(id).ok_or(Refusal::UserUnknown)?;
         let password = match &user.password {
             Some(password) => {
-                let hash = self.keys.open(Owner::UserPassword(id), &password.hash)?;
+                let hash = self.replica.keys.open(Owner::UserPassword(id), &password.hash)?;
                 Some((Digest::default().then(hash.as_slice()), password.nt_hash.is_some()))
             }
             None => None,

@@ -52,7 +52,7 @@ impl Handler<api::PrepareBulkAction> for Admin {
                 return Err(AdminError::Field { name: "users", reason });
             }
         }
-        let job = self.add_job(&state, work)?;
+        let job = self.jobs.add_job(self, &state, work)?;
         let mut job = job.lock();
         (job.total, job.items) = (seen.len(), items);
         job.rest(JobState::Ready, None);

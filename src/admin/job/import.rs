@@ -18,7 +18,7 @@ use super::requester::Requester;
 use super::run::is_about_row;
 use super::step::{Step, UserStep, left, rehearse};
 use super::store::{Item, SharedJob, Work};
-use super::wait_briefly;
+use super::{Jobs, wait_briefly};
 use crate::user::check_password_length;
 use crate::user::device::new_phone;
 use crate::user::import_diff::{RowDifferences, groups_of};
@@ -60,18 +60,15 @@ impl Handler<api::PrepareImport> for Admin {
         let table = watchword_cluster::off_thread(move || read(&op.body)).await;
         let Table { columns, lines, notes } = table.map_err(|_| AdminError::UnexpectedResult)??;
         let worker = Requester::of(&self.context.actor)?.acting(self, &self.context.from);
-        let job = self.add_job(&state, Work::Import)?;
+        let job = self.jobs.add_job(self, &state, Work::Import)?;
         {
             let mut job = job.lock();
             (job.total, job.notes) = (lines.len(), notes);
         }
         let rehearsal =
             Rehearsal { state, columns, lines: BTreeMap::new(), new_names: BTreeSet::new() };
-        self.in_background(
-            &job,
-            JobState::Cancelled,
-            worker.preview_file(job.clone(), rehearsal, lines),
-        );
+        let preview = self.jobs.clone().preview_file(worker, job.clone(), rehearsal, lines);
+        self.jobs.in_background(&job, JobState::Cancelled, preview);
         wait_briefly(&job).await;
         let view = job.lock().view(None);
         Ok(view)
@@ -107,9 +104,10 @@ fn read(file: &ImportFile) -> Result<Table, AdminError> {
     Ok(Table { columns: rows.columns(), lines, notes })
 }
 
-impl Admin {
+impl Jobs {
     async fn preview_file(
         self,
+        worker: Admin,
         job: SharedJob,
         mut rehearsal: Rehearsal,
         lines: Vec<Line>,
@@ -118,7 +116,7 @@ impl Admin {
             let mut item = match row {
                 Ok(row) => {
                     let name = row.user.username.clone();
-                    match self.preview_row(&mut rehearsal, number, row, has_state).await {
+                    match self.preview_row(&worker, &mut rehearsal, number, row, has_state).await {
                         Err(error) if is_about_row(&error) => {
                             Item::refused(name, error.to_string())
                         }
@@ -140,6 +138,7 @@ impl Admin {
 
     async fn preview_row(
         &self,
+        worker: &Admin,
         rehearsal: &mut Rehearsal,
         line: u64,
         row: Box<ImportRow>,
@@ -147,13 +146,13 @@ impl Admin {
     ) -> Result<Item, AdminError> {
         let (name, state) = (FullName::canonical(&row.user.username)?, &rehearsal.state);
         let Some(id) = state.namesake(&name) else {
-            return self.preview_addition(rehearsal, (line, &name), row).await;
+            return preview_addition(worker, rehearsal, (line, &name), row).await;
         };
         if state.find_user(&row.user.username).ok().flatten() != Some(id) {
             let all = state.called_alike(&name).join(" and ");
             return Err(left(&format!("this name may mean {all}; write it with its domain")));
         }
-        let mut item = self.preview_update(rehearsal, id, &row, has_state)?;
+        let mut item = preview_update(worker, rehearsal, id, &row, has_state)?;
         let first = *rehearsal.lines.entry(id).or_insert(line);
         if item.steps.is_empty() {
             return Ok(item);
@@ -165,7 +164,7 @@ impl Admin {
             )));
         }
         let mut after = rehearsal.state.clone();
-        match self.rehearse_steps(&mut after, &item.steps).await {
+        match self.rehearse_steps(worker, &mut after, &item.steps).await {
             Ok(()) => rehearsal.state = after,
             Err(error) if is_about_row(&error) => {
                 item.steps.clear();
@@ -177,94 +176,95 @@ impl Admin {
         Ok(item)
     }
 
-    async fn rehearse_steps(&self, copy: &mut State, steps: &[Step]) -> Result<(), AdminError> {
+    async fn rehearse_steps(
+        &self,
+        worker: &Admin,
+        copy: &mut State,
+        steps: &[Step],
+    ) -> Result<(), AdminError> {
         let later = LaterChanges::new();
         for step in steps {
-            if let Some(plan) = self.plan(copy, step, &later).await? {
-                self.check(copy, &plan.command)?;
+            if let Some(plan) = self.plan(worker, copy, step, &later).await? {
+                worker.check(copy, &plan.command)?;
                 rehearse(copy, plan.command)?;
             }
         }
         Ok(())
     }
+}
 
-    async fn preview_addition(
-        &self,
-        rehearsal: &mut Rehearsal,
-        (line, name): (u64, &FullName),
-        row: Box<ImportRow>,
-    ) -> Result<Item, AdminError> {
-        let is_shared = rehearsal.new_names.contains(name.bare());
-        // Hashing a password takes as long as a login, and shows nothing.
-        let mut tried = ImportRow::clone(&row);
-        if let Some(password) = tried.user.password.take_if(|_| row.user.password_hash.is_none()) {
-            check_password_length(&password)?;
-            tried.user.mschap = false;
-        }
-        let command = self.row_addition(&rehearsal.state, tried, is_shared).await?;
-        rehearse(&mut rehearsal.state, command)?;
-        let id = rehearsal.state.namesake(name).ok_or(AdminError::UnexpectedResult)?;
-        rehearsal.lines.insert(id, line);
-        rehearsal.new_names.insert(name.bare().clone());
-        let (shown, fields) = (rehearsal.state.own_name(id).to_string(), new_fields(&row));
-        let mut item = Item::new(shown, JobOutcome::Added, vec![Step::Add { row, is_shared }]);
-        item.row.fields = fields;
-        Ok(item)
+async fn preview_addition(
+    worker: &Admin,
+    rehearsal: &mut Rehearsal,
+    (line, name): (u64, &FullName),
+    row: Box<ImportRow>,
+) -> Result<Item, AdminError> {
+    let is_shared = rehearsal.new_names.contains(name.bare());
+    // Hashing a password takes as long as a login, and shows nothing.
+    let mut tried = ImportRow::clone(&row);
+    if let Some(password) = tried.user.password.take_if(|_| row.user.password_hash.is_none()) {
+        check_password_length(&password)?;
+        tried.user.mschap = false;
     }
+    let command = worker.row_addition(&rehearsal.state, tried, is_shared).await?;
+    rehearse(&mut rehearsal.state, command)?;
+    let id = rehearsal.state.namesake(name).ok_or(AdminError::UnexpectedResult)?;
+    rehearsal.lines.insert(id, line);
+    rehearsal.new_names.insert(name.bare().clone());
+    let (shown, fields) = (rehearsal.state.own_name(id).to_string(), new_fields(&row));
+    let mut item = Item::new(shown, JobOutcome::Added, vec![Step::Add { row, is_shared }]);
+    item.row.fields = fields;
+    Ok(item)
+}
 
-    /// The steps that make the user `id` like the row. They add names and phones, and take none away.
-    fn preview_update(
-        &self,
-        Rehearsal { state, columns, .. }: &Rehearsal,
-        id: UserId,
-        row: &ImportRow,
-        has_state: bool,
-    ) -> Result<Item, AdminError> {
-        let user = state.user(id).ok_or(AdminError::UnexpectedResult)?;
-        let mut found = RowDifferences::of(state, (id, user), row, columns);
-        found.edit.enabled = found.edit.enabled.filter(|_| has_state);
-        let RowDifferences { edit, aliases, phone } = found;
-        let mut fields = Vec::new();
-        for (name, text) in edit.texts() {
-            fields.extend(
-                text.map(|(before, after)| field(name, after.clone(), Some(before.clone()))),
-            );
-        }
-        if edit.regroups() {
-            fields.push(field(
-                "groups",
-                groups_of(row).join(", "),
-                Some(user.profile.groups.join(", ")),
-            ));
-        }
-        fields.extend(
-            edit.enabled.map(|now| field("state", state_word(now), Some(state_word(!now)))),
-        );
-        let mut steps = Vec::new();
-        if !fields.is_empty() {
-            steps.push(UserStep::Edit(Box::new(edit)));
-        }
-        if !aliases.is_empty() {
-            let names = aliases.iter().map(|name| FullName::canonical(name));
-            steps.push(UserStep::AddNames(names.collect::<Result<_, _>>()?));
-            fields.push(field("aliases", aliases.join(", "), None));
-        }
-        if let Some((number, spec)) = phone.zip(row.phone.as_ref()) {
-            steps.push(UserStep::AddPhone(Box::new(new_phone(spec)?)));
-            fields.push(field("phone", number, None));
-        }
-        let outcome = if steps.is_empty() { JobOutcome::Unchanged } else { JobOutcome::Changed };
-        let steps = steps.into_iter().map(|step| Step::Change(id, step)).collect();
-        let mut item = Item::new(state.own_name(id).to_string(), outcome, steps);
-        item.row.fields = fields;
-        let token = row.device.clone().map(|spec| self.holds(state, user, spec)).transpose()?;
-        let has_password = row.user.password.is_some() || row.user.password_hash.is_some();
-        let skipped = [(has_password, "password"), (token == Some(false), "token")];
-        let skipped: Vec<_> = skipped.iter().filter(|(is, _)| *is).map(|(_, what)| *what).collect();
-        item.row.reason = (!skipped.is_empty())
-            .then(|| format!("a user who exists gets no {} from a file", skipped.join(" or ")));
-        Ok(item)
+/// The steps that make the user `id` like the row. They add names and phones, and take none away.
+fn preview_update(
+    worker: &Admin,
+    Rehearsal { state, columns, .. }: &Rehearsal,
+    id: UserId,
+    row: &ImportRow,
+    has_state: bool,
+) -> Result<Item, AdminError> {
+    let user = state.user(id).ok_or(AdminError::UnexpectedResult)?;
+    let mut found = RowDifferences::of(state, (id, user), row, columns);
+    found.edit.enabled = found.edit.enabled.filter(|_| has_state);
+    let RowDifferences { edit, aliases, phone } = found;
+    let mut fields = Vec::new();
+    for (name, text) in edit.texts() {
+        fields.extend(text.map(|(before, after)| field(name, after.clone(), Some(before.clone()))));
     }
+    if edit.regroups() {
+        fields.push(field(
+            "groups",
+            groups_of(row).join(", "),
+            Some(user.profile.groups.join(", ")),
+        ));
+    }
+    fields.extend(edit.enabled.map(|now| field("state", state_word(now), Some(state_word(!now)))));
+    let mut steps = Vec::new();
+    if !fields.is_empty() {
+        steps.push(UserStep::Edit(Box::new(edit)));
+    }
+    if !aliases.is_empty() {
+        let names = aliases.iter().map(|name| FullName::canonical(name));
+        steps.push(UserStep::AddNames(names.collect::<Result<_, _>>()?));
+        fields.push(field("aliases", aliases.join(", "), None));
+    }
+    if let Some((number, spec)) = phone.zip(row.phone.as_ref()) {
+        steps.push(UserStep::AddPhone(Box::new(new_phone(spec)?)));
+        fields.push(field("phone", number, None));
+    }
+    let outcome = if steps.is_empty() { JobOutcome::Unchanged } else { JobOutcome::Changed };
+    let steps = steps.into_iter().map(|step| Step::Change(id, step)).collect();
+    let mut item = Item::new(state.own_name(id).to_string(), outcome, steps);
+    item.row.fields = fields;
+    let token = row.device.clone().map(|spec| worker.holds(state, user, spec)).transpose()?;
+    let has_password = row.user.password.is_some() || row.user.password_hash.is_some();
+    let skipped = [(has_password, "password"), (token == Some(false), "token")];
+    let skipped: Vec<_> = skipped.iter().filter(|(is, _)| *is).map(|(_, what)| *what).collect();
+    item.row.reason = (!skipped.is_empty())
+        .then(|| format!("a user who exists gets no {} from a file", skipped.join(" or ")));
+    Ok(item)
 }
 
 /// What is stored of a new user.

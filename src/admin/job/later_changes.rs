@@ -9,14 +9,15 @@ use watchword_cluster::{HistoryError, Order};
 use watchword_core::history::record::{FieldChange, Record};
 use watchword_core::id::UserId;
 
+use super::Jobs;
 use super::step::{Step, UserStep, left};
 use super::store::{Job, SharedJob};
-use crate::{Admin, AdminError};
+use crate::AdminError;
 
 /// The changed fields of each user whom a job will enable, disable or regroup.
 pub(super) type LaterChanges = BTreeMap<UserId, Vec<FieldChange>>;
 
-impl Admin {
+impl Jobs {
     pub(super) async fn later_changes(&self, job: &SharedJob) -> Result<LaterChanges, AdminError> {
         let (first, mut later) = {
             let job = job.lock();
@@ -25,8 +26,8 @@ impl Admin {
         if later.is_empty() {
             return Ok(later);
         }
-        let state = self.cluster.read_archived().await?;
-        let (records, cluster) = (first..state.history().next(), self.cluster.clone());
+        let state = self.replica.cluster.read_archived().await?;
+        let (records, cluster) = (first..state.history().next(), self.replica.cluster.clone());
         if cluster.lacks_history(&records) {
             return Err(left("this node is still fetching the record of changes; continue later"));
         }

@@ -22,25 +22,41 @@ mod run;
 mod step;
 mod store;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use futures::future::join_all;
 use serde::{Deserialize, Serialize};
+use tokio_util::sync::CancellationToken;
 use watchword_api::{self as api, JobList, JobRowFilter, JobState, JobView};
 use watchword_core::State;
 use watchword_core::access::permission::Permission;
 use watchword_core::node::NodeId;
+use watchword_delivery::Deliveries;
 
+use crate::replica::Replica;
 use crate::{Admin, AdminError, Handler, Repetition};
 use requester::Requester;
-pub(crate) use store::Jobs;
-use store::{Job, SharedJob};
+use store::{Job, JobStore, SharedJob};
 
 /// How long an answer waits for the job, so that a short one is shown as done.
 const SHORT_JOB: Duration = Duration::from_secs(1);
 /// How long another node may take to list its jobs, besides the round trips.
 const LIST_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Keeps and runs the jobs of this node. Clones share everything.
+///
+/// It has no rights of its own. A method that needs some takes a `worker`: an [`Admin`] that acts for
+/// the person who has asked.
+#[derive(Clone)]
+pub(crate) struct Jobs {
+    replica: Replica,
+    /// They carry the invitations.
+    deliveries: Arc<Deliveries>,
+    stop: CancellationToken,
+    store: JobStore,
+}
 
 /// A request for the node that has the jobs.
 #[derive(Clone, Serialize, Deserialize)]
@@ -149,29 +165,46 @@ impl Admin {
 
     async fn jobs_at(&self, node: NodeId, request: JobRequest) -> Result<Vec<JobView>, AdminError> {
         match node == self.node() {
-            true => self.serve_jobs(request).await,
+            true => self.jobs.serve(self, request).await,
             false => self.ask_about_jobs(node, request).await,
         }
+    }
+}
+
+impl Jobs {
+    /// Running jobs end when `stop` does.
+    pub(crate) fn new(
+        replica: Replica,
+        deliveries: Arc<Deliveries>,
+        stop: CancellationToken,
+    ) -> Self {
+        Self { replica, deliveries, stop, store: JobStore::default() }
     }
 
     /// Carries out a request about the jobs of this node, and returns those that it was about. A job
     /// that the requester may not see is treated as missing.
-    pub(crate) async fn serve_jobs(&self, request: JobRequest) -> Result<Vec<JobView>, AdminError> {
+    pub(crate) async fn serve(
+        &self,
+        admin: &Admin,
+        request: JobRequest,
+    ) -> Result<Vec<JobView>, AdminError> {
         let JobRequest { requester, from, id, order } = request;
-        let state = self.state().await?;
-        let worker = requester.acting(self, &from);
+        let state = admin.state().await?;
+        let worker = requester.acting(admin, &from);
         let mut views = Vec::new();
-        for job in self.jobs.all() {
+        for job in self.store.all() {
             let is_meant = id.as_ref().is_none_or(|id| *id == job.lock().id);
-            if !is_meant || !worker.may_see(&state, &requester, &job.lock()) {
+            if !is_meant || !may_see(&worker, &state, &requester, &job.lock()) {
                 continue;
             }
             let mut rows = None;
             match order {
                 Order::List => {}
                 Order::Show(filter) => rows = Some(filter),
-                Order::Start { update } => worker.start_job(&job, |job| job.start(update)).await?,
-                Order::Undo => worker.start_job(&job, Job::undo).await?,
+                Order::Start { update } => {
+                    self.start_job(&worker, &job, |job| job.start(update)).await?
+                }
+                Order::Undo => self.start_job(&worker, &job, Job::undo).await?,
                 Order::Stop => {
                     job.lock().stop();
                     wait_briefly(&job).await;
@@ -182,27 +215,19 @@ impl Admin {
         Ok(views)
     }
 
-    /// People see their own jobs, and those that they could have started for anybody.
-    fn may_see(&self, state: &State, requester: &Requester, job: &Job) -> bool {
-        let is_own = job.owner == requester.owner();
-        job.work.check(state, &self.context.actor).is_ok()
-            && (is_own || self.is_permitted(state, job.work.needs(), None))
-    }
-
-    /// Runs the job with this caller's rights, if `begin` says that there is something to run.
+    /// Runs the job with the rights of `worker`, if `begin` says that there is something to run.
     async fn start_job(
         &self,
+        worker: &Admin,
         job: &SharedJob,
         begin: impl FnOnce(&mut Job) -> Result<bool, AdminError>,
     ) -> Result<(), AdminError> {
         let has_begun = begin(&mut job.lock())?;
         if has_begun {
-            let (worker, shared) = (self.clone(), job.clone());
-            self.in_background(
-                job,
-                JobState::Stopped,
-                async move { worker.run_job(&shared).await },
-            );
+            let (jobs, worker, shared) = (self.clone(), worker.clone(), job.clone());
+            self.in_background(job, JobState::Stopped, async move {
+                jobs.run_job(&worker, &shared).await
+            });
         }
         wait_briefly(job).await;
         Ok(())
@@ -215,16 +240,23 @@ impl Admin {
         otherwise: JobState,
         work: impl Future<Output = Result<JobState, AdminError>> + Send + 'static,
     ) {
-        let (job, jobs, stop) = (job.clone(), self.jobs.clone(), self.stop.clone());
+        let (job, store, stop) = (job.clone(), self.store.clone(), self.stop.clone());
         tokio::spawn(stop.run_until_cancelled_owned(async move {
             match work.await {
                 Ok(state) => job.lock().rest(state, None),
                 Err(error) => job.lock().rest(otherwise, Some(error.to_string())),
             }
             drop(job);
-            jobs.forget_in_time().await;
+            store.forget_in_time().await;
         }));
     }
+}
+
+/// People see their own jobs, and those that they could have started for anybody.
+fn may_see(worker: &Admin, state: &State, requester: &Requester, job: &Job) -> bool {
+    let is_own = job.owner == requester.owner();
+    job.work.check(state, &worker.context.actor).is_ok()
+        && (is_own || worker.is_permitted(state, job.work.needs(), None))
 }
 
 async fn wait_briefly(job: &SharedJob) {

@@ -10,9 +10,11 @@ use watchword_core::access::actor::Actor;
 use watchword_core::user::activation::CodeDigest;
 use watchword_core::{Refusal, State};
 
+use super::Jobs;
 use super::later_changes::LaterChanges;
 use super::step::Step;
 use super::store::{Item, SharedJob, Work};
+use crate::mail::reminder::start_reminders;
 use crate::{Admin, AdminError};
 
 /// Rows that are worked on at once. Their changes share the writes to the log.
@@ -41,9 +43,13 @@ struct Tries<'a> {
     remark: Option<String>,
 }
 
-impl Admin {
+impl Jobs {
     /// Carries out the rows that wait, and returns the state in which that leaves the job.
-    pub(super) async fn run_job(&self, job: &SharedJob) -> Result<JobState, AdminError> {
+    pub(super) async fn run_job(
+        &self,
+        worker: &Admin,
+        job: &SharedJob,
+    ) -> Result<JobState, AdminError> {
         let (work, request, is_undo, length) = {
             let job = job.lock();
             (job.work.clone(), job.request, job.is_undo, job.items.len())
@@ -52,7 +58,7 @@ impl Admin {
             Work::Bulk(BulkAction::Invite | BulkAction::InviteAgain, _) => MAILS_AT_ONCE,
             Work::Bulk(..) | Work::Import => ROWS_AT_ONCE,
         };
-        let context = self.context.without_receipt(request).for_row(usize::from(is_undo));
+        let context = worker.context.without_receipt(request).for_row(usize::from(is_undo));
         let later = self.later_changes(job).await?;
         let run = Run { job, work, later, turn: tokio::sync::Mutex::default() };
         for first in (0..length).step_by(at_once) {
@@ -60,8 +66,8 @@ impl Admin {
             for place in first..first + at_once {
                 let item = job.lock().items.get(place).filter(|it| !it.steps.is_empty()).cloned();
                 if let Some(item) = item {
-                    let admin = self.with_context(context.for_row(place));
-                    rows.push(admin.run_row(&run, place, item));
+                    let worker = worker.with_context(context.for_row(place));
+                    rows.push(self.run_row(worker, &run, place, item));
                 }
             }
             if job.lock().is_stopping && !rows.is_empty() {
@@ -73,26 +79,37 @@ impl Admin {
     }
 
     /// An error stops the job. The row then still waits, but what it may have done can be undone.
-    async fn run_row(self, run: &Run<'_>, place: usize, mut item: Item) -> Result<(), AdminError> {
-        let ran = self.run_steps(run, &mut item).await;
+    async fn run_row(
+        &self,
+        worker: Admin,
+        run: &Run<'_>,
+        place: usize,
+        mut item: Item,
+    ) -> Result<(), AdminError> {
+        let ran = self.run_steps(&worker, run, &mut item).await;
         if let Some(stored) = run.job.lock().items.get_mut(place) {
             *stored = item;
         }
         ran
     }
 
-    async fn run_steps(&self, run: &Run<'_>, item: &mut Item) -> Result<(), AdminError> {
+    async fn run_steps(
+        &self,
+        worker: &Admin,
+        run: &Run<'_>,
+        item: &mut Item,
+    ) -> Result<(), AdminError> {
         item.undo.resize_with(item.steps.len(), Vec::new);
         let (mut outcome, mut reasons) = (None, Vec::new());
         for (number, (step, undo)) in item.steps.iter().zip(&mut item.undo).enumerate() {
             let mut tries = Tries { undo, mailed: None, remark: None };
-            match self.run_step(run, number, step, &mut tries).await {
+            match self.run_step(worker, run, number, step, &mut tries).await {
                 Ok(true) if matches!(step, Step::Add { .. }) => outcome = Some(JobOutcome::Added),
                 Ok(true) => outcome = Some(JobOutcome::Changed),
                 Ok(false) => tries.undo.clear(),
                 Err(error) if is_about_row(&error) => {
                     tries.undo.clear();
-                    self.cluster.look(|state| self.check_worker(state, &run.work))?;
+                    self.replica.cluster.look(|state| check_worker(worker, state, &run.work))?;
                     reasons.push(error.to_string());
                 }
                 Err(error) => return Err(error),
@@ -117,17 +134,18 @@ impl Admin {
     /// once, and a lost answer is no reason to report it wrongly.
     async fn run_step(
         &self,
+        worker: &Admin,
         run: &Run<'_>,
         number: usize,
         step: &Step,
         tries: &mut Tries<'_>,
     ) -> Result<bool, AdminError> {
-        let needs_turn = self.cluster.look(|state| step.needs_turn(state));
+        let needs_turn = self.replica.cluster.look(|state| step.needs_turn(state));
         let _turn = if needs_turn { Some(run.turn.lock().await) } else { None };
         let since = clock::monotonic();
         loop {
-            let admin = self.with_context(self.context.for_row(number));
-            let error = match admin.try_step(run, step, tries).await {
+            let worker = worker.with_context(worker.context.for_row(number));
+            let error = match self.try_step(&worker, run, step, tries).await {
                 Err(error) if is_transient(&error) => error,
                 result => return result,
             };
@@ -146,46 +164,49 @@ impl Admin {
 
     async fn try_step(
         &self,
+        worker: &Admin,
         run: &Run<'_>,
         step: &Step,
         tries: &mut Tries<'_>,
     ) -> Result<bool, AdminError> {
-        let state = self.state().await?;
-        if self.context.is_repeated(&state) {
+        let state = worker.state().await?;
+        if worker.context.is_repeated(&state) {
             return Ok(true);
         }
-        self.check_worker(&state, &run.work)?;
-        let Some(plan) = self.plan(&state, step, &run.later).await? else { return Ok(false) };
+        check_worker(worker, &state, &run.work)?;
+        let Some(plan) = self.plan(worker, &state, step, &run.later).await? else {
+            return Ok(false);
+        };
         (*tries.undo, tries.remark) = (plan.undo, plan.remark);
         let Some(invitation) = plan.invitation else {
-            return self.propose(plan.command).await.map(|()| true);
+            return worker.propose(plan.command).await.map(|()| true);
         };
         // The new code ends the earlier one, so it is stored only when its mail has gone out.
         if tries.mailed != Some(invitation.digest) {
-            let signed = self.context.sign(&self.cluster, plan.command.clone())?;
+            let signed = worker.context.sign(&self.replica.cluster, plan.command.clone())?;
             self.mail_ahead(&state, signed, &invitation).await?;
             tries.mailed = Some(invitation.digest);
         }
-        self.propose(plan.command).await?;
+        worker.propose(plan.command).await?;
         let codes = vec![(invitation.digest, invitation.seed)];
-        if let Err(error) = self.start_reminders(codes, invitation.for_ms).await {
+        if let Err(error) = start_reminders(&self.replica, codes, invitation.for_ms).await {
             tries.remark = Some(format!("no reminders follow: {}", chain(&error)));
         }
         Ok(true)
     }
+}
 
-    /// Stops the job of somebody who has lost the right to it. Otherwise each row would be refused.
-    fn check_worker(&self, state: &State, work: &Work) -> Result<(), AdminError> {
-        work.check(state, &self.context.actor).map_err(|refusal| {
-            let (name, needs) = (self.caller_name(state), work.needs().name());
-            AdminError::Conflict(match (refusal, &self.context.actor) {
-                (Refusal::AccessUnknown, Actor::Session { .. }) => {
-                    format!("the session in which {name} started it has ended")
-                }
-                _ => format!("{name} no longer has the permission {needs}"),
-            })
+/// Stops the job of somebody who has lost the right to it. Otherwise each row would be refused.
+fn check_worker(worker: &Admin, state: &State, work: &Work) -> Result<(), AdminError> {
+    work.check(state, &worker.context.actor).map_err(|refusal| {
+        let (name, needs) = (worker.caller_name(state), work.needs().name());
+        AdminError::Conflict(match (refusal, &worker.context.actor) {
+            (Refusal::AccessUnknown, Actor::Session { .. }) => {
+                format!("the session in which {name} started it has ended")
+            }
+            _ => format!("{name} no longer has the permission {needs}"),
         })
-    }
+    })
 }
 
 /// Whether it concerns one row only, so that the job can go on with the others.

@@ -21,9 +21,11 @@ use watchword_core::user::name_index::FullName;
 use watchword_core::user::reminder::CodeSeed;
 use watchword_core::{Command, Entry, Refusal, State};
 
+use super::Jobs;
 use super::account::Account;
 use super::later_changes::LaterChanges;
 use crate::mail::invitation::invitation_mail;
+use crate::mail::reminder::code_of;
 use crate::read_modify_write::guarded;
 use crate::user::invitation::usual_ms;
 use crate::user::profile_edit::ProfileEdit;
@@ -103,17 +105,18 @@ impl Plan {
     }
 }
 
-impl Admin {
+impl Jobs {
     /// What `step` does to `state`. `None`: there is nothing to do.
     pub(super) async fn plan(
         &self,
+        worker: &Admin,
         state: &State,
         step: &Step,
         later: &LaterChanges,
     ) -> Result<Option<Plan>, AdminError> {
         match *step {
             Step::Add { ref row, is_shared } => {
-                let command = self.row_addition(state, ImportRow::clone(row), is_shared).await?;
+                let command = worker.row_addition(state, ImportRow::clone(row), is_shared).await?;
                 self.plan_addition(state, command).map(Some)
             }
             Step::Revoke { device, owner } => {
@@ -121,7 +124,7 @@ impl Admin {
                 Ok(is_there.then(|| Plan::of(RevokeDevice { device }, [])))
             }
             Step::Change(id, ref step) => match state.user(id) {
-                Some(user) => self.plan_change(state, (id, user), step, later),
+                Some(user) => self.plan_change(worker, state, (id, user), step, later),
                 None if matches!(step, UserStep::Delete(_)) => Ok(None),
                 None => Err(left("this user was deleted meanwhile")),
             },
@@ -142,6 +145,7 @@ impl Admin {
 
     fn plan_change(
         &self,
+        worker: &Admin,
         state: &State,
         (user, record): UserEntry<'_>,
         step: &UserStep,
@@ -170,7 +174,7 @@ impl Admin {
                 if edit == ProfileEdit::default() {
                     return remark.map_or(Ok(None), |remark| Err(left(&remark)));
                 }
-                let is_own = matches!(self.context.actor, Actor::Administrator { user: own, .. } | Actor::Session { user: own, .. } if own == user);
+                let is_own = matches!(worker.context.actor, Actor::Administrator { user: own, .. } | Actor::Session { user: own, .. } if own == user);
                 if is_own && edit.enabled == Some(false) {
                     return Err(left("you cannot disable yourself along with others"));
                 }
@@ -202,7 +206,7 @@ impl Admin {
             }
             UserStep::Invite { is_again: false } if invitation.is_some() => None,
             UserStep::Invite { .. } => {
-                Some(self.plan_invitation(state, (user, record), invitation.is_some())?)
+                Some(self.plan_invitation(worker, state, (user, record), invitation.is_some())?)
             }
             UserStep::EndInvitation(digest) => {
                 let is_open = match digest {
@@ -216,12 +220,12 @@ impl Admin {
             }
             // A block has a reason that somebody should read first.
             UserStep::Unlock => (view(state, user, record).state == UserState::Locked).then(|| {
-                let unlock = UnblockUser { user, reason: "".into(), by: self.caller_name(state) };
+                let unlock = UnblockUser { user, reason: "".into(), by: worker.caller_name(state) };
                 Plan::of(if_unchanged(unlock.into()), [])
             }),
             // A bypass that ends at once replaces it.
             UserStep::EndBypass => record.bypass_at(now).map(|_| {
-                let (reason, by) = ("withdrawn".into(), self.caller_name(state));
+                let (reason, by) = ("withdrawn".into(), worker.caller_name(state));
                 Plan::of(GrantBypass { user, reason, by, for_ms: 0 }, [])
             }),
         })
@@ -229,6 +233,7 @@ impl Admin {
 
     fn plan_invitation(
         &self,
+        worker: &Admin,
         state: &State,
         (user, record): UserEntry<'_>,
         has_earlier: bool,
@@ -243,8 +248,8 @@ impl Admin {
         if !has_earlier && state.invitation_room(clock::now()) == 0 {
             return Err(left("too many invitations are open; try again when some were used"));
         }
-        let (seed, for_ms, by) = (self.draw()?, usual_ms(state), self.caller_name(state));
-        let (code, digest) = self.code_of(&seed)?;
+        let (seed, for_ms, by) = (worker.draw()?, usual_ms(state), worker.caller_name(state));
+        let (code, digest) = code_of(&self.replica.keys, &seed)?;
         // The earlier code cannot be brought back, so undoing would leave the user with none.
         let undo =
             (!has_earlier).then_some(Step::Change(user, UserStep::EndInvitation(Some(digest))));
@@ -263,7 +268,7 @@ impl Admin {
         rehearse(&mut after, command)?;
         let mail = invitation_mail(&after, invitation.user, &invitation.code, false, after.time());
         let (mail, carriers) = (mail.ok_or(Refusal::UserUnknown)?, after.carriers(Medium::Mail));
-        let sent = self.reach.deliveries.send(&carriers, &mail, MAIL_TIMEOUT).await;
+        let sent = self.deliveries.send(&carriers, &mail, MAIL_TIMEOUT).await;
         sent.map(drop).map_err(|error| left(&format!("no mail went out: {}", chain(&error))))
     }
 }

@@ -15,6 +15,7 @@ use watchword_core::id::RequestId;
 use watchword_core::time::Timestamp;
 use watchword_core::{Refusal, State};
 
+use super::Jobs;
 use super::requester::Requester;
 use super::step::Step;
 use crate::{Admin, AdminError};
@@ -30,7 +31,7 @@ const STARTED_MAX: usize = 20;
 
 /// The jobs of this node, the latest first.
 #[derive(Clone, Default)]
-pub(crate) struct Jobs(Arc<Mutex<Vec<SharedJob>>>);
+pub(super) struct JobStore(Arc<Mutex<Vec<SharedJob>>>);
 
 #[derive(Clone)]
 pub(super) struct SharedJob(Arc<Mutex<Job>>);
@@ -78,15 +79,20 @@ pub(super) struct Item {
     pub(super) undo: Vec<Vec<Step>>,
 }
 
-impl Admin {
-    /// Adds a job of this caller without rows. It is being prepared.
-    pub(super) fn add_job(&self, state: &State, work: Work) -> Result<SharedJob, AdminError> {
-        let owner = Requester::of(&self.context.actor)?.owner();
+impl Jobs {
+    /// Adds a job of `caller` without rows. It is being prepared.
+    pub(super) fn add_job(
+        &self,
+        caller: &Admin,
+        state: &State,
+        work: Work,
+    ) -> Result<SharedJob, AdminError> {
+        let owner = Requester::of(&caller.context.actor)?.owner();
         let job = SharedJob(Arc::new(Mutex::new(Job {
-            id: format!("{}-{:016x}", self.node(), u64::from_be_bytes(random::bytes()?)),
+            id: format!("{}-{:016x}", self.replica.node(), u64::from_be_bytes(random::bytes()?)),
             work,
             owner: owner.clone(),
-            by: self.caller_name(state).to_string(),
+            by: caller.caller_name(state).to_string(),
             created: clock::now(),
             first_record: state.history().next(),
             request: RequestId(random::bytes()?),
@@ -100,7 +106,7 @@ impl Admin {
             total: 0,
             items: Vec::new(),
         })));
-        let mut jobs = self.jobs.lock();
+        let mut jobs = self.store.lock();
         // The new job will be one of each kind in its turn.
         let (mut active, mut unstarted, mut started) = (1, 1, 1);
         jobs.retain(|other| {
@@ -124,7 +130,7 @@ impl Admin {
     }
 }
 
-impl Jobs {
+impl JobStore {
     /// Those whose time is not over. The others are forgotten.
     pub(super) fn all(&self) -> Vec<SharedJob> {
         let mut jobs = self.lock();

@@ -4,7 +4,7 @@ pub(crate) mod change;
 pub(crate) mod invitation;
 pub(crate) mod method_name;
 mod preview;
-mod reminder;
+pub(crate) mod reminder;
 
 use std::sync::Arc;
 

@@ -15,10 +15,12 @@ use watchword_core::state::State;
 use watchword_core::time::{DAY_MS, Timestamp};
 use watchword_core::user::activation::CodeDigest;
 use watchword_core::user::reminder::CodeSeed;
+use watchword_keys::Keyring;
 use zeroize::Zeroizing;
 
 use super::concerns_all_mail;
 use super::invitation::invitation_mail;
+use crate::replica::Replica;
 use crate::{Admin, AdminError, metrics};
 
 /// Pause between two looks at the clock and at who leads.
@@ -40,7 +42,7 @@ impl Admin {
                 sleep(LOOK).await;
                 let now = clock::now();
                 let is_recent = searched.is_some_and(|then| then.0.abs_diff(now.0) < SEARCH_MS);
-                if is_recent || !self.leads() {
+                if is_recent || !self.replica.leads() {
                     continue;
                 }
                 searched = Some(now);
@@ -60,26 +62,6 @@ impl Admin {
         }
     }
 
-    /// The code of an invitation that reminders can repeat, with its digest.
-    pub(crate) fn code_of(&self, seed: &CodeSeed) -> Result<(String, CodeDigest), AdminError> {
-        let drawn = self.keys.digest("invitation", &[seed])?;
-        let drawn = std::array::from_fn(|at| drawn.get(at).copied().unwrap_or_default());
-        Ok(new_activation(&self.keys, &drawn)?)
-    }
-
-    /// Lets reminders follow the invitations that were just mailed. Those that last less than a day are
-    /// for somebody who is on the phone, and get none.
-    pub(crate) async fn start_reminders(
-        &self,
-        codes: Vec<(CodeDigest, CodeSeed)>,
-        for_ms: u64,
-    ) -> Result<(), AdminError> {
-        match for_ms >= DAY_MS && self.cluster.look(|state| state.rules().invites_to_portal) {
-            true => self.propose_alone(StartReminders { codes, for_ms }.into()).await,
-            false => Ok(()),
-        }
-    }
-
     fn reminders_due(&self) -> Vec<UserId> {
         let state = self.cluster.state();
         match can_mail(&state) {
@@ -90,7 +72,7 @@ impl Admin {
 
     /// Claims the reminder of `user`, and sends it.
     async fn remind(&self, user: UserId) -> Result<(), AdminError> {
-        if !self.leads() {
+        if !self.replica.leads() {
             return Ok(());
         }
         let (state, now) = (self.cluster.state(), clock::now());
@@ -98,14 +80,14 @@ impl Admin {
         let Some(reminder) = state.reminder(user) else { return Ok(()) };
         let open = state.activations().of_user(user, now).map(|invitation| invitation.digest);
         let seed = if open.is_some() { reminder.seed } else { random::bytes()? };
-        let (code, digest) = self.code_of(&seed)?;
+        let (code, digest) = code_of(&self.keys, &seed)?;
         let code = Zeroizing::new(code);
         // A code from a help desk is left alone, and so are the earlier invitations of others.
         if !open.map_or_else(|| state.invitation_room(now) > 0, |open| open == digest) {
             return Ok(());
         }
         let claim = ClaimReminder { user, node: self.node(), digest, seed };
-        match self.propose_alone(claim.into()).await {
+        match self.replica.propose_alone(claim.into()).await {
             // The person has enrolled or left since the look, or another leader was quicker.
             Err(AdminError::Refused(Refusal::NoChange)) => return Ok(()),
             claimed => claimed?,
@@ -135,6 +117,26 @@ impl Admin {
             tracing::warn!(error = chain(&error), suppressed, "cannot mail a reminder");
         });
         if concerns_all_mail(&error) { Err(()) } else { Ok(()) }
+    }
+}
+
+/// The code of an invitation that reminders can repeat, with its digest.
+pub(crate) fn code_of(keys: &Keyring, seed: &CodeSeed) -> Result<(String, CodeDigest), AdminError> {
+    let drawn = keys.digest("invitation", &[seed])?;
+    let drawn = std::array::from_fn(|at| drawn.get(at).copied().unwrap_or_default());
+    Ok(new_activation(keys, &drawn)?)
+}
+
+/// Lets reminders follow the invitations that were just mailed. Those that last less than a day are
+/// for somebody who is on the phone, and get none.
+pub(crate) async fn start_reminders(
+    replica: &Replica,
+    codes: Vec<(CodeDigest, CodeSeed)>,
+    for_ms: u64,
+) -> Result<(), AdminError> {
+    match for_ms >= DAY_MS && replica.cluster.look(|state| state.rules().invites_to_portal) {
+        true => replica.propose_alone(StartReminders { codes, for_ms }.into()).await,
+        false => Ok(()),
     }
 }
 

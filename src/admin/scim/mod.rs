@@ -66,7 +66,8 @@ impl Admin {
             source.check_not_paused()?;
             let (people, made) = make(source)?;
             let names: Vec<_> = people.iter().map(|one| one.names.first().cloned()).collect();
-            let outcomes = match self.apply_people(&state, source.id, people).await {
+            let applied = self.sync.apply_people(&self.context.actor, &state, source.id, people);
+            let outcomes = match applied.await {
                 Err(AdminError::Refused(Refusal::ChangedMeanwhile)) => continue,
                 outcomes => outcomes?,
             };

@@ -53,7 +53,7 @@ impl Handler<api::ListUsers> for Admin {
             page(&selection, &filter, &state, &reach)
         };
         if needs_logins {
-            return self.with_statistics(find).await;
+            return self.history.with_statistics(find).await;
         }
         let page = watchword_cluster::off_thread(move || find(None));
         page.await.map_err(|_| AdminError::UnexpectedResult)?

@@ -104,11 +104,11 @@ impl Handler<api::CountPeople> for Admin {
         let state = self.state_for(api::CountPeople::NEEDS).await?;
         let reach = state.reach(&self.context.actor, api::CountPeople::NEEDS)?;
         let index = self.index.of(&state);
-        self.with_statistics(move |statistics| {
+        let counted = self.history.with_statistics(move |statistics| {
             let report = count(&FlagReader::new(&state, statistics), index.as_deref(), &reach);
             Ok(PeopleReport { is_complete: statistics.is_some(), ..report })
-        })
-        .await
+        });
+        counted.await
     }
 }
 

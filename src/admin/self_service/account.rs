@@ -14,7 +14,6 @@ use watchword_base::clock;
 use watchword_base::clock::rfc3339;
 use watchword_core::access::Holder;
 use watchword_core::access::actor::Actor;
-use watchword_core::access::permission::Permission;
 use watchword_core::command::{
     AssignDevice, ChangeUser, DisownLogin, EndAccess, EndSessions, GrantBypass, LoseDevice,
     NewDevice, RenameDevice, ReplaceCodes, RevokeDevice, StepUp, UserChange,
@@ -187,7 +186,7 @@ impl Handler<api::StepUp> for Admin {
             let ticket = self.logins.ticket_of_session(user, id);
             let (_, page) = self.page_step(&login, Some(ticket), input).await?;
             if let LoginStatus::Accepted { attempt, .. } = page.status {
-                self.propose_alone(StepUp { session, attempt }.into()).await?;
+                self.replica.propose_alone(StepUp { session, attempt }.into()).await?;
             }
             return Ok(page_view(&page, view(&page.status, false), None));
         }
@@ -198,7 +197,7 @@ impl Handler<api::StepUp> for Admin {
         };
         let standing = standing.ok_or_else(unknown)?;
         if let LoginStatus::Accepted { attempt, .. } = standing {
-            self.propose_alone(StepUp { session, attempt }.into()).await?;
+            self.replica.propose_alone(StepUp { session, attempt }.into()).await?;
         }
         Ok(view(&standing, false))
     }
@@ -407,25 +406,13 @@ impl Admin {
         let (SessionHolder { user, .. }, state) = self.signed_in().await?;
         let (name, limit) = (state.own_name(user).to_string(), Some(limit.clamp(1, 100)));
         let query = AttemptQuery { user: Some(name), limit, ..AttemptQuery::default() };
-        let page = self.attempts_page(&state, &query, AttemptReader::Themselves(user)).await?;
+        let page =
+            self.history.attempts_page(&state, &query, AttemptReader::Themselves(user)).await?;
         let mut logins = page.items;
         // The steps of a login are one login for its user.
         logins.retain(|login| !login.continued);
         logins.reverse();
         Ok(logins)
-    }
-
-    /// Refuses a caller who may not see logins, unless they are the caller's own.
-    pub(crate) fn reads(
-        &self,
-        state: &State,
-        reader: &AttemptReader,
-        user: Option<UserId>,
-    ) -> bool {
-        match reader {
-            AttemptReader::Permitted => self.is_permitted(state, Permission::SeeLogins, user),
-            AttemptReader::Themselves(own) => user == Some(*own),
-        }
     }
 }
 

@@ -22,7 +22,7 @@ impl Handler<api::DisputeChange> for Admin {
     async fn handle(&self, op: api::DisputeChange) -> Result<(), AdminError> {
         let state = self.state().await?;
         let notice = self.notice_of(&state, &op.body.link)?.ok_or(Refusal::NoticeUnknown)?;
-        self.propose_alone(DisputeChange { notice }.into()).await
+        self.replica.propose_alone(DisputeChange { notice }.into()).await
     }
 }
 

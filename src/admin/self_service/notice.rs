@@ -47,7 +47,7 @@ impl Admin {
                 }
                 _ = look.tick() => {}
             }
-            if !self.leads() {
+            if !self.replica.leads() {
                 sending.clear();
                 begun.clear();
                 continue;
@@ -69,7 +69,8 @@ impl Admin {
             tracing::warn!(error, minutes, "cannot notify a user of a change; will retry");
             tokio::time::sleep(Duration::from_secs(minutes * 60)).await;
         }
-        if let Err(error) = self.propose_alone(NoteNotified { notice: number }.into()).await {
+        if let Err(error) = self.replica.propose_alone(NoteNotified { notice: number }.into()).await
+        {
             tracing::debug!(
                 error = chain(&error),
                 "cannot record that a notice was sent; it may be sent again"

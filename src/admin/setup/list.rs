@@ -59,7 +59,7 @@ impl Admin {
     pub(crate) async fn note_mail_test(&self) {
         let command = NoteMailTest.into();
         if self.cluster.look(|state| state.check_level(&command)).is_ok()
-            && let Err(error) = self.propose_alone(command).await
+            && let Err(error) = self.replica.propose_alone(command).await
         {
             tracing::warn!(error = chain(&error), "cannot record that the test mail was accepted");
         }

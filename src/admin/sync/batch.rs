@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use watchword_base::random;
 use watchword_cluster::{ProposeError, off_thread};
+use watchword_core::access::actor::Actor;
 use watchword_core::command::{BatchFence, SyncPeople};
 use watchword_core::id::SourceId;
 use watchword_core::state::State;
@@ -12,8 +13,8 @@ use watchword_core::sync::{
 };
 use watchword_core::{Applied, Command, Refusal};
 
-use super::{SyncError, metrics};
-use crate::{Admin, AdminError};
+use super::{SyncError, Synchroniser, metrics};
+use crate::AdminError;
 
 /// People in one entry. Logins wait while it is applied, which takes some milliseconds.
 pub(super) const ENTRY_PEOPLE_MAX: usize = 500;
@@ -62,11 +63,12 @@ impl Compared {
     }
 }
 
-impl Admin {
-    /// Applies reports outside a run, for the caller, and returns their outcomes in order. They must
+impl Synchroniser {
+    /// Applies reports outside a run, for `actor`, and returns their outcomes in order. They must
     /// follow the rules that the source has in `state`. The brake judges all their leavers together.
     pub(crate) async fn apply_people(
         &self,
+        actor: &Actor,
         state: &State,
         id: SourceId,
         people: Vec<SourcePerson>,
@@ -75,8 +77,8 @@ impl Admin {
             state.source(id).zip(state.source_status(id)).ok_or(Refusal::SourceUnknown)?;
         let compared: Vec<_> =
             people.into_iter().map(|person| Compared::new(state, id, source, person)).collect();
-        let outcomes = self.propose_people(id, BatchFence::Revision(status.revision), &compared, 0);
-        let outcomes = outcomes.await?;
+        let fence = BatchFence::Revision(status.revision);
+        let outcomes = self.propose_people(actor, id, fence, &compared, 0).await?;
         metrics::count_outcomes(&source.name, &outcomes);
         Ok(outcomes)
     }
@@ -88,7 +90,7 @@ impl Admin {
         source: &Arc<SyncSource>,
         people: Vec<SourcePerson>,
     ) -> Result<Vec<Compared>, SyncError> {
-        let (state, source) = (self.cluster.state(), source.clone());
+        let (state, source) = (self.replica.cluster.state(), source.clone());
         let compare = move || {
             people.into_iter().map(|person| Compared::new(&state, id, &source, person)).collect()
         };
@@ -99,6 +101,7 @@ impl Admin {
     /// `later_leavers`: how many further leavers the brake must reckon with.
     pub(super) async fn propose_people(
         &self,
+        actor: &Actor,
         source: SourceId,
         fence: BatchFence,
         compared: &[Compared],
@@ -114,13 +117,14 @@ impl Admin {
             let command = Command::from(SyncPeople {
                 source,
                 fence,
-                actor: self.context.actor.clone(),
+                actor: actor.clone(),
                 seed: random::bytes()?,
                 people: batch.iter().map(|it| it.person.clone()).collect(),
                 leavers_to_come: u32::try_from(leavers).unwrap_or(u32::MAX),
             });
             // A batch that is applied twice changes nothing more.
-            match self.until_known(true, || self.cluster.propose(command.clone())).await {
+            let propose = || self.replica.cluster.propose(command.clone());
+            match self.replica.until_known(true, propose).await {
                 Ok(Applied::Synchronised(outcomes)) => {
                     applied.extend(outcomes);
                     rest = later;

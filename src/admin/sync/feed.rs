@@ -19,16 +19,17 @@ use watchword_core::user::UserEntry;
 use watchword_directory::{DirectoryPerson, LinkedEntry, ReadRequest, ReadStep, ReadSummary};
 
 use super::batch::ENTRY_PEOPLE_MAX;
-use super::{SyncError, describe};
+use super::{PeopleReader, SyncError, Synchroniser, describe};
+use crate::AdminError;
 use crate::scim::stored_person;
-use crate::{Admin, AdminError};
 
 /// How many steps are read and described at the same time.
 const STEPS_AT_ONCE: usize = 2;
 
 /// One read of a source.
 pub(super) struct Feed {
-    admin: Admin,
+    cluster: Cluster,
+    people_reader: Arc<dyn PeopleReader>,
     id: SourceId,
     source: Arc<SyncSource>,
     settings: Settings,
@@ -52,7 +53,7 @@ pub(super) enum FeedStep {
 impl Feed {
     /// Prepares a read from `cursor` on, or of everybody. `source` may be a draft.
     pub(super) fn new(
-        admin: &Admin,
+        sync: &Synchroniser,
         state: &State,
         id: SourceId,
         source: &Arc<SyncSource>,
@@ -68,9 +69,10 @@ impl Feed {
         // A problem can end, and an entry can become visible again, without any change of the entry.
         let waiting = state.waiting_leavers(id).filter_map(object_of);
         let again = state.source_problems(id).map(|(object, _)| object).chain(waiting).collect();
-        let cluster = admin.cluster.clone();
+        let cluster = sync.replica.cluster.clone();
         Ok(Self {
-            admin: admin.clone(),
+            cluster: cluster.clone(),
+            people_reader: sync.people_reader.clone(),
             id,
             source: source.clone(),
             settings: state.settings().clone(),
@@ -92,7 +94,7 @@ impl Feed {
             now: clock::now(),
             allows_syncrepl: self.allows_syncrepl,
         };
-        let steps = self.admin.people_reader.people((*id, &**directory), &self.source, request);
+        let steps = self.people_reader.people((*id, &**directory), &self.source, request);
         let steps = steps.map(move |step| {
             let (source, settings) = (self.source.clone(), self.settings.clone());
             async move {
@@ -107,12 +109,10 @@ impl Feed {
     fn stored_steps(&self) -> BoxStream<'_, Result<FeedStep, SyncError>> {
         let objects = match self.cursor {
             Some(_) => self.again.clone(),
-            None => {
-                self.admin.cluster.state().linked_users(self.id).filter_map(object_of).collect()
-            }
+            None => self.cluster.state().linked_users(self.id).filter_map(object_of).collect(),
         };
         let batches = stream::iter(objects).chunks(ENTRY_PEOPLE_MAX).then(move |objects| {
-            let (state, id, source) = (self.admin.cluster.state(), self.id, self.source.clone());
+            let (state, id, source) = (self.cluster.state(), self.id, self.source.clone());
             off_thread(move || {
                 let users = objects.into_iter().filter_map(|object| state.linked_user(id, object));
                 let links = users.filter_map(|(_, user)| user.link.as_deref());

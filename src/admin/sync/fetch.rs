@@ -10,29 +10,28 @@ use futures::future::join_all;
 use smol_str::SmolStr;
 use watchword_base::error_chain::chain;
 use watchword_base::{clock, log_throttle};
+use watchword_core::access::actor::Actor;
 use watchword_core::id::SourceId;
 use watchword_core::state::State;
 use watchword_core::sync::{Presence, Standing, SyncEffect};
 
-use super::SyncError;
 use super::feed::report;
-use crate::{ActorContext, Admin};
+use super::{SyncError, Synchroniser};
 
 /// The controller that a sign-in asks may not have heard yet that the person has left. Runs would
 /// never read that change again, but they do read everybody who has a remark.
 const RETURN_REMARK: &str = "was enabled again at a sign-in; the next run checks the entry";
 
-impl Admin {
+impl Synchroniser {
     /// Has logins fetch unknown people through this, for as long as it lives.
-    pub(super) fn offer_fetching(&self) {
-        // The parts own the logins, which own the function.
-        let (parts, node) = (Arc::downgrade(&self.parts), self.node());
-        self.logins.fetch_users_with(Arc::new(move |typed: SmolStr| {
-            let (context, freshness) = (ActorContext::node(node), Default::default());
-            let admin = parts.upgrade().map(|parts| Self { parts, context, freshness, fork: None });
+    pub(crate) fn offer_fetching(self: &Arc<Self>) {
+        // This owns the logins, which own the function.
+        let sync = Arc::downgrade(self);
+        self.replica.logins.fetch_users_with(Arc::new(move |typed: SmolStr| {
+            let sync = sync.upgrade();
             async move {
-                if let Some(admin) = admin {
-                    admin.fetch_person(typed).await;
+                if let Some(sync) = sync {
+                    sync.fetch_person(typed).await;
                 }
             }
             .boxed()
@@ -41,7 +40,7 @@ impl Admin {
 
     /// Asks all sources at once, so that one whose directory hangs holds up no other.
     async fn fetch_person(&self, typed: SmolStr) {
-        let state = self.cluster.state();
+        let state = self.replica.cluster.state();
         let ids: Vec<_> = state.sources().map(|(id, _)| id).collect();
         let fetching: Vec<_> = ids.iter().map(|&id| self.fetch_from(&state, id, &typed)).collect();
         for (&id, fetched) in ids.iter().zip(join_all(fetching).await) {
@@ -74,7 +73,7 @@ impl Admin {
         }
         // A run may have written something newer while the directory was asked.
         person.if_revision = Some(link.map_or(0, |link| link.revision));
-        self.apply_people(state, id, vec![person]).await?;
+        self.apply_people(&Actor::Node(self.replica.node()), state, id, vec![person]).await?;
         Ok(())
     }
 }

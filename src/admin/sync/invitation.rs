@@ -22,11 +22,12 @@ use watchword_core::user::reminder::CodeSeed;
 use watchword_delivery::{DeliveryError, Message};
 use zeroize::Zeroizing;
 
-use super::metrics;
+use super::{Synchroniser, metrics};
+use crate::AdminError;
 use crate::mail::concerns_all_mail;
 use crate::mail::invitation::invitation_mail;
+use crate::mail::reminder::{code_of, start_reminders};
 use crate::user::invitation::usual_ms;
-use crate::{Admin, AdminError};
 
 /// Mails that are sent at the same time. Exchange Online allows a sender three connections.
 const MAILS_AT_ONCE: usize = 3;
@@ -40,7 +41,7 @@ const RETRY_MAX: Duration = Duration::from_secs(4 * 60 * 60);
 
 /// The invitations of one source that have a code, but were not recorded as sent.
 struct Outbox<'a> {
-    admin: &'a Admin,
+    sync: &'a Synchroniser,
     source: SourceId,
     letters: BTreeMap<UserId, Letter>,
 }
@@ -76,11 +77,11 @@ pub(super) fn has_invitations(state: &State, id: SourceId) -> bool {
         && invitation_obstacle(state, id).is_none()
 }
 
-impl Admin {
+impl Synchroniser {
     /// Mails invitations until none of this source is due.
     pub(super) async fn invite_people(&self, source: SourceId) {
-        let mut outbox = Outbox { admin: self, source, letters: BTreeMap::new() };
-        while self.cluster.look(|state| state.invitations_due(source).next().is_some()) {
+        let mut outbox = Outbox { sync: self, source, letters: BTreeMap::new() };
+        while self.replica.cluster.look(|state| state.invitations_due(source).next().is_some()) {
             let pause = outbox.round().await.unwrap_or_else(|error| {
                 tracing::warn!(
                     error = chain(&error),
@@ -99,19 +100,19 @@ impl Outbox<'_> {
     /// Sends a few mails. Returns how long to pause before the next round.
     async fn round(&mut self) -> Result<Option<Duration>, AdminError> {
         self.record_sent().await?;
-        let (admin, source) = (self.admin, self.source);
-        if !admin.cluster.look(|state| has_invitations(state, source)) {
+        let (sync, source) = (self.sync, self.source);
+        if !sync.replica.cluster.look(|state| has_invitations(state, source)) {
             return Ok(Some(LOOK));
         }
-        self.drop_outdated(&admin.cluster.state());
+        self.drop_outdated(&sync.replica.cluster.state());
         let has_new = self.make_codes().await?;
-        let (mails, carriers, name) = admin.cluster.look(|state| {
+        let (mails, carriers, name) = sync.replica.cluster.look(|state| {
             (self.mails(state), state.carriers(Medium::Mail), state.source_name(source))
         });
         if mails.is_empty() {
             return Ok((!has_new).then_some(LOOK));
         }
-        let deliveries = &admin.reach.deliveries;
+        let deliveries = &sync.deliveries;
         let sending: Vec<_> = mails
             .iter()
             .map(|(_, mail)| deliveries.send(&carriers, mail, Duration::ZERO))
@@ -145,10 +146,10 @@ impl Outbox<'_> {
 
     /// Makes codes until enough letters are due for a round. Returns whether it has proposed any.
     async fn make_codes(&mut self) -> Result<bool, AdminError> {
-        let (admin, source) = (self.admin, self.source);
+        let (sync, source) = (self.sync, self.source);
         let wanted = MAILS_AT_ONCE - self.due().count();
         let users: Vec<_> = {
-            let state = admin.cluster.state();
+            let state = sync.replica.cluster.state();
             let new =
                 state.invitations_due(source).filter(|(id, _)| !self.letters.contains_key(id));
             let new = new.filter_map(|(id, user)| Some((id, user.link.as_ref()?.revision)));
@@ -157,18 +158,18 @@ impl Outbox<'_> {
         if users.is_empty() {
             return Ok(false);
         }
-        admin.follow_data_key().await?;
+        sync.replica.follow_data_key().await?;
         let mut codes = Vec::new();
         for (user, revision) in users {
             let seed = random::bytes()?;
-            let (code, digest) = admin.code_of(&seed)?;
+            let (code, digest) = code_of(&sync.replica.keys, &seed)?;
             let (code, due) = (Zeroizing::new(code), Some(tokio::time::Instant::now()));
             self.letters.insert(user, Letter { code, digest, seed, revision, due, pause: RETRY });
             codes.push((user, digest));
         }
-        let for_ms = admin.cluster.look(usual_ms);
-        let invite = InvitePeople { source, node: admin.node(), for_ms, codes };
-        admin.propose_alone(invite.into()).await?;
+        let for_ms = sync.replica.cluster.look(usual_ms);
+        let invite = InvitePeople { source, node: sync.replica.node(), for_ms, codes };
+        sync.replica.propose_alone(invite.into()).await?;
         Ok(true)
     }
 
@@ -194,9 +195,9 @@ impl Outbox<'_> {
         let (users, codes): (Vec<_>, Vec<_>) =
             sent.map(|(&user, letter)| (user, (letter.digest, letter.seed))).unzip();
         if !users.is_empty() {
-            let for_ms = self.admin.cluster.look(usual_ms);
-            self.admin.start_reminders(codes, for_ms).await?;
-            self.admin.propose_alone(NoteInvited { users }.into()).await?;
+            let for_ms = self.sync.replica.cluster.look(usual_ms);
+            start_reminders(&self.sync.replica, codes, for_ms).await?;
+            self.sync.replica.propose_alone(NoteInvited { users }.into()).await?;
             self.letters.retain(|_, letter| letter.due.is_some());
         }
         Ok(())

@@ -10,19 +10,20 @@ use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use tokio::time::{MissedTickBehavior, sleep};
 use tokio_util::sync::CancellationToken;
+use watchword_base::clock;
 use watchword_base::error_chain::chain;
-use watchword_base::{clock, compiled_here};
 use watchword_core::Refusal;
 use watchword_core::command::SweepLeavers;
 use watchword_core::id::SourceId;
 use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
+use super::Synchroniser;
 use super::invitation::has_invitations;
 use super::pace::Pace;
 use super::run::RunEnding;
 use super::schedule::is_due;
-use crate::{Admin, AdminError};
+use crate::AdminError;
 
 /// Pause between two looks for work. An administrator who starts a run waits this long.
 const LOOK: Duration = Duration::from_millis(200);
@@ -43,11 +44,9 @@ enum Job {
 /// For each source whose account was refused: when that run ended.
 type Refusals = BTreeMap<SourceId, Timestamp>;
 
-impl Admin {
+impl Synchroniser {
     /// Until `stop`, keeps users in step with their sources.
-    #[compiled_here]
-    pub async fn synchronise(self, stop: CancellationToken) {
-        self.offer_fetching();
+    pub(crate) async fn synchronise(&self, stop: CancellationToken) {
         let mut look = tokio::time::interval(LOOK);
         look.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let (mut jobs, mut begun) = (FuturesUnordered::new(), BTreeSet::new());
@@ -65,14 +64,14 @@ impl Admin {
                     continue;
                 }
             }
-            if !self.leads() {
+            if !self.replica.leads() {
                 jobs.clear();
                 begun.clear();
                 continue;
             }
-            let due = self.cluster.look(|state| due_jobs(state, &refusals, clock::now()));
+            let due = self.replica.cluster.look(|state| due_jobs(state, &refusals, clock::now()));
             // A leader with a wrong clock would read its directories again and again in vain.
-            for (id, job) in due.into_iter().filter(|_| self.cluster.time().is_ok()) {
+            for (id, job) in due.into_iter().filter(|_| self.replica.cluster.time().is_ok()) {
                 if begun.insert((id, job)) {
                     jobs.push(self.do_job(id, job));
                 }
@@ -104,11 +103,12 @@ impl Admin {
 
     /// Disables the approved leavers of a source, and deletes those whose time is over.
     async fn sweep_leavers(&self, source: SourceId) -> Result<(), AdminError> {
-        let mut pace = Pace::new(&self.cluster);
+        let mut pace = Pace::new(&self.replica.cluster);
         loop {
             let began = tokio::time::Instant::now();
-            self.propose_alone(SweepLeavers { source, node: self.node() }.into()).await?;
-            if !self.cluster.look(|state| state.needs_sweep(source, state.time())) {
+            let sweep = SweepLeavers { source, node: self.replica.node() };
+            self.replica.propose_alone(sweep.into()).await?;
+            if !self.replica.cluster.look(|state| state.needs_sweep(source, state.time())) {
                 return Ok(());
             }
             pace.give_way(began).await;

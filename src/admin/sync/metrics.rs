@@ -5,7 +5,7 @@ use std::sync::Arc;
 use metrics::{counter, describe_counter};
 use watchword_core::sync::{PersonOutcome, RunCounts};
 
-use crate::Admin;
+use super::Synchroniser;
 
 /// Runs that have ended, by `source` and `result`.
 const RUNS: &str = "watchword_sync_runs_total";
@@ -27,10 +27,10 @@ pub fn describe() {
 /// What the state says about a source: its name, and each gauge with its value.
 pub type SourceGauges = (Arc<str>, [(&'static str, u64); 6]);
 
-impl Admin {
+impl Synchroniser {
     /// The gauges of all sources. They are the same at every node.
-    pub fn source_gauges(&self) -> Vec<SourceGauges> {
-        let state = self.cluster.state();
+    pub(crate) fn source_gauges(&self) -> Vec<SourceGauges> {
+        let state = self.replica.cluster.state();
         let gauges = state.sources().filter_map(|(id, source)| {
             let status = state.source_status(id)?;
             let (all, leavers) = (state.linked_count(id), state.leaver_count(id));

@@ -26,12 +26,36 @@ mod reader;
 mod run;
 mod schedule;
 
+use std::sync::Arc;
+
 pub(crate) use alert::alerts_of_sources;
 pub use alert::restore_alerts;
 pub(crate) use describe::describe;
 pub use reader::{PeopleReader, PeopleStream};
+use watchword_delivery::Deliveries;
 
 use crate::AdminError;
+use crate::replica::Replica;
+
+/// Reads the sources, and changes their users.
+#[derive(Clone)]
+pub(crate) struct Synchroniser {
+    replica: Replica,
+    /// Reads the people of directories.
+    pub(crate) people_reader: Arc<dyn PeopleReader>,
+    /// They carry the invitations.
+    deliveries: Arc<Deliveries>,
+}
+
+impl Synchroniser {
+    pub(crate) fn new(
+        replica: Replica,
+        people_reader: Arc<dyn PeopleReader>,
+        deliveries: Arc<Deliveries>,
+    ) -> Self {
+        Self { replica, people_reader, deliveries }
+    }
+}
 
 /// Why a run or a preview has not reached its end.
 #[derive(Debug, thiserror::Error)]

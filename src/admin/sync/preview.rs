@@ -17,12 +17,12 @@ use watchword_core::sync::{
     Forecast, PersonProblem, Presence, SourcePerson, Standing, SyncEffect, SyncRule, SyncSource,
 };
 
-use super::SyncError;
 use super::batch::Compared;
 use super::feed::{Feed, FeedStep};
 use super::pace::Pace;
 use super::run::{is_everybody, is_missing, present_count};
-use crate::{Admin, AdminError};
+use super::{SyncError, Synchroniser};
+use crate::AdminError;
 
 /// How many people each list names.
 const NAMED_MAX: usize = 1_000;
@@ -47,19 +47,20 @@ struct Tally {
     has_mail: bool,
 }
 
-impl Admin {
+impl Synchroniser {
     /// What a full run would do if the source `id` were like `draft`.
     pub(crate) async fn preview_source(
         &self,
+        state: &State,
         id: SourceId,
         draft: &SyncSource,
     ) -> Result<PreviewView, AdminError> {
         let draft = Arc::new(draft.clone());
         // A preview keeps no cursor, and could not record that syncrepl failed.
         let allows_syncrepl = false;
-        let feed = Feed::new(self, &self.state().await?, id, &draft, None, allows_syncrepl)?;
+        let feed = Feed::new(self, state, id, &draft, None, allows_syncrepl)?;
         match self.tally(id, &draft, &feed).await {
-            Ok(tally) => Ok(tally.finish(&self.cluster.state(), id, &draft)),
+            Ok(tally) => Ok(tally.finish(&self.replica.cluster.state(), id, &draft)),
             Err(SyncError::Admin(error)) => Err(error),
             Err(error) => Ok(PreviewView { failure: Some(chain(&error)), ..Default::default() }),
         }
@@ -71,12 +72,12 @@ impl Admin {
         draft: &Arc<SyncSource>,
         feed: &Feed,
     ) -> Result<Tally, SyncError> {
-        let (mut tally, mut pace) = (Tally::default(), Pace::new(&self.cluster));
+        let (mut tally, mut pace) = (Tally::default(), Pace::new(&self.replica.cluster));
         let mut steps = feed.steps();
         while let FeedStep::People(people) = steps.next().await.ok_or(SyncError::Unfinished)?? {
             let began = tokio::time::Instant::now();
             let compared = self.compare(id, draft, people).await?;
-            tally.take(&self.cluster.state(), compared);
+            tally.take(&self.replica.cluster.state(), compared);
             pace.give_way(began).await;
         }
         Ok(tally)

@@ -13,6 +13,7 @@ use watchword_base::error_chain::chain;
 use watchword_base::{clock, random};
 use watchword_cluster::ProposeError;
 use watchword_core::Refusal;
+use watchword_core::access::actor::Actor;
 use watchword_core::command::{BatchFence, EndRun};
 use watchword_core::id::{ObjectId, SourceId};
 use watchword_core::limits::SOURCE_PROBLEMS_MAX;
@@ -28,8 +29,8 @@ use super::feed::{Feed, FeedStep};
 use super::invitation::invitation_obstacle;
 use super::pace::Pace;
 use super::schedule::is_due;
-use super::{SyncError, metrics};
-use crate::{Admin, AdminError};
+use super::{SyncError, Synchroniser, metrics};
+use crate::AdminError;
 
 /// How often a run checks that it still counts while it waits for its directory.
 const LOOK: Duration = Duration::from_millis(500);
@@ -49,7 +50,7 @@ pub(super) enum RunEnding {
 
 /// A run that is under way.
 struct Run<'a> {
-    admin: &'a Admin,
+    sync: &'a Synchroniser,
     id: SourceId,
     source: Arc<SyncSource>,
     ticket: RunTicket,
@@ -65,7 +66,7 @@ struct Run<'a> {
     contested: BTreeMap<ObjectId, (SourcePerson, SyncEffect)>,
 }
 
-impl Admin {
+impl Synchroniser {
     /// Makes a run if one is due, and records its result.
     ///
     /// # Errors
@@ -108,7 +109,7 @@ impl Admin {
     async fn until_superseded(&self, id: SourceId, ticket: RunTicket) {
         let counts =
             move |state: &State| state.source_status(id).is_some_and(|it| it.admits(&ticket));
-        while self.cluster.look(counts) {
+        while self.replica.cluster.look(counts) {
             sleep(LOOK).await;
         }
     }
@@ -117,8 +118,11 @@ impl Admin {
 impl<'a> Run<'a> {
     /// The run with its feed. `None`: no run is due after all. The state of a new leader may have
     /// been old.
-    async fn begin(admin: &'a Admin, id: SourceId) -> Result<Option<(Self, Feed)>, AdminError> {
-        let (state, started) = (admin.state().await?, clock::now());
+    async fn begin(
+        sync: &'a Synchroniser,
+        id: SourceId,
+    ) -> Result<Option<(Self, Feed)>, AdminError> {
+        let (state, started) = (sync.replica.state().await?, clock::now());
         let found = state.source(id).zip(state.source_status(id));
         let Some((source, status)) = found.filter(|_| is_due(&state, id, started)) else {
             return Ok(None);
@@ -128,15 +132,15 @@ impl<'a> Run<'a> {
         let has_fallen_back = is_syncrepl_on
             && status.last_run.as_ref().is_some_and(|last| &*last.method == FALLBACK_METHOD);
         let allows_syncrepl = is_syncrepl_on && !has_fallen_back;
-        let feed = Feed::new(admin, &state, id, source, status.cursor.clone(), allows_syncrepl)?;
+        let feed = Feed::new(sync, &state, id, source, status.cursor.clone(), allows_syncrepl)?;
         let mut run = Self {
-            admin,
+            sync,
             id,
             source: source.clone(),
             ticket: status.ticket(u64::from_be_bytes(random::bytes()?)),
             is_first: status.last_run.is_none() && state.linked_count(id) == 0,
             has_fallen_back,
-            pace: Pace::new(&admin.cluster),
+            pace: Pace::new(&sync.replica.cluster),
             report: RunReport { started, ..RunReport::default() },
             leavers: BTreeMap::new(),
             contested: BTreeMap::new(),
@@ -208,16 +212,16 @@ impl<'a> Run<'a> {
     async fn compare(&self, people: Vec<SourcePerson>) -> Result<Vec<Compared>, SyncError> {
         let (id, source) = (self.id, &self.source);
         if !self.is_first {
-            return self.admin.compare(id, source, people).await;
+            return self.sync.compare(id, source, people).await;
         }
         // Nearly everybody is new, and `apply` would only repeat the comparison.
-        let state = self.admin.cluster.state();
+        let state = self.sync.replica.cluster.state();
         Ok(people.into_iter().map(|it| Compared::presuming_new(&state, id, source, it)).collect())
     }
 
     async fn send_leavers(&mut self) -> Result<(), SyncError> {
         let missing = self.leavers.values().filter(|report| report.is_none()).count();
-        let present = self.admin.cluster.look(|state| present_count(state, self.id));
+        let present = self.sync.replica.cluster.look(|state| present_count(state, self.id));
         let is_everybody = is_everybody(missing, present);
         if is_everybody {
             self.note(
@@ -232,7 +236,7 @@ impl<'a> Run<'a> {
                 report.map_or_else(|| SourcePerson::new(object, Presence::Gone), |report| *report)
             });
             let people: Vec<_> = people.collect();
-            let compared = self.admin.compare(self.id, &self.source, people).await?;
+            let compared = self.sync.compare(self.id, &self.source, people).await?;
             let later = if is_everybody { usize::MAX } else { leavers.len() };
             for outcome in self.propose(&compared, later).await? {
                 self.count(&outcome);
@@ -250,7 +254,7 @@ impl<'a> Run<'a> {
         }
         let (people, effects): (_, Vec<_>) =
             std::mem::take(&mut self.contested).into_values().unzip();
-        let compared = self.admin.compare(self.id, &self.source, people).await?;
+        let compared = self.sync.compare(self.id, &self.source, people).await?;
         for (second, first) in self.propose(&compared, 0).await?.iter().zip(effects) {
             match first {
                 SyncEffect::Unchanged | SyncEffect::PassedOver => self.count(second),
@@ -265,8 +269,9 @@ impl<'a> Run<'a> {
         compared: &[Compared],
         later_leavers: usize,
     ) -> Result<Vec<PersonOutcome>, AdminError> {
-        let fence = BatchFence::Run(self.ticket);
-        let outcomes = self.admin.propose_people(self.id, fence, compared, later_leavers).await?;
+        let (actor, fence) = (Actor::Node(self.sync.replica.node()), BatchFence::Run(self.ticket));
+        let outcomes =
+            self.sync.propose_people(&actor, self.id, fence, compared, later_leavers).await?;
         metrics::count_outcomes(&self.source.name, &outcomes);
         Ok(outcomes)
     }
@@ -307,19 +312,19 @@ impl<'a> Run<'a> {
                  run a full sync.",
             );
         }
-        let (admin, id) = (self.admin, self.id);
-        if let Some(why) = admin.cluster.look(|state| invitation_obstacle(state, id)) {
+        let (sync, id) = (self.sync, self.id);
+        if let Some(why) = sync.replica.cluster.look(|state| invitation_obstacle(state, id)) {
             self.note(&format!("The invitations cannot be sent: {why}."));
         }
         // A SCIM client sends its people later, and the note would outlast that.
         let is_read = cursor.is_some() && self.source.directory().is_some();
-        if is_read && admin.cluster.look(|state| state.linked_count(id)) == 0 {
+        if is_read && sync.replica.cluster.look(|state| state.linked_count(id)) == 0 {
             self.note("This source has no people yet. Check the rules, and who was passed over.");
         }
         let Self { source, ticket, report, .. } = self;
         let (name, counts, failure) = (&*source.name, report.counts, report.failure.clone());
-        let end = EndRun { source: id, run: ticket, node: admin.node(), report, cursor };
-        admin.propose_alone(end.into()).await?;
+        let end = EndRun { source: id, run: ticket, node: sync.replica.node(), report, cursor };
+        sync.replica.propose_alone(end.into()).await?;
         metrics::count_run(name, failure.is_some());
         match failure.as_deref() {
             Some(error) => tracing::warn!(source = name, error, "a run of a source has failed"),

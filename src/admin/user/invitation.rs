@@ -15,6 +15,7 @@ use watchword_core::state::State;
 use watchword_core::time::DAY_MS;
 
 use crate::mail::invitation::{invitation_mail, invitation_url};
+use crate::mail::reminder::{code_of, start_reminders};
 use crate::{Admin, AdminError, Handler, Repetition};
 
 /// How long an administrator waits for an invitation to be sent.
@@ -39,7 +40,7 @@ impl Handler<api::InviteUser> for Admin {
             return Err(AdminError::Invalid(format!("cannot mail the invitation: {missing}")));
         }
         let seed = self.draw()?;
-        let (code, digest) = self.code_of(&seed)?;
+        let (code, digest) = code_of(&self.keys, &seed)?;
         let for_ms = match spec.seconds {
             api::InvitationSpec::AS_SET => usual_ms(&state),
             seconds => seconds.saturating_mul(1000),
@@ -59,7 +60,7 @@ impl Handler<api::InviteUser> for Admin {
         let unsent = if spec.mail { self.mail_invitation(user, &code).await.err() } else { None };
         if spec.mail
             && unsent.is_none()
-            && let Err(error) = self.start_reminders(vec![(digest, seed)], for_ms).await
+            && let Err(error) = start_reminders(&self.replica, vec![(digest, seed)], for_ms).await
         {
             tracing::warn!(
                 error = chain(&error),

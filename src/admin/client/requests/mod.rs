@@ -74,7 +74,8 @@ impl Admin {
             limit: Some(1),
             ..AttemptQuery::default()
         };
-        let mut page = self.attempts_page(state, &query, AttemptReader::Permitted).await?;
+        let reader = AttemptReader::Permitted(self.context.actor.clone());
+        let mut page = self.history.attempts_page(state, &query, reader).await?;
         // One that went on is no result: the request that continues it has that.
         let login = page.items.pop().filter(|login| !login.continued);
         Ok(login.map(|login| match refusal::advice(state, client, &login) {

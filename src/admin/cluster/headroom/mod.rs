@@ -42,7 +42,7 @@ impl Handler<api::ShowHeadroom> for Admin {
         let (days, now) = (state.settings().history_days(), clock::now().max(state.time()));
         // The counts of a node that runs for long reach further back than its archive.
         let since = Timestamp(now.0.saturating_sub(days * 24 * HOUR_MS)).max(state.history_since());
-        let counted = self.with_statistics(move |statistics| {
+        let counted = self.history.with_statistics(move |statistics| {
             Ok(statistics.map(|statistics| statistics.hours.busiest_minute(since, now)))
         });
         let counted = counted.await?;

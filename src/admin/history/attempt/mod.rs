@@ -12,6 +12,8 @@ use origin::OriginFilter;
 use watchword_api::{self as api, AttemptQuery, AttemptView, Records, page_size};
 use watchword_base::clock::rfc3339;
 use watchword_base::output::escaped;
+use watchword_core::access::actor::Actor;
+use watchword_core::access::permission::Permission;
 use watchword_core::client::{CONSOLE, PORTAL};
 use watchword_core::id::{ClientId, UserId};
 use watchword_core::login::attempt::{Asker, Attempt, Reason, Verdict};
@@ -19,6 +21,7 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 
 use crate::client::{find_client, kind_of};
+use crate::history::NodeHistory;
 use crate::history::user_records::RecordOwner;
 use crate::login::refusal_advice::{advice_at, eap_advice};
 use crate::login::timeout;
@@ -77,9 +80,12 @@ impl Admin {
         query: &AttemptQuery,
     ) -> Result<Records<AttemptView>, AdminError> {
         self.check_record_owner(state, api::ListAttempts::NEEDS, query.user.as_deref())?;
-        self.attempts_page(state, query, AttemptReader::Permitted).await
+        let reader = AttemptReader::Permitted(self.context.actor.clone());
+        self.history.attempts_page(state, query, reader).await
     }
+}
 
+impl NodeHistory {
     /// One page, from memory and from the archive.
     pub(crate) async fn attempts_page(
         &self,
@@ -104,7 +110,7 @@ impl Admin {
             let is_full = query.from.is_some() && page.items.len() == page_size(query.limit);
             Ok(Records {
                 next: is_full.then_some(page.end),
-                missing: one.cluster.missing_history(),
+                missing: one.replica.cluster.missing_history(),
                 ..page
             })
         });
@@ -118,13 +124,13 @@ impl Admin {
         query: &AttemptQuery,
         reader: &AttemptReader,
     ) -> Result<Records<AttemptView>, AdminError> {
-        let is_visible = |user| self.reads(state, reader, user);
+        let is_visible = |user| reader.reads(state, user);
         let mut wanted = AttemptFilter::new(state, query, &is_visible)?;
         if let AttemptReader::Themselves(user) = reader {
             wanted.only = Some(*user);
         }
         let archive = ArchiveSearch {
-            cluster: &self.cluster,
+            cluster: &self.replica.cluster,
             shared_statistics: &self.shared_statistics,
             state,
             wanted: &wanted,
@@ -155,9 +161,21 @@ impl Admin {
 /// Who reads attempts.
 pub(crate) enum AttemptReader {
     /// Somebody who may see logins.
-    Permitted,
+    Permitted(Actor),
     /// This user, who sees only their own.
     Themselves(UserId),
+}
+
+impl AttemptReader {
+    /// Whether this reader may see the logins of `user`.
+    fn reads(&self, state: &State, user: Option<UserId>) -> bool {
+        match self {
+            Self::Permitted(actor) => {
+                state.check_permission(actor, Permission::SeeLogins, user).is_ok()
+            }
+            Self::Themselves(own) => user == Some(*own),
+        }
+    }
 }
 
 /// What was asked for, with everything looked up.

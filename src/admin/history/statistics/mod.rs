@@ -33,7 +33,8 @@ use watchword_core::state::State;
 use watchword_core::time::Timestamp;
 use watchword_core::user::name::UserName;
 
-use crate::{Admin, AdminError};
+use crate::AdminError;
+use crate::history::NodeHistory;
 
 /// Records that are read at once. A request reads so many itself, and does not wait for more.
 const STEP: u64 = 20_000;
@@ -170,7 +171,7 @@ impl SharedStatistics {
     }
 }
 
-impl Admin {
+impl NodeHistory {
     /// Does `work` on a thread that may block, with the cache. It gets none while the node still reads
     /// its archive.
     pub(crate) async fn with_statistics<T: Send + 'static>(
@@ -208,13 +209,13 @@ impl Admin {
         if self.shared_statistics.is_reading.load(Ordering::Relaxed) {
             return Ok(false);
         }
-        let end = self.cluster.look(|state| state.history().next());
-        if !read_on(&self.shared_statistics, &self.cluster).await? {
-            return Ok(!self.cluster.lacks_history(&(0..end)));
+        let end = self.replica.cluster.look(|state| state.history().next());
+        if !read_on(&self.shared_statistics, &self.replica.cluster).await? {
+            return Ok(!self.replica.cluster.lacks_history(&(0..end)));
         }
         if !self.shared_statistics.is_reading.swap(true, Ordering::Relaxed) {
             let (shared_statistics, cluster, stop) =
-                (self.shared_statistics.clone(), self.cluster.clone(), self.stop.clone());
+                (self.shared_statistics.clone(), self.replica.cluster.clone(), self.stop.clone());
             tokio::spawn(async move {
                 let reading = async {
                     while !stop.is_cancelled() && read_on(&shared_statistics, &cluster).await? {}

@@ -38,7 +38,7 @@ impl Handler<api::PreviewSource> for Admin {
             draft.source.linking = self.linking_on_request(&state, old);
         }
         draft.check(&state)?;
-        self.preview_source(id, &draft.source).await
+        self.sync.preview_source(&self.state().await?, id, &draft.source).await
     }
 
     fn repetition(_: &api::PreviewSource) -> Repetition {

@@ -1,0 +1,48 @@
+//! What the program and the fronts ask of the components of [`Admin`], besides operations.
+//!
+//! The components are private to this crate. This only passes calls on, and decides nothing.
+
+use std::collections::BTreeSet;
+
+use futures::FutureExt;
+use tokio_util::sync::CancellationToken;
+use watchword_base::compiled_here;
+
+use crate::metrics::SourceGauges;
+use crate::{Admin, HttpsServed};
+
+impl Admin {
+    /// Until `stop`, keeps users in step with their sources.
+    #[compiled_here]
+    pub async fn synchronise(self, stop: CancellationToken) {
+        self.sync.offer_fetching();
+        self.sync.synchronise(stop).await;
+    }
+
+    /// The gauges of all sources. They are the same at every node.
+    pub fn source_gauges(&self) -> Vec<SourceGauges> {
+        self.sync.source_gauges()
+    }
+
+    /// Until `stop`, orders the cluster's certificate whenever this node leads and one is due.
+    #[compiled_here]
+    pub async fn renew_certificate(self, stop: CancellationToken) {
+        let certificates = self.certificates.clone();
+        let ask_nodes = move || {
+            let (admin, state) = (self.clone(), self.cluster.state());
+            async move { admin.ask_statuses(&state, &BTreeSet::new()).await }.boxed()
+        };
+        certificates.renew(&ask_nodes, stop).await;
+    }
+
+    /// Records how far this node has followed the cluster's certificate, for its status.
+    pub fn note_https(&self, served: HttpsServed) {
+        self.certificates.note_served(served);
+    }
+
+    /// Sends records to the syslog server until the node stops.
+    #[compiled_here]
+    pub async fn send_to_syslog(self) {
+        self.history.send_to_syslog().await;
+    }
+}
