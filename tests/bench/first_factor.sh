@@ -3,6 +3,8 @@
 #
 #   tests/bench/first_factor.sh [PATH/TO/watchword]     otherwise target/dist/watchword
 #
+# It needs freeradius, freeradius-ldap and slapd, which `tests/run setup` installs.
+#
 # Cases:
 #   ldap     PAP; the password is checked by search and bind at one slapd, which both ask.
 #   proxy    PAP; the password is checked by one lean FreeRADIUS with a users file, which both ask.

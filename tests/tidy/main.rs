@@ -8,7 +8,7 @@
 //! * `format`: who may encode the state, and name feature levels
 //! * `document`: what people read
 //! * `catalogue`: the recipes in the manual
-//! * `controls`: the mutants, as the code, `tests/run` and their page list them
+//! * `controls`: the mutants, as the code, the step `control` and their page list them
 //! * `links`: where the documents lead
 //! * `supply_chain`: what is built in, under which licences
 //! * `files`: the files of the repository, for all of them

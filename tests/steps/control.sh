@@ -1,0 +1,78 @@
+# The checkers of the simulation and of jepsen must report a rule that is broken on purpose: docs/develop/controls.md.
+# shellcheck shell=bash
+
+# Each line has a part and its mutants. The part's name says who must notice them.
+# A mutant that takes many seeds or a long run has a part of its own.
+controls() {
+  cat <<'CONTROLS'
+sim-1 forget_decisions accept_used repeat_for_others admit_at_node keep_bypass answer_before_sync read_locally skip_password
+sim-2 snapshot_without_used time_at_apply forget_vote trust_leadership trust_any_clock trust_any_day
+sim-3 accept_expired_challenge keep_answered ask_again overwrite_others show_again take_for_stranger fixed_timing change_again
+sim-4 trust_rights decide_again forget_answers repeat_for_ever forget_earlier_keys trust_old_run release_bind_early
+sim-5 mark_unwritten
+sim-sites witness_never_leads witness_keeps_lead witness_votes_blindly send_unsealed
+sim-alone-1 forget_notes note_while_alone take_any_step outlive_lease trust_journal skip_journal rewind_on_hand_in
+sim-alone-2 take_leased_token keep_challenges_alone
+sim-alone-3 hand_in_twice
+jepsen-1 forget_decisions accept_used repeat_for_others admit_at_node keep_bypass read_locally
+jepsen-2 answer_before_sync accept_rolled_back
+jepsen-3 keep_answered ask_again fixed_timing change_again trust_rights release_bind_early
+jepsen-4 redeem_again refresh_again witness_never_leads witness_keeps_lead witness_votes_blindly
+jepsen-5 skip_note
+jepsen-6 note_while_alone
+jepsen-7 take_any_step
+jepsen-8 skip_journal
+CONTROLS
+}
+
+parts_control() { echo build "$(controls | cut -d ' ' -f 1)"; }
+
+step_control() {
+  local mutant output missed=()
+  [[ $1 != jepsen-* ]] || require_lab
+  # One build has all mutants.
+  build_programs --features watchword-core/mutants
+  output=$(mktemp)
+  for mutant in $(controls | sed -n "s/^$1 //p"); do
+    case $1 in
+      sim-sites*) simulation_notices "$mutant" --sites ;;
+      sim-alone*) simulation_notices "$mutant" --alone ;;
+      sim-*) simulation_notices "$mutant" ;;
+      *) jepsen_notices "$mutant" ;;
+    esac || {
+      cat "$output"
+      missed+=("$mutant")
+    }
+  done
+  rm "$output"
+  [ "${#missed[@]}" -eq 0 ] || { echo "no checker has noticed these controls: ${missed[*]}" >&2; return 1; }
+}
+
+# simulation_notices MUTANT [OPTION]: runs seeds until one fails, and prints what was noticed.
+simulation_notices() {
+  local finding
+  ! WATCHWORD_MUTANT=$1 target/debug/sim run --count 500 --fail-fast "${@:2}" >"$output" 2>&1 || return 1
+  knows_mutant || return 1
+  # A panic is no finding of a checker. A seed that does not end prints no such line.
+  finding=$(grep -aoPm1 '^sim: seed \K\d+ failed;(?!.*panicked).*' "$output") || return 1
+  echo "$1: seed ${finding%% *}: ${finding#*--*: }"
+}
+
+# jepsen_notices MUTANT: makes the run of that name, which must be invalid, not unknown. It tries further seeds,
+# because real time decides what a fault hits, such as the milliseconds before a sync.
+jepsen_notices() {
+  local status seed finding
+  for seed in 1 2 3 4 5 6; do
+    status=0
+    as_root env "WATCHWORD_MUTANT=$1" target/debug/jepsen run control --only "$1" --seed "$seed" \
+      --store target/mutants --watchword "$PWD/target/debug/watchword" >"$output" 2>&1 || status=$?
+    [ "$status" -eq 0 ] || break
+  done
+  [ "$status" -eq 1 ] && knows_mutant || return 1
+  # `logs` and `nodes` report any panic or crash, whichever rule is broken.
+  finding=$(grep -aoPm1 '^ +invalid ++\K(?!logs:|nodes:).*' "$output") || return 1
+  echo "$1: jepsen, seed $seed: $finding"
+}
+
+# A process that knows no such mutant says so, and fails for that alone.
+knows_mutant() { ! grep -qa 'WATCHWORD_MUTANT:' "$output"; }

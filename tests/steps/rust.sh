@@ -1,0 +1,33 @@
+# The steps that need only Rust, and the builds that other steps share.
+# shellcheck shell=bash
+
+step_test() { cargo test --locked --no-fail-fast; }
+
+step_fmt() { cargo fmt --all --check; }
+
+step_clippy() {
+  local clippy=(cargo clippy --workspace --exclude watchword-proto --locked)
+  "${clippy[@]}" --all-targets -- -D warnings
+  # --all-targets leaves out the targets with `test = false`, even if they are named beside it.
+  "${clippy[@]}" --test '*' -- -D warnings
+}
+
+step_doc() { RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked --document-private-items; }
+
+# The code in proto/generated is that of the protocol. Its generator is twenty more packages to build.
+step_proto() {
+  cargo clippy --package watchword-proto --all-targets --locked -- -D warnings
+  cargo test --package watchword-proto --locked
+}
+
+# Licences, sources, one cryptography provider, named exceptions: see tests/tidy/supply_chain.
+step_supply_chain() { cargo test --locked --test tidy supply_chain; }
+
+# The server, sim and jepsen. Call it before each use: the step `control` leaves other programs in their place.
+build_programs() { cargo build --workspace --bins --locked "$@"; }
+
+# It selects no packages, so that it shares its build with `cargo test`.
+nextest() {
+  install_nextest
+  cargo nextest run --config-file tests/nextest.toml --locked "$@"
+}

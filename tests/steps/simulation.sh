@@ -1,0 +1,35 @@
+# Whole nodes under simulated time and network, and the model. A seed that fails prints the command that repeats it.
+# shellcheck shell=bash
+
+step_sim() {
+  build_programs
+  target/debug/sim run --count "${WATCHWORD_SIM_SEEDS:-4}" --random
+}
+
+parts_seeds() { echo regressions plain sites alone; }
+
+step_seeds() {
+  build_programs
+  case $1 in
+    # Seeds that once found a defect, or gave two different runs.
+    regressions)
+      printf '%s\n' 'twice 2' 'twice 12' 'twice 33' 'twice 552' 'seed 1398' 'seed 1449' 'seed 1620' 'seed 5473' 'seed 5961' |
+        xargs -L 1 -P "$(nproc)" bash -o pipefail -c 'target/debug/sim "$@" | tail -1' sim
+      ;;
+    plain) target/debug/sim run --count "${WATCHWORD_SIM_SEEDS:-16}" --random ;;
+    sites)
+      target/debug/sim twice 347 --sites
+      target/debug/sim run --sites --count "${WATCHWORD_SIM_SEEDS:-40}" --random
+      ;;
+    alone)
+      target/debug/sim twice 1 --alone
+      target/debug/sim run --alone --count "${WATCHWORD_SIM_SEEDS:-100}" --random
+      ;;
+  esac
+}
+
+# The rules of offline mode hold in every state of their model, and each of them is needed.
+step_model() {
+  install_debian "spin spin" "gcc gcc"
+  tests/model/run
+}

@@ -1,0 +1,29 @@
+# Single tests with many more rounds than they usually have.
+# shellcheck shell=bash
+
+# Users sign in while nodes die and replies are lost.
+step_chaos() {
+  install_peers
+  WATCHWORD_CHAOS_LOGINS="${WATCHWORD_CHAOS_LOGINS:-50000}" \
+    nextest --test it --test peers --ignore-default-filter --no-capture -E 'test(logins_survive_the_death)'
+}
+
+# Cuts the power of a disk under load, again and again.
+step_power_cut() {
+  require_lab
+  install_debian "python3 python3"
+  WATCHWORD_POWER_CUTS="${WATCHWORD_POWER_CUTS:-20}" nextest --test power_cut --ignore-default-filter --no-capture
+}
+
+# Kills and starts a node while it catches up, on a fast disk and on one whose syncs take 5 ms.
+step_kill() {
+  WATCHWORD_KILLS="${WATCHWORD_KILLS:-200}" nextest --ignore-default-filter --no-capture -E 'test(killed_again_and_again)'
+}
+
+# A node gets the snapshot of 200,000 users over 2 Mbit/s and 150 ms, and the link is cut twice.
+step_slow_link() {
+  require_lab
+  install_peers
+  build_programs
+  as_root tests/bench/distance/slow_link.py
+}
