@@ -469,9 +469,6 @@ impl Command {
         }
         let is_current =
             self.secrets(state).iter().all(|secret| state.data_keys.is_current(secret));
-        match is_current {
-            true => Ok(()),
-            false => Err(Refusal::DataKeyReplaced),
-        }
+        if is_current { Ok(()) } else { Err(Refusal::DataKeyReplaced) }
     }
 }

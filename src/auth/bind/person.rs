@@ -83,9 +83,10 @@ fn identity(state: &State, request: &Request, bind: &DirectoryBind) -> Identity 
         state.user(user).zip(state.directory(bind.directory)).is_some_and(|(user, directory)| {
             Asking::of(state, request, user, bind.directory, directory) == Asking::ByName
         });
-    match named.all(|other| other == user) && is_known_by_name {
-        true => Identity::User(user),
-        false => Identity::Unclear,
+    if named.all(|other| other == user) && is_known_by_name {
+        Identity::User(user)
+    } else {
+        Identity::Unclear
     }
 }
 

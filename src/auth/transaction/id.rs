@@ -91,12 +91,13 @@ impl Transaction {
         let is_unanswered = reason.is_some_and(|reason| {
             reason.is_unreached() || matches!(reason, Reason::Unanswered | Reason::TextLost)
         });
-        match is_unanswered {
-            true => Progress::Unanswered(ChallengeRef {
+        if is_unanswered {
+            Progress::Unanswered(ChallengeRef {
                 id: ChallengeRef::going_on_from(request),
                 expires: until,
-            }),
-            false => Progress::Ended(reason),
+            })
+        } else {
+            Progress::Ended(reason)
         }
     }
 }

@@ -29,9 +29,10 @@ pub fn verify_tls12_signature(
         .filter(|(scheme, _)| *scheme == signed.scheme)
         .flat_map(|(_, algorithms)| algorithms.iter())
         .any(|algorithm| key.verify_signature(*algorithm, message, signed.signature()).is_ok());
-    match is_valid {
-        true => Ok(HandshakeSignatureValid::assertion()),
-        false => Err(CertificateError::BadSignature.into()),
+    if is_valid {
+        Ok(HandshakeSignatureValid::assertion())
+    } else {
+        Err(CertificateError::BadSignature.into())
     }
 }
 

@@ -27,10 +27,7 @@ pub struct AnswerChallenge {
 impl Apply<Applied> for AnswerChallenge {
     fn apply(&self, state: &mut State, at: Moment) -> Result<Applied, Refusal> {
         let is_new = self.sms.is_none_or(|sms| state.sms_dedup.note(sms, at.now));
-        Ok(match is_new {
-            true => answer(state, at, self.challenge, self.answer),
-            false => Applied::Done,
-        })
+        Ok(if is_new { answer(state, at, self.challenge, self.answer) } else { Applied::Done })
     }
 }
 

@@ -524,9 +524,10 @@ fn check_second(
         }
         Proof::TrustedNetwork => {
             let trusts = policy.is_some_and(|policy| policy.trusts(command.place()));
-            match command.user.is_some() && trusts {
-                true => Ok(Verdict::Accepted(Acceptance::TrustedNetwork)),
-                false => Err(Stale),
+            if command.user.is_some() && trusts {
+                Ok(Verdict::Accepted(Acceptance::TrustedNetwork))
+            } else {
+                Err(Stale)
             }
         }
         Proof::Exempt(Exemption::Unenrolled)
@@ -546,9 +547,10 @@ fn check_second(
             let is_exempt = policy.is_none_or(|policy| {
                 policy.exemptions.undelivered && policy::is_out_of_reach(state, user, policy)
             });
-            match is_exempt {
-                true => Ok(Verdict::Accepted(Acceptance::Exempt(Exemption::Undelivered))),
-                false => Err(Stale),
+            if is_exempt {
+                Ok(Verdict::Accepted(Acceptance::Exempt(Exemption::Undelivered)))
+            } else {
+                Err(Stale)
             }
         }
         Proof::Remembered => {
@@ -557,18 +559,20 @@ fn check_second(
             else {
                 return Err(Stale);
             };
-            match policy::remembers(state, at.now, policy, user, client, command.place()) {
-                true => Ok(Verdict::Accepted(Acceptance::Remembered)),
-                false => Err(Stale),
+            if policy::remembers(state, at.now, policy, user, client, command.place()) {
+                Ok(Verdict::Accepted(Acceptance::Remembered))
+            } else {
+                Err(Stale)
             }
         }
         Proof::Browser { digest } => {
             let (Some(user), Asker::Client(client)) = (command.user, command.asker) else {
                 return Err(Stale);
             };
-            match state.remembers_browser((user, client), &digest, at.now) {
-                true => Ok(Verdict::Accepted(Acceptance::Browser)),
-                false => Err(Stale),
+            if state.remembers_browser((user, client), &digest, at.now) {
+                Ok(Verdict::Accepted(Acceptance::Browser))
+            } else {
+                Err(Stale)
             }
         }
         Proof::Session { sid } => check_factor(state, command, sid),

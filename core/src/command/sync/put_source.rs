@@ -85,9 +85,10 @@ pub(in crate::command) fn authorize_steering(
     let has_owner = state.administrators().any(|(id, grants)| {
         is_owner(grants) && state.link(id).is_some_and(|link| link.source == source)
     });
-    match has_owner {
-        true => state.check_permission(actor, Permission::EditAdministrators, None),
-        false => Ok(()),
+    if has_owner {
+        state.check_permission(actor, Permission::EditAdministrators, None)
+    } else {
+        Ok(())
     }
 }
 
